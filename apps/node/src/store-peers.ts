@@ -46,6 +46,8 @@ export class StorePeers {
       if (type === 'join') this.#live.add(name)
       else if (type === 'fail' || type === 'leave') this.#forget(name)
       else return
+      // The connection may have opened before the join event.
+      if (messaging.isConnected(name)) this.connected(name)
       this.#askSome()
     })
   }
