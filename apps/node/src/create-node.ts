@@ -51,8 +51,7 @@ import { PUBLISHED_PREFIX, PublishedState } from './published-state.ts'
 import { Rings } from './rings.ts'
 import { CountingResolver } from './seeds.ts'
 import { SerfMember } from './serf.ts'
-import { createStore, isStorePair, storeDelegate } from './store.ts'
-import { StorePeers } from './store-peers.ts'
+import { createStore, isStorePair, storeDelegate, storePeers } from './store.ts'
 import { createTransport } from './transport.ts'
 
 /**
@@ -111,8 +110,6 @@ class ClusterNode implements HearsayNode {
   readonly #transport: Transport
   readonly #memberlist: Memberlist
   readonly #messages: Messages
-  /** `undefined`: the store is not sent to others. */
-  readonly #storePeers: StorePeers | undefined
   readonly #resolver: CountingResolver
   readonly #seeds: SeedJoiner
   readonly #storeFile: StoreFile | undefined
@@ -144,12 +141,14 @@ class ClusterNode implements HearsayNode {
     this.#messages = new Messages(this.#memberlist, {
       payloadError: (payload) => this.#payloadError(payload),
       onStore: store.onPeerMessage,
-      onConnected: (member) => this.#storePeers?.connected(member),
       logger,
     })
     if (settings.kvTraffic) {
-      this.#storePeers = new StorePeers(this.#memberlist, this.#messages.messaging, store.peersChanged, logger)
-      this.#memberlist.use(storeDelegate(store, this.#storePeers, otherProgram(settings) === undefined))
+      const peers = storePeers(this.#memberlist, this.#messages.messaging, logger)
+      this.#memberlist.use(storeDelegate(store, peers, otherProgram(settings) === undefined))
+      this.#memberlist.on('member', ({ type }) => {
+        if (type === 'join' || type === 'fail' || type === 'leave') store.peersChanged()
+      })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings)
     this.#listeners = new NodeListeners(this.#memberlist, ({ payload }) => settings.kvTraffic && isStorePair(payload))
@@ -400,7 +399,6 @@ class ClusterNode implements HearsayNode {
     for (const ring of this.#rings.all()) await ring.close()
     await this.kv.close()
     await this.#storeFile?.close()
-    this.#storePeers?.close()
     this.#messages.messaging.close()
     await this.#memberlist.close()
     await this.#dataDir?.release()

@@ -61,7 +61,6 @@ interface MessagesOptions {
   readonly payloadError: (payload: Uint8Array) => Error | undefined
   /** What the store of another member says. Lent for the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
-  readonly onConnected: (member: string) => void
   readonly logger: ProblemLogger | undefined
 }
 
@@ -73,7 +72,7 @@ export class Messages {
   /** Members since the start, living or not. */
   readonly #names = new Set<string>()
 
-  constructor(memberlist: Memberlist, { payloadError, onStore, onConnected, logger }: MessagesOptions) {
+  constructor(memberlist: Memberlist, { payloadError, onStore, logger }: MessagesOptions) {
     this.#memberlist = memberlist
     this.#payloadError = payloadError
     this.#log = new ThrottledLogger(nodeClock, logger)
@@ -83,9 +82,6 @@ export class Messages {
         memberlist.deliver(count, sizeBytes, () => this.#next(messages))
       },
       onStore,
-      onConnected: (member, isConnected) => {
-        if (isConnected) onConnected(member)
-      },
       onHandlerFailed: (failure) => this.#handlerFailed(failure),
     })
     memberlist.on('member', ({ type, member: { name } }) => {

@@ -1,8 +1,11 @@
 /** The key-value store of a node. */
 import { type KvDelegate, type KvPeers, KvStore } from '@hearsay/kv'
 import { decodePair } from '@hearsay/kv/internal'
+import type { Memberlist } from '@hearsay/membership'
 import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
+import type { Messaging } from '@hearsay/messaging'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
+import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
 import { pick } from './option-checks.ts'
 import type { Settings } from './options.ts'
@@ -42,6 +45,26 @@ export function createStore(
       'messageHistoryBytes',
     ),
   })
+}
+
+/** The connections of messaging, as the store uses them. The store itself selects its peers. */
+export function storePeers(memberlist: Memberlist, messaging: Messaging, logger: ProblemLogger | undefined): KvPeers {
+  const log = new ThrottledLogger(nodeClock, logger)
+  return {
+    names: () =>
+      memberlist
+        .members()
+        .filter(({ isSelf, status }) => !isSelf && (status === 'alive' || status === 'suspect'))
+        .map(({ name }) => name),
+    send: (member, payload) => messaging.sendToStore(member, payload),
+    onUnreachable: (member, reason) =>
+      log.warn(member, 'a member is alive, but cannot be connected, so that changes of the store reach it late', {
+        code: 'HEARSAY_STREAMS_BLOCKED',
+        member,
+        reason,
+        advice: `let TCP through to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
+      }),
+  }
 }
 
 /**

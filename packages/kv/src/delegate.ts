@@ -2,7 +2,6 @@
 import { whenAborted } from '@hearsay/runtime'
 import { Backlog } from './backlog.ts'
 import type { Counters } from './metrics.ts'
-import type { KvPeers } from './peers/peer-stores.ts'
 import type { KvBroadcast } from './replication/inputs-effects.ts'
 import { type Disarm, type KvSystem, randomBelow } from './system.ts'
 
@@ -15,8 +14,23 @@ export interface QueuedBroadcast extends KvBroadcast {
   readonly onFinished: (end: KvBroadcastEnd) => void
 }
 
+/** Connections to the stores of other members that stay open. Messages to one member stay in order. */
+export interface KvPeers {
+  /** Names of the live members that may be reachable so. The store selects those that it keeps connections to. */
+  names(): readonly string[]
+  /**
+   * Connects if necessary, and resolves when that member's store has taken the bytes (its `onPeerMessage` has returned). Rejects when that is
+   * not certain, and with the `code` `NOT_SUPPORTED` when the member speaks only memberlist's protocol.
+   */
+  send(member: string, payload: Uint8Array): Promise<void>
+  /** A live member could not be reached for 30 seconds. Called again after each further attempt. */
+  onUnreachable?(member: string, reason: string): void
+}
+
 /** What membership offers a store. */
 export interface KvHost {
+  /** The name of the local member. Without it the store does not relay changes, and sends its own to at most 64 members directly. */
+  readonly name?: string | undefined
   /** Queues a change for gossip. */
   broadcast(item: QueuedBroadcast): void
   /** Number of members that are alive or suspect, this one included. */
@@ -32,6 +46,8 @@ export interface KvHost {
   exchangeWith?(member: string): void
   /** Exchanges full states with this many peers soon. It is called when a type is declared late. */
   requestPushPull?(peerCount: number): void
+  /** Sends a pair to one member in a packet, if it fits. It is the first fallback when the connection to that member does not work. */
+  sendPacket?(member: string, payload: Uint8Array): void
   /** Without it everything goes by gossip and push/pull. */
   readonly peers?: KvPeers | undefined
 }

@@ -7,7 +7,7 @@ export {
   prefixed,
 } from './clients.ts'
 export type { AnyValueType, ImplausibleEntry, Merged, Trimmed, ValueType } from './contract.ts'
-export type { KvBroadcastEnd, KvDelegate, KvHost, KvSource, QueuedBroadcast } from './delegate.ts'
+export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './delegate.ts'
 export {
   type CasOptions,
   DEFAULT_CAS_ATTEMPTS,
@@ -64,7 +64,6 @@ export {
   type OutcomeCounts,
 } from './metrics.ts'
 export type { KvMachineOptions, KvStoreOptions } from './options.ts'
-export type { KvPeers } from './peers/peer-stores.ts'
 export type { Propagation, PropagationOptions } from './propagation.ts'
 export { DEFAULT_INBOX_PAIRS_PER_KEY, DEFAULT_MERGE_SLICE_MS, MAX_INBOX_BYTES } from './receive.ts'
 export type { KeyTombstones, KvEntry, KvEntryInfo } from './replication/entries.ts'

@@ -1,7 +1,7 @@
 import { Driver, droppable, loggerOf } from '@hearsay/runtime'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
-import { type KvDelegate, SentChanges } from './delegate.ts'
+import { type KvDelegate, type KvHost, type KvPeers, SentChanges } from './delegate.ts'
 import { type CasOptions, type Decide, demandType, Edits, type UpdateResult, WriteTurns } from './edits.ts'
 import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
@@ -18,12 +18,12 @@ import {
 import { MessageHistory } from './message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from './metrics.ts'
 import { checkOptions, checkStoreOptions, type KvStoreOptions, valueTypeProblems } from './options.ts'
-import { type KvPeers, MAX_DIRECT_MEMBERS, PeerStores } from './peers/peer-stores.ts'
+import { DirectReplicator } from './peers/direct-replicator.ts'
 import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
 import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
 import { decodeSnapshot, encodeSnapshot } from './replication/codec.ts'
 import { entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
-import type { Content, KvBroadcast, KvEffect, KvInput } from './replication/inputs-effects.ts'
+import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
 import { KvMachine } from './replication/machine.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
 import { type KvSystem, nodeSystem, randomName } from './system.ts'
@@ -51,15 +51,14 @@ export class KvStore {
   readonly #bursts: Bursts
   readonly #encodeAhead: EncodeAhead
   /** `undefined`: there are no connections to the stores of others. */
-  #peers: PeerStores | undefined
+  #peers: DirectReplicator | undefined
   readonly #propagations: Propagations
   readonly #edits: Edits
   readonly #requests: RequestTimes
   readonly #writeTurns: WriteTurns
   readonly #subscribers: Subscribers
   readonly #driver: Driver<KvInput, KvEffect>
-  /** The pair that is being merged. */
-  #merging: QueuedPair | undefined
+  #isQuiesced = false
   /** The last messages that were sent and received, if the option `messageHistoryBytes` is set. */
   readonly history: MessageHistory
 
@@ -77,7 +76,7 @@ export class KvStore {
       system,
       stateBytes: () => machine.stateBytes,
       sent: this.#sent,
-      isReached: (member) => this.#peers?.keepsUp(member) ?? false,
+      isReached: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
     })
     this.#sent.onWaiting = () => this.#bursts.changeWaits()
     this.#subscribers = new Subscribers((key) => machine.entry(key), system)
@@ -93,7 +92,7 @@ export class KvStore {
       sliceMs,
       reading: (pair) => machine.reading(pair),
       // Gossip brings most changes several times. Each time is proof that its sender has it.
-      mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key) && !this.#keepsAllUp,
+      mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
@@ -259,13 +258,13 @@ export class KvStore {
       attach: (host) => {
         this.#sent.host = host
         propagations.host = host
-        if (host.peers) this.#connect(host.peers)
+        if (host.peers) this.#connect(host, host.peers)
       },
       onPeerMessage: (payload, member) => {
         if (!this.closing.aborted) this.#peers?.received(payload, member)
       },
       peersChanged: () => this.#peers?.membersChanged(),
-      keepsUp: (member) => this.#peers?.keepsUp(member) ?? false,
+      keepsUp: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
       onMessage: (payload, { member }) => {
         if (!this.closing.aborted) this.#receiver.broadcast(payload, member && propagations.processOf(member))
       },
@@ -357,6 +356,7 @@ export class KvStore {
 
   /** Sends nothing from now on, for the time between leaving the cluster and closing. Local edits are still possible. */
   quiesce(): void {
+    this.#isQuiesced = true
     this.#driver.handle({ kind: 'stop' })
   }
 
@@ -414,7 +414,7 @@ export class KvStore {
     return state
   }
 
-  #connect(peers: KvPeers): void {
+  #connect(host: KvHost, peers: KvPeers): void {
     const machine = this.#machine
     const { maySend = () => true } = this.#options
     const store = {
@@ -424,15 +424,18 @@ export class KvStore {
       entries: () => machine.entries(),
       types: () => machine.types().filter((type) => maySend(type.codecId)),
     }
-    this.#peers = new PeerStores({
+    this.#peers = new DirectReplicator({
+      host,
       peers,
       system: this.#system,
       sliceMs: this.#options.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS,
       counters: this.#counters,
       store,
-      maySend,
-      merge: ({ pairs, isWhole }, name, onMerged) =>
-        this.#receiver.pairs(pairs, { isWhole, member: this.#propagations.processOf(name), onMerged }),
+      maySend: (codecId) => !this.#isQuiesced && maySend(codecId),
+      merge: ({ pairs, isWhole, isRouted }, name, onMerged) => {
+        const source = isWhole ? 'repair' : isRouted ? 'routed' : 'unrouted'
+        this.#receiver.pairs(pairs, { source, member: this.#propagations.processOf(name), onMerged })
+      },
       idle: () => this.idle(),
       gossip: (item) => this.#sent.send(item),
     })
@@ -441,44 +444,28 @@ export class KvStore {
 
   /** Returns whether all of the pair is stored now, or was before. */
   #merge(item: QueuedPair, content?: Content, isPart?: boolean): boolean {
-    const { pair, channel, member, message } = item
-    this.#merging = item
-    const effects = this.#driver.handle({ kind: 'remote-pair', pair, channel, member, message, content, isPart })
-    this.#merging = undefined
+    const { pair, channel, source, member, message } = item
+    if (source === 'unrouted' && message) this.#peers?.dissemination.heardByGossip(message)
+    const effects = this.#driver.handle({
+      kind: 'remote-pair',
+      pair,
+      channel,
+      source,
+      member,
+      message,
+      content,
+      isPart,
+    })
     if (this.history.isOn && !isPart) this.history.received({ pair, channel }, effects, this.#system.wallNow())
     return effects.every(isTaken)
-  }
-
-  /** Tells the other members of a change. */
-  #spread(item: KvBroadcast): void {
-    const peers = this.#peers
-    const merging = this.#merging
-    if (merging === undefined) peers?.send(item)
-    else {
-      if (merging.onDone === undefined || merging.channel !== 'broadcast') peers?.learned()
-      if ((this.#sent.host?.memberCount() ?? 1) > MAX_DIRECT_MEMBERS) peers?.passOn(item)
-    }
-    // Gossip is for those that cannot be reached over connections.
-    const isTold = merging?.onDone !== undefined && merging.channel === 'broadcast' && this.#knowsAll
-    if (!isTold && !this.#keepsAllUp) this.#sent.send(item) // mutant: also-gossip
-  }
-
-  get #knowsAll(): boolean {
-    const { host } = this.#sent
-    return host !== undefined && (this.#peers?.knowsAll(host) ?? false)
-  }
-
-  /** Whether connections bring each change to all. */
-  get #keepsAllUp(): boolean {
-    const { host } = this.#sent
-    return host !== undefined && (this.#peers?.keepsUpAll(host) ?? false)
   }
 
   #perform(effect: KvEffect): void {
     this.#counters.observe(effect)
     this.#subscribers.note(effect)
     if (effect.kind === 'broadcast') {
-      this.#spread(effect.item)
+      if (this.#peers) this.#peers.dissemination.disseminate(effect.item, effect.source)
+      else this.#sent.send(effect.item)
       // Without a host nobody asks for the state.
       if (this.#sent.host && this.#machine.isLarge) this.#encodeAhead.changed()
       if (this.history.isOn) this.history.sent(effect.item, this.#system.wallNow())

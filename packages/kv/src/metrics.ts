@@ -69,6 +69,8 @@ export interface KvMetrics {
   readonly peerMessagesDropped: number
   /** How often the changes for a slow member were forgotten, to be found by a comparison. */
   readonly peerChangesForgotten: number
+  /** How often a peer did not acknowledge or relay changes in time, so that they were rerouted or gossiped. */
+  readonly peerTimeouts: number
   /** Comparisons with other stores that began here, and keys that differed in them. */
   readonly comparisons: number
   readonly comparedDifferences: number
@@ -106,6 +108,7 @@ export class Counters {
   peerMessagesInvalid = 0
   peerMessagesDropped = 0
   peerChangesForgotten = 0
+  peerTimeouts = 0
   comparisons = 0
   comparedDifferences = 0
   repairedPairs = 0

@@ -7,7 +7,7 @@ import { whenAborted } from '@hearsay/runtime'
 import type { AnyValueType } from './contract.ts'
 import type { KvHost } from './delegate.ts'
 import { KvError } from './errors.ts'
-import type { PeerStores } from './peers/peer-stores.ts'
+import type { DirectReplicator } from './peers/direct-replicator.ts'
 import { encodePair } from './replication/codec.ts'
 import { NEVER } from './replication/entries.ts'
 import type { Disarm, KvSystem, UnixMs } from './system.ts'
@@ -113,7 +113,7 @@ export class Propagations {
   #disarm: Disarm | undefined
   host: KvHost | undefined
   /** Members that can be asked over connections. */
-  peers: Pick<PeerStores, 'ask' | 'keepsUp'> | undefined
+  peers: Pick<DirectReplicator, 'ask' | 'isReplicatedDirectly'> | undefined
 
   constructor(system: KvSystem) {
     this.#system = system
@@ -261,7 +261,7 @@ export class Propagations {
     const asked = (this.host?.memberNames?.() ?? []).filter((name) => {
       const process = this.processOf(name)
       const isDue = (wait.askedUntil.get(process) ?? 0) <= this.#round
-      return isDue && !wait.proven.has(process) && peers.keepsUp(name)
+      return isDue && !wait.proven.has(process) && peers.isReplicatedDirectly(name)
     })
     if (asked.length === 0) return
     asked.length = Math.min(asked.length, MAX_ASKED_PEERS)
@@ -284,7 +284,7 @@ export class Propagations {
 
   /** Exchanges states with one member: of those that some wait lacks, the one that was asked least recently. */
   #askFor(waits: readonly Wait[]): void {
-    const others = (this.host?.memberNames?.() ?? []).filter((name) => !this.peers?.keepsUp(name))
+    const others = (this.host?.memberNames?.() ?? []).filter((name) => !this.peers?.isReplicatedDirectly(name))
     const names = new Map(others.map((name) => [this.processOf(name), name]))
     for (const process of this.#asked.keys()) if (!names.has(process)) this.#asked.delete(process)
     let next: string | undefined

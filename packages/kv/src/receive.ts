@@ -8,7 +8,7 @@ import type { KvRejection } from './events.ts'
 import type { Counters } from './metrics.ts'
 import { decodePair, FullStateReader, type KvPair, MAX_STATE_PAIRS } from './replication/codec.ts'
 import { digestOf } from './replication/digests.ts'
-import type { Content, PairChannel } from './replication/inputs-effects.ts'
+import type { ChangeSource, Content, PairChannel } from './replication/inputs-effects.ts'
 import type { Reading } from './replication/reading.ts'
 import type { KvSystem } from './system.ts'
 
@@ -99,7 +99,9 @@ export class Receiver {
       this.#counters.receivedBroadcastsInvalid++
       if (pair === undefined) this.#reject('broadcast', 'malformed', 'it is not a key-value pair')
       else this.#reject('broadcast', 'empty-key', undefined, pair.codecId)
-    } else if (!this.#queue({ pair, channel: 'broadcast', member, message, arrivals: this.#arrivals }))
+    } else if (
+      !this.#queue({ pair, channel: 'broadcast', source: 'unrouted', member, message, arrivals: this.#arrivals })
+    )
       this.#counters.receivedBroadcastsDropped++
   }
 
@@ -121,7 +123,8 @@ export class Receiver {
       arrivals,
       onPair: (pair) => {
         if (onKeys) keys.add(pair.key)
-        if (!this.#queue({ pair, channel: 'full-state', member, arrivals })) this.#counters.statePairsSkipped++
+        if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, arrivals }))
+          this.#counters.statePairsSkipped++
       },
       onEnd: () => {
         const { skippedCount, fault } = reader
@@ -143,10 +146,10 @@ export class Receiver {
   pairs(
     state: Uint8Array,
     {
-      isWhole,
+      source,
       member,
       onMerged,
-    }: { isWhole: boolean; member: string; onMerged?: ((refused: readonly number[]) => void) | undefined },
+    }: { source: ChangeSource; member: string; onMerged?: ((refused: readonly number[]) => void) | undefined },
   ): void {
     const sizeBytes = state.length
     if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) return void this.#counters.peerMessagesDropped++
@@ -170,8 +173,8 @@ export class Receiver {
           if (!isTaken) refused.push(position)
           done()
         }
-        const channel = isWhole ? 'full-state' : 'broadcast'
-        const item = { pair, channel, member, message: reader.message, arrivals, onDone } as const
+        const channel = source === 'repair' ? 'full-state' : 'broadcast'
+        const item = { pair, channel, source, member, message: reader.message, arrivals, onDone } as const
         if (!this.#queue(item)) onDone(false)
       },
       onEnd: () => {
@@ -280,9 +283,9 @@ export class Receiver {
   }
 
   #mergeOnce(item: QueuedPair): boolean {
-    const { pair, channel, message } = item
+    const { pair, channel, source, message } = item
     const { merge, mayRepeat } = this.#options
-    if (message === undefined || channel !== 'broadcast' || !mayRepeat?.(pair.key)) return merge(item)
+    if (message === undefined || source !== 'unrouted' || !mayRepeat?.(pair.key)) return merge(item)
     const digest = digestOf(message)
     if (this.#recent.has(digest)) {
       const { key, codecId } = pair
@@ -332,6 +335,7 @@ const PAIR_OVERHEAD_BYTES = 64
 export interface QueuedPair {
   readonly pair: KvPair
   readonly channel: PairChannel
+  readonly source?: ChangeSource
   /** The sender, if the pair is certainly its own state. */
   readonly member: string | undefined
   /** The broadcast that the pair was decoded from. */

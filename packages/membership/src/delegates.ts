@@ -26,6 +26,8 @@ export interface MessageSource {
 
 /** What membership offers to a delegate. */
 export interface DelegateHost {
+  /** The name of the local member. */
+  readonly name?: string | undefined
   /** Queues something for gossip. */
   broadcast(item: Broadcast): void
   /** Members that are alive or suspect, the local one included. */
@@ -38,6 +40,8 @@ export interface DelegateHost {
   exchangeWith(name: string): void
   /** Exchanges states now with so many random members that are alive, in addition to the schedule. */
   requestPushPull(count: number): void
+  /** Sends a user message to a live member in one packet. A message that does not fit is dropped. The bytes must not change. */
+  sendPacket?(name: string, payload: Uint8Array): void
 }
 
 /** A push/pull that asks to be merged. */
@@ -228,14 +232,23 @@ export class Delegates {
   }
 }
 
+/** The request number of a command whose outcome nobody awaits. Calls are numbered from 1. */
+const NO_REQUEST = 0
+
 /** What delegates may do with a machine. Before it exists, the member is alone. */
-export const delegateHost = (machine: () => Machine | undefined, input: (input: Input) => void): DelegateHost => ({
+export const delegateHost = (
+  machine: () => Machine | undefined,
+  input: (input: Input) => void,
+  name?: string,
+): DelegateHost => ({
+  name,
   broadcast: (item) => input({ kind: 'broadcast', item }),
   memberCount: () => machine()?.memberCount() ?? 1,
   memberNames: () => machine()?.peerNames() ?? [],
   incarnationOf: (name) => machine()?.member(name)?.incarnation,
   exchangeWith: (node) => input({ kind: 'exchange', node }),
   requestPushPull: (count) => input({ kind: 'push-pull', count }),
+  sendPacket: (to, payload) => input({ kind: 'send', request: NO_REQUEST, to, payload, reliable: false }),
 })
 
 /** What the machine calls while it handles an input. Hooks are synchronous and must not throw. Those that only inform are effects. */

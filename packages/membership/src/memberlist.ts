@@ -327,7 +327,7 @@ export class Memberlist {
     const { system, transport, logger, tuning, policy, waitingPackets, warnings, initialIncarnation } = this.#settings
     const network = this.#network
     for (const [message, code] of warnings) logger?.warn(message, { code })
-    this.#listeners.delegates.attach(delegateHost(() => this.#machine, this.#input))
+    this.#listeners.delegates.attach(delegateHost(() => this.#machine, this.#input, this.name))
     const meta = this.#listeners.delegates.meta() ?? this.#settings.meta
     const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
     const incarnation = this.#incarnations ? await this.#calls.during(this.#incarnations.first(floor)) : floor

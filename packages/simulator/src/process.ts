@@ -343,7 +343,7 @@ export class ProcessDelegates extends Delegates {
   attachToProcess(): void {
     const { machine, turn } = this.#life
     const input = (each: Input): void => turn.input(each)
-    this.attach(delegateHost(() => machine, input))
+    this.attach(delegateHost(() => machine, input, this.#life.node.name))
   }
 
   perform(effect: Effect): void {

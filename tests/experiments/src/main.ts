@@ -11,6 +11,7 @@ export interface Command {
 const summaries: Readonly<Record<string, string>> = {
   swarm: 'random clusters with random faults under all checkers',
   kv: 'key-value stores in such clusters, under laws of their own',
+  dissemination: 'how soon the last member has a change of the store, with faults, beside gossip alone',
   messaging: 'members that send and ask over connections that stay open',
   leases: 'processes that want one lease, which a store gives to one at a time',
   replay: 'one run of the swarm again, from what it printed',
@@ -51,7 +52,7 @@ export async function main(
 }
 
 function help(status: number): number {
-  const lines = Object.entries(summaries).map(([name, summary]) => `  ${name.padEnd(9)} ${summary}`)
+  const lines = Object.entries(summaries).map(([name, summary]) => `  ${name.padEnd(13)} ${summary}`)
   console.log(['npm run simulate -- COMMAND [options]', '', ...lines].join('\n'))
   return status
 }

@@ -1,6 +1,7 @@
 // Goal: this test fails at once when a mutant can no longer be made from the production code.
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { disseminationMutants } from '../src/dissemination/mutants.ts'
 import { storeMutants } from '../src/kv/mutants.ts'
 import { leaseMutants } from '../src/leases/mutants.ts'
 import { messagingMutants } from '../src/messaging/mutants.ts'
@@ -11,7 +12,7 @@ const packages = join(import.meta.dirname, '../../../packages')
 
 describe.each([
   ['member', 'membership', mutants],
-  ['store', 'kv', storeMutants],
+  ['store', 'kv', [...storeMutants, ...disseminationMutants]],
   ['messaging', 'messaging', messagingMutants],
   ['contender for a lease', 'lease', leaseMutants],
 ] as const)('the mutants of the %s', (_, name, list) => {

@@ -4,6 +4,7 @@
  * message is answered from what is stored then, so that nothing has to be remembered, and each leads only to one of the next kind.
  */
 import type { AnyValueType } from '../contract.ts'
+import { encodeFullState } from '../replication/codec.ts'
 import { type BucketSums, bucketOf, digestOf, selectEntries, sumBuckets, totalOf } from '../replication/digests.ts'
 import type { Entry } from '../replication/entries.ts'
 import { asUnixMs, randomBelow, type UnixMs } from '../system.ts'
@@ -12,7 +13,7 @@ import {
   type BucketKeys,
   type BucketsMessage,
   type DifferencesMessage,
-  encodePairs,
+  encodeBatch,
   encodeStoreMessage,
   type KeysMessage,
   MAX_COMPARED_TYPES,
@@ -461,7 +462,7 @@ export class AntiEntropy {
     repair.entries.splice(0, count)
     if (pairs.length === 0)
       return repair.entries.length > 0 ? this.#continueRepair(member, repair) : void this.#repairs.delete(member)
-    repair.payload = encodePairs(pairs, { isWhole: true, receipt: 0, passTo: [] })
+    repair.payload = encodeBatch(encodeFullState(pairs), { isWhole: true, isRouted: false, receipt: 0 })
     this.#effects.push({ kind: 'repaired', member, count: pairs.length })
     this.#effects.push({ kind: 'send', member, payload: repair.payload })
   }

@@ -3,11 +3,11 @@
  * have more. Integers are big-endian; a digest has six bytes.
  */
 import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
-import { encodeFullState } from '../replication/codec.ts'
 import { BUCKETS, type BucketSums } from '../replication/digests.ts'
+import type { NameRange } from './overlay.ts'
 
 /** The kinds of messages. */
-const Kind = { pairs: 1, receipt: 2, totals: 3, buckets: 4, keys: 5, differences: 6 } as const
+const Kind = { pairs: 1, receipt: 2, totals: 3, buckets: 4, keys: 5, differences: 6, relayed: 7 } as const
 
 /** The largest pair that goes over a connection. Stores with a larger one also exchange full states. */
 export const MAX_PAIR_BYTES = 16 * 1024 * 1024
@@ -15,6 +15,8 @@ export const MAX_PAIR_BYTES = 16 * 1024 * 1024
 export const MAX_QUESTION_BYTES = 1024 * 1024
 /** The most members to which one member passes on changes for another. */
 export const MAX_PASSED_TO = 256
+/** The longest bound of a range of member names. A name has at most 255 bytes. */
+export const MAX_RANGE_BOUND_BYTES = 512
 /** The most value types that are compared. */
 export const MAX_COMPARED_TYPES = 256
 
@@ -23,9 +25,13 @@ export interface PairsMessage {
   readonly kind: 'pairs'
   /** Everything that the sender has of these keys, and not only a change. */
   readonly isWhole: boolean
+  /** Somebody is responsible for bringing the changes to all other members, so that the receiver need not gossip them. */
+  readonly isRouted: boolean
+  /** The members for which the receiver is responsible. */
+  readonly range?: NameRange | undefined
   /** The sender wants a receipt with this number when all are merged; 0: none. */
   readonly receipt: number
-  /** Members to which the receiver shall pass them on. */
+  /** Members to which the receiver shall pass them on. Only older releases name any. */
   readonly passTo: readonly string[]
   /** In the layout of a full state. */
   readonly pairs: Uint8Array
@@ -33,7 +39,8 @@ export interface PairsMessage {
 
 /** Says that the pairs of a message are merged. */
 export interface ReceiptMessage {
-  readonly kind: 'receipt'
+  /** `relayed`: the range of the message is dealt with, too. A plain receipt declines the range. */
+  readonly kind: 'receipt' | 'relayed'
   readonly receipt: number
   /** Positions of the pairs that were not taken. */
   readonly refused: readonly number[]
@@ -81,27 +88,41 @@ export type StoreMessage =
   | KeysMessage
   | DifferencesMessage
 
+/** The flags of a {@link PairsMessage}. */
 const WHOLE = 1
+const ROUTED = 2
+/**
+ * The list of names holds the two bounds of a range, each behind a NUL. A release that does not know this flag finds no such members to pass
+ * the pairs on to, merges them, and answers with a plain receipt.
+ */
+const RANGE = 4
 
-/** Encodes pairs that are encoded already. */
-export function encodePairs(
-  pairs: readonly Uint8Array[],
-  { isWhole, receipt, passTo }: Pick<PairsMessage, 'isWhole' | 'receipt' | 'passTo'>,
+/** Encodes a {@link PairsMessage}. `pairs` has the layout of a full state. */
+export function encodeBatch(
+  pairs: Uint8Array,
+  { isWhole, isRouted, receipt, range }: Pick<PairsMessage, 'isWhole' | 'isRouted' | 'receipt' | 'range'>,
 ): Uint8Array {
-  const state = encodeFullState(pairs)
-  const out = new ByteWriter(8 + state.length)
+  const bounds = range ? [encodeText(`\0${range.from}`), encodeText(`\0${range.to}`)] : []
+  const out = new ByteWriter(bounds.reduce((bytes, bound) => bytes + 2 + bound.length, 8 + pairs.length))
   out.u8(Kind.pairs)
-  out.u8(isWhole ? WHOLE : 0)
+  out.u8((isWhole ? WHOLE : 0) | (isRouted ? ROUTED : 0) | (range ? RANGE : 0))
   out.u32(receipt)
-  out.u16(passTo.length)
-  for (const member of passTo) {
-    const name = encodeText(member)
-    out.u16(name.length)
-    out.bytes(name)
+  out.u16(bounds.length)
+  for (const bound of bounds) {
+    out.u16(bound.length)
+    out.bytes(bound)
   }
-  out.bytes(state)
+  out.bytes(pairs)
   return out.finish()
 }
+
+/** Opens a connection: no pairs for an empty range. Only a member that relays answers it with `relayed`. */
+export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
+  isWhole: false,
+  isRouted: true,
+  receipt: 0xffff_ffff,
+  range: { from: '', to: '' },
+})
 
 /** Encodes what is no {@link PairsMessage}. */
 export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>): Uint8Array {
@@ -109,6 +130,7 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
   out.u8(Kind[message.kind])
   switch (message.kind) {
     case 'receipt':
+    case 'relayed':
       out.u32(message.receipt)
       for (const position of message.refused) out.u32(position)
       break
@@ -149,17 +171,13 @@ export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefine
   const kind = reader.u8()
   if (kind !== Kind.pairs && payload.length > MAX_QUESTION_BYTES) reader.fail('malformed', `${payload.length} bytes`)
   switch (kind) {
-    case Kind.pairs: {
-      const isWhole = (reader.u8() & WHOLE) !== 0
+    case Kind.pairs:
+      return readPairs(reader)
+    case Kind.receipt:
+    case Kind.relayed: {
       const receipt = reader.u32()
-      const count = reader.u16()
-      if (count > MAX_PASSED_TO) reader.fail('malformed', `to be passed on to ${count} members`)
-      const passTo = Array.from({ length: count }, () => reader.text(reader.u16()))
-      return { kind: 'pairs', isWhole, receipt, passTo, pairs: reader.rest() }
-    }
-    case Kind.receipt: {
-      const receipt = reader.u32()
-      return { kind: 'receipt', receipt, refused: readAll(reader, () => reader.u32()) }
+      const refused = readAll(reader, () => reader.u32())
+      return { kind: kind === Kind.receipt ? 'receipt' : 'relayed', receipt, refused }
     }
     case Kind.totals:
       return { kind: 'totals', totals: readTypes(reader, () => readDigest(reader)) }
@@ -176,6 +194,26 @@ export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefine
     default:
       return undefined
   }
+}
+
+function readPairs(reader: ByteReader): PairsMessage {
+  const flags = reader.u8()
+  const receipt = reader.u32()
+  const count = reader.u16()
+  const hasRange = (flags & RANGE) !== 0
+  if (hasRange && count !== 2) reader.fail('malformed', `a range with ${count} bounds`)
+  if (count > MAX_PASSED_TO) reader.fail('malformed', `to be passed on to ${count} members`)
+  const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
+  const passTo = hasRange ? [] : Array.from({ length: count }, () => reader.text(reader.u16()))
+  const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
+  return { kind: 'pairs', isWhole, isRouted, receipt, range, passTo, pairs: reader.rest() }
+}
+
+function readBound(reader: ByteReader): string {
+  const length = reader.u16() - 1
+  if (length < 0 || length > MAX_RANGE_BOUND_BYTES || reader.u8() !== 0)
+    reader.fail('malformed', `a range bound of ${length} bytes`)
+  return reader.text(length)
 }
 
 function readAll<T>(reader: ByteReader, read: () => T): T[] {

@@ -8,6 +8,16 @@ import type { KvPair } from './codec.ts'
 /** How a pair arrived. */
 export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
 
+/**
+ * Where a change came from, which decides where it goes next.
+ *
+ * - `local`: an edit of this store.
+ * - `routed`: a broadcast over connections, in which somebody is responsible for every member.
+ * - `unrouted`: gossip, or a peer that makes no such promise.
+ * - `repair`: a whole value, from a push/pull or from anti-entropy.
+ */
+export type ChangeSource = 'local' | 'routed' | 'unrouted' | 'repair'
+
 /** Returns a state that was decoded before, or throws what its decoder threw. */
 export type Content = () => unknown
 
@@ -34,6 +44,8 @@ export type KvInput =
       readonly kind: 'remote-pair'
       readonly pair: KvPair
       readonly channel: PairChannel
+      /** Default: `unrouted`. */
+      readonly source?: ChangeSource | undefined
       /** The sender, if the pair is certainly its own state (`Propagations.processOf`). */
       readonly member?: string | undefined
       /** The broadcast that the pair was decoded from. */
@@ -112,7 +124,7 @@ export type KvOutcome =
 
 /** Everything that the machine asks for or reports, in the order in which a driver must handle it. */
 export type KvEffect =
-  | { readonly kind: 'broadcast'; readonly item: KvBroadcast }
+  | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
   /** The result of a pair; the last effect of a `remote-pair`. */
   | {

@@ -386,7 +386,7 @@ export class KvMachine {
       const { type, version, deletedAt } = entry
       const part = type.writtenAfter && deletedAt === NEVER ? { type, state: change } : undefined
       const item = { key, names, version, class: broadcastClass, payload, part } // mutant: spread-change
-      this.#effects.push({ kind: 'broadcast', item })
+      this.#effects.push({ kind: 'broadcast', item, source: received ? (received.source ?? 'unrouted') : 'local' })
     }
     return { outcome, change }
   }

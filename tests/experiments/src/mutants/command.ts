@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util'
 import { build, type Plugin } from 'esbuild'
 import { UsageError } from '../command-line/usage-error.ts'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
+import { disseminationMutants } from '../dissemination/mutants.ts'
 import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
@@ -15,7 +16,7 @@ import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, messaging or leases (machine)
+  --of WHAT     machine, store, dissemination, messaging or leases (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -36,6 +37,11 @@ interface Target {
 const targets = {
   machine: { mutants, sources: 'packages/membership/src', search: 'mutants/member-search.ts' },
   store: { mutants: storeMutants, sources: 'packages/kv/src', search: 'kv/mutant-search.ts' },
+  dissemination: {
+    mutants: disseminationMutants,
+    sources: 'packages/kv/src',
+    search: 'dissemination/mutant-search.ts',
+  },
   messaging: {
     mutants: messagingMutants,
     sources: 'packages/messaging/src',

@@ -1,6 +1,5 @@
 // Changes between stores that have connections to each other arrive at once, everywhere, and once.
 import { describe, expect, it } from 'vitest'
-import { MAX_DIRECT_MEMBERS } from '../src/peers/peer-stores.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
 import { mapType } from './machine-peer.ts'
@@ -108,7 +107,7 @@ describe('a change', () => {
   })
 
   it('is passed on in a large cluster, in which each member has connections to some', async () => {
-    const count = 2 * MAX_DIRECT_MEMBERS
+    const count = 128
     const network = new PeerNetwork()
     network.neighbours = 10
     const stores = Array.from({ length: count }, (_, index) => network.add(`m${index}`))

@@ -1,0 +1,178 @@
+/**
+ * Broadcast over the overlay (El-Ansary et al., 2003). The sender of a batch splits a range of member names among its peers in that range,
+ * and each of them does the same with its part. So each member gets the batch once, and somebody is responsible for each member even where
+ * views differ. A relay reports when it has dealt with its range; otherwise the sender gives the range to another member.
+ */
+import { encodeBatch, type ReceiptMessage } from './messages.ts'
+import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
+import type { PeerLinks } from './peer-links.ts'
+
+/** Members that get a batch one by one, in a range without a relay. Gossip covers the others. */
+export const MAX_LEAVES = 64
+/** How often one member hands a range to another relay. Gossip covers it after that. */
+export const MAX_REROUTES = 3
+/** A batch of this size stays in flight until it is merged, which applies backpressure to the sender. */
+const LARGE_BATCH_BYTES = 16 * 1024
+
+/** Pairs to be sent, and who is told what became of them. */
+export interface Batch {
+  /** In the layout of a full state. */
+  readonly pairs: Uint8Array
+  /** False: nobody is responsible for other members, so that the recipients treat the pairs as gossip. */
+  readonly isRouted: boolean
+  /** Asks each direct recipient for a receipt, and gets it; `undefined`: none arrived. */
+  readonly onReceipt?: ((member: string, receipt: ReceiptMessage | undefined) => void) | undefined
+  /** A member, or some members if none is named, may not get the batch in time. */
+  readonly onUnreached?: ((member?: string) => void) | undefined
+  /** Every member in the range has the batch, or `onUnreached` was called for it. */
+  readonly onRouted?: (() => void) | undefined
+  /** Nothing of the batch is in flight any more. */
+  readonly onEnd?: (() => void) | undefined
+}
+
+/** The progress of one batch at this member. */
+interface Broadcast {
+  readonly batch: Batch
+  readonly recipients: Set<string>
+  /** Deliveries that have neither ended nor become overdue. */
+  awaitedCount: number
+  inFlightCount: number
+}
+
+/** A relay that was given a range and did not report. */
+interface Reroute {
+  readonly failed: string
+  readonly count: number
+}
+
+export class BroadcastTree {
+  readonly #links: PeerLinks
+  readonly #hasName: boolean
+  #lastReceipt = 0
+
+  /** `hasName`: the store knows the name of its member. Without it there are no ranges, and every recipient is a leaf. */
+  constructor(links: PeerLinks, hasName: boolean) {
+    this.#links = links
+    this.#hasName = hasName
+  }
+
+  /** Sends a batch to all members in some spans of the current overlay. Returns those that get it directly from here. */
+  broadcast(batch: Batch, spans: readonly Span[]): ReadonlySet<string> {
+    const { overlay } = this.#links
+    return this.#run(batch, (broadcast) => {
+      for (const span of spans) this.#route(broadcast, overlay, span)
+    })
+  }
+
+  /** Sends a batch to the named members only. Returns those that it was queued for. */
+  sendTo(batch: Batch, members: readonly string[]): ReadonlySet<string> {
+    return this.#run(batch, (broadcast) => this.#sendToLeaves(broadcast, members))
+  }
+
+  #run(batch: Batch, send: (broadcast: Broadcast) => void): ReadonlySet<string> {
+    // Counted from one, so that no callback comes before all deliveries have begun.
+    const broadcast: Broadcast = { batch, recipients: new Set(), awaitedCount: 1, inFlightCount: 1 }
+    send(broadcast)
+    stopAwaiting(broadcast)
+    endDelivery(broadcast)
+    return broadcast.recipients
+  }
+
+  #route(broadcast: Broadcast, overlay: Overlay, span: Span, reroute?: Reroute): void {
+    const relays = this.#relaysIn(overlay, span, reroute)
+    if (relays.length === 0) return this.#sendToLeaves(broadcast, overlay.members.slice(span.start, span.end), reroute)
+    for (const [index, position] of relays.entries()) {
+      const member = overlay.members[position]!
+      const next = relays[index + 1]
+      // Members between two relays belong to the first one, and those before all relays, too.
+      const from = index === 0 ? span.from : member // mutant: range-start
+      const to = next === undefined ? span.to : overlay.members[next]!
+      const size = (next ?? span.end) - (index === 0 ? span.start : position)
+      const range: NameRange = { from, to }
+      const onOverdue = (isAcknowledged: boolean): void => {
+        if (!isAcknowledged) broadcast.batch.onUnreached?.(member) // mutant: unacknowledged
+        const current = this.#links.overlay
+        const again = { failed: member, count: (reroute?.count ?? 0) + 1 }
+        for (const rest of current.spans(range)) this.#route(broadcast, current, rest, again) // mutant: reroute
+      }
+      const relayHops = size > 1 ? hopsFor(size - 1) : 0 // mutant: await-relay
+      if (!this.#deliver(broadcast, member, { range, relayHops, onOverdue })) onOverdue(false)
+    }
+  }
+
+  /** Positions of the peers in a span that can take a part of it, or else of the first member that may be able to. */
+  #relaysIn({ members, peers }: Overlay, { start, end }: Span, reroute: Reroute | undefined): number[] {
+    if (!this.#hasName || (reroute?.count ?? 0) > MAX_REROUTES) return []
+    const mayRelay = (position: number): boolean => {
+      const member = members[position]!
+      const link = this.#links.find(member)
+      const isHealthy = link === undefined || (link.isUsable && !link.isStalled && link.canRelay !== false)
+      return isHealthy && member !== reroute?.failed
+    }
+    const relays = peers.filter((position) => position >= start && position < end && mayRelay(position))
+    for (let position = start; relays.length === 0 && position < end; position++)
+      if (mayRelay(position)) relays.push(position)
+    return relays
+  }
+
+  #sendToLeaves(broadcast: Broadcast, members: readonly string[], reroute?: Reroute): void {
+    const { onUnreached } = broadcast.batch
+    if (members.length > MAX_LEAVES) onUnreached?.()
+    for (const member of members.slice(0, MAX_LEAVES)) {
+      if (member === reroute?.failed) continue
+      // A stalled member still gets its copy, since it may only be paused, and gossip cannot carry as much.
+      const isStalled = this.#links.find(member)?.isStalled
+      const onOverdue = isStalled ? undefined : (isAcknowledged: boolean) => isAcknowledged || onUnreached?.(member)
+      const isSent = this.#deliver(broadcast, member, { relayHops: 0, onOverdue, isOverdue: isStalled })
+      if (isStalled || !isSent) onUnreached?.(member) // mutant: unreachable-leaf
+    }
+  }
+
+  #deliver(broadcast: Broadcast, member: string, options: DeliveryOptions): boolean {
+    const { range, relayHops, onOverdue, isOverdue } = options
+    const { pairs, isRouted, onReceipt } = broadcast.batch
+    const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
+    if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % 0xffff_fffe) + 1
+    const receipt = wantsReceipt ? this.#lastReceipt : 0
+    let isAwaited = !isOverdue
+    const finishWaiting = (): void => {
+      if (isAwaited) stopAwaiting(broadcast)
+      isAwaited = false
+    }
+    const isSent = this.#links.send(member, {
+      payload: encodeBatch(pairs, { isWhole: false, isRouted, receipt, range }),
+      receipt,
+      relayHops,
+      onOverdue: (isAcknowledged) => {
+        onOverdue?.(isAcknowledged)
+        finishWaiting()
+      },
+      onEnd: (answer) => {
+        onReceipt?.(member, answer)
+        finishWaiting()
+        endDelivery(broadcast)
+      },
+    })
+    if (!isSent) return false
+    broadcast.recipients.add(member)
+    broadcast.inFlightCount++
+    if (isAwaited) broadcast.awaitedCount++
+    return true
+  }
+}
+
+interface DeliveryOptions {
+  readonly range?: NameRange
+  readonly relayHops: number
+  readonly onOverdue?: ((isAcknowledged: boolean) => void) | undefined
+  /** The fallback has begun already, so that the report of this relay need not wait. */
+  readonly isOverdue?: boolean | undefined
+}
+
+function stopAwaiting(broadcast: Broadcast): void {
+  if (--broadcast.awaitedCount === 0) broadcast.batch.onRouted?.()
+}
+
+function endDelivery(broadcast: Broadcast): void {
+  if (--broadcast.inFlightCount === 0) broadcast.batch.onEnd?.()
+}

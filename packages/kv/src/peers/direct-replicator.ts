@@ -1,0 +1,242 @@
+/**
+ * Replication over connections that stay open. It wires together the links, dissemination and anti-entropy of one store, and dispatches the
+ * messages of other stores. Members without such connections are reached by gossip and push/pull, as those of memberlist.
+ */
+import { Driver, whenAborted } from '@hearsay/runtime'
+import type { KvHost, KvPeers } from '../delegate.ts'
+import type { Counters } from '../metrics.ts'
+import type { KvBroadcast } from '../replication/inputs-effects.ts'
+import type { KvSystem } from '../system.ts'
+import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
+import { Dissemination, type OnSettled } from './dissemination.ts'
+import {
+  decodeStoreMessage,
+  encodeStoreMessage,
+  MAX_PAIR_BYTES,
+  type PairsMessage,
+  type StoreMessage,
+} from './messages.ts'
+import { PeerLinks } from './peer-links.ts'
+
+/** An encoded pair that members may have. */
+export interface AskedPair {
+  readonly key: string
+  readonly codecId: string
+  readonly payload: Uint8Array
+}
+
+/** What a {@link DirectReplicator} needs of its store. */
+export interface DirectReplicatorOptions {
+  readonly host: KvHost
+  readonly peers: KvPeers
+  readonly system: KvSystem
+  readonly sliceMs: number
+  readonly counters: Counters
+  readonly store: ComparedStore
+  readonly maySend: (codecId: string) => boolean
+  /** Merges what came from a member. The bytes are kept. */
+  readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
+  /** Resolves when everything that was received so far is merged. */
+  readonly idle: () => Promise<void>
+  /** Queues a change for gossip. */
+  readonly gossip: (change: KvBroadcast) => void
+}
+
+export class DirectReplicator {
+  readonly dissemination: Dissemination
+  readonly #options: DirectReplicatorOptions
+  readonly #links: PeerLinks
+  readonly #comparisons: AntiEntropy
+  readonly #comparisonDriver: Driver<ComparisonInput, ComparisonEffect>
+  /** Members for which changes were dropped, until a comparison finds no difference. */
+  readonly #behind = new Set<string>()
+  readonly #whenSent = new Set<() => void>()
+  #isWorking = false
+  #isClosed = false
+
+  constructor(options: DirectReplicatorOptions) {
+    this.#options = options
+    const { system, store, counters } = options
+    this.#comparisons = new AntiEntropy({ store, random: system.random })
+    this.#comparisonDriver = new Driver<ComparisonInput, ComparisonEffect>(
+      {
+        handle: (input, now) => this.#comparisons.handle(input, now, system.wallNow()),
+        nextDeadline: () => this.#comparisons.nextDeadline(),
+      },
+      { perform: (effect) => this.#performComparison(effect), afterEffects: () => this.#work() },
+      system,
+    )
+    this.#links = new PeerLinks({
+      ...options,
+      transmit: (member, payload) => this.#transmit(member, payload),
+      onConnected: (added) => this.#connected(added),
+      onOverflow: (member) => {
+        counters.peerChangesForgotten++
+        this.#behind.add(member)
+        this.#comparisonDriver.input({ kind: 'lost', member })
+      },
+    })
+    this.dissemination = new Dissemination({
+      ...options,
+      links: this.#links,
+      scheduleAntiEntropy: () => this.#comparisonDriver.input({ kind: 'learned' }),
+      onProgress: () => this.#checkSent(),
+    })
+  }
+
+  /** The names that `KvPeers` has have changed. */
+  membersChanged(): void {
+    this.#links.membersChanged()
+  }
+
+  /** Whether a member is expected to get every change over connections, from this member or through relays. */
+  isReplicatedDirectly(member: string): boolean {
+    const links = this.#links
+    if (this.dissemination.hasOversizedValue || !links.overlay.has(member)) return false
+    return links.find(member)?.isUsable ?? !links.hasGossipOnlyMember
+  }
+
+  /** Asks members to confirm that they have merged a pair. */
+  ask(members: readonly string[], pair: AskedPair, onSettled: OnSettled): void {
+    if (this.#options.maySend(pair.codecId) && pair.payload.length <= MAX_PAIR_BYTES)
+      this.dissemination.ask(members, pair, onSettled)
+  }
+
+  /** Takes a message of a member. It is lent. */
+  received(payload: Uint8Array, member: string): void {
+    const { counters } = this.#options
+    // The greeting of a release that does not relay.
+    if (payload.length === 0) return this.#links.greetedBy(member, false)
+    counters.peerMessagesReceived++
+    counters.peerMessagesReceivedBytes += payload.length
+    let message: StoreMessage | undefined
+    try {
+      message = decodeStoreMessage(payload)
+    } catch {
+      counters.peerMessagesInvalid++
+      return
+    }
+    if (message === undefined) counters.peerMessagesInvalid++
+    else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
+    else if ('receipt' in message) this.#links.receiptArrived(member, message)
+    else this.#comparisonDriver.input({ kind: 'message', member, message })
+  }
+
+  /** Resolves when none of the local changes so far is queued or in flight, or the signal aborts. True: none is, and none was dropped. */
+  async flushed(signal?: AbortSignal): Promise<boolean> {
+    const { dissemination } = this
+    const count = dissemination.localCount
+    if (!dissemination.hasSent(count) && !signal?.aborted && !this.#isClosed)
+      await new Promise<void>((resolve) => {
+        const end = (): void => {
+          this.#whenSent.delete(check)
+          dissemination.isFlushing = this.#whenSent.size > 0
+          stopListening?.()
+          resolve()
+        }
+        const check = (): void => {
+          if (dissemination.hasSent(count) || this.#isClosed) end()
+        }
+        const stopListening = signal && whenAborted(signal, end)
+        this.#whenSent.add(check)
+        dissemination.isFlushing = true
+      })
+    return dissemination.hasSent(count) && this.#behind.size === 0
+  }
+
+  /** Keys on which this store and another one cannot agree. */
+  get disagreementCount(): number {
+    return this.#comparisons.disagreementCount
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#links.close()
+    this.dissemination.close()
+    this.#comparisonDriver.stop()
+    this.#checkSent()
+  }
+
+  #checkSent(): void {
+    for (const check of this.#whenSent) check()
+  }
+
+  #connected(added: string | undefined): void {
+    for (const member of this.#behind) if (!this.#links.find(member)) this.#behind.delete(member)
+    this.#comparisonDriver.input({ kind: 'members', names: this.#links.connected() })
+    if (added !== undefined) this.dissemination.connected(added)
+  }
+
+  /** Forwards the pairs first, so that merging them here does not delay other members. The receipt is sent when both are done. */
+  #takePairs(message: PairsMessage, member: string): void {
+    const { pairs, range, receipt } = message
+    if (pairs.length === 0 && range !== undefined) this.#links.greetedBy(member, true)
+    const afterMerge: (() => void)[] = []
+    let refused: readonly number[] | undefined
+    const whenMerged = (run: () => void): void => void (refused ? run() : afterMerge.push(run))
+    const answer = (kind: 'receipt' | 'relayed'): void =>
+      whenMerged(() => {
+        if (receipt > 0) this.#post(member, encodeStoreMessage({ kind, receipt, refused: refused! }))
+      })
+    if (!this.dissemination.relay(message, whenMerged, () => answer('relayed'))) answer('receipt')
+    this.#options.merge(message, member, (positions) => {
+      refused = positions
+      for (const run of afterMerge) run()
+    })
+  }
+
+  #transmit(member: string, payload: Uint8Array): Promise<void> {
+    const { counters, peers } = this.#options
+    counters.peerMessagesSent++
+    counters.peerMessagesSentBytes += payload.length
+    return peers.send(member, payload)
+  }
+
+  /** Sends a message outside of the send window, and tells what became of it. */
+  #post(member: string, payload: Uint8Array, onEnd?: (kind: 'confirmed' | 'failed') => void): void {
+    if (this.#isClosed) return
+    this.#transmit(member, payload).then(
+      () => onEnd?.('confirmed'),
+      () => onEnd?.('failed'),
+    )
+  }
+
+  #performComparison(effect: ComparisonEffect): void {
+    const { counters } = this.#options
+    switch (effect.kind) {
+      case 'send': {
+        const { member, payload } = effect
+        return this.#post(member, payload, (kind) => this.#comparisonDriver.input({ kind, member, payload }))
+      }
+      case 'compared':
+        counters.comparisons++
+        counters.comparedDifferences += effect.differences
+        if (effect.differences === 0) this.#behind.delete(effect.member)
+        else if (this.#behind.has(effect.member)) this.#comparisonDriver.input({ kind: 'lost', member: effect.member })
+        return
+      case 'repaired':
+        counters.repairedPairs += effect.count
+        return
+      case 'too-large':
+        this.dissemination.hasOversizedValue = true
+        return
+    }
+  }
+
+  /** Does the work of comparisons in slices, after what has arrived is merged. */
+  #work(): void {
+    if (this.#isWorking || !this.#comparisons.isWorking) return
+    this.#isWorking = true
+    void this.#options.idle().then(() => this.#slice())
+  }
+
+  #slice(): void {
+    if (this.#isClosed) return
+    const { system, sliceMs } = this.#options
+    const until = system.now() + sliceMs
+    do this.#comparisonDriver.input({ kind: 'work' })
+    while (this.#comparisons.isWorking && system.now() < until)
+    if (this.#comparisons.isWorking) return system.afterIo(() => this.#slice())
+    this.#isWorking = false
+  }
+}

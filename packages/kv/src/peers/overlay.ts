@@ -1,0 +1,97 @@
+/**
+ * Peer selection. Members form a circle in the order of their names. Each member keeps connections to its nearest neighbours and to a few
+ * members at growing distances, so that both its connections and the hops of a broadcast grow with the logarithm of the cluster size.
+ */
+
+/** Successors, and as many predecessors, that are peers. In a cluster of up to 33 members, every member is a peer of every other one. */
+export const NEIGHBOURS = 16
+/** Distant peers are at 2, 3 and 4 times a step that begins at {@link NEIGHBOURS} and grows by this factor. */
+const RADIX = 4
+
+/** The names from `from` up to but excluding `to`. The range wraps around when `to` sorts before `from`. */
+export interface NameRange {
+  readonly from: string
+  readonly to: string
+}
+
+/** A range that does not contain the local member, with the positions of its members in {@link Overlay.members}. */
+export interface Span extends NameRange {
+  readonly start: number
+  readonly end: number
+}
+
+/** One member's view of the circle. It is immutable: a change of membership makes a new one. */
+export class Overlay {
+  /** The other members, beginning with the successor of the local one. */
+  readonly members: readonly string[]
+  /** Positions in {@link members} of the selected peers, ascending. */
+  readonly peers: readonly number[]
+  /** All other members. */
+  readonly everyone: Span
+  readonly #self: string
+
+  /** Distant peers of the `previous` view are kept where they still fit, since otherwise each join would replace connections everywhere. */
+  constructor(self: string, others: readonly string[], previous?: Overlay) {
+    this.#self = self
+    const sorted = [...others].sort()
+    this.members = [...sorted.filter((name) => name > self), ...sorted.filter((name) => name < self)]
+    this.everyone = { from: `${self}\0`, to: self, start: 0, end: this.members.length }
+    const kept = previous?.peerNames().flatMap((name) => (this.has(name) ? [this.#position(name)] : []))
+    this.peers = selectPeers(this.members.length, kept ?? [])
+  }
+
+  has(member: string): boolean {
+    return this.members[this.#position(member)] === member
+  }
+
+  peerNames(): string[] {
+    return this.peers.map((position) => this.members[position]!)
+  }
+
+  /** Splits a range at the local member. Every hop of a broadcast thereby removes a member from the range, so forwarding cannot loop. */
+  spans({ from, to }: NameRange): Span[] {
+    const { everyone } = this
+    const [start, end] = [this.#position(from), this.#position(to)]
+    const spans = this.#precedes(to, from)
+      ? [
+          { from: everyone.from, to, start: 0, end },
+          { from, to: everyone.to, start, end: everyone.end },
+        ]
+      : [{ from, to, start, end }]
+    return spans.filter((span) => span.start < span.end)
+  }
+
+  /** The position of the first member that does not precede `name`. */
+  #position(name: string): number {
+    let [low, high] = [0, this.members.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (this.#precedes(this.members[middle]!, name)) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+
+  /** The order of the circle, in which the local member comes last. */
+  #precedes(a: string, b: string): boolean {
+    const isAfterSelf = a > this.#self
+    return isAfterSelf === b > this.#self ? a < b : isAfterSelf
+  }
+}
+
+/** Hops that a relay needs to reach a span of `size` members. */
+export const hopsFor = (size: number): number => (size <= NEIGHBOURS ? 1 : 1 + hopsFor(size / RADIX))
+
+function selectPeers(count: number, kept: readonly number[]): number[] {
+  const firstPredecessor = Math.max(NEIGHBOURS, count - NEIGHBOURS)
+  const peers: number[] = []
+  for (let position = 0; position < Math.min(count, NEIGHBOURS); position++) peers.push(position)
+  for (let step = NEIGHBOURS; 2 * step <= firstPredecessor; step *= RADIX)
+    for (let ideal = 2 * step - 1; ideal < Math.min(RADIX * step, firstPredecessor); ideal += step) {
+      const fits = (position: number): boolean => Math.abs(position - ideal) < step / 2 && position < firstPredecessor
+      const position = kept.find((each) => fits(each) && each > peers.at(-1)!) ?? ideal // mutant: keep-distant-peers
+      peers.push(position)
+    }
+  for (let position = firstPredecessor; position < count; position++) peers.push(position)
+  return peers
+}

@@ -1,0 +1,220 @@
+/**
+ * The state of replication to one member: a send window, an acknowledgement timeout that adapts to the round-trip time, and what is known
+ * about the member's ability to relay. The owner supplies the time and does the I/O.
+ */
+import { Fifo } from '@hearsay/runtime'
+import type { ReceiptMessage } from './messages.ts'
+
+/** Bytes in flight to one member. A batch is in flight until it is acknowledged and, if it asks for a receipt, merged. */
+export const MAX_IN_FLIGHT_BYTES = 512 * 1024
+/** Bytes of batches that wait for one member. Further ones are dropped, and anti-entropy repairs the member. */
+export const MAX_QUEUED_BYTES = 4 * 1024 * 1024
+/** Memory of a queued batch besides its payload. */
+const DELIVERY_OVERHEAD_BYTES = 256
+/** Shortest acknowledgement timeout. It is below the interval of gossip, so that the fallback starts within the first gossip round. */
+export const MIN_ACK_TIMEOUT_MS = 75
+const MAX_ACK_TIMEOUT_MS = 2000
+/** A batch gets one more millisecond for so many bytes, since gossip could not carry it faster than that. */
+const GOSSIP_BYTES_PER_MS = 50
+/** A batch that is still in flight after this time counts as lost. */
+const DELIVERY_TIMEOUT_MS = 15_000
+
+/** One message for one member. */
+export interface Delivery {
+  readonly payload: Uint8Array
+  /** The number of the receipt to wait for; 0: the acknowledgement is enough. */
+  readonly receipt: number
+  /** Hops that the member needs to reach its range; 0: it has nobody to relay to. */
+  readonly relayHops: number
+  /** The member, or its range, may not get the message in time. Called at most once, and before {@link onEnd}. */
+  readonly onOverdue?: ((isAcknowledged: boolean) => void) | undefined
+  /** Called once when nothing more is awaited, with the receipt if one arrived. */
+  readonly onEnd?: ((receipt: ReceiptMessage | undefined) => void) | undefined
+}
+
+/** A delivery in the queue of a link, or in flight. */
+export interface Pending {
+  readonly delivery: Delivery
+  sentAt: number
+  isAcknowledged: boolean
+  isOverdue: boolean
+}
+
+/** `new`: nothing was acknowledged yet. `unsupported`: the member speaks only memberlist's protocol. */
+export type LinkStatus = 'new' | 'up' | 'down' | 'unsupported'
+
+export class PeerLink {
+  readonly member: string
+  status: LinkStatus = 'new'
+  /** An acknowledgement is overdue. */
+  isStalled = false
+  /** Whether the member accepts a range; `undefined`: that is not known yet. */
+  canRelay: boolean | undefined
+  readonly #transmit: (pending: Pending) => void
+  #queue = new Fifo<Pending>()
+  #queuedBytes = 0
+  readonly #inFlight = new Set<Pending>()
+  #inFlightBytes = 0
+  /** When the oldest watched delivery was answered. The timeout of the next one runs from here, so that a backlog alone is no stall. */
+  #progressAt = 0
+  #sampledAt = 0
+  #smoothedRttMs = 0
+  #rttVariationMs = 0
+
+  /** `transmit` sends a payload, and leads to {@link acknowledged} or {@link fail} later. */
+  constructor(member: string, transmit: (pending: Pending) => void) {
+    this.member = member
+    this.#transmit = transmit
+  }
+
+  /** Whether it makes sense to send. */
+  get isUsable(): boolean {
+    return this.status === 'up' || this.status === 'new'
+  }
+
+  get isBusy(): boolean {
+    return this.#inFlight.size > 0
+  }
+
+  /** False: the queue is full, and the delivery was dropped without a callback. */
+  send(delivery: Delivery, now: number): boolean {
+    if (this.#queuedBytes > 0 && this.#queuedBytes + sizeOf(delivery) > MAX_QUEUED_BYTES) return false
+    this.#queue.push({ delivery, sentAt: now, isAcknowledged: false, isOverdue: false })
+    this.#queuedBytes += sizeOf(delivery)
+    this.#fillWindow(now)
+    return true
+  }
+
+  isInFlight(pending: Pending): boolean {
+    return this.#inFlight.has(pending)
+  }
+
+  acknowledged(pending: Pending, now: number): void {
+    // The first round trip includes the handshake.
+    if (this.status === 'up') this.#sampleRtt(pending.sentAt, now)
+    this.status = 'up'
+    this.isStalled = false
+    if (!this.#inFlight.has(pending)) return
+    if (pending === this.#watched() && pending.delivery.relayHops === 0) this.#progressAt = now
+    pending.isAcknowledged = true
+    if (pending.delivery.receipt === 0) this.#end(pending, undefined, now)
+  }
+
+  receiptArrived(receipt: ReceiptMessage, now: number): void {
+    if (receipt.kind === 'relayed') this.canRelay = true
+    for (const pending of this.#inFlight) {
+      if (pending.delivery.receipt !== receipt.receipt || receipt.receipt === 0) continue
+      if (pending === this.#watched()) this.#progressAt = now
+      pending.isAcknowledged = true
+      if (pending.delivery.relayHops > 0 && receipt.kind !== 'relayed') {
+        this.canRelay = false
+        overdue(pending) // mutant: range-declined
+      }
+      return this.#end(pending, receipt, now)
+    }
+  }
+
+  /** When {@link expire} has something to do; `Infinity`: nothing is in flight. */
+  get deadline(): number {
+    const [oldest] = this.#inFlight
+    return Math.min(
+      this.#overdueAt(this.#watched()),
+      (oldest?.sentAt ?? Number.POSITIVE_INFINITY) + DELIVERY_TIMEOUT_MS,
+    )
+  }
+
+  /** Handles the timeouts that are due. `lost`: the caller has to {@link fail} the link. */
+  expire(now: number): 'overdue' | 'lost' | undefined {
+    for (const pending of this.#inFlight) {
+      if (pending.sentAt + DELIVERY_TIMEOUT_MS > now) break
+      if (!pending.isAcknowledged) return 'lost'
+      if (pending.delivery.relayHops > 0) overdue(pending)
+      this.#end(pending, undefined, now)
+    }
+    const watched = this.#watched()
+    if (watched === undefined || this.#overdueAt(watched) > now) return undefined
+    if (watched.isAcknowledged) this.canRelay = false
+    else this.isStalled = true
+    for (const pending of [...this.#inFlight, ...this.#queued()])
+      if (pending.delivery.relayHops > 0 || (this.isStalled && !pending.isAcknowledged)) overdue(pending)
+    return 'overdue'
+  }
+
+  /** Gives up everything that is queued or in flight. */
+  fail(status: 'down' | 'unsupported'): void {
+    const lost = [...this.#inFlight, ...this.#queued()]
+    this.status = status
+    this.isStalled = false
+    this.canRelay = undefined
+    this.#inFlight.clear()
+    this.#queue = new Fifo()
+    this.#inFlightBytes = this.#queuedBytes = 0
+    for (const pending of lost) {
+      overdue(pending) // mutant: link-failed
+      pending.delivery.onEnd?.(undefined)
+    }
+  }
+
+  #queued(): Pending[] {
+    const all = Array.from({ length: this.#queue.length }, () => this.#queue.shift()!)
+    for (const pending of all) this.#queue.push(pending)
+    return all
+  }
+
+  /** The oldest delivery whose acknowledgement, or whose relay's report, is awaited and not overdue. */
+  #watched(): Pending | undefined {
+    for (const pending of this.#inFlight)
+      if (!pending.isOverdue && (!pending.isAcknowledged || pending.delivery.relayHops > 0)) return pending
+    return undefined
+  }
+
+  #overdueAt(pending: Pending | undefined): number {
+    if (pending === undefined) return Number.POSITIVE_INFINITY
+    const { payload, relayHops } = pending.delivery
+    const timeoutMs = Math.min(MAX_ACK_TIMEOUT_MS, this.#ackTimeoutMs + payload.length / GOSSIP_BYTES_PER_MS)
+    // A relay reports only after its own timeouts, so it gets one more for each hop below it.
+    const hops = pending.isAcknowledged ? 1 + relayHops : 1
+    return Math.max(pending.sentAt, this.#progressAt) + hops * timeoutMs // mutant: ack-timeout
+  }
+
+  /** As TCP's retransmission timeout (RFC 6298). */
+  get #ackTimeoutMs(): number {
+    return Math.min(MAX_ACK_TIMEOUT_MS, Math.max(MIN_ACK_TIMEOUT_MS, this.#smoothedRttMs + 4 * this.#rttVariationMs))
+  }
+
+  /** One sample per round trip, and a bounded one, so that a single long pause does not slow the detection of stalls for minutes. */
+  #sampleRtt(sentAt: number, now: number): void {
+    if (sentAt < this.#sampledAt) return
+    this.#sampledAt = now
+    const rttMs = Math.min(now - sentAt, 2 * this.#ackTimeoutMs)
+    this.#rttVariationMs += (Math.abs(this.#smoothedRttMs - rttMs) - this.#rttVariationMs) / 4
+    this.#smoothedRttMs += (rttMs - this.#smoothedRttMs) / 8
+  }
+
+  #end(pending: Pending, receipt: ReceiptMessage | undefined, now: number): void {
+    // A callback may have failed the link meanwhile.
+    if (!this.#inFlight.delete(pending)) return
+    this.#inFlightBytes -= sizeOf(pending.delivery)
+    pending.delivery.onEnd?.(receipt)
+    this.#fillWindow(now)
+  }
+
+  #fillWindow(now: number): void {
+    while (this.#inFlightBytes < MAX_IN_FLIGHT_BYTES && this.#queue.length > 0) {
+      const pending = this.#queue.shift()!
+      this.#queuedBytes -= sizeOf(pending.delivery)
+      this.#inFlightBytes += sizeOf(pending.delivery)
+      pending.sentAt = now
+      this.#inFlight.add(pending)
+      this.#transmit(pending)
+    }
+  }
+}
+
+const sizeOf = ({ payload }: Delivery): number => payload.length + DELIVERY_OVERHEAD_BYTES
+
+function overdue(pending: Pending): void {
+  if (pending.isOverdue) return
+  pending.isOverdue = true
+  pending.delivery.onOverdue?.(pending.isAcknowledged)
+}

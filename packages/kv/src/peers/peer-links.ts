@@ -1,0 +1,291 @@
+/** The links of a store to other members: it follows membership, greets the selected peers, retries them with backoff, and runs the timeouts. */
+import type { KvHost, KvPeers } from '../delegate.ts'
+import type { Counters } from '../metrics.ts'
+import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
+import { GREETING, type ReceiptMessage } from './messages.ts'
+import { Overlay } from './overlay.ts'
+import { type Delivery, MIN_ACK_TIMEOUT_MS, PeerLink, type Pending } from './peer-link.ts'
+
+/** Membership changes that arrive within this time select peers once. */
+const SELECTION_DELAY_MS = 10
+/** The member with the greater name waits this long before it greets, so that two members do not dial each other at the same time. */
+const SECOND_GREETER_DELAY_MS = 500
+/** Backoff for a peer that cannot be reached or has stopped relaying. It doubles with each attempt. */
+const FIRST_RETRY_MS = 1000
+const MAX_RETRY_MS = 30_000
+/** A peer that only gossips, or does not relay, is greeted again after this time, since it may have been upgraded in place. */
+const UPGRADE_CHECK_MS = 300_000
+/** A live member that is unreachable for so long is reported. A crashed one is declared dead sooner. */
+const REPORT_AFTER_MS = 30_000
+
+export interface PeerLinksOptions {
+  readonly host: KvHost
+  readonly peers: KvPeers
+  readonly system: KvSystem
+  readonly counters: Counters
+  /** Sends a message, and resolves when it is acknowledged. */
+  readonly transmit: (member: string, payload: Uint8Array) => Promise<void>
+  /** The result of {@link PeerLinks.connected} has changed. `added` is the member that was added, if any. */
+  readonly onConnected: (added?: string) => void
+  /** The queue of a member was full, and a batch was dropped. */
+  readonly onOverflow: (member: string) => void
+}
+
+/** When to greet a link next. */
+interface Retry {
+  /** `Infinity`: no greeting is planned. */
+  at: number
+  attempts: number
+  failingSince: number | undefined
+}
+
+export class PeerLinks {
+  readonly #options: PeerLinksOptions
+  readonly #system: KvSystem
+  readonly #links = new Map<string, { readonly link: PeerLink; readonly retry: Retry }>()
+  /** Links with something in flight. */
+  readonly #busy = new Set<PeerLink>()
+  #overlay: Overlay
+  #isStale = true
+  #unsupportedCount = 0
+  readonly #greetings: Alarm
+  readonly #timeouts: Alarm
+  /** The last check of timeouts was put off, because this process was paused. */
+  #wasPostponed = false
+  #isClosed = false
+
+  constructor(options: PeerLinksOptions) {
+    const { system, host } = options
+    this.#options = options
+    this.#system = system
+    this.#overlay = new Overlay(host.name ?? '', [])
+    this.#greetings = new Alarm(system, () => this.#greetPeers())
+    // Node runs timers before it reads sockets, and an acknowledgement may be waiting there.
+    this.#timeouts = new Alarm(system, (lateMs) => system.afterIo(() => this.#checkTimeouts(lateMs)))
+    this.membersChanged()
+  }
+
+  membersChanged(): void {
+    this.#isStale = true
+    if (!this.#isClosed) this.#greetings.setBy(this.#system.now() + SELECTION_DELAY_MS)
+  }
+
+  /** The current view. */
+  get overlay(): Overlay {
+    if (this.#isStale) this.#refresh()
+    return this.#overlay
+  }
+
+  /** Whether some member is known to get changes only by gossip. */
+  get hasGossipOnlyMember(): boolean {
+    return this.overlay.members.length < this.#options.host.memberCount() - 1 || this.#unsupportedCount > 0
+  }
+
+  /** Members that acknowledged the last message, or have not failed since. */
+  connected(): string[] {
+    return [...this.#links.values()].filter(({ link }) => link.status === 'up').map(({ link }) => link.member)
+  }
+
+  /** The link to a member that is a selected peer, or that something was sent to. */
+  find(member: string): PeerLink | undefined {
+    return this.#links.get(member)?.link
+  }
+
+  /**
+   * Queues a delivery, connecting if necessary. False: the member cannot be reached or its queue is full, and no callback of the delivery
+   * is called.
+   */
+  send(member: string, delivery: Delivery): boolean {
+    const known = this.#links.get(member) ?? (this.#overlay.has(member) ? this.#add(member) : undefined)
+    if (known === undefined || this.#isClosed) return false
+    const { link, retry } = known
+    if (link.isUsable) return this.#enqueue(link, delivery)
+    // Only selected peers are retried on a timer; the others when they are needed.
+    if (link.status === 'down' && retry.at <= this.#system.now()) this.#greet(member)
+    return false
+  }
+
+  /** A member has greeted this one, so a connection to it is open. */
+  greetedBy(member: string, canRelay: boolean): void {
+    if (!this.overlay.has(member)) return
+    const { link } = this.#links.get(member) ?? this.#add(member)
+    link.canRelay = canRelay
+    if (link.status !== 'up' && !link.isBusy) this.#greet(member)
+  }
+
+  receiptArrived(member: string, receipt: ReceiptMessage): void {
+    const link = this.find(member)
+    link?.receiptArrived(receipt, this.#system.now())
+    if (link) this.#watch(link)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#greetings.cancel()
+    this.#timeouts.cancel()
+  }
+
+  #refresh(): void {
+    const { host, peers, onConnected } = this.#options
+    this.#isStale = false
+    const overlay = new Overlay(host.name ?? '', peers.names(), this.#overlay)
+    this.#overlay = overlay
+    const gone = [...this.#links.values()].map(({ link }) => link).filter(({ member }) => !overlay.has(member))
+    for (const { member } of gone) this.#links.delete(member)
+    for (const member of overlay.peerNames()) if (!this.#links.has(member)) this.#add(member)
+    for (const link of gone) {
+      this.#busy.delete(link)
+      link.fail('down')
+    }
+    if (gone.length === 0) return
+    this.#countUnsupported()
+    onConnected()
+  }
+
+  #add(member: string): { readonly link: PeerLink; readonly retry: Retry } {
+    const link: PeerLink = new PeerLink(member, (pending) => this.#transmit(link, pending))
+    const delayMs = member < (this.#options.host.name ?? '') ? SECOND_GREETER_DELAY_MS : 0
+    const known = { link, retry: { at: this.#system.now() + delayMs, attempts: 0, failingSince: undefined } }
+    this.#links.set(member, known)
+    return known
+  }
+
+  #greetPeers(): void {
+    for (const member of this.overlay.peerNames()) {
+      const { at } = this.#links.get(member)!.retry
+      if (at <= this.#system.now()) this.#greet(member)
+      else this.#greetings.setBy(at)
+    }
+  }
+
+  /** Opens the connection, and finds out whether the member relays. */
+  #greet(member: string): void {
+    const { link, retry } = this.#links.get(member)!
+    retry.at = Number.POSITIVE_INFINITY
+    if (this.#isClosed || (!link.isUsable && link.isBusy)) return
+    const onEnd = (): void => {
+      if (link.status !== 'up') return
+      // A relay's answer follows, or has arrived with the acknowledgement.
+      link.canRelay ??= false
+      if (!link.canRelay) retry.at = Math.min(retry.at, this.#system.now() + UPGRADE_CHECK_MS)
+      this.#greetings.setBy(retry.at)
+    }
+    this.#enqueue(link, { payload: GREETING, receipt: 0, relayHops: 0, onEnd })
+  }
+
+  #enqueue(link: PeerLink, delivery: Delivery): boolean {
+    if (!link.send(delivery, this.#system.now())) {
+      this.#options.onOverflow(link.member)
+      return false
+    }
+    this.#watch(link)
+    return true
+  }
+
+  #transmit(link: PeerLink, pending: Pending): void {
+    const isCurrent = (): boolean => !this.#isClosed && this.find(link.member) === link
+    this.#options.transmit(link.member, pending.delivery.payload).then(
+      () => {
+        if (isCurrent()) this.#acknowledged(link, pending)
+      },
+      (error: unknown) => {
+        if (isCurrent() && link.isInFlight(pending)) this.#failed(link, error)
+      },
+    )
+  }
+
+  #acknowledged(link: PeerLink, pending: Pending): void {
+    const { status, member } = link
+    link.acknowledged(pending, this.#system.now())
+    this.#watch(link)
+    if (status === 'up') return
+    Object.assign(this.#links.get(member)!.retry, { attempts: 0, failingSince: undefined })
+    if (status === 'unsupported') this.#countUnsupported()
+    this.#options.onConnected(member)
+  }
+
+  #failed(link: PeerLink, error: unknown): void {
+    const { status, member } = link
+    const { code, message = String(error) } = Object(error) as { readonly code?: unknown; readonly message?: string }
+    const { retry } = this.#links.get(member)!
+    const now = this.#system.now()
+    if (code === 'NOT_SUPPORTED') retry.at = now + UPGRADE_CHECK_MS
+    else {
+      retry.at = now + this.#backoffMs(retry.attempts++)
+      retry.failingSince ??= now
+      if (now - retry.failingSince >= REPORT_AFTER_MS) this.#options.peers.onUnreachable?.(member, message)
+    }
+    this.#greetings.setBy(retry.at)
+    link.fail(code === 'NOT_SUPPORTED' ? 'unsupported' : 'down')
+    this.#watch(link)
+    if (status === 'unsupported' || link.status === 'unsupported') this.#countUnsupported()
+    if (status === 'up') this.#options.onConnected()
+  }
+
+  /** With jitter, so that members do not retry in step after an outage. */
+  #backoffMs(attempts: number): number {
+    const delayMs = Math.min(FIRST_RETRY_MS * 2 ** attempts, MAX_RETRY_MS)
+    return delayMs / 2 + randomBelow(delayMs / 2, this.#system.random)
+  }
+
+  #countUnsupported(): void {
+    this.#unsupportedCount = [...this.#links.values()].filter(({ link }) => link.status === 'unsupported').length
+  }
+
+  #watch(link: PeerLink): void {
+    if (link.isBusy) {
+      this.#busy.add(link)
+      if (!this.#isClosed) this.#timeouts.setBy(link.deadline)
+    } else if (this.#busy.delete(link) && this.#busy.size === 0) this.#timeouts.cancel()
+  }
+
+  #checkTimeouts(lateMs: number): void {
+    if (this.#isClosed) return
+    const now = this.#system.now()
+    // During a pause of this process its messages may not have left. They get one more timeout, but not two in a row.
+    this.#wasPostponed = lateMs > MIN_ACK_TIMEOUT_MS / 3 && !this.#wasPostponed
+    if (this.#wasPostponed) return this.#timeouts.setBy(now + MIN_ACK_TIMEOUT_MS)
+    for (const link of [...this.#busy]) {
+      const outcome = link.expire(now)
+      const retry = this.#links.get(link.member)?.retry
+      if (retry === undefined) continue
+      if (outcome === 'lost') this.#failed(link, new Error('a batch of changes was not acknowledged in time'))
+      else if (outcome === 'overdue') {
+        this.#options.counters.peerTimeouts++
+        // A relay that has stopped reporting is used again once it answers a greeting.
+        if (link.canRelay === false) retry.at = Math.min(retry.at, now + FIRST_RETRY_MS)
+        this.#greetings.setBy(retry.at)
+      }
+      this.#watch(link)
+    }
+  }
+}
+
+/** One timer for the earliest of several deadlines. */
+class Alarm {
+  readonly #system: KvSystem
+  readonly #ring: (lateMs: number) => void
+  #at = Number.POSITIVE_INFINITY
+  #disarm: Disarm | undefined
+
+  constructor(system: KvSystem, ring: (lateMs: number) => void) {
+    this.#system = system
+    this.#ring = ring
+  }
+
+  /** Makes the alarm ring at `at`, unless it rings earlier already. */
+  setBy(at: number): void {
+    if (at >= this.#at) return
+    this.cancel()
+    this.#at = at
+    this.#disarm = this.#system.arm(Math.max(0, at - this.#system.now()), () => {
+      this.#at = Number.POSITIVE_INFINITY
+      this.#ring(this.#system.now() - at)
+    })
+  }
+
+  cancel(): void {
+    this.#disarm?.()
+    this.#at = Number.POSITIVE_INFINITY
+  }
+}

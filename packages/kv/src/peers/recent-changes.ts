@@ -1,0 +1,72 @@
+/** Changes that were sent or received over connections in the last seconds and have not been gossiped. */
+import { Fifo } from '@hearsay/runtime'
+import { digestOf } from '../replication/digests.ts'
+import type { KvBroadcast } from '../replication/inputs-effects.ts'
+
+/** How long a change is kept: longer than the timeouts of a broadcast, and than an epidemic needs to reach a member. */
+const RETENTION_MS = 5000
+/** Bytes of changes that are kept. The oldest are forgotten first. */
+export const MAX_RECENT_BYTES = 4 * 1024 * 1024
+/** Memory of a kept change besides its payload. */
+const CHANGE_OVERHEAD_BYTES = 512
+
+interface Recent {
+  readonly at: number
+  readonly sizeBytes: number
+  /** `undefined`: it was taken. */
+  change: KvBroadcast | undefined
+  digest: number | undefined
+}
+
+export class RecentChanges {
+  /** Digests are computed only when gossip arrives, so that a healthy cluster never pays for them. */
+  readonly #unindexed = new Fifo<Recent>()
+  readonly #indexed = new Fifo<Recent>()
+  readonly #byDigest = new Map<number, Recent>()
+  #bytes = 0
+
+  add(change: KvBroadcast, now: number): void {
+    const sizeBytes = change.payload.length + CHANGE_OVERHEAD_BYTES
+    this.#unindexed.push({ at: now, sizeBytes, change, digest: undefined })
+    this.#bytes += sizeBytes
+    this.#prune(now)
+  }
+
+  /** Removes and returns the change with exactly these bytes. */
+  take(payload: Uint8Array, now: number): KvBroadcast | undefined {
+    this.#index(now)
+    const recent = this.#byDigest.size > 0 ? this.#byDigest.get(digestOf(payload)) : undefined
+    if (recent === undefined) return undefined
+    const { change } = recent
+    recent.change = undefined
+    this.#byDigest.delete(recent.digest!)
+    return change
+  }
+
+  /** All changes, the oldest first. */
+  all(now: number): KvBroadcast[] {
+    this.#index(now)
+    return Array.from(this.#byDigest.values(), ({ change }) => change!)
+  }
+
+  #index(now: number): void {
+    this.#prune(now)
+    for (let recent = this.#unindexed.shift(); recent; recent = this.#unindexed.shift()) {
+      recent.digest = digestOf(recent.change!.payload)
+      this.#byDigest.set(recent.digest, recent)
+      this.#indexed.push(recent)
+    }
+  }
+
+  #prune(now: number): void {
+    for (;;) {
+      const queue = this.#indexed.length > 0 ? this.#indexed : this.#unindexed
+      const oldest = queue.first
+      if (oldest === undefined || (this.#bytes <= MAX_RECENT_BYTES && now - oldest.at < RETENTION_MS)) return
+      queue.shift()
+      this.#bytes -= oldest.sizeBytes
+      if (oldest.digest !== undefined && this.#byDigest.get(oldest.digest) === oldest)
+        this.#byDigest.delete(oldest.digest)
+    }
+  }
+}

@@ -1,0 +1,201 @@
+/**
+ * Runs one case: members with real stores write in turns, and the arrival of each change at each member is timed. Push/pulls carry no state of
+ * the store and anti-entropy is dropped, so that only connections and gossip deliver.
+ */
+import * as today from '@hearsay/kv'
+import { faithful } from '@hearsay/membership'
+import { Cluster, type FormOptions, type SimNode, type SimProcess } from '@hearsay/simulator'
+import type { DisseminationCase, Program } from './case.ts'
+import { Connections, type Endpoint } from './connections.ts'
+import { LinkFaults } from './link-faults.ts'
+import { type KvModule, releasedKv } from './releases.ts'
+
+/** From the time when all know all until the first write. */
+const SETTLE_MS = 2000
+/** A change that has not arrived by then counts with this time: it would have waited for anti-entropy. */
+export const HORIZON_MS = 5000
+const FORMING_LIMIT_MS = 300_000
+/** From this size on a cluster is formed at once, since simulating its joins would take most of the run. */
+const FORMED_FROM = 100
+
+export interface Measurement {
+  /** For each change, the time until the last member had it. */
+  readonly lastMs: readonly number[]
+  /** For each change and each other member, the time until it had the change. */
+  readonly arrivalMs: readonly number[]
+  /** On connections, from the first write on. */
+  readonly messageCount: number
+  /** Changes that members queued for gossip. */
+  readonly gossipedCount: number
+  readonly mostConnections: number
+}
+
+interface Member extends Endpoint {
+  readonly program: Program
+  readonly kv: KvModule
+  readonly store: today.KvStore
+  readonly arrivedAt: Map<string, number>
+  /** It is owed the changes that are written from then on. */
+  joinedAt: number
+}
+
+let releases: Promise<readonly [KvModule, KvModule]> | undefined
+
+/** `mode`: with `gossip` no member has connections, and all else is the same. */
+export async function measure(each: DisseminationCase, mode: 'connections' | 'gossip'): Promise<Measurement> {
+  releases ??= Promise.all([releasedKv('607bccd'), releasedKv('46ded5b')])
+  const [first, second] = await releases
+  const run = new Run(each, mode, { today, go: today, '607bccd': first, '46ded5b': second })
+  await run.form()
+  return run.write()
+}
+
+class Run {
+  readonly #case: DisseminationCase
+  readonly #hasConnections: boolean
+  readonly #modules: Readonly<Record<Program, KvModule>>
+  readonly #cluster: Cluster
+  readonly #connections: Connections
+  readonly #members = new Map<string, Member>()
+  readonly #faults: LinkFaults
+  readonly #doomed = new Set<SimNode>()
+  #gossipedCount = 0
+
+  constructor(each: DisseminationCase, mode: 'connections' | 'gossip', modules: Record<Program, KvModule>) {
+    this.#case = each
+    this.#hasConnections = mode === 'connections'
+    this.#modules = modules
+    this.#cluster = new Cluster({ seed: each.seed })
+    this.#cluster.observe({
+      afterInput: (node, _input, effects) => {
+        const member = effects.some(({ kind }) => kind === 'event') ? this.#members.get(node.name) : undefined
+        if (member?.hasConnections) member.system.afterIo(member.delegate.peersChanged)
+      },
+    })
+    this.#faults = new LinkFaults(each, this.#cluster)
+    this.#connections = new Connections({
+      cluster: this.#cluster,
+      endpointOf: (name) => this.#members.get(name)!,
+      faultOf: (from, to) => this.#faults.now(from, to),
+      onArrival: (node, payload) => isForRelay(payload) && this.#crashIfDoomed(node),
+    })
+  }
+
+  /** All start at once with one seed. */
+  async form(): Promise<void> {
+    const { programs } = this.#case
+    const cluster = this.#cluster
+    if (programs.length >= FORMED_FROM) cluster.form(programs.length, this.#options('today'))
+    else for (const program of programs) cluster.add(this.#options(program))
+    const [seed, ...others] = cluster.nodes
+    if (programs.length < FORMED_FROM) for (const node of others) node.join([seed!])
+    while (cluster.nodes.some(({ machine }) => machine.memberCount() < programs.length)) {
+      if (cluster.world.now > FORMING_LIMIT_MS) throw new Error('the cluster did not form')
+      await this.#connections.advance(1000)
+    }
+    await this.#connections.advance(SETTLE_MS)
+  }
+
+  async write(): Promise<Measurement> {
+    const { changeCount, intervalMs, joinCount, crashCount } = this.#case
+    const { world } = this.#cluster
+    const random = world.random('workload')
+    const founders = [...this.#members.values()]
+    const messagesBefore = this.#connections.messageCount
+    this.#faults.begin()
+    for (let count = 0; count < joinCount; count++)
+      world.schedule(random() * changeCount * intervalMs, () => this.#join(founders, count))
+    const offset = Math.floor(random() * founders.length)
+    const victims = founders.filter((_, index) => (index + offset) % founders.length < crashCount)
+    for (const { node } of victims) world.schedule(random() * changeCount * intervalMs, () => this.#doom(node))
+    // 46ded5b waits two seconds before it routes around a faulty link, which no other member can change.
+    const mayWrite = ({ program }: Member): boolean => program !== '46ded5b' || this.#case.links === undefined
+    const writers = founders.filter((member) => mayWrite(member) && !victims.includes(member))
+    const written: { readonly key: string; readonly at: number; readonly by: Member }[] = []
+    for (let count = 0; count < changeCount; count++) {
+      const [by, key] = [writers[Math.floor(random() * writers.length)]!, `key/${count}`]
+      written.push({ key, at: world.now, by })
+      void by.store.update(key, by.kv.register, (state) => state.set(count))
+      await this.#connections.advance(intervalMs)
+    }
+    await this.#connections.advance(HORIZON_MS)
+    const survivors = [...this.#members.values()].filter((member) => !victims.includes(member))
+    const delays = written.map(({ key, at, by }) =>
+      survivors
+        .filter((member) => member !== by && member.joinedAt <= at)
+        .map(({ arrivedAt }) => Math.min(HORIZON_MS, (arrivedAt.get(key) ?? Number.POSITIVE_INFINITY) - at)),
+    )
+    return {
+      lastMs: delays.map((own) => Math.max(...own)),
+      arrivalMs: delays.flat(),
+      messageCount: this.#connections.messageCount - messagesBefore,
+      gossipedCount: this.#gossipedCount,
+      mostConnections: this.#connections.mostOpen,
+    }
+  }
+
+  #options(program: Program): FormOptions {
+    const open = (process: SimProcess) => [this.#open(process, program)]
+    return { delegates: open, ...(program === 'go' && { policy: faithful }) }
+  }
+
+  #open(process: SimProcess, program: Program): today.KvDelegate {
+    const { node, system } = process
+    const kv = this.#modules[program]
+    const wallNow = () => today.asUnixMs(system.wallNow())
+    const store = new kv.KvStore({ system: { ...system, wallNow }, writer: node.name })
+    const delegate = store.delegate()
+    const hasConnections = this.#hasConnections && (program === 'today' || program === '46ded5b')
+    const member: Member = {
+      ...process,
+      program,
+      kv,
+      store,
+      delegate,
+      hasConnections,
+      arrivedAt: new Map(),
+      joinedAt: 0,
+    }
+    this.#members.set(node.name, member)
+    store.on('change', ({ key }) => member.arrivedAt.set(key, this.#cluster.world.now))
+    return {
+      ...delegate,
+      localState: () => new Uint8Array(0),
+      attach: (host) => {
+        // That release is given only members that have connections; today's finds that out by itself.
+        const isOffered = (name: string): boolean => program === 'today' || this.#members.get(name)!.hasConnections
+        const peers: today.KvPeers = {
+          names: () => host.memberNames!().filter(isOffered),
+          send: (to, payload) => this.#connections.send(member, to, payload),
+        }
+        const broadcast = (item: today.QueuedBroadcast): void => {
+          this.#gossipedCount++
+          host.broadcast(item)
+        }
+        delegate.attach({ ...host, broadcast, ...(hasConnections && { peers }) })
+      },
+    }
+  }
+
+  /** A newcomer whose name sorts between those of the founders. */
+  #join(founders: readonly Member[], count: number): void {
+    const random = this.#cluster.world.random('newcomer', count)
+    const [neighbour, seed] = [0, 1].map(() => founders[Math.floor(random() * founders.length)]!.node)
+    const node = this.#cluster.add({ ...this.#options('today'), name: `${neighbour!.name}-${count}` })
+    this.#members.get(node.name)!.joinedAt = this.#cluster.world.now
+    node.join([seed!])
+  }
+
+  /** The member crashes right after it has acknowledged a batch that it has to relay, or after ten more writes. */
+  #doom(node: SimNode): void {
+    this.#doomed.add(node)
+    this.#cluster.world.schedule(10 * this.#case.intervalMs, () => this.#crashIfDoomed(node))
+  }
+
+  #crashIfDoomed(node: SimNode): void {
+    if (this.#doomed.delete(node)) node.crash()
+  }
+}
+
+/** Whether a message has pairs and asks for a receipt, as a batch for a relay does. */
+const isForRelay = (payload: Uint8Array): boolean => payload[0] === 1 && payload.subarray(2, 6).some((byte) => byte > 0)
