@@ -12,6 +12,7 @@ require (
 	github.com/grafana/dskit v0.0.0-20260703122047-de1ec7541c44
 	github.com/hashicorp/go-msgpack/v2 v2.1.2
 	github.com/prometheus/client_golang v1.23.2
+	golang.org/x/sys v0.45.0
 	hearsay.test/lines v0.0.0
 )
 
@@ -101,7 +102,6 @@ require (
 	golang.org/x/mod v0.35.0 // indirect
 	golang.org/x/net v0.55.0 // indirect
 	golang.org/x/sync v0.20.0 // indirect
-	golang.org/x/sys v0.45.0 // indirect
 	golang.org/x/text v0.37.0 // indirect
 	golang.org/x/time v0.15.0 // indirect
 	golang.org/x/tools v0.44.0 // indirect

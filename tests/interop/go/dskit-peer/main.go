@@ -73,6 +73,10 @@ func main() {
 		p.Say(map[string]any{"keys": yamlKeys(reflect.TypeOf(config), "")})
 		return
 	}
+	if len(os.Args) == 2 && os.Args[1] == "propagation" {
+		servePropagation(config)
+		return
+	}
 	hasMaps := flags.Bool("memberlist.application-maps", false, "know hearsay.lastWriterMap, as an application may")
 	if err := flags.Parse(os.Args[1:]); err != nil {
 		os.Exit(2)
