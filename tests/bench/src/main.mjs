@@ -4,6 +4,8 @@
 //   npm run bench -- --growth [--quick] [--only shard]
 //   npm run bench -- --large-state
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
+//   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
+//                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
 
 import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -16,6 +18,7 @@ import { ourSide } from './our-side.mjs'
 import { measurePackages } from './packages.mjs'
 import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
+import { propagation } from './propagation/main.mjs'
 import { terminalTable } from './table.mjs'
 
 /** In the order of the table. */
@@ -67,6 +70,7 @@ async function main() {
   const { only, quick, json, write, growth: isGrowth } = options
   if (options['large-state']) return largeState()
   if (options.messaging) return messaging(options)
+  if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
   // First of all, since it says so when there is no Go.
   const environment = {
@@ -118,8 +122,18 @@ function optionsOf(args) {
       growth: { type: 'boolean', default: false },
       'large-state': { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
+      propagation: { type: 'boolean', default: false },
+      members: { type: 'string' },
+      writes: { type: 'string' },
+      profile: { type: 'string' },
+      commit: { type: 'string' },
     },
   })
+  for (const name of ['members', 'writes', 'profile', 'commit']) {
+    if (values[name] === undefined) continue
+    if (!values.propagation) throw new Error(`--${name} needs --propagation`)
+    if (values.write) throw new Error(`--write needs a whole run of the working tree, without --${name}`)
+  }
   if (values.write && (values.only || values.quick)) throw new Error('--write needs a whole run')
   // Names have commas, too.
   return { ...values, only: values.only && [values.only, ...values.only.split(',')] }

@@ -3,18 +3,22 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { startChild } from '../processes/child.mjs'
+import { startChild, startInOwnNetwork } from '../processes/child.mjs'
 
 const folder = join(import.meta.dirname, '..', '..', '.build', 'messaging')
 
 /** Bundles all processes; {@link startProcess} starts them. */
-export async function buildProcesses() {
-  rmSync(folder, { recursive: true, force: true })
+export function buildProcesses() {
+  const names = ['messenger', 'members', 'socket-io', 'prober', 'crowd']
+  const entryPoints = names.map((name) => join(import.meta.dirname, 'processes', `${name}.ts`))
+  return bundle({ entryPoints, outdir: folder })
+}
+
+/** Replaces `outdir` with one unminified bundle for each entry point. `options` are esbuild's. */
+export async function bundle(options) {
+  rmSync(options.outdir, { recursive: true, force: true })
   await build({
-    entryPoints: ['messenger', 'members', 'socket-io', 'prober', 'crowd'].map((name) =>
-      join(import.meta.dirname, 'processes', `${name}.ts`),
-    ),
-    outdir: folder,
+    ...options,
     outExtension: { '.js': '.mjs' },
     bundle: true,
     platform: 'node',
@@ -29,8 +33,5 @@ export async function buildProcesses() {
 
 /** Starts one by its name. With `ownNetwork` it has a network with nothing but a loopback device. */
 export function startProcess(name, { ownNetwork = false } = {}) {
-  const command = [process.execPath, join(folder, `${name}.mjs`)]
-  if (!ownNetwork) return startChild(command[0], command.slice(1))
-  const flags = process.getuid() === 0 ? ['--net'] : ['--net', '--map-root-user']
-  return startChild('unshare', [...flags, 'sh', '-c', 'ip link set lo up && exec "$0" "$@"', ...command])
+  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, [join(folder, `${name}.mjs`)])
 }

@@ -16,17 +16,17 @@ const JOIN_MS = 60_000
 const PROCESSES = 3
 const clusters = [
   { members: 3, limitMs: 100, least: 5000 },
-  { members: 50, limitMs: 500, least: 500 },
+  { members: 50, limitMs: 500, least: 2000 },
 ]
 const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
 /** Two rounds of full states, at the default interval. */
 const IDLE_MS = 60_000
 
 /** Small changes a second that one member can write so that 99 of 100 are at every member in time, in a small and in a large cluster. */
-export async function changes({ quick }) {
+export async function changes({ quick, start = () => startProcess('members') }) {
   const rows = []
   for (const { members, limitMs, least } of clusters) {
-    const ours = await changeRate({ members, limitMs, least, quick })
+    const ours = await changeRate({ members, limitMs, least, quick, start })
     const what = `changes of the store, at all ${members} members within ${limitMs} ms`
     rows.push({ what, unit: '/s', ours, aim: { least } })
   }
@@ -34,8 +34,8 @@ export async function changes({ quick }) {
 }
 
 /** The highest rate. The writer has a process of its own. */
-async function changeRate({ members, limitMs, least, quick }) {
-  const cluster = await startCluster(members, PROCESSES)
+async function changeRate({ members, limitMs, least, quick, start }) {
+  const cluster = await startCluster(members, PROCESSES, start)
   const askAll = (line) => Promise.all(cluster.map((process) => process.ask(line)))
   const trialS = quick ? 0.5 : 2
   let written = 0
@@ -55,7 +55,7 @@ async function changeRate({ members, limitMs, least, quick }) {
     // Once more where it does not hold: the machine may have been busy.
     return await highest(async (rate) => (await write(rate)) || write(rate), least)
   } finally {
-    for (const process of cluster) process.stop()
+    await Promise.all(cluster.map((process) => process.stop()))
   }
 }
 
@@ -90,8 +90,8 @@ function inAll(fields) {
   return count
 }
 
-async function startCluster(members, count) {
-  const cluster = Array.from({ length: count }, () => startProcess('members'))
+async function startCluster(members, count, start) {
+  const cluster = Array.from({ length: count }, start)
   try {
     let address = 'none'
     for (const [index, process] of cluster.entries()) {

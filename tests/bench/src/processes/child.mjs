@@ -4,12 +4,14 @@ import { spawn, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 
-/** Starts one, on one `core` if that can be had. `ask(line)` resolves with the answer. */
+/** Starts one, on one `core` if that can be had. `ask(line)` resolves with the answer, and `stop()` when the process has exited. */
 export function startChild(file, args, { env = {}, core } = {}) {
   const [command, ...rest] = core === undefined ? [file, ...args] : ['taskset', '-c', `${core}`, file, ...args]
   const child = spawn(command, rest, { stdio: ['pipe', 'pipe', 'inherit'], env: { ...process.env, ...env } })
   const answers = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+  const exited = new Promise((resolve) => child.once('close', resolve))
   return {
+    pid: child.pid,
     async ask(line) {
       child.stdin.write(`${line}\n`)
       const { value, done } = await answers.next()
@@ -17,8 +19,17 @@ export function startChild(file, args, { env = {}, core } = {}) {
       if (done || /^(---|FAIL|ok)/.test(value)) throw new Error(`${file} gave up on: ${line.slice(0, 100)}`)
       return value
     },
-    stop: () => child.stdin.end(),
+    stop() {
+      child.stdin.end()
+      return exited
+    },
   }
+}
+
+/** Starts a process in a network namespace that has nothing but a loopback device. */
+export function startInOwnNetwork(file, args) {
+  const flags = process.getuid() === 0 ? ['--net'] : ['--net', '--map-root-user']
+  return startChild('unshare', [...flags, 'sh', '-c', 'ip link set lo up && exec "$0" "$@"', file, ...args])
 }
 
 /** Two cores that this process may use, one to be measured on and one for what surrounds it; none where there are no two. */

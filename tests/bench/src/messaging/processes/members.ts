@@ -11,10 +11,10 @@
  *   traffic                     bytes that the loopback device of this network has carried
  *   stop
  */
-import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode, type HearsayNode, register } from '@hearsay/node'
 import { answerLines } from '../../processes/lines.ts'
+import { loopbackBytes, now } from '../../processes/machine.ts'
 
 /** Changes go round so many keys: none is written again while an earlier change of it can still be on time. */
 const KEYS = 10_000
@@ -23,8 +23,6 @@ const AGREEMENT_MS = 120_000
 /** A change has its number, and the time at which it was due, so that a writer that is late does not look fast. */
 const numbered = register<readonly [number: number, dueMs: number]>()
 const keyOf = (number: number): string => `bench/${number % KEYS}`
-/** One clock for all processes of a machine. */
-const now = (): number => Number(process.hrtime.bigint()) / 1e6
 
 const nodes: HearsayNode[] = []
 let first = 0
@@ -98,12 +96,6 @@ async function until(holds: () => boolean): Promise<void> {
     if (now() - started > AGREEMENT_MS) throw new Error(`stores differ after ${AGREEMENT_MS} ms`)
 }
 
-/** Each packet goes through the device once, with the headers of IP. */
-function traffic(): string {
-  const [, counts] = /^\s*lo:\s*(.*)$/m.exec(readFileSync('/proc/self/net/dev', 'utf8'))!
-  return counts!.trim().split(/\s+/)[0]!
-}
-
 answerLines({
   start: ([from, count, address]) => start(Number(from), Number(count), address!),
   members: () =>
@@ -113,7 +105,7 @@ answerLines({
   noted: common,
   settle: ([number]) => settle(Number(number)),
   agree,
-  traffic,
+  traffic: () => String(loopbackBytes()),
   stop: async () => {
     await Promise.all(nodes.map((node) => node.close()))
     return 'stopped'

@@ -1,0 +1,62 @@
+// Builds the programs of the propagation benchmark.
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { go } from '../../../../scripts/go-library.mjs'
+import { bundle } from '../messaging/build.mjs'
+
+const bench = join(import.meta.dirname, '..', '..')
+const root = join(bench, '..', '..')
+const outdir = join(bench, '.build', 'propagation')
+
+const entryPoints = {
+  coordinator: join(import.meta.dirname, 'coordinator.mjs'),
+  member: join(import.meta.dirname, 'member.ts'),
+  throughput: join(import.meta.dirname, '..', 'messaging', 'processes', 'members.ts'),
+}
+
+/** The path of one of the bundles that {@link buildBundles} makes. */
+export const bundlePath = (name) => join(outdir, `${name}.mjs`)
+
+/** Bundles the Node programs, with the packages of `commit` if it is given, else with those of the working tree. */
+export async function buildBundles(commit) {
+  if (commit === undefined) return bundle({ entryPoints, outdir })
+  const scratch = mkdtempSync(join(tmpdir(), 'hearsay-bench-'))
+  try {
+    const packages = join(scratch, 'node_modules', '@hearsay')
+    mkdirSync(packages, { recursive: true })
+    for (const tree of [['--prefix=node/', `${commit}:apps/node`], [`${commit}:packages`]])
+      execFileSync('tar', ['-x', '-C', packages], { input: git('archive', ...tree) })
+    await bundle({
+      entryPoints,
+      outdir,
+      // An alias is resolved from the working directory, even one that maps a name to itself.
+      absWorkingDir: scratch,
+      alias: { '@hearsay/node': '@hearsay/node' },
+      // Third-party dependencies are those installed now.
+      nodePaths: [join(root, 'packages', 'kv', 'node_modules')],
+    })
+  } finally {
+    rmSync(scratch, { recursive: true, force: true })
+  }
+}
+
+/** Builds the interop suite's dskit peer, whose go.mod pins the version. Returns the command of a member. */
+export function buildDskit() {
+  const binary = join(bench, 'bin', 'dskit-peer')
+  go(['build', '-buildvcs=false', '-o', binary, '.'], join(root, 'tests', 'interop', 'go', 'dskit-peer'))
+  return [binary, 'propagation']
+}
+
+/** The abbreviated hash of a branch, tag or commit. */
+export function resolveCommit(ref) {
+  try {
+    return `${git('rev-parse', '--quiet', '--verify', '--short', `${ref}^{commit}`)}`.trim()
+  } catch (error) {
+    throw new Error(`--commit: ${ref} is not a commit of this repository`, { cause: error })
+  }
+}
+
+const git = (...args) => execFileSync('git', args, { cwd: root, maxBuffer: 256 * 1024 * 1024 })

@@ -1,0 +1,124 @@
+// How long a ring change takes to reach the last member, and what that costs, beside real dskit processes.
+
+import { randomBytes } from 'node:crypto'
+import { cpus, loadavg, totalmem } from 'node:os'
+import { resolve } from 'node:path'
+import { goVersion, libraries } from '../go-side.mjs'
+import { changes } from '../messaging/store.mjs'
+import { startChild, startInOwnNetwork } from '../processes/child.mjs'
+import { buildBundles, buildDskit, bundlePath, resolveCommit } from './build.mjs'
+import { print, writePage } from './page.mjs'
+import { comparisonRows, rotatingWritersRows, throughputRows } from './rows.mjs'
+import { workloads } from './workloads.mjs'
+
+/** The options of each system's members, in the order in which the systems run. */
+const systems = {
+  dskit: {},
+  mimir: { profile: 'mimir' },
+  default: {},
+  encrypted: { encryptionKey: randomBytes(32).toString('hex') },
+}
+const measurements = [...Object.keys(workloads), 'changes']
+
+/** Runs the selected measurements, and prints or writes the figures. */
+export async function propagation(options) {
+  const { quick, json, write, profile } = options
+  const selected = selection(options)
+  const commit = options.commit === undefined ? undefined : resolveCommit(options.commit)
+  const environment = {
+    node: process.versions.node,
+    go: goVersion(),
+    dskit: libraries.dskit.version,
+    cpu: `${cpus().length} × ${cpus()[0]?.model ?? 'unknown CPU'}`,
+    memoryGiB: Math.round(totalmem() / 2 ** 30),
+    load: loadavg()[0],
+    commit,
+  }
+  await buildBundles(commit)
+
+  const rows = []
+  try {
+    for (const name of selected.measurements)
+      for await (const row of measure(name, { ...selected, quick, profile })) rows.push(row)
+  } finally {
+    // A failure still ends the run, but the figures measured before it are not lost.
+    if (json) for (const row of rows) console.log(JSON.stringify({ ...row, ...environment }))
+    else if (rows.length > 0) print(rows, environment)
+  }
+  if (write) writePage(rows, environment)
+}
+
+/** Yields the rows of one measurement. */
+async function* measure(measurement, { systems: wanted, sizes, writes, quick, profile }) {
+  if (measurement === 'changes') {
+    console.error('measuring changes …')
+    const args = nodeArguments('throughput', profile, measurement)
+    yield* throughputRows(await changes({ quick, start: () => startChild(process.execPath, args) }))
+    return
+  }
+  for (const members of sizes ?? workloads[measurement].sizes(quick)) {
+    const workload = workloads[measurement].create({ members, quick, writes })
+    const run = { measurement, members, writes: workload.plan.length }
+    if (workload.inOneProcess) {
+      const own = { ...run, system: 'default' }
+      yield* rotatingWritersRows(own, await runCluster(own, workload, profile))
+      continue
+    }
+    let dskit
+    for (const system of wanted) {
+      const figures = await runCluster({ ...run, system }, workload, profile)
+      yield* comparisonRows({ ...run, system }, figures, dskit)
+      if (system === 'dskit') dskit = figures
+    }
+  }
+}
+
+async function runCluster({ measurement, members, system }, workload, profile) {
+  const title = `${measurement}, ${system}, ${members} members`
+  console.error(`measuring ${title} …`)
+  const command =
+    system === 'dskit'
+      ? buildDskit()
+      : [process.execPath, ...nodeArguments('member', profile, `${measurement}-${system}-${members}`)]
+  const coordinator = startInOwnNetwork(process.execPath, [bundlePath('coordinator')])
+  try {
+    const request = JSON.stringify({ command, options: systems[system], workload })
+    const { error, ...figures } = JSON.parse(await coordinator.ask(`run ${request}`))
+    if (error !== undefined) throw new Error(`${title}: ${error}`)
+    return figures
+  } finally {
+    await coordinator.stop()
+  }
+}
+
+/** Node gets no flags unless it is to write a CPU profile, into a subfolder of `profile`. */
+function nodeArguments(bundle, profile, subfolder) {
+  if (profile === undefined) return [bundlePath(bundle)]
+  const folder = resolve(process.env.INIT_CWD ?? '.', profile, subfolder)
+  return ['--cpu-prof', `--cpu-prof-dir=${folder}`, bundlePath(bundle)]
+}
+
+/** `--only` names measurements and systems. Where it names none of a kind, all of that kind run. */
+function selection({ only, members, writes, quick }) {
+  // The first item is the whole argument, and the others are its parts.
+  const names = only?.slice(1) ?? []
+  const known = [...measurements, ...Object.keys(systems)]
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined) throw new Error(`--only: unknown name "${unknown}"; there are ${known.join(', ')}`)
+  const named = (all, otherwise) =>
+    all.some((name) => names.includes(name)) ? all.filter((name) => names.includes(name)) : otherwise
+  // Naming only a system selects the measurements that compare systems. The search for the highest rate is too slow for a smoke test.
+  const usual = names.length > 0 ? ['registrations', 'heartbeats'] : quick ? Object.keys(workloads) : measurements
+  return {
+    measurements: named(measurements, usual),
+    systems: named(Object.keys(systems), Object.keys(systems)),
+    sizes: members?.split(',').map((size) => integer('--members', size, 2)),
+    writes: writes === undefined ? undefined : integer('--writes', writes, 1),
+  }
+}
+
+function integer(option, text, least) {
+  if (!/^\d+$/.test(text) || Number(text) < least)
+    throw new Error(`${option} must be an integer of at least ${least}, not "${text}"`)
+  return Number(text)
+}

@@ -1,0 +1,159 @@
+/**
+ * The hearsay side of the propagation benchmark: a process with one or more members. The dskit side is
+ * tests/interop/go/dskit-peer/propagation.go. A line is a command and a JSON object, and its answer is JSON:
+ *
+ *   start {names, seed, ...}        starts members and joins the seed; the address of the first
+ *   members {}                      the fewest members that a member here sees alive
+ *   schedule {plan}                 starts making these writes, each when it is due; answers at once
+ *   writes {}                       waits until the scheduled writes are made; the list of them
+ *   arrivals {writes, deadlineMs}   waits for these writes; for each, when the last member here had it, or null
+ *   cpu {}                          milliseconds of CPU time since the process started
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createNode, type HearsayNode, InstanceDesc, type Profile, type RingDesc, ringDesc } from '@hearsay/node'
+import { answerLines } from '../processes/lines.ts'
+import { now } from '../processes/machine.ts'
+
+const RING_KEY = 'collectors/ring'
+
+interface StartRequest {
+  readonly names: readonly string[]
+  /** Without a seed, the first member is the seed of the others. */
+  readonly seed?: string
+  readonly profile?: Profile
+  /** In hexadecimal. */
+  readonly encryptionKey?: string
+}
+
+/** Registers an instance, or is a heartbeat of that instance if it has no tokens. */
+interface PlannedWrite {
+  /** The name of the member that writes. */
+  readonly writer: string
+  readonly instance: string
+  readonly dueMs: number
+  readonly tokens?: readonly number[]
+}
+
+/** Identifies a change by the instance and the timestamp of its ring entry. */
+interface CompletedWrite {
+  readonly instance: string
+  readonly timestamp: number
+  readonly dueMs: number
+  readonly startedMs: number
+}
+
+interface Member {
+  readonly node: HearsayNode
+  /** By instance: when the watcher first saw each timestamp of its entry, oldest first. */
+  readonly sightings: Map<string, { readonly timestamp: number; readonly atMs: number }[]>
+}
+
+const members = new Map<string, Member>()
+let written: Promise<CompletedWrite[]> = Promise.resolve([])
+/** Set while `arrivals` waits. */
+let onChange: (() => void) | undefined
+
+async function start({ names, seed, profile, encryptionKey }: StartRequest): Promise<string> {
+  const encryptionKeys = encryptionKey === undefined ? undefined : [Buffer.from(encryptionKey, 'hex')]
+  const startMember = async (name: string, join: string[]): Promise<string> => {
+    const node = await createNode({ name, join, profile, encryptionKeys, bindAddress: '127.0.0.1', bindPort: 0 })
+    const member: Member = { node, sightings: new Map() }
+    members.set(name, member)
+    void recordSightings(member)
+    return node.address
+  }
+  const address = await startMember(names[0]!, seed === undefined ? [] : [seed])
+  await Promise.all(names.slice(1).map((name) => startMember(name, [seed ?? address])))
+  return address
+}
+
+/** Scans the whole ring on each notification, as a watcher in dskit has to. */
+async function recordSightings({ node, sightings }: Member): Promise<void> {
+  for await (const { value } of node.kv.watch<RingDesc>(RING_KEY)) {
+    const atMs = now()
+    value.forEach((instance, entry) => {
+      const timestamp = Number(entry.timestamp)
+      const seen = sightings.get(instance)
+      if (seen === undefined) sightings.set(instance, [{ timestamp, atMs }])
+      else if (seen[seen.length - 1]!.timestamp < timestamp) seen.push({ timestamp, atMs })
+    })
+    onChange?.()
+  }
+}
+
+/** A slow write does not delay the next one. */
+async function writeAll(plan: readonly PlannedWrite[]): Promise<CompletedWrite[]> {
+  const writes: Promise<CompletedWrite>[] = []
+  for (const planned of plan) {
+    // A timer can fire a little early.
+    while (now() < planned.dueMs) await sleep(Math.ceil(planned.dueMs - now()))
+    writes.push(write(planned))
+  }
+  return Promise.all(writes)
+}
+
+async function write({ writer, instance, dueMs, tokens }: PlannedWrite): Promise<CompletedWrite> {
+  const { kv } = members.get(writer)!.node
+  let timestamp = 0
+  const startedMs = now()
+  await kv.update(RING_KEY, ringDesc, (ring) => {
+    const seconds = Math.floor(Date.now() / 1000)
+    const previous = ring.get(instance)
+    timestamp = Math.max(seconds, Number(previous?.timestamp ?? 0) + 1)
+    const entry =
+      tokens === undefined
+        ? previous!.with({ timestamp })
+        : new InstanceDesc({ id: instance, addr: `${instance}:9095`, tokens, timestamp, registeredTimestamp: seconds })
+    return ring.with([[instance, entry]])
+  })
+  return { instance, timestamp, dueMs, startedMs }
+}
+
+async function arrivals(request: { writes: CompletedWrite[]; deadlineMs: number }): Promise<(number | null)[]> {
+  let isExpired = false
+  const expire = (): void => {
+    isExpired = true
+    onChange?.()
+  }
+  const timer = setTimeout(expire, Math.max(0, request.deadlineMs - now()))
+  const times: (number | null)[] = []
+  for (const write of request.writes) {
+    let lastMs = 0
+    for (const member of members.values()) {
+      while (arrivalOf(member, write) === undefined && !isExpired)
+        await new Promise<void>((resolve) => {
+          onChange = resolve
+        })
+      lastMs = Math.max(lastMs, arrivalOf(member, write) ?? Number.POSITIVE_INFINITY)
+    }
+    times.push(Number.isFinite(lastMs) ? lastMs : null)
+  }
+  clearTimeout(timer)
+  onChange = undefined
+  return times
+}
+
+const arrivalOf = ({ sightings }: Member, { instance, timestamp }: CompletedWrite): number | undefined =>
+  sightings.get(instance)?.find((seen) => seen.timestamp >= timestamp)?.atMs
+
+const aliveCount = ({ node }: Member): number => node.members().filter(({ status }) => status === 'alive').length
+
+const withJson =
+  <Request>(answer: (request: Request) => unknown) =>
+  async (words: readonly string[]): Promise<string> =>
+    JSON.stringify(await answer(JSON.parse(words.join(' '))))
+
+answerLines({
+  start: withJson(start),
+  members: withJson(() => Math.min(...Array.from(members.values(), aliveCount))),
+  schedule: withJson(({ plan }: { plan: PlannedWrite[] }) => {
+    written = writeAll(plan)
+    return true
+  }),
+  writes: withJson(() => written),
+  arrivals: withJson(arrivals),
+  cpu: withJson(() => {
+    const { user, system } = process.cpuUsage()
+    return (user + system) / 1000
+  }),
+})

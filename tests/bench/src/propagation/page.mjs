@@ -1,0 +1,104 @@
+// Rows as text: for a terminal, and for docs/reference/propagation.md.
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { aligned, amount, markdown } from '../table.mjs'
+
+const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'propagation.md')
+
+const systemTitles = {
+  dskit: 'dskit',
+  mimir: 'hearsay, profile `mimir`',
+  default: 'hearsay, default profile',
+  encrypted: 'hearsay, encrypted',
+}
+
+const threeDigits = (value) => Number(value.toPrecision(3)).toLocaleString('en')
+
+function format(value, unit) {
+  if (unit === 'ms') return value < 1000 ? amount(value * 1e6, 'ns') : `${threeDigits(value / 1000)} s`
+  if (unit === 'B') return value < 1e6 ? `${threeDigits(value / 1e3)} kB` : `${threeDigits(value / 1e6)} MB`
+  return `${threeDigits(value)} ${unit}`
+}
+
+const formatRatio = (ratio) => `${ratio.toFixed(ratio < 0.2 ? 3 : 2)}×`
+
+function formatTarget({ maxRatio, max, min }, unit) {
+  if (maxRatio !== undefined) return `≤ ${maxRatio}×`
+  return max === undefined ? `≥ ${format(min, unit)}` : `≤ ${format(max, unit)}`
+}
+
+const about = ({ node, go, dskit, cpu, memoryGiB, load, commit }) =>
+  `${commit === undefined ? '' : `hearsay at ${commit}, `}Node ${node}, ${go}, dskit ${dskit}; ${cpu}, ${memoryGiB} GiB of memory; ` +
+  `load average ${load.toFixed(1)} before the run.`
+
+/** Prints the table, with targets. */
+export function print(rows, environment) {
+  const headings = ['measurement', 'system', 'what', 'members', 'value', '÷ dskit', 'target', 'met?']
+  const lines = rows.map(({ measurement, system, what, members, value, unit, ratio, target, met }) => [
+    measurement,
+    system,
+    what,
+    `${members ?? '–'}`,
+    format(value, unit),
+    ratio === undefined ? '–' : formatRatio(ratio),
+    target === undefined ? '–' : formatTarget(target, unit),
+    met === undefined ? '–' : met ? 'yes' : 'MISSED',
+  ])
+  console.log(`${about(environment)}\n`)
+  for (const line of aligned([headings, ...lines], (column) => column > 2)) console.log(line)
+}
+
+/** A Markdown table with one line for each `what`, and one column for each title that `columnOf` returns. */
+function pivot(rows, measurement, columnOf) {
+  const own = rows.filter((row) => row.measurement === measurement)
+  const columns = [...new Set(own.map(columnOf))]
+  const cell = ({ value, unit, ratio }) => format(value, unit) + (ratio === undefined ? '' : ` (${formatRatio(ratio)})`)
+  const lines = [...new Set(own.map(({ what }) => what))].map((what) => [
+    what,
+    ...columns.map((column) => cell(own.find((row) => row.what === what && columnOf(row) === column))),
+  ])
+  return markdown([['measure', ...columns], ...lines], (column) => column > 0)
+}
+
+/** Writes the page, without targets. */
+export function writePage(rows, environment) {
+  const bySystem = ({ system }) => systemTitles[system]
+  const parts = [
+    '# Propagation',
+    '',
+    'How long a change to a ring takes to reach the **last** member of a cluster, and what that costs, beside dskit. All figures are from real',
+    'sockets on loopback, without faults, in one run of `npm run bench -- --propagation --write`. Ratios to dskit are in parentheses.',
+    'The [method](../../tests/bench/README.md#propagation) also says what is not the same on both sides.',
+    '',
+    about(environment),
+    '',
+    '## Registrations',
+    '',
+    '24 processes join through one seed, then take turns registering a ring instance with 16 tokens: 100 registrations, one every 300 ms.',
+    "The clock starts just before the write and stops when the last member's watcher sees it. CPU and bytes are totals of all processes.",
+    'dskit has its default flags. The encrypted cluster has the default profile and `encryptionKeys`; dskit does not encrypt here.',
+    '',
+    ...pivot(rows, 'registrations', bySystem),
+    '',
+    '## Heartbeats',
+    '',
+    'Each of 24 processes has an instance with 512 tokens and writes a heartbeat every 5 s, staggered, for 30 s.',
+    '',
+    ...pivot(rows, 'heartbeats', bySystem),
+    '',
+    '## Rotating writers',
+    '',
+    'All members are in one hearsay process, with the default profile. Every 30 ms a different member registers an instance with 16 tokens,',
+    '300 times. The clock starts when the write is due.',
+    '',
+    ...pivot(rows, 'rotating-writers', ({ members }) => `${members} members`),
+    '',
+    '## Throughput',
+    '',
+    'The highest rate at which one member can write small values while 99% of them reach every member in time. The members share three processes.',
+    '',
+    ...pivot(rows, 'changes', bySystem),
+  ]
+  writeFileSync(page, `${parts.join('\n')}\n`)
+}

@@ -1,0 +1,55 @@
+// Who writes what, and when. Every system gets the same plan, with the same tokens.
+
+const PROCESSES = 24
+const QUICK_PROCESSES = 3
+const HEARTBEATS_PER_MEMBER = 6
+
+/**
+ * By name: the cluster sizes, and the workload for one size. In a workload, `setup` is written and replicated before the
+ * measurement, and `plan` is measured.
+ */
+export const workloads = {
+  registrations: {
+    sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
+    create: ({ members, quick, writes = quick ? 8 : 100 }) => ({
+      ...common(members, quick),
+      plan: registrations({ members, writes, tokens: 16, intervalMs: quick ? 50 : 300 }),
+    }),
+  },
+  heartbeats: {
+    sizes: (quick) => [quick ? QUICK_PROCESSES : PROCESSES],
+    create: ({ members, quick, writes = members * (quick ? 1 : HEARTBEATS_PER_MEMBER) }) => ({
+      ...common(members, quick),
+      setup: registrations({ members, writes: members, tokens: 512, intervalMs: 50 }),
+      plan: Array.from({ length: writes }, (_, index) => ({
+        writer: index % members,
+        instance: instanceName(index % members),
+        offsetMs: (index * (quick ? 400 : 5000)) / members,
+      })),
+    }),
+  },
+  'rotating-writers': {
+    sizes: (quick) => (quick ? [10] : [10, 30, 60, 100]),
+    create: ({ members, quick, writes = quick ? 20 : 300 }) => ({
+      ...common(members, quick),
+      inOneProcess: true,
+      plan: registrations({ members, writes, tokens: 16, intervalMs: 30 }),
+    }),
+  },
+}
+
+/** `settleMs` passes before the first write. `drainMs` passes after the last one, so that its retransmissions are counted. */
+const common = (members, quick) => ({ members, setup: [], settleMs: quick ? 100 : 2000, drainMs: quick ? 100 : 2000 })
+
+const instanceName = (index) => `instance-${index}`
+
+const registrations = ({ members, writes, tokens, intervalMs }) =>
+  Array.from({ length: writes }, (_, index) => ({
+    writer: index % members,
+    instance: instanceName(index),
+    offsetMs: index * intervalMs,
+    tokens: Array.from({ length: tokens }, (_, at) => token(index * tokens + at)).sort((a, b) => a - b),
+  }))
+
+/** Multiplying by an odd number permutes the 32-bit integers, so tokens are spread over the ring and never collide. */
+const token = (index) => Math.imul(index + 1, 0x9e3779b1) >>> 0
