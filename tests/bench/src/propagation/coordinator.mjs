@@ -38,22 +38,25 @@ async function run({ command, options, workload }) {
     await Promise.all(cluster.slice(1).map(({ ask, names }) => ask('start', { ...options, names, seed })))
     await awaitFullMembership(cluster, members)
     const joinMs = now() - spawnedMs
-    if (setup.length > 0) await replicate(cluster, names, setup, 0)
+    if (setup.length > 0) await awaitArrivals(cluster, await makeWrites(cluster, names, setup, 0))
     await sleep(settleMs)
 
     const before = await counters(cluster)
-    const changes = await replicate(cluster, names, plan, drainMs)
+    const writes = await makeWrites(cluster, names, plan, drainMs)
+    // Systems are compared over the same length of time: one late change must not add a push/pull interval to a system's cost.
     const after = await counters(cluster)
+    const changes = await awaitArrivals(cluster, writes)
+    const atLastArrival = await counters(cluster)
 
     const delays = changes.map(({ dueMs, startedMs, arrivedMs }) => arrivedMs - (inOneProcess ? dueMs : startedMs))
     const [medianMs, p99Ms] = quantiles(delays)
-    const cpuMs = after.cpuMs - before.cpuMs
     return {
       medianMs,
       p99Ms,
       maxMs: Math.max(...delays),
-      cpuMs,
-      cpuPerReceiverMs: cpuMs / changes.length / (members - 1),
+      writeDelayMs: Math.max(...changes.map(({ dueMs, startedMs }) => startedMs - dueMs)),
+      cpuMs: after.cpuMs - before.cpuMs,
+      cpuPerReceiverMs: (atLastArrival.cpuMs - before.cpuMs) / changes.length / (members - 1),
       lifetimeCpuMs: after.cpuMs,
       sentBytes: after.sentBytes - before.sentBytes,
       rssBytes: sum(cluster.map(({ pid }) => residentBytes(pid))) / cluster.length,
@@ -79,14 +82,16 @@ async function awaitFullMembership(cluster, members) {
     for (const { ask, names } of cluster)
       for (let seen = await ask('members'); seen !== members; seen = await ask('members')) {
         if (now() > deadlineMs)
-          throw new Error(`${label(names)} sees ${seen} of ${members} members after ${JOIN_TIMEOUT_MS / 1000} s`)
+          throw new Error(
+            `only ${seen} of ${members} members are alive at ${label(names)} after ${JOIN_TIMEOUT_MS / 1000} s`,
+          )
         await sleep(JOIN_POLL_MS)
       }
   } while ((await askAll(cluster, 'members')).some((seen) => seen !== members))
 }
 
-/** Has the members make the planned writes. Resolves with each write and the time at which the last member had it. */
-async function replicate(cluster, memberNames, plan, drainMs) {
+/** Has the members make the planned writes. Resolves with them, `drainMs` after the last one was due. */
+async function makeWrites(cluster, memberNames, plan, drainMs) {
   const firstMs = now() + LEAD_MS
   const timed = plan.map(({ writer, offsetMs, ...write }) => ({
     ...write,
@@ -99,6 +104,11 @@ async function replicate(cluster, memberNames, plan, drainMs) {
   await sleep(Math.max(0, timed.at(-1).dueMs + drainMs - now()))
   const writes = (await askAll(cluster, 'writes')).flat()
   if (writes.length !== plan.length) throw new Error(`${writes.length} of ${plan.length} planned writes were made`)
+  return writes
+}
+
+/** Resolves with each write and the time at which the last member had it. Rejects if a change does not arrive. */
+async function awaitArrivals(cluster, writes) {
   const deadlineMs = Math.max(...writes.map(({ startedMs }) => startedMs)) + ARRIVAL_TIMEOUT_MS
   const arrivals = await askAll(cluster, 'arrivals', { writes, deadlineMs })
   const changes = writes.map((write, index) => ({
@@ -117,7 +127,7 @@ async function replicate(cluster, memberNames, plan, drainMs) {
   return changes
 }
 
-const label = (names) => (names.length === 1 ? names[0] : 'at least one member')
+const label = (names) => (names.length === 1 ? names[0] : 'one or more members')
 
 const counters = async (cluster) => ({ cpuMs: sum(await askAll(cluster, 'cpu')), sentBytes: loopbackBytes() })
 

@@ -5,6 +5,7 @@ const metrics = {
   medianMs: { what: 'median to the last member', unit: 'ms', maxRatio: 0.1 },
   p99Ms: { what: 'p99 to the last member', unit: 'ms', maxRatio: 0.1 },
   maxMs: { what: 'slowest change', unit: 'ms' },
+  writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
   cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.5 },
   lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms', maxRatio: 0.5 },
   sentBytes: { what: 'bytes sent', unit: 'B' },
@@ -27,8 +28,8 @@ export function comparisonRows(run, figures, dskit) {
 
 /** The rows of one cluster size. */
 export function rotatingWritersRows(run, figures) {
-  const { medianMs, p99Ms, maxMs } = metrics
-  const shown = { medianMs, p99Ms, maxMs, cpuPerReceiverMs: cpuPerReceiver }
+  const { medianMs, p99Ms, maxMs, writeDelayMs } = metrics
+  const shown = { medianMs, p99Ms, maxMs, writeDelayMs, cpuPerReceiverMs: cpuPerReceiver }
   return Object.entries(shown).map(([metric, { what, unit }]) => {
     const row = { ...run, metric, what, unit, value: figures[metric] }
     const max = metric === 'p99Ms' ? maxP99Ms(run.members) : undefined
