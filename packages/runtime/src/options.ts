@@ -35,7 +35,7 @@ export class OptionProblems {
   /** Notes names that `known` does not have: a misspelt option would be ignored without a word. */
   names(group: object, known: object, path = ''): void {
     for (const name of Object.keys(group))
-      this.require(Object.hasOwn(known, name), `${path}${name}`, noSuchOption(name, Object.keys(known)))
+      if (!Object.hasOwn(known, name)) this.require(false, `${path}${name}`, noSuchOption(name, Object.keys(known)))
   }
 
   /** A finite number from `least` to `most`, both included. */
