@@ -110,14 +110,17 @@ class ChunkEditor {
   }
 }
 
-/** So few names are searched without a map. */
-const FEW_NAMES = 8
+/** Lookups by binary search before an index builds its map. Each registration makes a new index, which may be asked only once or twice. */
+const SEARCHES_BEFORE_MAP = 16
+/** Up to so many new names are inserted one by one. More are sorted together with the old ones. */
+const FEW_NEW_NAMES = 8
 
 /** The slot of each name. Shared by all versions of a ring with the same names. */
 class NameIndex {
   /** In byte order. */
   readonly names: readonly string[]
   #slots: Map<string, number> | undefined
+  #searchCount = 0
 
   constructor(names: readonly string[]) {
     this.names = names
@@ -127,7 +130,10 @@ class NameIndex {
   slotOf(name: string, guess = 0): number {
     const { names } = this
     if (names[guess] === name) return guess
-    if (names.length <= FEW_NAMES) return names.indexOf(name)
+    if (this.#slots === undefined && ++this.#searchCount <= SEARCHES_BEFORE_MAP) {
+      const slot = insertionPoint(names, name)
+      return names[slot] === name ? slot : -1
+    }
     this.#slots ??= new Map(names.map((each, slot) => [each, slot]))
     return this.#slots.get(name) ?? -1
   }
@@ -304,7 +310,18 @@ export class RingDesc implements Census {
   }
 
   #withNames(added: ReadonlyMap<string, InstanceDesc>): RingDesc {
-    return RingDesc.of([...this.entries(), ...added])
+    const hasEmptySlots = this.size < this.#index.names.length
+    if (added.size > FEW_NEW_NAMES || hasEmptySlots) return RingDesc.of([...this.entries(), ...added])
+    const names = this.#index.names.slice()
+    const entries = ([] as (InstanceDesc | undefined)[]).concat(...this.#chunks.map((chunk) => chunk.entries))
+    // The last chunk may have unused slots.
+    entries.length = names.length
+    for (const [name, entry] of added) {
+      const slot = insertionPoint(names, name)
+      names.splice(slot, 0, name)
+      entries.splice(slot, 0, entry)
+    }
+    return RingDesc.#ofSorted(names, entries as InstanceDesc[])
   }
 
   /** The same names without entries, to be filled. */
@@ -340,6 +357,18 @@ function sumOf(chunks: readonly Chunk[]): Census {
     if (chunk.oldestTombstone < oldestTombstone) oldestTombstone = chunk.oldestTombstone
   }
   return { size, tombstoneCount, oldestTombstone }
+}
+
+/** The slot of the first name that is not before `name` in byte order. */
+function insertionPoint(names: readonly string[], name: string): number {
+  let low = 0
+  let high = names.length
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (compareText(names[middle]!, name) < 0) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 /** Strictly: no name is there twice. */
