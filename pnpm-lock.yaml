@@ -650,6 +650,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../../packages/encoding
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../../packages/kv
       '@hearsay/membership':
         specifier: workspace:^
         version: link:../../packages/membership

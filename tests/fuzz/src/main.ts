@@ -10,6 +10,7 @@ import { type Options, readOptions, type Stage, usage } from './options.ts'
 import { runPackets, type StageOptions } from './packet-stage.ts'
 import { runPlanted } from './planted.ts'
 import { replay } from './replay.ts'
+import { runStores } from './store-stage.ts'
 import { runStreams } from './stream-stage.ts'
 import { real } from './subject.ts'
 
@@ -86,6 +87,8 @@ async function linesOf(
       return runStreams({ ...common, count: chunks })
     case 'connections':
       return runConnections({ ...common, count: connections })
+    case 'stores':
+      return runStores({ ...common, count: Math.ceil(packets * deep) })
     case 'members':
       return runMembers({ ...common, count: Math.ceil(packets * deep) })
     case 'costs': {

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 
 /** Parts of a run. */
-export const stages = ['packets', 'streams', 'connections', 'members', 'costs'] as const
+export const stages = ['packets', 'streams', 'connections', 'stores', 'members', 'costs'] as const
 /** See {@link stages}. */
 export type Stage = (typeof stages)[number]
 
@@ -11,7 +11,7 @@ export interface Options {
   readonly packets: number
   readonly chunks: number
   readonly connections: number
-  /** Packets that go to whole members, for each that is only decoded. */
+  /** Packets that go to whole members, and messages that go to stores, for each that is only decoded. */
   readonly deep: number
   readonly seed: number
   /** Rounds with further seeds until so much time is over; `undefined`: one round. */
