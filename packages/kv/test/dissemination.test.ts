@@ -3,14 +3,21 @@ import { describe, expect, it } from 'vitest'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
 import { mapType } from './machine-peer.ts'
-import { cluster, PeerNetwork, watched } from './peer-network.ts'
+import { cluster, PeerNetwork, settledCluster, watched } from './peer-network.ts'
 
 const PAIRS = 1
 const pairsMessages = (network: PeerNetwork) => network.passed.filter(({ payload }) => payload[0] === PAIRS)
 
+const gossiped = (network: PeerNetwork, member: string) => network.members.get(member)!.queue.map(({ key }) => key)
+const lacking = ({ members }: PeerNetwork, key: string) =>
+  [...members].filter(([, { store }]) => store.get(key) === undefined).map(([name]) => name)
+const write = (network: PeerNetwork, member: string, key: string) =>
+  network.members.get(member)!.store.update(key, register, (state) => state.set(1))
+const packet = { from: '', channel: 'packet' } as const
+
 describe('a change', () => {
   it('is at every member after one way, many in few messages, and none in gossip', async () => {
-    const { network, stores, system } = cluster(4)
+    const { network, stores, system } = await settledCluster(4)
     await stores[0]!.update('k', register, (state) => state.set(0))
     await system.advance(3)
     for (const store of stores) expect(store.get('k', register)?.value).toBe(0)
@@ -48,6 +55,7 @@ describe('a change', () => {
     const { network, stores, system } = cluster(2)
     network.plain.add('go')
     network.add('go')
+    await system.advance(600)
     await stores[0]!.update('k', register, (state) => state.set(1))
     await system.advance(20)
     expect(stores[1]!.get('k', register)?.value).toBe(1)
@@ -55,72 +63,129 @@ describe('a change', () => {
     for (const name of ['m0', 'm1']) expect(network.members.get(name)!.queue.map(({ key }) => key)).toEqual(['k'])
   })
 
-  it('reaches a member that its writer cannot reach, by way of others', async () => {
-    const { network, stores, system } = cluster(4)
-    await system.advance(100)
+  it('goes as a packet and by gossip when a link fails, and by way of another member from then on', async () => {
+    const { network, system } = await settledCluster(4)
     network.cut('m0', 'm3')
-    for (let i = 0; i < 5; i++) {
-      await stores[0]!.update('k', register, (state) => state.set(i))
-      await system.advance(50)
-      expect(stores[3]!.get('k', register)?.value).toBe(i)
-    }
-    expect(pairsMessages(network).some(({ from, to }) => from === 'm0' && to === 'm3')).toBe(false)
+    await write(network, 'm0', 'first')
+    await system.advance(10)
+    expect(gossiped(network, 'm0')).toEqual(['first'])
+    expect(network.packets).toEqual([{ from: 'm0', to: 'm3', payload: network.members.get('m0')!.queue[0]!.payload }])
+    await write(network, 'm0', 'second')
+    await system.advance(10)
+    expect(lacking(network, 'second')).toEqual([])
+    expect(gossiped(network, 'm0')).toEqual(['first'])
     network.heal()
     await system.advance(10_000)
-    await stores[0]!.update('k', register, (state) => state.set('direct'))
-    await system.advance(50)
-    expect(pairsMessages(network).some(({ from, to }) => from === 'm0' && to === 'm3')).toBe(true)
+    network.passed.length = 0
+    await write(network, 'm0', 'third')
+    await system.advance(10)
+    expect(pairsMessages(network).map(({ from, to }) => `${from} ${to}`)).toEqual(['m0 m1', 'm0 m2', 'm0 m3'])
   })
 
-  it('is gossiped, too, as long as a member does not take what is sent to it', async () => {
-    const { network, stores, system } = cluster(3)
-    const gossiped = () => network.members.get('m0')!.queue.map(({ key }) => key)
-    await system.advance(100)
-    network.delayMs.set('m2', 8000)
-    await stores[0]!.update('first', register, (state) => state.set(1))
-    await system.advance(1000)
-    expect(gossiped()).toEqual([])
-    await system.advance(3000)
-    expect(gossiped()).toEqual(['first'])
-    await stores[0]!.update('second', register, (state) => state.set(1))
-    expect(gossiped()).toEqual(['first', 'second'])
-    await system.advance(10_000)
-    network.delayMs.clear()
-    await stores[0]!.update('third', register, (state) => state.set(1))
-    await system.advance(5000)
-    expect(gossiped()).toEqual(['first', 'second'])
-    expect(stores[2]!.keys()).toHaveLength(3)
-  })
-
-  it('reaches a member by way of others when nothing of the writer gets there, and nothing says so', async () => {
-    const { network, stores, system } = cluster(4)
-    await system.advance(100)
+  it('is gossiped within 100 ms when a link stalls, and later ones go by way of others', async () => {
+    const { network, stores, system } = await settledCluster(4)
     network.delayMs.set('m0 m3', 3_600_000)
-    await stores[0]!.update('k', register, (state) => state.set(0))
-    await system.advance(3500)
-    expect(stores[3]!.get('k', register)?.value).toBe(0)
-    for (let i = 1; i < 600; i++) {
+    await write(network, 'm0', 'first')
+    await system.advance(50)
+    expect(gossiped(network, 'm0')).toEqual([])
+    await system.advance(50)
+    expect(gossiped(network, 'm0')).toEqual(['first'])
+    for (let i = 1; i < 700; i++) {
       await stores[0]!.update('k', register, (state) => state.set(i))
       await system.advance(100)
       expect(stores[3]!.get('k', register)?.value).toBe(i)
     }
+    expect(gossiped(network, 'm0')).toEqual(['first'])
+    expect(new Set(network.unreachable)).toEqual(new Set(['m0 m3']))
   })
 
-  it('is passed on in a large cluster, in which each member has connections to some', async () => {
-    const count = 128
+  it('is not gossiped over a link that is merely slow, once its round-trip time is known', async () => {
+    const { network, system } = await settledCluster(3)
+    network.delayMs.set('m2', 300)
+    for (let i = 0; i < 30; i++) {
+      await write(network, 'm0', `k${i}`)
+      await system.advance(500)
+    }
+    expect(lacking(network, 'k29')).toEqual([])
+    expect(gossiped(network, 'm0').length).toBeLessThan(6)
+  })
+
+  it('that came over a connection is retransmitted once when it comes by gossip, too', async () => {
+    const { network, stores, system } = await settledCluster(3)
+    network.cut('m0', 'm2')
+    await write(network, 'm0', 'k')
+    await system.advance(10)
+    expect([lacking(network, 'k'), gossiped(network, 'm1')]).toEqual([['m2'], []])
+    for (let time = 0; time < 3; time++) {
+      stores[1]!.delegate().onMessage(network.members.get('m0')!.queue[0]!.payload, packet)
+      await system.advance(10)
+      expect(gossiped(network, 'm1')).toEqual(['k'])
+    }
+  })
+
+  it('that one member got by gossip is passed around the circle', async () => {
+    const { network, stores, system } = await settledCluster(5)
+    network.plain.add('go')
+    network.add('go')
+    await system.advance(600)
+    await write(network, 'go', 'k')
+    stores[2]!.delegate().onMessage(network.members.get('go')!.queue[0]!.payload, packet)
+    await system.advance(50)
+    expect(lacking(network, 'k')).toEqual([])
+    expect(network.packets).toEqual([])
+  })
+
+  it('costs one message for each member of a large cluster, and none sends to many', async () => {
+    const { network, system } = await settledCluster(100)
+    await write(network, 'm5', 'k')
+    await system.advance(10)
+    expect(lacking(network, 'k')).toEqual([])
+    expect(pairsMessages(network)).toHaveLength(99)
+    expect(pairsMessages(network).filter(({ from }) => from === 'm5').length).toBeLessThan(40)
+  }, 20_000)
+
+  it('reaches the range of a relay that acknowledges and does nothing', async () => {
+    const { network, system } = await settledCluster(40)
+    await write(network, 'm0', 'first')
+    await system.advance(100)
+    const relay = pairsMessages(network).find(({ from }) => from !== 'm0')!.from
+    network.deaf.add(relay)
+    await write(network, 'm0', 'second')
+    await system.advance(200)
+    expect(lacking(network, 'second')).toEqual([relay])
+    await write(network, 'm0', 'third')
+    await system.advance(10)
+    expect(lacking(network, 'third')).toEqual([relay])
+  })
+
+  it('reaches the range of a relay that may not send its type, at once', async () => {
     const network = new PeerNetwork()
-    network.neighbours = 10
-    const stores = Array.from({ length: count }, (_, index) => network.add(`m${index}`))
+    for (const name of ['a', 'b', 'c', 'd']) network.add(name, name === 'b' ? { maySend: () => false } : {})
+    network.cut('a', 'c')
+    await network.system.advance(600)
+    await write(network, 'a', 'k')
+    await network.system.advance(10)
+    expect(pairsMessages(network).filter(({ from, payload }) => from === 'b' && payload.length > 20)).toEqual([])
+    expect(network.packets.map(({ from, to }) => `${from} ${to}`)).toEqual(['a c'])
+  })
+
+  it('that was written just before a member joined reaches it without anti-entropy', async () => {
+    const { network, system } = await settledCluster(3)
+    await write(network, 'm0', 'k')
+    await system.advance(100)
+    network.add('m1a')
+    await system.advance(50)
+    expect(lacking(network, 'k')).toEqual([])
+  })
+
+  it('reaches everybody through a host that does not give the name of its member', async () => {
+    const network = new PeerNetwork()
+    network.hasNames = false
+    for (let index = 0; index < 40; index++) network.add(`m${index}`)
     await network.system.advance(100)
-    network.passed.length = 0
-    await stores[5]!.update('k', register, (state) => state.set('news'))
-    await network.system.advance(100)
-    const reached = stores.filter((store) => store.get('k', register)?.value === 'news').length
-    expect(reached).toBeGreaterThan(0.8 * count)
-    expect(pairsMessages(network).length).toBeLessThan(5 * count)
-    // Comparisons bring it to the rest, and gossip, which nobody carries here.
-    await network.system.advance(120_000)
-    for (const store of stores) expect(store.get('k', register)?.value).toBe('news')
+    await write(network, 'm7', 'k')
+    await network.system.advance(10)
+    expect(lacking(network, 'k')).toEqual([])
   })
 
   it('for a slow member waits within a bound, delays nobody else, and is found by a comparison later', async () => {
@@ -160,14 +225,14 @@ describe('a change', () => {
 
 describe('whenPropagated', () => {
   it('resolves as soon as all have merged the change, and not before', async () => {
-    const { stores, system } = cluster(4)
+    const { stores, system } = await settledCluster(4)
     for (let i = 0; i < 300; i++) void stores[0]!.update(`other${i}`, register, (state) => state.set(i))
     const { change } = await stores[0]!.update('k', lastWriterMap, (map) => map.set('a', 1))
     // Each look at the clock takes time, so that merging takes many slices.
     system.costPerLookMs = 0.05
     const has = () => stores.map((store) => store.get('k', lastWriterMap)?.get('a'))
     const wait = watched(stores[0]!.whenPropagated('k', { change }).then((reached) => ({ reached, has: has() })))
-    await system.advance(100)
+    await system.advance(200)
     expect(wait.value).toEqual({ reached: { proven: ['m1', 'm2', 'm3'], unproven: [] }, has: [1, 1, 1, 1] })
   })
 
@@ -211,6 +276,14 @@ describe('whenPropagated', () => {
     expect(b.get('k', own)?.get('b')).toBe(2)
   })
 
+  it('includes members that get the change through a relay', async () => {
+    const { network, stores, system } = await settledCluster(40)
+    const { change } = await write(network, 'm0', 'k')
+    const wait = watched(stores[0]!.whenPropagated('k', { change }))
+    await system.advance(20)
+    expect(wait.value?.proven).toHaveLength(39)
+  })
+
   it('holds for deletions', async () => {
     const { stores, system } = cluster(3)
     await stores[0]!.update('k', register, (state) => state.set(1))
@@ -225,8 +298,7 @@ describe('whenPropagated', () => {
 
 describe('flushed', () => {
   it('waits until every member has the changes so far, or its signal aborts', async () => {
-    const { network, stores, system } = cluster(3)
-    await system.advance(100)
+    const { network, stores, system } = await settledCluster(3)
     network.delayMs.set('m2', 200)
     await stores[0]!.update('k', register, (state) => state.set(1))
     const given = new AbortController()
@@ -236,6 +308,8 @@ describe('flushed', () => {
     given.abort()
     await system.settle()
     expect(some.value).toBe(false)
+    // The acknowledgement is overdue, so the change was gossiped, too.
+    for (const { onFinished } of network.members.get('m0')!.queue) onFinished('transmitted')
     for (let i = 0; i < 10; i++) {
       await stores[0]!.update('later', register, (state) => state.set(i))
       await system.advance(20)

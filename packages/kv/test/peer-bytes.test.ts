@@ -3,31 +3,46 @@ import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/kv-store.ts'
 import {
   decodeStoreMessage,
-  encodePairs,
+  encodeBatch,
   encodeStoreMessage,
   MAX_QUESTION_BYTES,
+  MAX_RANGE_BOUND_BYTES,
   type StoreMessage,
 } from '../src/peers/messages.ts'
 import { BUCKETS } from '../src/replication/digests.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
-const pair = Uint8Array.of(10, 1, 107)
-const whole = { isWhole: true, receipt: 7, passTo: ['a', 'b'] }
+const pairs = Uint8Array.of(0, 0, 0, 3, 10, 1, 107)
+const header = { isWhole: false, isRouted: true, receipt: 7, range: { from: 'a', to: 'bc' } }
 const messages: readonly Exclude<StoreMessage, { kind: 'pairs' }>[] = [
   { kind: 'receipt', receipt: 0xffff_ffff, refused: [0, 3] },
+  { kind: 'relayed', receipt: 1, refused: [2] },
   { kind: 'totals', totals: new Map([[2 ** 48 - 1, 5]]) },
   { kind: 'buckets', types: new Map([[1, Float64Array.from({ length: BUCKETS }, (_, index) => 2 ** 40 + index)]]) },
   { kind: 'keys', isLossy: true, buckets: [{ codec: 1, bucket: 255, digests: new Map([[0xffff_ffff, 9]]) }] },
   { kind: 'differences', places: new Set([0, 0xffff_ffff]) },
 ]
-const encoded = [encodePairs([pair, pair], whole), ...messages.map((message) => encodeStoreMessage(message))]
+const encoded = [encodeBatch(pairs, header), ...messages.map((message) => encodeStoreMessage(message))]
 
 describe('a message between stores', () => {
   it('is read as it was written', () => {
-    const [pairs, ...others] = encoded.map((bytes) => decodeStoreMessage(bytes))
-    expect(pairs).toEqual({ kind: 'pairs', ...whole, pairs: Uint8Array.of(0, 0, 0, 3, ...pair, 0, 0, 0, 3, ...pair) })
+    const [batch, ...others] = encoded.map((bytes) => decodeStoreMessage(bytes))
+    expect(batch).toEqual({ kind: 'pairs', ...header, passTo: [], pairs })
     expect(others).toEqual(messages)
+  })
+
+  it('has a range where older releases expect members to pass the pairs on to', () => {
+    expect([...encoded[0]!]).toEqual([1, 6, 0, 0, 0, 7, 0, 2, 0, 2, 0, 97, 0, 3, 0, 98, 99, ...pairs])
+    const older = Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 1, 0, 1, 97, ...pairs)
+    expect(decodeStoreMessage(older)).toMatchObject({ isRouted: false, range: undefined, passTo: ['a'], pairs })
+  })
+
+  it('has bounds on its range', () => {
+    const withBound = (length: number) => encodeBatch(pairs, { ...header, range: { from: 'x'.repeat(length), to: '' } })
+    expect(decodeStoreMessage(withBound(MAX_RANGE_BOUND_BYTES))?.kind).toBe('pairs')
+    expect(() => decodeStoreMessage(withBound(MAX_RANGE_BOUND_BYTES + 1))).toThrow('range bound')
+    expect(() => decodeStoreMessage(Uint8Array.of(1, 4, 0, 0, 0, 0, 0, 1, 0, 1, 0))).toThrow('1 bounds')
   })
 
   it('without values has a bound', () => {
@@ -45,7 +60,7 @@ describe('a message between stores', () => {
     }
     const others = () => names
     const peers = { names: others, send }
-    store.delegate().attach({ broadcast: () => {}, memberCount: () => 4, memberNames: others, peers })
+    store.delegate().attach({ name: 'm', broadcast: () => {}, memberCount: () => 4, memberNames: others, peers })
     for (let i = 0; i < 100; i++) await store.update(`k${i}`, register, (state) => state.set(i))
     await system.advance(1000)
     sentBytes = 0

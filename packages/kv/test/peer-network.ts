@@ -19,14 +19,18 @@ export class PeerNetwork {
   readonly members = new Map<string, { readonly store: KvStore; readonly queue: QueuedBroadcast[] }>()
   /** Members without connections: they get gossip, if the test brings it. */
   readonly plain = new Set<string>()
-  /** How many others each member has connections to, and as many have one to it. */
-  neighbours = Number.POSITIVE_INFINITY
+  /** Members that acknowledge messages and ignore them, as a node without store traffic does. */
+  readonly deaf = new Set<string>()
+  hasNames = true
   readonly delayMs = new Map<string, number>()
   readonly #cut = new Set<string>()
   readonly #underWay = new Set<() => void>()
   /** Everything that has arrived. */
   readonly passed: Passing[] = []
   readonly asked: string[] = []
+  /** Pairs that were sent as packets. They arrive only if the test brings them. */
+  readonly packets: Passing[] = []
+  readonly unreachable: string[] = []
   onPassing: (passing: Passing) => void = () => {}
 
   add(name: string, options: KvStoreOptions = {}): KvStore {
@@ -35,13 +39,16 @@ export class PeerNetwork {
     const others = () => [...this.members.keys()].filter((other) => other !== name)
     this.members.set(name, { store, queue })
     store.delegate().attach({
+      name: this.hasNames ? name : undefined,
+      sendPacket: (to, payload) => this.packets.push({ from: name, to, payload }),
       broadcast: (item) => queue.push(item),
       memberCount: () => this.members.size,
       memberNames: others,
       exchangeWith: (member) => this.asked.push(`${name} ${member}`),
       ...(!this.plain.has(name) && {
         peers: {
-          names: () => this.#neighbours(name).filter((other) => !this.plain.has(other)),
+          names: others,
+          onUnreachable: (member) => this.unreachable.push(`${name} ${member}`),
           send: (to, payload) => this.#send({ from: name, to, payload }),
         },
       }),
@@ -74,19 +81,10 @@ export class PeerNetwork {
     return this.passed.reduce((sum, { payload }) => sum + payload.length, 0)
   }
 
-  /** Those at distances of the powers of two. */
-  #neighbours(name: string): string[] {
-    const all = [...this.members.keys()]
-    if (all.length <= 2 * this.neighbours) return all.filter((other) => other !== name)
-    const at = all.indexOf(name)
-    const steps = Array.from({ length: this.neighbours }, (_, index) => 2 ** index % all.length)
-    const near = steps.flatMap((step) => [all[(at + step) % all.length]!, all.at((at - step) % all.length)!])
-    return [...new Set(near)].filter((other) => other !== name)
-  }
-
   #send(passing: Passing): Promise<void> {
     const { from, to } = passing
     const link = `${from} ${to}`
+    if (this.plain.has(to)) return Promise.reject({ code: 'NOT_SUPPORTED' })
     return new Promise((resolve, reject) => {
       const lose = () => {
         if (!this.#cut.has(link)) return
@@ -102,7 +100,7 @@ export class PeerNetwork {
         this.onPassing(passing)
         // The bytes are only lent.
         const lent = passing.payload.slice()
-        target.store.delegate().onPeerMessage(lent, from)
+        if (!this.deaf.has(to)) target.store.delegate().onPeerMessage(lent, from)
         lent.fill(0xff)
         resolve()
       })
@@ -115,6 +113,14 @@ export function cluster(count: number, options: KvStoreOptions = {}) {
   const network = new PeerNetwork()
   const stores = Array.from({ length: count }, (_, index) => network.add(`m${index}`, options))
   return { network, stores, system: network.system }
+}
+
+/** The same once all greetings are over, with no traffic recorded yet. */
+export async function settledCluster(count: number) {
+  const made = cluster(count)
+  await made.system.advance(600)
+  made.network.passed.length = 0
+  return made
 }
 
 /** The result of a promise so far. */

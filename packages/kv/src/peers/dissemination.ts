@@ -87,7 +87,7 @@ export class Dissemination {
     else if (source === 'unrouted') {
       // Nobody is responsible for the other members. Passing it around the circle reaches those that gossip misses.
       gossip(change) // mutant: retransmit-gossip
-      this.#unrouted.push(change) // mutant: pass-to-successor
+      this.#unrouted.push(change)
       this.#flushSoon()
     } else {
       if (source === 'local') this.#broadcast(change)
@@ -244,7 +244,10 @@ export class Dissemination {
       for (const member of question.members) if (!byMember.get(member)?.push(question)) byMember.set(member, [question])
     for (const [member, own] of byMember)
       for (const { changes, pairs, positions } of packBatches(own, this.#options.system.wallNow())) {
-        const onReceipt = settling(changes.map((question) => [question]), positions)
+        const onReceipt = settling(
+          changes.map((question) => [question]),
+          positions,
+        )
         if (this.#tree.sendTo({ pairs, isRouted: true, onReceipt }, [member]).size === 0) onReceipt(member, undefined)
       }
   }

@@ -89,7 +89,7 @@ function selectPeers(count: number, kept: readonly number[]): number[] {
   for (let step = NEIGHBOURS; 2 * step <= firstPredecessor; step *= RADIX)
     for (let ideal = 2 * step - 1; ideal < Math.min(RADIX * step, firstPredecessor); ideal += step) {
       const fits = (position: number): boolean => Math.abs(position - ideal) < step / 2 && position < firstPredecessor
-      const position = kept.find((each) => fits(each) && each > peers.at(-1)!) ?? ideal // mutant: keep-distant-peers
+      const position = kept.find((each) => fits(each) && each > peers.at(-1)!) ?? ideal
       peers.push(position)
     }
   for (let position = firstPredecessor; position < count; position++) peers.push(position)

@@ -108,7 +108,7 @@ export class PeerLink {
       pending.isAcknowledged = true
       if (pending.delivery.relayHops > 0 && receipt.kind !== 'relayed') {
         this.canRelay = false
-        overdue(pending) // mutant: range-declined
+        overdue(pending)
       }
       return this.#end(pending, receipt, now)
     }

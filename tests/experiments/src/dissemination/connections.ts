@@ -70,9 +70,9 @@ export class Connections {
       const tripMs = cluster.network.streamDelayMs(from.node, to.node)
       const fail = (afterMs: number, code: string) =>
         from.system.arm(afterMs, () => {
- this.#hasSettled = true
- reject({ code, message: code })
-})
+          this.#hasSettled = true
+          reject({ code, message: code })
+        })
       if (faultOf(from.node, to.node) === 'missing') return fail(2 * tripMs, 'UNREACHABLE')
       const isOpen = (this.#usedAt.get(from.node)?.get(to.node) ?? -IDLE_MS) > cluster.world.now - IDLE_MS
       if (!isOpen && (faultOf(from.node, to.node) || faultOf(to.node, from.node))) return fail(STALL_MS, 'UNREACHABLE')

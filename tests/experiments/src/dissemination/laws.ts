@@ -49,7 +49,10 @@ function brokenWhenHealthy({ programs, changeCount }: DisseminationCase, own: Me
  */
 function brokenUnderFaults({ programs }: DisseminationCase, own: Measurement, gossip: Measurement): Broken {
   const isByChance = programs.some((program) => program === 'go' || program === '607bccd')
-  const [ownMs, gossipMs] = [own, gossip].map((each) => p99(isByChance ? each.arrivalMs : each.lastMs)) as [number, number]
+  const [ownMs, gossipMs] = [own, gossip].map((each) => p99(isByChance ? each.arrivalMs : each.lastMs)) as [
+    number,
+    number,
+  ]
   const isWorse = ownMs > gossipMs + (isByChance ? SAMPLING_MARGIN_MS : 0)
   return {
     'no-worse-than-gossip': isWorse && `p99 is ${ownMs.toFixed(0)} ms, and ${gossipMs.toFixed(0)} ms with gossip alone`,
