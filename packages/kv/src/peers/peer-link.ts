@@ -1,8 +1,9 @@
 /**
- * The state of replication to one member: a send window, an acknowledgement timeout that adapts to the round-trip time, and what is known
- * about the member's ability to relay. The owner supplies the time and does the I/O.
+ * The state of replication to one member: a send window, the deliveries that are overdue, and what is known about the member's ability to
+ * relay. The owner supplies the time and does the I/O.
  */
 import { Fifo } from '@hearsay/runtime'
+import type { AckTimeout } from './ack-timeout.ts'
 import type { ReceiptMessage } from './messages.ts'
 
 /** Bytes in flight to one member. A batch is in flight until it is acknowledged and, if it asks for a receipt, merged. */
@@ -11,11 +12,6 @@ export const MAX_IN_FLIGHT_BYTES = 512 * 1024
 export const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 /** Memory of a queued batch besides its payload. */
 const DELIVERY_OVERHEAD_BYTES = 256
-/** Shortest acknowledgement timeout. It is below the interval of gossip, so that the fallback starts within the first gossip round. */
-export const MIN_ACK_TIMEOUT_MS = 75
-const MAX_ACK_TIMEOUT_MS = 2000
-/** A batch gets one more millisecond for so many bytes, since gossip could not carry it faster than that. */
-const GOSSIP_BYTES_PER_MS = 50
 /** A batch that is still in flight after this time counts as lost. */
 const DELIVERY_TIMEOUT_MS = 15_000
 
@@ -50,6 +46,7 @@ export class PeerLink {
   isStalled = false
   /** Whether the member accepts a range; `undefined`: that is not known yet. */
   canRelay: boolean | undefined
+  readonly #timeout: AckTimeout
   readonly #transmit: (pending: Pending) => void
   #queue = new Fifo<Pending>()
   #queuedBytes = 0
@@ -57,13 +54,11 @@ export class PeerLink {
   #inFlightBytes = 0
   /** When the oldest watched delivery was answered. The timeout of the next one runs from here, so that a backlog alone is no stall. */
   #progressAt = 0
-  #sampledAt = 0
-  #smoothedRttMs = 0
-  #rttVariationMs = 0
 
   /** `transmit` sends a payload, and leads to {@link acknowledged} or {@link fail} later. */
-  constructor(member: string, transmit: (pending: Pending) => void) {
+  constructor(member: string, timeout: AckTimeout, transmit: (pending: Pending) => void) {
     this.member = member
+    this.#timeout = timeout
     this.#transmit = transmit
   }
 
@@ -90,8 +85,6 @@ export class PeerLink {
   }
 
   acknowledged(pending: Pending, now: number): void {
-    // The first round trip includes the handshake.
-    if (this.status === 'up') this.#sampleRtt(pending.sentAt, now)
     this.status = 'up'
     this.isStalled = false
     if (!this.#inFlight.has(pending)) return
@@ -123,16 +116,16 @@ export class PeerLink {
     )
   }
 
-  /** Handles the timeouts that are due. `lost`: the caller has to {@link fail} the link. */
-  expire(now: number): 'overdue' | 'lost' | undefined {
+  /** Handles the timeouts up to `dueBy`. `lost`: the caller has to {@link fail} the link. */
+  expire(dueBy: number, now: number): 'overdue' | 'lost' | undefined {
     for (const pending of this.#inFlight) {
-      if (pending.sentAt + DELIVERY_TIMEOUT_MS > now) break
+      if (pending.sentAt + DELIVERY_TIMEOUT_MS > dueBy) break
       if (!pending.isAcknowledged) return 'lost'
       if (pending.delivery.relayHops > 0) overdue(pending)
       this.#end(pending, undefined, now)
     }
     const watched = this.#watched()
-    if (watched === undefined || this.#overdueAt(watched) > now) return undefined
+    if (watched === undefined || this.#overdueAt(watched) > dueBy) return undefined
     if (watched.isAcknowledged) this.canRelay = false
     else this.isStalled = true
     for (const pending of [...this.#inFlight, ...this.#queued()])
@@ -171,24 +164,9 @@ export class PeerLink {
   #overdueAt(pending: Pending | undefined): number {
     if (pending === undefined) return Number.POSITIVE_INFINITY
     const { payload, relayHops } = pending.delivery
-    const timeoutMs = Math.min(MAX_ACK_TIMEOUT_MS, this.#ackTimeoutMs + payload.length / GOSSIP_BYTES_PER_MS)
     // A relay reports only after its own timeouts, so it gets one more for each hop below it.
     const hops = pending.isAcknowledged ? 1 + relayHops : 1
-    return Math.max(pending.sentAt, this.#progressAt) + hops * timeoutMs // mutant: ack-timeout
-  }
-
-  /** As TCP's retransmission timeout (RFC 6298). */
-  get #ackTimeoutMs(): number {
-    return Math.min(MAX_ACK_TIMEOUT_MS, Math.max(MIN_ACK_TIMEOUT_MS, this.#smoothedRttMs + 4 * this.#rttVariationMs))
-  }
-
-  /** One sample per round trip, and a bounded one, so that a single long pause does not slow the detection of stalls for minutes. */
-  #sampleRtt(sentAt: number, now: number): void {
-    if (sentAt < this.#sampledAt) return
-    this.#sampledAt = now
-    const rttMs = Math.min(now - sentAt, 2 * this.#ackTimeoutMs)
-    this.#rttVariationMs += (Math.abs(this.#smoothedRttMs - rttMs) - this.#rttVariationMs) / 4
-    this.#smoothedRttMs += (rttMs - this.#smoothedRttMs) / 8
+    return Math.max(pending.sentAt, this.#progressAt) + hops * this.#timeout.of(payload.length) // mutant: ack-timeout
   }
 
   #end(pending: Pending, receipt: ReceiptMessage | undefined, now: number): void {

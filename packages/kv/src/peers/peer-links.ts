@@ -2,9 +2,10 @@
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
 import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
+import { AckTimeout, MAX_ACK_TIMEOUT_MS } from './ack-timeout.ts'
 import { GREETING, type ReceiptMessage } from './messages.ts'
 import { Overlay } from './overlay.ts'
-import { type Delivery, MIN_ACK_TIMEOUT_MS, PeerLink, type Pending } from './peer-link.ts'
+import { type Delivery, PeerLink, type Pending } from './peer-link.ts'
 
 /** Membership changes that arrive within this time select peers once. */
 const SELECTION_DELAY_MS = 10
@@ -15,6 +16,8 @@ const FIRST_RETRY_MS = 1000
 const MAX_RETRY_MS = 30_000
 /** A peer that only gossips, or does not relay, is greeted again after this time, since it may have been upgraded in place. */
 const UPGRADE_CHECK_MS = 300_000
+/** Event-loop turns that a batch and its acknowledgement need when both members are as slow as this one. */
+const TURNS_PER_ROUND_TRIP = 4
 /** A live member that is unreachable for so long is reported. A crashed one is declared dead sooner. */
 const REPORT_AFTER_MS = 30_000
 
@@ -50,8 +53,9 @@ export class PeerLinks {
   #unsupportedCount = 0
   readonly #greetings: Alarm
   readonly #timeouts: Alarm
-  /** The last check of timeouts was put off, because this process was paused. */
-  #wasPostponed = false
+  readonly #ackTimeout = new AckTimeout()
+  /** No timeout is checked before this time, because this process was late. */
+  #graceUntil = 0
   #isClosed = false
 
   constructor(options: PeerLinksOptions) {
@@ -61,7 +65,7 @@ export class PeerLinks {
     this.#overlay = new Overlay(host.name ?? '', [])
     this.#greetings = new Alarm(system, () => this.#greetPeers())
     // Node runs timers before it reads sockets, and an acknowledgement may be waiting there.
-    this.#timeouts = new Alarm(system, (lateMs) => system.afterIo(() => this.#checkTimeouts(lateMs)))
+    this.#timeouts = new Alarm(system, (dueAt) => system.afterIo(() => this.#checkTimeouts(dueAt)))
     this.membersChanged()
   }
 
@@ -143,7 +147,7 @@ export class PeerLinks {
   }
 
   #add(member: string): { readonly link: PeerLink; readonly retry: Retry } {
-    const link: PeerLink = new PeerLink(member, (pending) => this.#transmit(link, pending))
+    const link: PeerLink = new PeerLink(member, this.#ackTimeout, (pending) => this.#transmit(link, pending))
     const delayMs = member < (this.#options.host.name ?? '') ? SECOND_GREETER_DELAY_MS : 0
     const known = { link, retry: { at: this.#system.now() + delayMs, attempts: 0, failingSince: undefined } }
     this.#links.set(member, known)
@@ -196,7 +200,9 @@ export class PeerLinks {
 
   #acknowledged(link: PeerLink, pending: Pending): void {
     const { status, member } = link
-    link.acknowledged(pending, this.#system.now())
+    const now = this.#system.now()
+    this.#ackTimeout.sample(now - pending.sentAt, this.#overlay.peers.length)
+    link.acknowledged(pending, now)
     this.#watch(link)
     if (status === 'up') return
     Object.assign(this.#links.get(member)!.retry, { attempts: 0, failingSince: undefined })
@@ -235,18 +241,18 @@ export class PeerLinks {
   #watch(link: PeerLink): void {
     if (link.isBusy) {
       this.#busy.add(link)
-      if (!this.#isClosed) this.#timeouts.setBy(link.deadline)
+      if (!this.#isClosed) this.#timeouts.setBy(Math.max(link.deadline, this.#graceUntil))
     } else if (this.#busy.delete(link) && this.#busy.size === 0) this.#timeouts.cancel()
   }
 
-  #checkTimeouts(lateMs: number): void {
+  #checkTimeouts(dueAt: number): void {
     if (this.#isClosed) return
     const now = this.#system.now()
-    // During a pause of this process its messages may not have left. They get one more timeout, but not two in a row.
-    this.#wasPostponed = lateMs > MIN_ACK_TIMEOUT_MS / 3 && !this.#wasPostponed
-    if (this.#wasPostponed) return this.#timeouts.setBy(now + MIN_ACK_TIMEOUT_MS)
+    // While this process is paused or overloaded, its messages leave late, and that is not the fault of their recipients.
+    const graceMs = Math.min(TURNS_PER_ROUND_TRIP * Math.max(0, now - dueAt), MAX_ACK_TIMEOUT_MS)
+    this.#graceUntil = now + graceMs
     for (const link of [...this.#busy]) {
-      const outcome = link.expire(now)
+      const outcome = link.expire(now - graceMs, now)
       const retry = this.#links.get(link.member)?.retry
       if (retry === undefined) continue
       if (outcome === 'lost') this.#failed(link, new Error('a batch of changes was not acknowledged in time'))
@@ -264,11 +270,11 @@ export class PeerLinks {
 /** One timer for the earliest of several deadlines. */
 class Alarm {
   readonly #system: KvSystem
-  readonly #ring: (lateMs: number) => void
+  readonly #ring: (dueAt: number) => void
   #at = Number.POSITIVE_INFINITY
   #disarm: Disarm | undefined
 
-  constructor(system: KvSystem, ring: (lateMs: number) => void) {
+  constructor(system: KvSystem, ring: (dueAt: number) => void) {
     this.#system = system
     this.#ring = ring
   }
@@ -278,9 +284,10 @@ class Alarm {
     if (at >= this.#at) return
     this.cancel()
     this.#at = at
-    this.#disarm = this.#system.arm(Math.max(0, at - this.#system.now()), () => {
+    const now = this.#system.now()
+    this.#disarm = this.#system.arm(Math.max(0, at - now), () => {
       this.#at = Number.POSITIVE_INFINITY
-      this.#ring(this.#system.now() - at)
+      this.#ring(Math.max(at, now))
     })
   }
 

@@ -1,0 +1,28 @@
+/**
+ * How long a store waits for an acknowledgement before it starts the fallback. All links share one estimate, because a single link is used too
+ * rarely to notice overload in time, and spurious timeouts add load to a cluster that is already slow.
+ */
+
+/** It is below the interval of gossip, so that the fallback starts within the first gossip round. */
+export const MIN_ACK_TIMEOUT_MS = 75
+export const MAX_ACK_TIMEOUT_MS = 2000
+/** A batch gets one more millisecond for so many bytes, since gossip could not carry it faster than that. */
+const GOSSIP_BYTES_PER_MS = 50
+/** The timeout is this multiple of the slowest recent round trip. */
+const HEADROOM = 2
+
+export class AckTimeout {
+  #peakRttMs = 0
+
+  /** Takes a round-trip time. The peak rises at once, and loses about 40 % with each round of samples from all `peerCount` peers. */
+  sample(rttMs: number, peerCount: number): void {
+    const decayedMs = this.#peakRttMs * (1 - 0.5 / Math.max(2, peerCount))
+    this.#peakRttMs = Math.max(decayedMs, Math.min(rttMs, MAX_ACK_TIMEOUT_MS / HEADROOM))
+  }
+
+  /** The timeout of a batch, in milliseconds. */
+  of(sizeBytes: number): number {
+    const roundTripMs = Math.max(MIN_ACK_TIMEOUT_MS, HEADROOM * this.#peakRttMs)
+    return Math.min(MAX_ACK_TIMEOUT_MS, roundTripMs + sizeBytes / GOSSIP_BYTES_PER_MS)
+  }
+}
