@@ -27,8 +27,8 @@ export const COMPARE_INTERVAL_MS = 30_000
 const FIRST_GAP_MS = 1000
 /** A comparison that has not come to its end by then is over. */
 const ROUND_TIMEOUT_MS = 60_000
-/** New members with which a store is compared, one after the other: these tell the rest. */
-const MAX_NEW_MEMBERS = 8
+/** New members with which a store is compared, one after the other. A comparison that finds a difference leads to further ones. */
+const MAX_NEW_MEMBERS = 2
 /** Messages that wait for an answer. */
 const MAX_QUESTIONS = 4096
 /** Keys that are compared in one round. The next one continues. */
