@@ -67,11 +67,11 @@ async function start({ names, seed, profile, encryptionKey }: StartRequest): Pro
   return address
 }
 
-/** Scans the whole ring on each notification, as a watcher in dskit has to. */
+/** Reads only what has changed. A watcher in dskit is not told that, and has to scan the ring. */
 async function recordSightings({ node, sightings }: Member): Promise<void> {
-  for await (const { value } of node.kv.watch<RingDesc>(RING_KEY)) {
+  for await (const { change } of node.kv.watch<RingDesc>(RING_KEY)) {
     const atMs = now()
-    value.forEach((instance, entry) => {
+    change.forEach((instance, entry) => {
       const timestamp = Number(entry.timestamp)
       const seen = sightings.get(instance)
       if (seen === undefined) sightings.set(instance, [{ timestamp, atMs }])
