@@ -12,8 +12,8 @@ export interface StoreView {
   readonly isUp: boolean
   /** Its own monotonic clock. */
   readonly clockMs: number
-  /** Whether some member has to get such a change from this store by gossip. */
-  isGossiping(origin: Change['origin']): boolean
+  /** Whether some member has to get the changes of this store by gossip. */
+  isGossiping(): boolean
   keys(): readonly string[]
   read(key: string): Reading | undefined
   depths(): Depths

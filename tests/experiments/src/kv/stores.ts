@@ -6,7 +6,7 @@ import { ringDesc } from '@hearsay/ring'
 import { isUp, type SimNode, type SimProcess } from '@hearsay/simulator'
 import { StoreConnections, type StoreConnectionsOptions } from './connections.ts'
 import { subjects } from './keys.ts'
-import type { Change, Depths, KvObserver, StoreView } from './observer.ts'
+import type { Depths, KvObserver, StoreView } from './observer.ts'
 import { EntryReading, type Reading, readState } from './reading.ts'
 
 /** How the stores of a run are made. */
@@ -85,12 +85,9 @@ export class SimStore implements StoreView {
     return entry && new EntryReading(entry)
   }
 
-  isGossiping(origin: Change['origin']): boolean {
-    const own = this.store.delegate()
-    // Who wrote it sees to it that all with connections get it.
-    return this.#others().some((name) =>
-      origin === 'local' ? !own.keepsUp(name) : !this.#peers?.names().includes(name),
-    )
+  isGossiping(): boolean {
+    // Among members with connections, gossip is only the fallback, which has laws of its own.
+    return this.#others().length > (this.#peers?.names().length ?? 0)
   }
 
   depths(): Depths {

@@ -20,7 +20,7 @@ export const newsQueued = kvLaw(
         own.set(queued.key, queued)
       },
       changed({ store, key, origin, change, reading }) {
-        if (origin === 'expiry' || origin === 'snapshot' || isOver(change) || !store.isGossiping(origin)) return
+        if (origin === 'expiry' || origin === 'snapshot' || isOver(change) || !store.isGossiping()) return
         const queued = last.get(store)?.get(key)
         const isDeletion = reading.deletedAtMs !== undefined
         const expected = origin === 'local' && !isDeletion ? 'local' : 'relayed'
