@@ -274,6 +274,11 @@ const storeMetrics: readonly Definition[] = [
     'How often the changes for a slow member were forgotten, to be found by a comparison',
     ({ kv }) => kv.peerChangesForgotten,
   ),
+  counter(
+    'hearsay_store_peer_timeouts_total',
+    'How often a peer did not acknowledge or relay changes in time, so that they were rerouted or gossiped',
+    ({ kv }) => kv.peerTimeouts,
+  ),
   counter('hearsay_store_comparisons_total', 'Comparisons with other stores', ({ kv }) => kv.comparisons),
   counter(
     'hearsay_store_differences_total',
