@@ -1,0 +1,40 @@
+// Goal: members of 46ded5b, which have connections and do not relay, share a store with today's. Method: real processes whose names alternate, so
+// that each is in the range of the other kind. Only changes count, not what a push/pull or anti-entropy repairs.
+import { expect, it, onTestFinished } from 'vitest'
+import type { Version } from '../src/nodes/build.ts'
+import { NodeProcess } from '../src/nodes/node-process.ts'
+import { waitFor } from '../src/wait-for.ts'
+
+const CHANGES = 20
+
+it.each<readonly Version[]>([
+  ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
+  ['today', '46ded5b', '607bccd', 'today'],
+])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
+  const nodes: NodeProcess[] = []
+  onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))))
+  for (const [index, version] of versions.entries())
+    nodes.push(await NodeProcess.start(`m${index}`, version, { join: nodes.slice(0, 1).map(({ address }) => address) }))
+  const connected = nodes.filter(({ version }) => version !== '607bccd')
+  for (const node of nodes)
+    await waitFor(`${node.name} knows all`, async () => (await node.states()).length === nodes.length)
+  for (const node of connected)
+    await waitFor(
+      `${node.name} is connected`,
+      async () => (await node.metrics()).messaging.openConnections >= connected.length - 1,
+    )
+
+  for (const writer of nodes) {
+    await writer.write(`${writer.name}-`, 'by', writer.name, CHANGES)
+    for (const node of nodes)
+      await waitFor(
+        `${node.name} has the changes of ${writer.name}`,
+        async () => (await node.written(`${writer.name}-`, 'by', writer.name)) === CHANGES,
+      )
+  }
+  for (const node of connected) {
+    const { kv } = await node.metrics()
+    expect([kv.broadcastOutcomes.stored, kv.peerMessagesInvalid], node.name).toEqual([CHANGES * (nodes.length - 1), 0])
+    expect(node.complaints()).toEqual([])
+  }
+})
