@@ -50,6 +50,9 @@ export class PeerLinks {
   readonly #busy = new Set<PeerLink>()
   #overlay: Overlay
   #isStale = true
+  /** As of the last refresh: all live members, and those of them that are not the local one. */
+  #memberCount = 0
+  #otherCount = 0
   #unsupportedCount = 0
   readonly #greetings: Alarm
   readonly #timeouts: Alarm
@@ -76,13 +79,15 @@ export class PeerLinks {
 
   /** The current view. */
   get overlay(): Overlay {
+    // Membership changes before its events are delivered, and a host need not report members that it does not offer as peers.
+    if (this.#options.host.memberCount() !== this.#memberCount) this.membersChanged()
     if (this.#isStale) this.#refresh()
     return this.#overlay
   }
 
   /** Whether some member is known to get changes only by gossip. */
   get hasGossipOnlyMember(): boolean {
-    return this.overlay.members.length < this.#options.host.memberCount() - 1 || this.#unsupportedCount > 0
+    return this.overlay.members.length < this.#otherCount || this.#unsupportedCount > 0
   }
 
   /** Members that acknowledged the last message, or have not failed since. */
@@ -132,6 +137,8 @@ export class PeerLinks {
   #refresh(): void {
     const { host, peers, onConnected } = this.#options
     this.#isStale = false
+    this.#memberCount = host.memberCount()
+    this.#otherCount = host.memberNames?.().length ?? this.#memberCount - 1
     const overlay = new Overlay(host.name ?? '', peers.names(), this.#overlay)
     this.#overlay = overlay
     const gone = [...this.#links.values()].map(({ link }) => link).filter(({ member }) => !overlay.has(member))
