@@ -6,17 +6,10 @@
 //   node scripts/gate.mjs nightly        long unit tests, simulated clusters, mutants, experiments, fuzzing, packages, in full
 //   node scripts/gate.mjs nightly --smoke
 //
-// Ends with the names of the tests that failed, and one line that sums up all suites.
+// Only set-up failures and timeouts are retried (gate/retry-policy.mjs). The output ends with the names of flaky and failed tests,
+// and one line that sums up all suites.
 
-import { spawn } from 'node:child_process'
-import { constants, setPriority } from 'node:os'
-import { stripVTControlCharacters } from 'node:util'
-import { root } from './lock.mjs'
-
-/** Lines of a suite that are printed when it has passed. */
-const LINES_SHOWN = 12
-/** Lines of a suite that are printed when it has failed. */
-const LINES_OF_FAILURE = 400
+import { execute, SuiteRunner } from './gate/runner.mjs'
 
 /**
  * What runs side by side: suites in which members, servers or browsers `waiting` for each other take little of the processor, and go first. The
@@ -157,85 +150,15 @@ if (layer !== undefined && !Object.hasOwn(layers, layer)) {
   console.error(`gate: there is no layer "${layer}"; there are ${Object.keys(layers).join(', ')}`)
   process.exit(2)
 }
-const counts = { passed: 0, failed: 0 }
-const failures = []
-/** Suites of real programs that have failed, to be run again. */
-const doubtful = []
+const runner = new SuiteRunner()
 // Without a layer, npm test installs what is missing, as it does for a newcomer.
-if (layer !== undefined) await outputOf('node scripts/run.mjs install')
+if (layer !== undefined) await execute('node scripts/run.mjs install')
 for (const lanes of layer === undefined ? everything : layers[layer])
   await Promise.all(
     lanes.map(async (lane) => {
-      for (const suite of lane) await run(suite, lanes.length > 1 && suite.lane !== 'waiting')
+      for (const suite of lane) await runner.run(suite, { isLowPriority: lanes.length > 1 && suite.lane !== 'waiting' })
     }),
   )
-// Programs that wait for each other can be late for reasons of the machine. What fails alone, too, has failed.
-for (const each of doubtful) await runAgain(each)
+await runner.retry()
 console.log(`\n${Math.round(performance.now() / 60_000)} minutes`)
-for (const failure of failures) console.log(`failed: ${failure}`)
-console.log(`${counts.passed} passed, ${counts.failed} failed`)
-process.exit(counts.failed === 0 ? 0 : 1)
-
-/** Runs one suite. The test runner's own counts are added up; anything else counts as one check. */
-async function run(suite, isPatient) {
-  const { name, run: command, shown = LINES_SHOWN, lane } = suite
-  const started = Date.now()
-  const { status, output } = await outputOf(command, isPatient)
-  const { passed, failed: count } = countsOf(output, status)
-  counts.passed += passed
-  counts.failed += count
-  const lines = output.trimEnd().split('\n')
-  console.log(`\n=== ${name}: ${command}`)
-  console.log(lines.slice(count === 0 ? -shown : -LINES_OF_FAILURE).join('\n'))
-  const seconds = Math.round((Date.now() - started) / 1000)
-  console.log(`=== ${name}: ${passed} passed, ${count} failed, ${seconds} s${status === 0 ? '' : `, status ${status}`}`)
-  if (count === 0) return
-  const titles = [...new Set([...output.matchAll(/^\s*FAIL\s+(.+)$/gm)].map(([, title]) => title.trim()))]
-  const failed = (titles.length > 0 ? titles : [command]).map((title) => `${name}: ${title}`)
-  if (lane === 'waiting' || lane === 'building') doubtful.push({ name, command, titles, count, failed })
-  else failures.push(...failed)
-}
-
-/** Runs the failed files of a suite once more, alone. Says so, whatever comes of it. */
-async function runAgain({ name, command, titles, count, failed }) {
-  const files = new Set(titles.flatMap((title) => /\S+\.test\.[jt]s/.exec(title) ?? []))
-  const again = [command, ...(files.size > 0 && !command.includes(' -- ') ? ['--'] : []), ...files].join(' ')
-  const { status, output } = await outputOf(again)
-  const hasPassed = countsOf(output, status).failed === 0
-  const lines = output.trimEnd().split('\n')
-  console.log(`\n=== ${name}, once more: ${again}`)
-  console.log(lines.slice(hasPassed ? -LINES_SHOWN : -LINES_OF_FAILURE).join('\n'))
-  if (!hasPassed) return failures.push(...failed)
-  counts.failed -= count
-  counts.passed += count
-  for (const each of failed) console.log(`failed beside others, and passed alone: ${each}`)
-}
-
-/** `isPatient`: others go first. */
-function outputOf(command, isPatient = false) {
-  const env = { ...process.env, CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
-  return new Promise((resolve) => {
-    const child = spawn(command, { cwd: root, env, shell: true, stdio: ['ignore', 'pipe', 'pipe'] })
-    if (isPatient && child.pid) setPriority(child.pid, constants.priority.PRIORITY_LOW)
-    const chunks = []
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
-    child.on('close', (code, signal) => {
-      resolve({ status: code ?? signal, output: stripVTControlCharacters(Buffer.concat(chunks).toString('utf8')) })
-    })
-  })
-}
-
-function countsOf(output, status) {
-  const total = { passed: 0, failed: 0 }
-  for (const [, line] of output.matchAll(/^\s*Tests\s+(.*)$/gm)) {
-    total.passed += Number(/(\d+) passed/.exec(line)?.[1] ?? 0)
-    // A skipped test shows nothing, so it counts as one that failed.
-    total.failed += Number(/(\d+) failed/.exec(line)?.[1] ?? 0) + Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
-  }
-  for (const [, passed, failed] of output.matchAll(/^(\d+) passed, (\d+) failed$/gm)) {
-    total.passed += Number(passed)
-    total.failed += Number(failed)
-  }
-  if (total.passed + total.failed === 0) return status === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 }
-  return { passed: total.passed, failed: status !== 0 && total.failed === 0 ? 1 : total.failed }
-}
+process.exit(runner.summarize() ? 0 : 1)

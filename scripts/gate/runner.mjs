@@ -1,0 +1,137 @@
+// Runs the suites of the gate, retries what retry-policy.mjs allows, and adds up the results.
+
+import { spawn } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { constants, setPriority, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
+import { root } from '../lock.mjs'
+import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
+
+/** Lines of a suite that are printed when it has passed. */
+const LINES_SHOWN = 12
+/** Lines of a suite that are printed when it has failed. */
+const LINES_OF_FAILURE = 400
+/** Suites in these lanes start real programs or download packages. The others have no reason to fail by chance. */
+const RETRIED_LANES = ['waiting', 'building']
+
+export class SuiteRunner {
+  #results = []
+  #print
+  #cwd
+
+  constructor({ print = console.log, cwd = root } = {}) {
+    this.#print = print
+    this.#cwd = cwd
+  }
+
+  /** Runs one suite. The test runner's own counts are added up; anything else counts as one check. */
+  async run(suite, { isLowPriority = false } = {}) {
+    const first = await this.#attempt(suite, suite.name, suite.run, isLowPriority)
+    this.#results.push({ ...first, suite, flaky: [] })
+  }
+
+  /**
+   * Runs each suite that had only retryable failures once more, with nothing beside it. A suite with any other failure is not
+   * run again, so that no second run can turn that failure into a pass.
+   */
+  async retry() {
+    for (const result of this.#results) {
+      const { suite, failed, titles, files, mayRetry } = result
+      if (failed === 0 || !mayRetry || !RETRIED_LANES.includes(suite.lane)) continue
+      const isPartial = files.length > 0 && suite.run.includes('npm ')
+      const command = isPartial ? withFiles(suite.run, files) : suite.run
+      const second = await this.#attempt(suite, `${suite.name}, retried`, command)
+      const total = Math.max(result.passed + failed, second.passed + second.failed)
+      result.passed = isPartial ? total - second.failed : second.passed
+      result.failed = second.failed
+      result.titles = second.titles
+      // A title may stand for a file or a hook, whose tests then failed under their own titles.
+      const hasFailedAgain = (title) => second.titles.some((each) => each.startsWith(title) || title.startsWith(each))
+      result.flaky =
+        second.failed === 0 || second.files.length > 0 ? titles.filter((each) => !hasFailedAgain(each)) : []
+    }
+  }
+
+  /** Prints the names of flaky and failed tests, then the totals. Returns whether the gate has passed. */
+  summarize() {
+    const named = (key) => this.#results.flatMap((each) => each[key].map((title) => `${each.suite.name}: ${title}`))
+    const sum = (key) => this.#results.reduce((total, each) => total + each[key], 0)
+    const flaky = named('flaky')
+    this.#print(`${flaky.length} flaky`)
+    for (const title of flaky) this.#print(`flaky: ${title}`)
+    for (const title of named('titles')) this.#print(`failed: ${title}`)
+    this.#print(`${sum('passed')} passed, ${sum('failed')} failed`)
+    return sum('failed') === 0
+  }
+
+  async #attempt({ shown = LINES_SHOWN, run }, heading, command, isLowPriority = false) {
+    const started = Date.now()
+    const { status, output, reports } = await execute(command, { cwd: this.#cwd, isLowPriority })
+    const { passed, failed } = countsOf(output, status)
+    const seconds = Math.round((Date.now() - started) / 1000)
+    const lines = output.trimEnd().split('\n')
+    this.#print(`\n=== ${heading}: ${command}`)
+    this.#print(lines.slice(failed === 0 ? -shown : -LINES_OF_FAILURE).join('\n'))
+    this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
+    if (failed === 0) return { passed, failed, titles: [], files: [], mayRetry: false }
+    const { titles, ...rest } = reports.length > 0 ? failuresOfVitest(reports) : failuresOfScript(output, failed)
+    return { passed, failed, titles: titles.length > 0 ? [...new Set(titles)] : [run], ...rest }
+  }
+}
+
+/** @param {import('./reporter.mjs').Report[]} reports */
+function failuresOfVitest(reports) {
+  const failures = reports.flatMap((report) => report.failures)
+  // The global set-up installs and builds programs. When it fails, no assertion has run yet.
+  const hasSetupFailed = reports.some((report) => !report.hasRunTests)
+  return {
+    titles: failures.map(({ title }) => title),
+    files: hasSetupFailed ? [] : [...new Set(failures.flatMap(({ file }) => file ?? []))],
+    mayRetry: (hasSetupFailed || failures.length > 0) && failures.every(isRetryable),
+  }
+}
+
+function failuresOfScript(output, failedCount) {
+  const titles = [...output.matchAll(/^\s*FAIL\s+(.+)$/gm)].map(([, title]) => title.trim())
+  return { titles, files: [], mayRetry: hasOnlyFailedDownloads(output, failedCount) }
+}
+
+const withFiles = (command, files) =>
+  [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
+
+/** Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started. */
+export async function execute(command, { cwd = root, isLowPriority = false } = {}) {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
+  const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
+  const env = { ...process.env, ...plain, HEARSAY_GATE_REPORTS: folder }
+  try {
+    const child = spawn(command, { cwd, env, shell: true, stdio: ['ignore', 'pipe', 'pipe'] })
+    if (isLowPriority && child.pid) setPriority(child.pid, constants.priority.PRIORITY_LOW)
+    const chunks = []
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
+    const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
+    return {
+      status,
+      output: stripVTControlCharacters(Buffer.concat(chunks).toString('utf8')),
+      reports: readdirSync(folder).map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8'))),
+    }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+function countsOf(output, status) {
+  const total = { passed: 0, failed: 0 }
+  for (const [, line] of output.matchAll(/^\s*Tests\s+(.*)$/gm)) {
+    total.passed += Number(/(\d+) passed/.exec(line)?.[1] ?? 0)
+    // A skipped test shows nothing, so it counts as one that failed.
+    total.failed += Number(/(\d+) failed/.exec(line)?.[1] ?? 0) + Number(/(\d+) skipped/.exec(line)?.[1] ?? 0)
+  }
+  for (const [, passed, failed] of output.matchAll(/^(\d+) passed, (\d+) failed$/gm)) {
+    total.passed += Number(passed)
+    total.failed += Number(failed)
+  }
+  if (total.passed + total.failed === 0) return status === 0 ? { passed: 1, failed: 0 } : { passed: 0, failed: 1 }
+  return { passed: total.passed, failed: status !== 0 && total.failed === 0 ? 1 : total.failed }
+}

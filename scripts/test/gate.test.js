@@ -1,0 +1,158 @@
+// Goal: the gate never turns a failed assertion into a pass, and names what it retried.
+// Method: real Vitest runs on small suites that fail the first time and pass the second time.
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { hasOnlyFailedDownloads, isRetryable } from '../gate/retry-policy.mjs'
+import { SuiteRunner } from '../gate/runner.mjs'
+import { root } from '../lock.mjs'
+
+const PRELUDE = `
+  import { afterEach, beforeAll, describe, expect, it, vi } from 'vitest'
+  import { createServer } from 'node:net'
+  import { once } from 'node:events'
+  import { readFileSync } from 'node:fs'
+  import { waitFor } from ${JSON.stringify(join(root, 'tests/interop/src/wait-for.ts'))}
+  const isFirstRun = readFileSync('runs', 'utf8').length === 1
+  const hang = () => new Promise(() => {})
+  const failToStart = () => { throw new Error('/usr/bin/etcd did not start: no space left') }
+`
+
+/** Runs the gate on one suite of these files. Resolves with the summary and with how often the suite ran. */
+async function gate(files, { lane = 'waiting', globalSetup = [] } = {}) {
+  const cwd = mkdtempSync(join(tmpdir(), 'hearsay-gate-test-'))
+  try {
+    symlinkSync(join(root, 'node_modules'), join(cwd, 'node_modules'), 'junction')
+    const test = `node -e "fs.appendFileSync('runs', 'x')" && node node_modules/vitest/vitest.mjs run`
+    writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', scripts: { test } }))
+    writeFileSync(
+      join(cwd, 'vitest.config.js'),
+      `import { shared } from ${JSON.stringify(join(root, 'vitest.shared.ts'))}
+       export default { ...shared, cacheDir: '.cache', test: ${JSON.stringify({ globalSetup, maxWorkers: 1 })} }`,
+    )
+    for (const [name, code] of Object.entries(files))
+      writeFileSync(join(cwd, name), name.endsWith('.test.js') ? PRELUDE + code : code)
+    const lines = []
+    const runner = new SuiteRunner({ cwd, print: (line) => lines.push(line) })
+    await runner.run({ name: 'suite', run: 'npm test', lane })
+    await runner.retry()
+    lines.length = 0
+    const hasPassed = runner.summarize()
+    return { hasPassed, runs: readFileSync(join(cwd, 'runs'), 'utf8').length, lines }
+  } finally {
+    rmSync(cwd, { recursive: true, force: true })
+  }
+}
+
+const twoHolders = `it('has one holder', () => { expect(isFirstRun ? 2 : 1, 'two holders').toBe(1) })`
+const slowServer = `
+  beforeAll(() => { if (isFirstRun) failToStart() })
+  it('reads', () => { expect(isFirstRun).toBe(false) })
+  it('writes', () => { expect(isFirstRun).toBe(false) })`
+
+describe.concurrent('the gate', () => {
+  it('fails on an assertion that fails only once', async () => {
+    expect(await gate({ 'a.test.js': twoHolders })).toEqual({
+      hasPassed: false,
+      runs: 1,
+      lines: ['0 flaky', 'failed: suite: a.test.js > has one holder', '0 passed, 1 failed'],
+    })
+  })
+
+  it('retries set-up failures and timeouts, only in their files, and names them as flaky', async () => {
+    const { lines, ...rest } = await gate({
+      'server.test.js': slowServer,
+      'stable.test.js': `it('runs once', () => { expect(isFirstRun).toBe(true) })`,
+      'slow.test.js': `
+        it('hangs', { timeout: isFirstRun ? 20 : 60_000 }, () => isFirstRun && hang())
+        describe('hook', () => {
+          beforeAll(() => (isFirstRun ? hang() : undefined), isFirstRun ? 20 : 60_000)
+          it('follows', () => {})
+        })
+        it('listens', async () => {
+          const taken = createServer().listen(0, '127.0.0.1').unref()
+          await once(taken, 'listening')
+          await once(createServer().listen(isFirstRun ? taken.address().port : 0, '127.0.0.1').unref(), 'listening')
+        })`,
+    })
+    expect(rest).toEqual({ hasPassed: true, runs: 2 })
+    expect([lines[0], ...lines.slice(1, -1).sort(), lines.at(-1)]).toEqual([
+      '4 flaky',
+      'flaky: suite: server.test.js',
+      'flaky: suite: slow.test.js > hangs',
+      'flaky: suite: slow.test.js > hook',
+      'flaky: suite: slow.test.js > listens',
+      '6 passed, 0 failed',
+    ])
+  })
+
+  it('retries a failed global set-up', async () => {
+    const setup = `
+      import { readFileSync } from 'node:fs'
+      export function setup() { if (readFileSync('runs', 'utf8').length === 1) throw new Error('go build failed') }`
+    const files = { 'setup.js': setup, 'a.test.js': `it('one', () => {}); it('two', () => {})` }
+    expect(await gate(files, { globalSetup: ['setup.js'] })).toEqual({
+      hasPassed: true,
+      runs: 2,
+      lines: ['1 flaky', 'flaky: suite: npm test', '2 passed, 0 failed'],
+    })
+  })
+
+  it('fails on an assertion that only the retry reaches, and does not retry twice', async () => {
+    const code = `
+      beforeAll(() => { if (isFirstRun) failToStart() })
+      it('has one holder', () => { expect(2, 'two holders').toBe(1) })
+      it('reads', () => {})`
+    expect(await gate({ 'a.test.js': code })).toEqual({
+      hasPassed: false,
+      runs: 2,
+      lines: ['0 flaky', 'failed: suite: a.test.js > has one holder', '1 passed, 1 failed'],
+    })
+  })
+
+  it.each([
+    ['an assertion beside a set-up failure', `describe('server', () => { ${slowServer} }); ${twoHolders}`],
+    ['an assertion before a hook that hangs', `afterEach(() => isFirstRun && hang(), 20); ${twoHolders}`],
+    ['an assertion in a hook', `beforeAll(() => { expect(isFirstRun).toBe(false) }); it('a', () => {})`],
+    ['a waitFor that runs out', `it('a', () => waitFor('all agree', () => !isFirstRun, { timeoutMs: 1 }))`],
+    ['a vi.waitFor that runs out', `it('a', () => vi.waitFor(() => isFirstRun && hang(), 20))`],
+    ['an expect.poll that runs out', `it('a', async () => { await expect.poll(() => isFirstRun).toBe(false) })`],
+    ['a skipped test', `it.skipIf(isFirstRun)('a', () => {}); describe('server', () => { ${slowServer} })`],
+    [
+      'an unhandled rejection beside a timeout',
+      `it('a', { timeout: 200 }, () => { if (!isFirstRun) return; Promise.reject(new Error('lost')); return hang() })`,
+    ],
+  ])('does not retry %s', async (_, code) => {
+    const { lines, ...rest } = await gate({ 'a.test.js': code })
+    expect(rest).toEqual({ hasPassed: false, runs: 1 })
+    expect(lines.slice(0, 2)).toEqual(['0 flaky', expect.stringMatching(/^failed: suite: a\.test\.js/)])
+    expect(lines.at(-1)).toMatch(/^0 passed, [1-9] failed$/)
+  })
+
+  it('retries nothing in a suite that only computes', async () => {
+    expect(await gate({ 'a.test.js': slowServer }, { lane: 'computing' })).toMatchObject({ hasPassed: false, runs: 1 })
+  })
+})
+
+describe('the retry policy', () => {
+  it.each([
+    ['AssertionError', 'listen EADDRINUSE: expected 1 to be 2'],
+    ['Error', 'waited 100 ms in vain: all agree; last seen: "etcd did not start: Test timed out in 5ms."'],
+    ['Error', 'the cluster did not form: go-1 lacks ts-1'],
+    ['Error', 'both have it'],
+    ['TimeoutError', 'The operation was aborted due to timeout'],
+  ])('refuses %s: %s', (name, message) => {
+    expect(isRetryable({ file: 'a.test.js', errors: [{ name, message }] })).toBe(false)
+  })
+
+  it('accepts a script only if each of its failures is a failed download', () => {
+    const download = 'FAIL fetch Node 22\nnpm install ended with 1\nnpm error code ECONNRESET\n'
+    const disagreement = 'FAIL a cluster of both\nthey do not agree\n'
+    expect(hasOnlyFailedDownloads(`ok   build\n${download}`, 1)).toBe(true)
+    expect(hasOnlyFailedDownloads('npm error code ETIMEDOUT\n', 1)).toBe(true)
+    expect(hasOnlyFailedDownloads(download + disagreement, 2)).toBe(false)
+    expect(hasOnlyFailedDownloads(download, 2)).toBe(false)
+    expect(hasOnlyFailedDownloads('the members did not agree\n', 1)).toBe(false)
+  })
+})
