@@ -1,6 +1,6 @@
 // Goal: members find each other again through their seeds, whatever happened to these, with no option set.
 // Method: nodes on loopback sockets, all with one node as their seed, which ends and starts again.
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
@@ -24,24 +24,15 @@ const alive = (node: HearsayNode): string =>
     .sort()
     .join(' ')
 
-/** How long it takes until all of them know exactly these members. */
-async function together(all: readonly HearsayNode[], names: string): Promise<number> {
-  const since = performance.now()
-  while (!all.every((node) => alive(node) === names)) await new Promise((resolve) => setTimeout(resolve, 20))
-  return performance.now() - since
-}
-
-/** The shortest of some attempts, if the first ones take too long: a busy machine adds to them. */
-async function atBest(attempt: () => Promise<number>): Promise<number> {
-  let bestMs = Number.POSITIVE_INFINITY
-  for (let tries = 0; tries < 5 && bestMs >= SOON_MS; tries++) bestMs = Math.min(bestMs, await attempt())
-  return bestMs
-}
 const SOON_MS = 5000
+
+/** Fails unless all of them know exactly these members in time. */
+const together = (all: readonly HearsayNode[], names: string, what: string, timeout = SOON_MS): Promise<void> =>
+  vi.waitFor(() => expect(all.map(alive), what).toEqual(all.map(() => names)), { timeout, interval: 20 })
 
 describe('a seed that restarts', () => {
   it('is in the cluster again within 5 s after it left, under every profile', async () => {
-    const restart = async (profile: NonNullable<NodeOptions['profile']>): Promise<number> => {
+    const restart = async (profile: NonNullable<NodeOptions['profile']>): Promise<void> => {
       const bindPort = await freePort()
       const first = await start({ profile, name: 'a', bindPort })
       const join = [first.address]
@@ -49,32 +40,28 @@ describe('a seed that restarts', () => {
         await start({ profile, name: 'b', bindPort: 0, join }),
         await start({ profile, name: 'c', bindPort: 0, join }),
       ]
-      await together([first, ...others], 'a b c')
+      await together([first, ...others], 'a b c', `${profile}, at the start`, 20_000)
       await first.leave()
       const again = await start({ profile, name: 'a', bindPort, join })
-      return together([again, ...others], 'a b c')
+      await together([again, ...others], 'a b c', `${profile}, after the restart`)
     }
     const profiles = ['lan', 'wan', 'local', 'mimir', 'serf', 'alertmanager'] as const
-    const all = profiles.map((profile) => atBest(() => restart(profile)))
-    for (const tookMs of await Promise.all(all)) expect(tookMs).toBeLessThan(SOON_MS)
+    await Promise.all(profiles.map(restart))
   })
 })
 
 describe('a seed that crashes and is back before the others notice', () => {
   it('is in the cluster again with their next pings, since they would not look for it', async () => {
-    const crash = async (): Promise<number> => {
-      const bindPort = await freePort()
-      const first = await start({ name: 'a', bindPort })
-      const join = [first.address]
-      const others = [await start({ name: 'b', bindPort: 0, join }), await start({ name: 'c', bindPort: 0, join })]
-      await together([first, ...others], 'a b c')
-      // The others have spread what they knew by then, and send pings alone.
-      await new Promise((resolve) => setTimeout(resolve, 2000))
-      await first.close()
-      const again = await start({ name: 'a', bindPort, join })
-      return together([again, ...others], 'a b c')
-    }
-    expect(await atBest(crash)).toBeLessThan(SOON_MS)
+    const bindPort = await freePort()
+    const first = await start({ name: 'a', bindPort })
+    const join = [first.address]
+    const others = [await start({ name: 'b', bindPort: 0, join }), await start({ name: 'c', bindPort: 0, join })]
+    await together([first, ...others], 'a b c', 'at the start', 20_000)
+    // The others have spread what they knew by then, and send pings alone.
+    await new Promise((resolve) => setTimeout(resolve, 2000))
+    await first.close()
+    const again = await start({ name: 'a', bindPort, join })
+    await together([again, ...others], 'a b c', 'after the restart')
   })
 })
 
