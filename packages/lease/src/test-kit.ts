@@ -1,7 +1,7 @@
 /** What every store of leases has to do, as tests for any test runner. */
 import assert from 'node:assert/strict'
 import type { AcquireRequest, LeaseState, LeaseStore } from './lease-store.ts'
-import { sleep, uniqueText } from './system.ts'
+import { nodeSystem, sleep, uniqueText } from './system.ts'
 
 /** One test: `it(name, run)`. */
 export interface LeaseStoreTest {
@@ -22,13 +22,16 @@ const PREFIX = 'test-kit-'
 /** Attempts to do something before a short lease ends, which a busy machine may not manage. */
 const ATTEMPTS = 10
 
-async function inTime<T>(attempt: () => Promise<T>): Promise<T> {
-  for (let tries = 1; ; tries++)
+/** Repeats a failed attempt only if it outlasted the lease, which may then have ended rightly. Any other failure is the store's. */
+async function inTime<T>(leaseMs: number, attempt: () => Promise<T>): Promise<T> {
+  for (let tries = 1; ; tries++) {
+    const startedAt = nodeSystem.now()
     try {
       return await attempt()
     } catch (error) {
-      if (tries === ATTEMPTS) throw error
+      if (tries === ATTEMPTS || nodeSystem.now() - startedAt < leaseMs) throw error
     }
+  }
 }
 
 /** The tests of a store. */
@@ -83,7 +86,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       assert.equal((await store.read({ lease, signal })).holder, granted[0])
     }),
     test('renews a lease for its holder alone', async (store, lease) => {
-      const fence = await inTime(async () => {
+      const fence = await inTime(shortestMs, async () => {
         const { fence } = await store.acquire(ask(lease, 'a', shortestMs))
         const renewed = await store.renew({ ...ask(lease, 'a'), fence })
         assert.deepEqual([renewed.holder, renewed.fence], ['a', fence])
@@ -97,7 +100,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       assert.equal(refused.holder, 'a')
     }),
     test('gives a lease that has ended to somebody else, with a greater fence', async (store, lease) => {
-      const former = await inTime(() => store.acquire(ask(lease, 'a', shortestMs)))
+      const former = await inTime(shortestMs, () => store.acquire(ask(lease, 'a', shortestMs)))
       const other = await open()
       await expired(other, lease)
       const next = await other.acquire(ask(lease, 'b'))
