@@ -92,9 +92,10 @@ describe('the page of differences', () => {
   })
 
   it('says of each that a Go peer can see what shows that it stays calm, or that nothing does', () => {
-    for (const [div, , , seen, , shown] of differences)
-      if (seen!.startsWith('a Go peer'))
-        expect(shown, div).toMatch(/Go: (every suite|not shown|tried by hand|`tests\/interop\/test\/)/)
+    const visible = differences.filter(([, , , seen]) => seen!.startsWith('a Go peer'))
+    expect(visible).not.toEqual([])
+    for (const [div, , , , , shown] of visible)
+      expect(shown, div).toMatch(/Go: (every suite|not shown|tried by hand|`tests\/interop\/test\/)/)
   })
 
   it('is linked from the pages about compatibility and about the protocol', () => {

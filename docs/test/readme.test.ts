@@ -57,7 +57,9 @@ beforeAll(async () => {
 describe.concurrent.each(readmes)('%s', (file) => {
   it.each(programsOf(file))('program $number runs', async ({ name }) => {
     // Most of them wait for timers: together they take half the time.
-    await promisify(execFile)(process.execPath, [join(scratch, `${name}.mjs`)], { timeout: 250_000 })
+    const running = promisify(execFile)(process.execPath, [join(scratch, `${name}.mjs`)], { timeout: 250_000 })
+    await running
+    expect(running.child.exitCode).toBe(0)
   })
 })
 

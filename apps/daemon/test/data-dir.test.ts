@@ -1,5 +1,5 @@
 // Goal: one daemon for each -data-dir, and a killed one keeps nobody out. Method: processes, and SIGKILL.
-import { mkdtempSync, rmSync } from 'node:fs'
+import { closeSync, futimesSync, mkdtempSync, openSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -22,10 +22,19 @@ describe('a daemon with -data-dir', () => {
   })
 
   it('starts without delay after the last one was killed', async () => {
-    for (let time = 0; time < 4; time++) {
-      const daemon = await start('again', flag)
+    let daemon = await start('again', flag)
+    for (let time = 0; time < 3; time++) {
       daemon.child.kill('SIGKILL')
       await daemon.ended
+      // The old lock file keeps changing, so a daemon that waited for it to go stale would refuse the directory.
+      const lock = openSync(join(dataDir, 'in-use.json'), 'r')
+      const touching = setInterval(() => futimesSync(lock, new Date(), new Date()), 20)
+      const starting = start('again', flag).finally(() => {
+        clearInterval(touching)
+        closeSync(lock)
+      })
+      await expect(starting).resolves.toHaveProperty('ready.memberlist')
+      daemon = await starting
     }
   })
 })

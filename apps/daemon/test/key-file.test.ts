@@ -146,12 +146,12 @@ describe('a file that changes', () => {
     const folder = scratch()
     const file = join(folder, 'keys')
     writeFileSync(file, base64(one))
-    const { io, keyring } = kept(file, [one])
+    const { keyring } = kept(file, [one])
     writeFileSync(file, `${base64(two)}\n`)
-    await io.until(() => keyring.fingerprints().join() === names(two).join())
+    await expect.poll(() => keyring.fingerprints()).toEqual(names(two))
     writeFileSync(`${file}.new`, `${base64(three)}\n`)
     renameSync(`${file}.new`, file)
-    await io.until(() => keyring.fingerprints().join() === names(three).join())
+    await expect.poll(() => keyring.fingerprints()).toEqual(names(three))
   })
 
   it('is read again when a symbolic link changes its target, as in Kubernetes', async () => {
@@ -165,10 +165,10 @@ describe('a file that changes', () => {
     }
     symlinkSync('..1', join(folder, '..data'))
     symlinkSync('..data/keys', join(folder, 'keys'))
-    const { io, keyring } = kept(join(folder, 'keys'), [one])
+    const { keyring } = kept(join(folder, 'keys'), [one])
     symlinkSync('..2', join(folder, '..data_tmp'))
     renameSync(join(folder, '..data_tmp'), join(folder, '..data'))
-    await io.until(() => keyring.fingerprints().join() === names(two).join())
+    await expect.poll(() => keyring.fingerprints()).toEqual(names(two))
   })
 
   it('is not applied while it is invalid', async () => {

@@ -1,4 +1,5 @@
 // Goal: leaving sends the last changes, takes the instance out of its rings, has an end, and always closes the node.
+import { setTimeout as sleep } from 'node:timers/promises'
 import { lastWriterMap, register } from '@hearsay/kv'
 import { RingError } from '@hearsay/ring'
 import { memoryNetwork } from '@hearsay/transport'
@@ -8,6 +9,26 @@ import { cluster, soon, start, statuses } from './nodes.ts'
 const numbers = lastWriterMap<number>()
 /** Nothing goes out by itself: neither gossip, nor probes, nor states. */
 const mute = { probe: { intervalMs: 0 }, gossip: { intervalMs: 0 }, pushPull: { intervalMs: 0 } }
+
+/** Whether a leave ends within a bound that is far above what a slow machine needs. */
+const outcomeOf = (leaving: Promise<void>, limitMs = 5000) =>
+  Promise.race([leaving.then(() => 'left'), sleep(limitMs, 'still waiting', { ref: false })])
+
+/** Two members. A leave of `a` never ends by itself: it waits without a limit for a handler that never returns. */
+async function withStuckHandler() {
+  const network = memoryNetwork()
+  const a = await start({ name: 'a', transport: network, tuning: mute, flushTimeoutMs: 0 })
+  const b = await start({ name: 'b', transport: network, tuning: mute, join: [a.address] })
+  const asked = new Promise<void>((resolve) => {
+    a.handle('never', () => {
+      resolve()
+      return new Promise(() => {})
+    })
+  })
+  b.request('a', 'never', undefined, { timeoutMs: 60_000 }).catch(() => {})
+  await asked
+  return { a, b }
+}
 
 describe('leaving', () => {
   it('sends the last changes before it leaves the cluster', async () => {
@@ -61,40 +82,27 @@ describe('leaving', () => {
   })
 
   it('does not wait when there are no other members', async () => {
-    const a = await start({ name: 'a', transport: memoryNetwork() })
+    const a = await start({ name: 'a', transport: memoryNetwork(), flushTimeoutMs: 0 }) // 0: no limit
     await a.kv.update('k', numbers, (state) => state.set('x', 1))
-    await a.leave()
+    expect(await outcomeOf(a.leave())).toBe('left')
   })
 
   it('ends at once when its signal aborts, and others still see the member leave', async () => {
-    const network = memoryNetwork()
-    const a = await start({ name: 'a', transport: network, tuning: mute })
-    const b = await start({ name: 'b', transport: network, tuning: mute, join: [a.address] })
-    await a.kv.update('k', numbers, (state) => state.set('x', 1))
+    const { a, b } = await withStuckHandler()
     const hurry = new AbortController()
     const leaving = a.leave({ signal: hurry.signal })
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    expect(await outcomeOf(leaving, 100)).toBe('still waiting')
     hurry.abort()
-    await leaving
+    expect(await outcomeOf(leaving)).toBe('left')
     await soon(() => expect(statuses(b)).toMatchObject({ a: 'left' }))
   })
 
   it('ends when the node is closed', async () => {
-    const network = memoryNetwork()
-    const a = await start({ name: 'a', transport: network, tuning: mute })
-    const b = await start({ name: 'b', transport: network, tuning: mute, join: [a.address] })
-    const asked = new Promise<void>((resolve) => {
-      a.handle('never', () => {
-        resolve()
-        return new Promise(() => {})
-      })
-    })
-    b.request('a', 'never').catch(() => {})
-    await asked
+    const { a } = await withStuckHandler()
     const leaving = a.leave()
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    expect(await outcomeOf(leaving, 100)).toBe('still waiting')
     await a.close()
-    await leaving
+    expect(await outcomeOf(leaving)).toBe('left')
   })
 
   it.each([
@@ -108,7 +116,7 @@ describe('leaving', () => {
     if (ringIsStuck) a.ring('workers').leave = () => new Promise(() => {})
     const left = a.leave({ timeoutMs: 50 })
     if (ringIsStuck) await expect(left).rejects.toMatchObject({ code: 'LEAVE_FAILED' })
-    else await left
+    else expect(await outcomeOf(left)).toBe('left')
     await soon(() => expect(statuses(b).a).toBe('left'))
   })
 

@@ -174,8 +174,10 @@ describe('an end', () => {
 
   it('frees the address', async () => {
     const network = memoryNetwork()
+    const open = () => createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
     for (let round = 0; round < 3; round++) {
-      const node = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
+      const node = await open()
+      await expect(open()).rejects.toThrow('10.0.0.1:7946')
       await node.close()
     }
   })

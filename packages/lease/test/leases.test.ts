@@ -169,7 +169,9 @@ describe('close', () => {
 
 describe('a leader', () => {
   it('is followed by another one at once when it resigns', async () => {
-    const [one, two] = pair()
+    // A lease that was not released would outlast the wait below.
+    const store = memoryLeases()
+    const [one, two] = [member('m0', store, { durationMs: 60_000 }), member('m1', store, { durationMs: 60_000 })]
     const first = one.leader('scheduler')
     const changes = first[Symbol.asyncIterator]()
     const { value } = await changes.next()
@@ -181,7 +183,8 @@ describe('a leader', () => {
     expect(second.isLeader).toBe(false)
     await first.close()
     expect(value.signal.aborted).toBe(true)
-    expect((await next).value).toMatchObject({ isLeader: true, fence: 2 })
+    const followed = await Promise.race([next, sleep(5000, undefined, { ref: false })])
+    expect(followed?.value).toMatchObject({ isLeader: true, fence: 2 })
     expect([first.isLeader, first.fence]).toEqual([false, undefined])
     expect((await changes.next()).done).toBe(true)
     await second.close()

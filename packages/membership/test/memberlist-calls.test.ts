@@ -14,7 +14,11 @@ async function started(names: readonly string[]) {
   return { world, members: members as [Memberlist, ...Memberlist[]] }
 }
 
-it('calls whose promise is dropped may fail without ending the process', async () => {
+it('calls whose promise is dropped may fail without ending the process', async ({ onTestFinished }) => {
+  const unhandled: unknown[] = []
+  const record = (reason: unknown): void => void unhandled.push(reason)
+  process.on('unhandledRejection', record)
+  onTestFinished(() => void process.off('unhandledRejection', record))
   const { world, members } = await started(['a', 'b'])
   const [a] = members
   void a.updateMeta(bytes(1))
@@ -31,6 +35,8 @@ it('calls whose promise is dropped may fail without ending the process', async (
   void a.updateMeta()
   void a.ping('b')
   await world.pass(1000)
+  await new Promise((resolve) => setImmediate(resolve))
+  expect(unhandled).toEqual([])
 })
 
 it.each([

@@ -119,7 +119,7 @@ describe('with zones a and b that have bridges', () => {
       })
       bench.runTo(bench.now + 200)
       const [first] = packets(bench.take())
-      if (first) expect(first.to).toBe(endpoint(5))
+      expect(first?.to).toBe(endpoint(5))
     }
   })
 })

@@ -94,7 +94,10 @@ describe('leaving', () => {
   })
 
   it('is not announced when there are no other members', async () => {
-    await member('us', []).serf.leave()
+    const us = member('us', [])
+    const leaving = us.serf.leave()
+    expect(us.said()).toEqual([])
+    await leaving
   })
 
   it('is corrected by a member that is still there, and not sent on', () => {
@@ -246,18 +249,17 @@ describe('intents', () => {
   it('about ever new members take no longer than about the first ones', () => {
     const us = member('us')
     let count = 0
-    /** How long it takes to read as many intents as are remembered at most. */
+    /** CPU time to read as many intents as are remembered at most. Unlike elapsed time, other processes do not add to it. */
     const round = () => {
       const messages = Array.from({ length: 65_536 }, () => join(`serf-${++count}`, 1))
-      const startedAt = performance.now()
+      const before = process.cpuUsage()
       for (const message of messages) us.delegate.onMessage(message)
       us.queued.length = 0
-      return performance.now() - startedAt
+      const { user, system } = process.cpuUsage(before)
+      return (user + system) / 1000
     }
     const firstMs = round()
-    // Other processes may take the time of a round.
-    let bestMs = Number.POSITIVE_INFINITY
-    for (let rounds = 0; rounds < 20 && bestMs >= 3 * firstMs; rounds++) bestMs = Math.min(bestMs, round())
-    expect(bestMs).toBeLessThan(3 * firstMs)
+    // A full garbage collection may fall into one round.
+    expect(Math.min(round(), round())).toBeLessThan(3 * firstMs)
   })
 })

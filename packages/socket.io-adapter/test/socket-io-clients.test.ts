@@ -150,7 +150,7 @@ describe('broadcast', () => {
       clientSockets[2]!.on('test', (cb) => cb(Buffer.from([3])))
       servers[0]!.timeout(5000).emit('test', (error: Error, responses: unknown[]) => {
         expect(error).toBe(null)
-        for (const response of responses) expect(Buffer.isBuffer(response)).toBe(true)
+        expect(responses.map(Buffer.isBuffer)).toEqual([true, true, true])
         done()
       })
     }),

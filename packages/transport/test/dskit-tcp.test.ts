@@ -330,7 +330,7 @@ describe('streams', () => {
     seen.onStream = () => {}
     const { socket, closed } = raw(bound)
     socket.write('\x02')
-    await closed
+    expect(await closed).toBe('')
   })
 })
 
