@@ -26,7 +26,8 @@ export const shared = {
 export const usual = {
   // Everything takes its time on a busy machine: only what hangs is to be ended.
   testTimeout: 300_000,
-  expect: { poll: { timeout: 60_000 } },
+  // Below the push/pull interval of 30 s, so that repair cannot hide a lost change.
+  expect: { poll: { timeout: 20_000 } },
   // To read all sources anew for each file takes longer than its tests, which put back whatever they change for all.
   isolate: false,
 }

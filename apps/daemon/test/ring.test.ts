@@ -3,15 +3,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it } from 'vitest'
 import { parseConfig } from '../src/config.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
 import { FakeIo } from './fake-io.ts'
 
-// A busy machine takes its time.
-vi.setConfig({ testTimeout: 90_000 })
-const soon = <T>(look: () => T) => expect.poll(look, { timeout: 60_000 })
+const soon = <T>(look: () => T) => expect.poll(look)
 
 const loopback = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
 const dataDir = mkdtempSync(join(tmpdir(), 'hearsayd-ring-'))

@@ -32,9 +32,9 @@ export async function cluster(...names: string[]): Promise<HearsayNode[]> {
   return made
 }
 
-/** Waits for a state. The bound only says when to stop hoping, on a machine however busy. */
+/** Waits for a state. The bound is below the default push/pull interval of 30 s, so that repair cannot hide a lost change. */
 export const soon = (check: () => void | Promise<void>): Promise<void> =>
-  vi.waitFor(check, { timeout: 60_000, interval: 10 })
+  vi.waitFor(check, { timeout: 20_000, interval: 10 })
 
 export const statuses = (node: HearsayNode) =>
   Object.fromEntries(node.members().map(({ name, status }) => [name, status]))

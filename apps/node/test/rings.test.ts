@@ -5,13 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { RingChange } from '@hearsay/ring'
 import { memoryNetwork } from '@hearsay/transport'
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
 
-// A busy machine takes its time.
-vi.setConfig({ testTimeout: 90_000 })
-const soon = <T>(look: () => T) => expect.poll(look, { timeout: 60_000 })
+const soon = <T>(look: () => T) => expect.poll(look)
 
 let dataDir: string
 beforeEach(() => {

@@ -46,7 +46,7 @@ const saved = () => new Promise((resolve) => setTimeout(resolve, 500))
 it('three processes share flags, after a kill and a leave as well', async () => {
   const a = await start('a', '--data-dir', data)
   const [b, c] = await Promise.all([start('b', '--join', a.gossip), start('c', '--join', a.gossip)])
-  await expect.poll(async () => (await c.ask('/members')).length, { timeout: 60_000 }).toBe(3)
+  await expect.poll(async () => (await c.ask('/members')).length, { timeout: 10_000 }).toBe(3)
 
   // With `wait`, all processes have the flag when the answer comes.
   const { proven } = await a.ask('/flags/new-checkout?wait=1', 'PUT')
@@ -58,7 +58,7 @@ it('three processes share flags, after a kill and a leave as well', async () => 
   // Of two changes at the same time, none is lost.
   await Promise.all([b.ask('/flags/from%20b', 'PUT'), c.ask('/flags/from-c', 'PUT')])
   const all = { 'from b': true, 'from-c': true, 'new-checkout': true }
-  for (const each of [a, b, c]) await expect.poll(each.flags, { timeout: 60_000 }).toEqual(all)
+  for (const each of [a, b, c]) await expect.poll(each.flags, { timeout: 10_000 }).toEqual(all)
 
   // A process that was down while a flag was removed does not bring it back.
   await saved()
@@ -66,9 +66,9 @@ it('three processes share flags, after a kill and a leave as well', async () => 
   await a.ended
   await b.ask('/flags/new-checkout', 'DELETE')
   const left = { 'from b': true, 'from-c': true }
-  await expect.poll(c.flags, { timeout: 60_000 }).toEqual(left)
+  await expect.poll(c.flags, { timeout: 10_000 }).toEqual(left)
   const again = await start('a', '--data-dir', data, '--join', b.gossip)
-  for (const each of [again, b, c]) await expect.poll(each.flags, { timeout: 60_000 }).toEqual(left)
+  for (const each of [again, b, c]) await expect.poll(each.flags, { timeout: 10_000 }).toEqual(left)
 
   // A process that starts alone has the flags from its disk.
   for (const each of [b, c]) each.kill('SIGTERM')
@@ -105,5 +105,5 @@ it('the three services of compose.yaml join each other in any order of starting'
     }),
   )
   await started[0].ask('/flags/open', 'PUT')
-  for (const each of started) await expect.poll(each.flags, { timeout: 60_000 }).toEqual({ open: true })
+  for (const each of started) await expect.poll(each.flags, { timeout: 30_000 }).toEqual({ open: true })
 })

@@ -59,12 +59,12 @@ it('runs each job on its owner, after a kill and a leave as well, and never twic
 
   // Each process runs some jobs, and together they run all.
   const reportsOf = (name) => log().filter(({ by, event }) => by === name && event === 'ring')
-  await expect.poll(() => reportsOf('b').length * reportsOf('c').length, { timeout: 60_000 }).toBeGreaterThan(0)
+  await expect.poll(() => reportsOf('b').length * reportsOf('c').length, { timeout: 30_000 }).toBeGreaterThan(0)
   const complete = Math.max(reportsOf('b')[0].at, reportsOf('c')[0].at)
   const quiet = () => quietTimes(log()).find(([from, to]) => from > complete && to > from + 500)
   await expect.poll(quiet, { timeout: 60_000 }).toBeDefined()
   const settled = quiet()[0]
-  await expect.poll(() => jobsSince(settled).size, { timeout: 60_000 }).toBe(30)
+  await expect.poll(() => jobsSince(settled).size, { timeout: 30_000 }).toBe(30)
   expect([...ownersSince(settled)].sort()).toEqual(['a', 'b', 'c'])
 
   // Any process can ask for a run, and the owner does it.
@@ -78,7 +78,7 @@ it('runs each job on its owner, after a kill and a leave as well, and never twic
   c.child.kill('SIGKILL')
   await c.ended
   const moved = () => runsSince(killedAt).filter(({ job, by }) => by !== 'c' && lost.has(job))
-  await expect.poll(() => new Set(moved().map(({ job }) => job)).size, { timeout: 60_000 }).toBe(lost.size)
+  await expect.poll(() => new Set(moved().map(({ job }) => job)).size, { timeout: 30_000 }).toBe(lost.size)
   const firstRuns = [...lost].map((job) => moved().find((run) => run.job === job).from)
   const lag = longestGap(merged(a.log)) + longestGap(merged(b.log))
   const boundMs = 3000 + 1000 + 300
@@ -91,7 +91,7 @@ it('runs each job on its owner, after a kill and a leave as well, and never twic
   b.child.kill('SIGTERM')
   expect(await b.ended).toBe(0)
   await expect
-    .poll(() => runsSince(leftAt).filter(({ by }) => by === 'a').length, { timeout: 60_000 })
+    .poll(() => runsSince(leftAt).filter(({ by }) => by === 'a').length, { timeout: 30_000 })
     .toBeGreaterThan(60)
 
   const entries = log()

@@ -23,11 +23,11 @@ it('six requests from three processes are one run', async () => {
     await new JobRunner(node, node.ring('jobs'), { jobs: [], run }).start()
   }
   const rings = nodes.map((node) => node.ring('jobs'))
-  await expect.poll(() => rings.map((ring) => ring.working().length), { timeout: 60_000 }).toEqual([3, 3, 3])
+  await expect.poll(() => rings.map((ring) => ring.working().length), { timeout: 20_000 }).toEqual([3, 3, 3])
 
   const asked = [...rings, ...rings].map((ring) => ring.request('report', 'run', 'report'))
   const owner = nodes.find(({ name }) => name === rings[0].owner('report').instance.id)
-  await expect.poll(() => owner.metrics().messaging.requestsReceived, { timeout: 60_000 }).toBe(4)
+  await expect.poll(() => owner.metrics().messaging.requestsReceived, { timeout: 20_000 }).toBe(4)
   finish('done')
   expect(await Promise.all(asked)).toEqual(Array(6).fill('done'))
   expect(runs).toEqual([`report at ${owner.name}`])

@@ -40,5 +40,5 @@ it('is one chat on two servers, and goes on with one', async () => {
 
   process.kill(two.pid, 'SIGKILL')
   const left = { people: ['Ada on one'], servers: ['one'] }
-  await expect.poll(() => ada.there, { timeout: 60_000 }).toEqual(left)
+  await expect.poll(() => ada.there, { timeout: 30_000 }).toEqual(left)
 })

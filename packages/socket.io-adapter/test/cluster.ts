@@ -2,13 +2,14 @@
 // adapters: https://github.com/socketio/socket.io-redis-adapter, copyright (c) 2016 Guillermo Rauch (@rauchg), MIT licence.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
 import { Server, type ServerOptions, type Socket as ServerSocket } from 'socket.io'
 import { io as connect } from 'socket.io-client'
+import { expect, vi } from 'vitest'
 import { createAdapter } from '../src/index.ts'
 
 const SERVER_COUNT = 3
+const WAIT = { timeout: 20_000, interval: 5 }
 
 /** Deaths, and the end of a cut, are known sooner than by default. */
 const tuning = { probe: { intervalMs: 200, timeoutMs: 100 }, pushPull: { intervalMs: 1000 } }
@@ -56,7 +57,8 @@ export async function startServers(nodes: Nodes) {
     /** Ends when all nodes know it, so that the servers of the next test are not taken for these. */
     async close() {
       await Promise.all(started.map((each) => each.close()))
-      for (const node of nodes.all) while (node.published('socket.io/default').size > 0) await sleep(5)
+      for (const node of nodes.all)
+        await vi.waitFor(() => expect(node.published('socket.io/default').size).toBe(0), WAIT)
     },
   }
 }
@@ -83,7 +85,8 @@ export async function startServer(node: HearsayNode, options = {}, serverOptions
 
 /** Waits until each server counts all of them. */
 export async function settled(servers: readonly Server[], count = servers.length): Promise<void> {
-  for (const server of servers) while ((await server.of('/').adapter.serverCount()) !== count) await sleep(5)
+  for (const server of servers)
+    await vi.waitFor(async () => expect(await server.of('/').adapter.serverCount()).toBe(count), WAIT)
 }
 
 type Done = (error?: unknown) => void

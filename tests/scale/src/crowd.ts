@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { Answer, MemberReport, Orders, Question, Report } from './member-process.ts'
 
 /** How long members may take to agree after the last change. */
-const AGREEMENT_MS = 240_000
+const AGREEMENT_MS = 60_000
 
 /** What became of a crowd. */
 export interface Outcome {

@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** How long members may take to agree after a change: some push/pulls, which repair lost gossip every 30 s. */
-const AGREEMENT_MS = 240_000
+/** How long members may take to agree after a change. No longer than the push/pull interval, so that repair cannot stand in for dissemination. */
+const AGREEMENT_MS = 30_000
 /** How long members may take to warn. */
 const WARNING_MS = 60_000
 const DAY_MS = 24 * 60 * 60 * 1000
