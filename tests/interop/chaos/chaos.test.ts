@@ -118,7 +118,7 @@ it.each([
 
 it.each([
   // Go's members remember the dead for half a minute, and keep their addresses as long: ours sees to it that they do not.
-  ['ours elsewhere', 25_000],
+  ['ours elsewhere', 10_000],
   ['Go elsewhere', Number.POSITIVE_INFINITY],
 ])('%s: a killed process comes back under its name at another address', async (scenario, longestMs) => {
   const finding = await found(scenario)

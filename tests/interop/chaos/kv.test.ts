@@ -13,9 +13,9 @@ import { ourKvMember } from '../src/chaos/our-build.ts'
 const minutes = Number(process.env.HEARSAY_KV_MINUTES ?? 0)
 const seed = Number(process.env.HEARSAY_KV_SEED ?? 1)
 /** A thousand updates a minute is what the long run is for; the short one is mostly start and end. */
-const leastUpdates = minutes > 0 ? minutes * 1000 : 200
+const leastUpdates = minutes > 0 ? minutes * 1000 : 500
 /** The last fault may begin when the time is over; then proof is waited for, and agreement. */
-const limitMs = minutes * 60_000 + 1_200_000
+const limitMs = minutes * 60_000 + 900_000
 
 let run: KvRun
 

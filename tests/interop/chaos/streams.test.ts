@@ -14,14 +14,14 @@ it('a member without streams gets changes by gossip, and is logged', async () =>
   await using b = await NodeProcess.start('b', 'today', { join: seeds }, { network, port: 1 })
   await using c = await NodeProcess.start('c', 'today', { join: seeds }, { network, port: 2 })
   const all = [a, b, c]
-  const arrives = async (key: string, by: NodeProcess, timeoutMs?: number): Promise<void> => {
+  const arrives = async (key: string, by: NodeProcess, timeoutMs: number): Promise<void> => {
     await by.write(key, 'by', by.name)
     for (const node of all)
       await waitFor(`${node.name} has ${key}`, async () => (await node.written(key, 'by', by.name)) === 1, {
-        ...(timeoutMs === undefined ? {} : { timeoutMs }),
+        timeoutMs,
       })
   }
-  for (const node of all) await arrives(`before-${node.name}-`, node)
+  for (const node of all) await arrives(`before-${node.name}-`, node, 10_000)
   await waitFor('all are connected', async () => {
     const metrics = await Promise.all(all.map((node) => node.metrics()))
     return metrics.every(({ messaging }) => messaging.openConnections >= 2)
@@ -29,7 +29,7 @@ it('a member without streams gets changes by gossip, and is logged', async () =>
 
   await network.faults.set(onLinks([...links([1], [0, 2]), ...links([0, 2], [1])], 100, ['tcp']))
   // A batch that is not confirmed is given up after 15 s, and what waits for it would come no sooner.
-  const promptlyMs = 13_000
+  const promptlyMs = 8000
   for (const node of all) await arrives(`first-${node.name}-`, node, promptlyMs)
   const warned = (node: NodeProcess): boolean => node.logged(/HEARSAY_STREAMS_BLOCKED.*let TCP through/).length > 0
   for (let round = 0; !all.every(warned); round++) {
@@ -39,6 +39,6 @@ it('a member without streams gets changes by gossip, and is logged', async () =>
   }
   await network.faults.heal()
   expect(await a.request('b', 'text')).toBe('text')
-  for (const node of all) await arrives(`after-${node.name}-`, node)
+  for (const node of all) await arrives(`after-${node.name}-`, node, promptlyMs)
   expect(all.flatMap(({ events }) => events.filter(({ event }) => /suspect|fail/.test(event)))).toEqual([])
 })

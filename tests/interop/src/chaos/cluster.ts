@@ -50,7 +50,7 @@ export class Cluster {
       await Promise.all(allNames.map((name) => cluster.start(name)))
       const seeds = cluster.addresses('go-1', 'ts-1')
       for (const member of cluster.members()) await member.join(...seeds)
-      const { differences } = await cluster.agreed(240_000)
+      const { differences } = await cluster.agreed(60_000)
       if (differences.length > 0) throw new Error(`the cluster did not form: ${differences.join('; ')}`)
       return cluster
     } catch (error) {

@@ -5,8 +5,8 @@ import type { Fault, LinkCount } from './faults.ts'
 import { type Finding, judged } from './finding.ts'
 import type { Report, ReportKind } from './report.ts'
 
-/** After the fault everybody must agree within this: the dead are forgotten, and some rounds of push/pull or rejoin. */
-export const AGREE_MS = 240_000
+/** After the fault everybody must agree within this: the dead are forgotten, and two rounds of push/pull or rejoin. */
+export const AGREE_MS = 90_000
 
 /** From its making on, everything the members say belongs to this scenario. */
 export class Watch {

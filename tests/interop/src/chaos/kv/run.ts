@@ -61,12 +61,12 @@ const work: WorkloadOptions = {
   perSecond: { ours: 10, go: 4 },
   keysPerSecond: 0.6,
   // Three of the five others. Of a value of our own type both that can hold it: not for long, as Go's are asked in vain.
-  proof: { fraction: 0.5, waitMs: 240_000 },
-  ownProof: { fraction: 0.4, waitMs: 60_000 },
+  proof: { fraction: 0.5, waitMs: 60_000 },
+  ownProof: { fraction: 0.4, waitMs: 20_000 },
 }
 
 /** How long all may take to hold the same after the last fault: some rounds of rejoin and push/pull. */
-const AGREE_MS = 240_000
+const AGREE_MS = 90_000
 const LOOK_MS = 1000
 
 /** Plays a run. */

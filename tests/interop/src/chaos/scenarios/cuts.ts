@@ -44,7 +44,7 @@ export const halves: readonly [readonly string[], readonly string[]] = [
 ]
 
 /** How long each half may take to find the other one dead. */
-const detectionMs = 180_000
+const detectionMs = 60_000
 
 /** Two halves do not hear each other until each holds the other one dead, and for some seconds more. */
 export async function partition(cluster: Cluster, secondsMore: number): Promise<Finding> {

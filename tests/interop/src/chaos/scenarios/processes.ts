@@ -5,7 +5,7 @@ import type { Finding } from '../finding.ts'
 import { Watch } from '../watch.ts'
 
 /** How long detection by everybody may take: the last one's turn in a pass, and the longest suspicion. */
-const detectionMs = 180_000
+const detectionMs = 60_000
 
 /** Processes end without a word, at the same moment. */
 export async function kill(cluster: Cluster, names: readonly string[]): Promise<Finding> {
