@@ -46,8 +46,7 @@ function bytesInUse(): number {
   return process.memoryUsage().arrayBuffers
 }
 
-// Another try where something else took the processor's caches meanwhile.
-describe('a ring of 1,000 instances with 512 tokens each', { retry: 3 }, () => {
+describe('a ring of 1,000 instances with 512 tokens each', () => {
   it('takes at most 16 bytes for a token, entries included', () => {
     const before = bytesInUse()
     const view = new RingView(large, now, options)

@@ -188,10 +188,7 @@ it('keeps a lease while etcd restarts, and hears of changes afterwards', async (
   await Promise.all([one!.close(), two!.close()])
 })
 
-// A busy machine may not have it back before the lease ends.
-it('may be away for a second if the client asks it again at once, and otherwise says how that is set', {
-  retry: 3,
-}, async () => {
+it('may be away for a second if the client asks it again at once, and otherwise says how that is set', async () => {
   const [first, second] = [{ faultHandling: { host: () => cockatiel.noop } }, {}].map((options) =>
     createLeases({ store: etcdLeases(open(options)), durationMs: 4000, logger: false }),
   )
