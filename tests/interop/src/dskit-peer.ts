@@ -80,12 +80,6 @@ export class DskitPeer extends GoPeer {
     return peer
   }
 
-  /** Without those about connections that ended early or took too long, as the members of a busy machine have them. */
-  override complaints(): string[] {
-    const isBusy = /TCPTransport.*(EOF|connection reset|broken pipe|timeout|deadline exceeded)/
-    return super.complaints().filter((line) => !isBusy.test(line))
-  }
-
   join(address: string): Promise<number> {
     return this.ask('join', { addrs: [address] })
   }
