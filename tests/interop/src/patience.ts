@@ -14,7 +14,13 @@ export const seldom: ProbeTimes = { intervalMs: 5000, timeoutMs: 4500 }
 /** Where a test waits for probes, or for the death of a member. */
 export const often: ProbeTimes = { intervalMs: 2000, timeoutMs: 1800 }
 
-/** The same for a member of Go. */
+/**
+ * Limit of a wait for failed probes or a death. Each failed probe lengthens the prober's interval, up to
+ * eight times, and an unconfirmed suspicion lasts up to 24 intervals: 48 s with {@link often}.
+ */
+export const detection = { timeoutMs: 90_000 }
+
+/** Probe times as options of a Go member. */
 export const goProbes = ({ intervalMs, timeoutMs }: ProbeTimes) => ({
   probeIntervalMs: intervalMs,
   probeTimeoutMs: timeoutMs,

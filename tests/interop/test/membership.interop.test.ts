@@ -1,10 +1,12 @@
 // Goal: a cluster of real memberlist members and of ours is one cluster. Method: processes of v0.7.0 on loopback; each
 // behaviour is looked at from both sides, for each way of putting packets together that can be configured.
 
+import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { metaOf, ourNode, statusOf } from '../src/our-node.ts'
-import { goProbes, often } from '../src/patience.ts'
+import { detection, goProbes, often } from '../src/patience.ts'
+import { TappedTransport } from '../src/tapped-transport.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const times = goProbes(often)
@@ -107,8 +109,11 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
     await using node = await ourNode('ts-1', { ...ours, join: [go.address, victim.address] })
     await waitFor('everybody is there', async () => (await go.members()).length === 3 && node.members().length === 3)
     await victim.kill()
-    await waitFor('we find it dead', () => statusOf(node, 'go-2') === 'dead', { view: () => node.members() })
-    await waitFor('Go finds it dead', () => go.heard('leave', 'go-2'))
+    await waitFor('we find it dead', () => statusOf(node, 'go-2') === 'dead', {
+      ...detection,
+      view: () => node.members(),
+    })
+    await waitFor('Go finds it dead', () => go.heard('leave', 'go-2'), detection)
     expect(statusOf(node, 'go-1')).toBe('alive')
   })
 
@@ -118,8 +123,8 @@ describe.concurrent.each(ways)('a cluster with memberlist v0.7.0, $title', ({ co
     const victim = await ourNode('ts-2', { ...ours, join: [go.address] })
     await waitFor('everybody is there', async () => (await go.members()).length === 3 && node.members().length === 3)
     await victim.close()
-    await waitFor('Go finds it dead', () => go.heard('leave', 'ts-2'))
-    await waitFor('we find it dead', () => statusOf(node, 'ts-2') === 'dead')
+    await waitFor('Go finds it dead', () => go.heard('leave', 'ts-2'), detection)
+    await waitFor('we find it dead', () => statusOf(node, 'ts-2') === 'dead', detection)
   })
 })
 
@@ -141,14 +146,28 @@ describe('a member with another label', () => {
   })
 })
 
-describe('a suspected member of ours', () => {
+describe.concurrent('a member of ours that Go probes', () => {
   it('refutes the suspicion of Go', async () => {
+    const tap = new TappedTransport(udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 }))
+    await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
+    await using _node = await ourNode('ts-1', { kvTraffic: false, tuning, transport: tap, join: [go.address] })
+    const record = async () => (await go.states()).find(({ name }) => name === 'ts-1')
+    const before = await waitFor('Go knows us', record)
+    tap.cutOff(true)
+    await waitFor('Go suspects us', async () => (await record())?.status === 'suspect', detection)
+    tap.cutOff(false)
+    await waitFor('the suspicion has ended', async () => (await record())?.status !== 'suspect')
+    expect((await record())?.status).toBe('alive')
+    expect((await record())?.incarnation).toBeGreaterThan(before.incarnation)
+    expect(go.heard('leave', 'ts-1')).toBe(false)
+  })
+
+  it('answers every probe', async () => {
     await using go = await MemberlistPeer.start({ name: 'go-1', ...times })
     await using other = await MemberlistPeer.start({ name: 'go-2', ...times })
     await using node = await ourNode('ts-1', { kvTraffic: false, tuning, join: [go.address, other.address] })
     expect(node.joined).toBe(true)
     await waitFor('everybody is there', async () => (await go.members()).length === 3)
-    // Probing by Go must leave us alive: every probe was answered, every doubt refuted.
     await waitFor('each has probed us twice', () => (node.metrics().membership.messagesIn.ping ?? 0) >= 4)
     expect((await go.members()).map(({ name }) => name).sort()).toEqual(['go-1', 'go-2', 'ts-1'])
     expect(await go.ask('health')).toBe(0)
