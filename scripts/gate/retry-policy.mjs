@@ -7,9 +7,10 @@
 const RETRYABLE_ERRORS = [
   /^(Test|Hook) timed out in \d+ms\./,
   /^(listen|bind) EADDRINUSE\b/,
-  // Third-party servers, in tests/leases/src.
+  // Third-party servers that do not start, in tests/leases/src and tests/interop/src/agents.
   /^\S+ did not start: /,
   /^the API server does not become ready$/,
+  /^waited \d+ ms in vain: the (agent|Alertmanager) answers(;|$)/,
   /^\S+ must be installed, such as by: /,
 ]
 

@@ -15,6 +15,7 @@ export async function agreed(
   go: readonly MemberlistPeer[],
   ours: readonly HearsayNode[],
   wanted: Wanted,
+  { timeoutMs = 15_000 } = {},
 ): Promise<void> {
   let tables: (readonly MemberState[])[] = []
   await waitFor(
@@ -23,7 +24,7 @@ export async function agreed(
       tables = [...(await Promise.all(go.map((each) => each.states()))), ...ours.map(recordsOf)]
       return Object.entries(wanted).every(([name, want]) => isAgreed(tables, name, want))
     },
-    { view: () => tables },
+    { timeoutMs, view: () => tables },
   )
 }
 

@@ -62,10 +62,14 @@ export class GoPeer {
 
   /** Starts a program and waits until it listens. */
   protected async ready(): Promise<void> {
-    const event = await waitFor('the Go peer listens', () => {
-      if (this.#process.exitCode !== null) throw new Error(`the Go peer ended with code ${this.#process.exitCode}`)
-      return this.events.find(({ event }) => event === 'ready')
-    })
+    const event = await waitFor(
+      'the Go peer listens',
+      () => {
+        if (this.#process.exitCode !== null) throw new Error(`the Go peer ended with code ${this.#process.exitCode}`)
+        return this.events.find(({ event }) => event === 'ready')
+      },
+      { timeoutMs: PATIENCE_MS },
+    )
     this.address = event.address ?? ''
   }
 

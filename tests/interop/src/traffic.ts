@@ -40,7 +40,7 @@ export class Traffic {
         const have = new Set(heard())
         return this.#sent.get(name)!.filter((message) => !have.has(message))
       }
-      await waitFor(`${name} has every message`, () => missing().length === 0, { view: missing })
+      await waitFor(`${name} has every message`, () => missing().length === 0, { timeoutMs: 10_000, view: missing })
     }
   }
 

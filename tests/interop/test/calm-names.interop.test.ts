@@ -11,7 +11,7 @@ import { agreed } from '../src/agreement.ts'
 import type { GoEvent } from '../src/go-peer.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode, statusOf } from '../src/our-node.ts'
-import { goProbes, often, seldom } from '../src/patience.ts'
+import { detection, goProbes, often, seldom } from '../src/patience.ts'
 import { StandIn } from '../src/stand-in.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
 import { waitFor } from '../src/wait-for.ts'
@@ -174,7 +174,12 @@ describe('an address that two members claim', () => {
     const heard = hearing(node)
     expect(statusOf(node, 'go-2')).toBe('alive')
     await heir.join(node.address)
-    await agreed([go, heir], [node], { 'go-1': alive, 'go-2': { status: 'dead' }, 'go-3': alive, 'ts-1': alive })
+    await agreed(
+      [go, heir],
+      [node],
+      { 'go-1': alive, 'go-2': { status: 'dead' }, 'go-3': alive, 'ts-1': alive },
+      detection,
+    )
 
     const found = heard.events.find(({ type, member }) => type === 'fail' && member.name === 'go-2')
     // Nobody confirms, so that in its turn it would have taken six times the shortest timeout: 4 intervals.
@@ -202,8 +207,8 @@ describe.concurrent('members that lost each other', () => {
   ) {
     await agreed(go, [node], everybody)
     tap.cutOff(true)
-    await waitFor('we have lost them', isLost)
-    await waitFor('they find us dead', () => go.every((each) => each.heard('leave', 'ts-1')))
+    await waitFor('we have lost them', isLost, detection)
+    await waitFor('they find us dead', () => go.every((each) => each.heard('leave', 'ts-1')), detection)
     // Probes that are under way come to their end, and what was said meanwhile is said for the last time.
     await sleep(often.intervalMs + 1000)
     const before = go.map(({ events }) => events.length)
@@ -265,7 +270,7 @@ describe.concurrent('members that lost each other', () => {
     await other.join(node.address)
     await agreed([go, other], [node], everybody)
     await other.kill()
-    await waitFor('it is found dead', () => statusOf(node, 'go-2') === 'dead' && go.heard('leave', 'go-2'))
+    await waitFor('it is found dead', () => statusOf(node, 'go-2') === 'dead' && go.heard('leave', 'go-2'), detection)
     await sleep(often.intervalMs + 1000)
     const before = go.events.length
     await using back = await MemberlistPeer.start({ name: 'go-2', ...times, bindPort })

@@ -9,6 +9,7 @@ import { describe, expect, it } from 'vitest'
 import { agreed } from '../src/agreement.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { ourNode } from '../src/our-node.ts'
+import { detection } from '../src/patience.ts'
 import { StandIn } from '../src/stand-in.ts'
 import { waitFor } from '../src/wait-for.ts'
 
@@ -32,10 +33,14 @@ const closeAll = (standIns: readonly StandIn[]): Promise<unknown> =>
 /** The highest of its health score, which is looked at often until something is true. */
 async function worstHealth(go: MemberlistPeer, isOver: (worst: number) => boolean): Promise<number> {
   let worst = 0
-  await waitFor('the health was looked at long enough', async () => {
-    worst = Math.max(worst, await go.health())
-    return isOver(worst)
-  })
+  await waitFor(
+    'the health was looked at long enough',
+    async () => {
+      worst = Math.max(worst, await go.health())
+      return isOver(worst)
+    },
+    detection,
+  )
   return worst
 }
 
@@ -138,7 +143,7 @@ describe('our relay at its limit of indirect pings', () => {
       for (const target of targets)
         for (const { address } of [asker, helper, node])
           target.say(address, { type: 'dead', incarnation: 1, node: target.name, from: target.name })
-      await waitFor('it has recovered', async () => (await asker.health()) === 0)
+      await waitFor('it has recovered', async () => (await asker.health()) === 0, detection)
       await agreed([asker, helper], [node], { ...everybody, 'quiet-1': { status: 'left' } })
       for (const each of [asker, helper]) {
         expect(each.complaints()).toEqual([])

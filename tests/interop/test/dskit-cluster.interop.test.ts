@@ -43,7 +43,7 @@ describe('a dskit cluster of three with a label and TLS', () => {
     for (const peer of peers) {
       // One that it had to find dead would be counted until the suspicion ends, twenty seconds and more.
       await waitFor('it counts three', async () => (await peer.metric('cluster_members_count')) === 3, {
-        timeoutMs: 18_000,
+        timeoutMs: 10_000,
       })
       await waitFor('our instance is LEFT', async () => (await stateIn(peer, 'ingester-ts')) === 'LEFT')
       // A peer that has not heard of it yet may be talking to us.

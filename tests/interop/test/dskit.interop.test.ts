@@ -83,13 +83,13 @@ describe('a cluster of dskit and our members', () => {
       }
       const [mine, theirs] = [`ts-${attempt}`, `go-${attempt}`]
       await node.ring(key, { instanceId: mine, address: '127.0.0.1:9096' }).join({ tokens: 8 })
-      await waitFor('dskit shows what we registered', async () => (await go.ring(key))?.[mine])
+      await waitFor('dskit shows what we registered', async () => (await go.ring(key))?.[mine], { timeoutMs: 10_000 })
       await go.register(key, theirs, [7 + attempt])
-      await waitFor('we show what dskit registered', () => instanceOf(node, theirs))
+      await waitFor('we show what dskit registered', () => instanceOf(node, theirs), { timeoutMs: 10_000 })
       expect(await go.metric('state_pushes_total')).toBeGreaterThan(before.pushes)
       const received = (await go.metric('received_broadcasts_total')) - before.broadcasts
       if (received === 0 && node.metrics().kv.receivedBroadcasts === 0) break
-      expect(attempt, 'windows in which a probe carried a change').toBeLessThan(30)
+      expect(attempt, 'windows in which a probe carried a change').toBeLessThan(5)
     }
     expect(go.complaints()).toEqual([])
   })

@@ -6,7 +6,7 @@ import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { hearing, ourNode, statusOf } from '../src/our-node.ts'
-import { goProbes } from '../src/patience.ts'
+import { detection, goProbes } from '../src/patience.ts'
 import { TappedTransport } from '../src/tapped-transport.ts'
 import { waitFor } from '../src/wait-for.ts'
 
@@ -123,7 +123,7 @@ describe.concurrent('between two members whose packets are lost', () => {
     await waitFor('Go lists us', async () => (await go.members()).length === 2)
     tap.mute(go.address)
     const overTcp = (): number => go.logged(/connect to ts-1 over TCP but UDP probes failed/).length
-    await waitFor('Go reached us by stream', () => overTcp() >= 3, { view: () => go.complaints() })
+    await waitFor('Go reached us by stream', () => overTcp() >= 3, { ...detection, view: () => go.complaints() })
     await waitFor('packets of both were lost', () => tap.lost >= 6)
     expect(statusOf(node, 'go-1')).toBe('alive')
     expect(heard.events.filter(({ type }) => /suspect|fail|leave/.test(type))).toEqual([])
@@ -143,8 +143,8 @@ describe.concurrent('between two members whose packets are lost', () => {
     })
     await waitFor('Go lists us', async () => (await go.members()).length === 2)
     tap.mute(go.address)
-    await waitFor('we find Go dead', () => statusOf(node, 'go-1') === 'dead')
-    await waitFor('Go finds us dead', () => go.heard('leave', 'ts-1'))
+    await waitFor('we find Go dead', () => statusOf(node, 'go-1') === 'dead', detection)
+    await waitFor('Go finds us dead', () => go.heard('leave', 'ts-1'), detection)
   })
 
   it.each([
@@ -164,9 +164,11 @@ describe.concurrent('between two members whose packets are lost', () => {
     tap.mute(go.address)
     // Each failed ping of either side is one that the third was asked about, and answered.
     await waitFor('Go could not ping us', () => go.logged(/Failed UDP ping: ts-1/).length >= 3, {
+      ...detection,
       view: () => go.doubts(),
     })
     await waitFor('we could not ping Go', () => (node.metrics().membership.messagesOut['indirect-ping'] ?? 0) >= 3, {
+      ...detection,
       view: () => node.metrics().membership.messagesOut,
     })
     expect(statusOf(node, 'go-1')).toBe('alive')

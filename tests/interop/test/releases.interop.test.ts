@@ -23,8 +23,6 @@ const oldKey = Uint8Array.from({ length: 16 }, (_, index) => 3 * index + 1)
 const newKey = Uint8Array.from({ length: 32 }, (_, index) => 5 * index + 2)
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 const MANY = 3000
-/** Gossip may lose some of many changes, since Go members drop what their queue has no room for. Push/pulls bring them. */
-const oftenInStep: DskitFlags = { 'pullpush-interval': '5s' }
 
 type Ours = readonly [released: NodeProcess, today: NodeProcess, today: NodeProcess]
 
@@ -126,7 +124,6 @@ describe("a cluster of Go members, one node of the last release and two of today
   it("over dskit's transport, with a label, TLS and a ring", async () => {
     const flags: DskitFlags = {
       ...certificate.flags,
-      ...oftenInStep,
       'cluster-label': 'prod',
       'application-maps': true,
     }
@@ -164,7 +161,7 @@ describe("a cluster of Go members, one node of the last release and two of today
     await using second = await NodeProcess.start('new-2', 'today', { ...options, join: seeds })
     const bindPort = await freePort()
     const go = async () => {
-      const peer = await DskitPeer.start('same', { 'application-maps': true, 'bind-port': bindPort, ...oftenInStep })
+      const peer = await DskitPeer.start('same', { 'application-maps': true, 'bind-port': bindPort })
       await peer.join(first.address)
       return peer
     }
@@ -184,7 +181,7 @@ describe("a cluster of Go members, one node of the last release and two of today
           )
         // Whom a member knows to have no requests it asks again only after ten seconds.
         await waitFor(`requests are ${isToday ? 'answered' : 'refused'}`, async () => (await answered()) === isToday, {
-          timeoutMs: 9000,
+          timeoutMs: 4000,
         })
         const key = `${each.name}-${round}-`
         await each.write(key, 'by', each.name, 50)

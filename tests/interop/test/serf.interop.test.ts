@@ -61,12 +61,11 @@ describe('a member among Serf agents', () => {
     node.serf?.event('ours', encodeText('hello'))
     for (const agent of [first, second])
       await waitFor('an agent hears of ours', () => agent.lines.some((line) => /messageUserEventType: ours/.test(line)))
-    // A query lasts as long as its timeout, and what comes later is lost.
-    const isAnswered = async (...options: string[]) =>
-      (await first.ask('query', '-timeout=2s', ...options, 'uptime')).includes("Response from 'ours': up since Monday")
-    await waitFor('an answer', () => isAnswered())
-    await waitFor('a relayed answer', () => isAnswered('-relay-factor=1'))
-    await waitFor('all are reached', () => first.ask('reachability').catch(() => undefined))
+    const answer = await first.ask('query', '-timeout=3s', 'uptime')
+    expect(answer).toContain("Response from 'ours': up since Monday")
+    const relayed = await first.ask('query', '-timeout=3s', '-relay-factor=1', 'uptime')
+    expect(relayed).toContain("Response from 'ours': up since Monday")
+    expect(await first.ask('reachability')).toContain('Successfully contacted all live nodes')
     expect(heard).toHaveLength(2)
     expect([...first.complaints(), ...second.complaints()]).toEqual([])
   })

@@ -43,7 +43,10 @@ it('a deleted key can be written again at once by our members; dskit shows the o
   await go.setText(KEY, 'theirs', 'z')
   const all = { new: 'y', theirs: 'z' }
   for (const node of [one, two]) await waitFor('ours have what dskit wrote', () => same(shown(node), all))
-  await waitFor('dskit has purged the old, and has the new from us', async () => same(await theirs(), all))
+  // dskit looks for obsolete entries once in each timeout, so the purge comes after up to two of them.
+  await waitFor('dskit has purged the old, and has the new from us', async () => same(await theirs(), all), {
+    timeoutMs: 40_000,
+  })
   expect(await deletedThere()).toBe(false)
   for (const node of [one, two]) expect(shown(node)).toEqual(all)
   expect(go.complaints()).toEqual([])

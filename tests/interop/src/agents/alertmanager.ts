@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../../scripts/free-port.mjs'
 import { requirePrograms } from '../debian-packages.ts'
-import { waitFor } from '../wait-for.ts'
+import { PATIENCE_MS, waitFor } from '../wait-for.ts'
 import { Agent } from './agent.ts'
 
 /** What `/api/v2/status` says of the cluster. */
@@ -44,6 +44,7 @@ export class Alertmanager extends Agent {
       ...(peer === undefined ? [] : [`--cluster.peer=${peer}`]),
     ])
     await waitFor('the Alertmanager answers', () => alertmanager.status().catch(() => undefined), {
+      timeoutMs: PATIENCE_MS,
       view: () => alertmanager.lines,
     })
     return alertmanager

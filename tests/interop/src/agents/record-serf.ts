@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { toHex } from '@hearsay/encoding'
 import { lan, Memberlist } from '@hearsay/membership'
 import { udpTcpTransport } from '@hearsay/transport'
-import { waitFor } from '../wait-for.ts'
+import { PATIENCE_MS, waitFor } from '../wait-for.ts'
 import { SerfAgent } from './serf-agent.ts'
 
 /** One line of the file. */
@@ -56,7 +56,9 @@ export async function main(): Promise<number> {
 
   await using third = await SerfAgent.start('serf-3', { join: first.address })
   await third.kill()
-  await waitFor('its end is noticed', async () => (await first.member('serf-3'))?.status === 'failed')
+  await waitFor('its end is noticed', async () => (await first.member('serf-3'))?.status === 'failed', {
+    timeoutMs: PATIENCE_MS,
+  })
   await first.ask('force-leave', '-prune', 'serf-3')
   line('leave/prune', { node: 'serf-3', prune: true }, await listener.message(0, 'serf-3'))
 

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { freePort } from '../../../../scripts/free-port.mjs'
 import { requirePrograms } from '../debian-packages.ts'
-import { waitFor } from '../wait-for.ts'
+import { PATIENCE_MS, waitFor } from '../wait-for.ts'
 import { Agent } from './agent.ts'
 
 const execute = promisify(execFile)
@@ -62,7 +62,10 @@ export class SerfAgent extends Agent {
       ...(join === undefined ? [] : [`-join=${join}`]),
       ...(encryptionKey === undefined ? [] : [`-encrypt=${encryptionKey}`]),
     ])
-    await waitFor('the agent answers', () => agent.members().catch(() => undefined), { view: () => agent.lines })
+    await waitFor('the agent answers', () => agent.members().catch(() => undefined), {
+      timeoutMs: PATIENCE_MS,
+      view: () => agent.lines,
+    })
     return agent
   }
 
