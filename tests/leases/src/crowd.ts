@@ -20,14 +20,14 @@ async function settled(count: () => Promise<number>): Promise<void> {
 }
 
 /**
- * Counts requests to the store while a hundred members wait for a lease that another one has; then how long the next one waits after a release, at best:
- * a busy machine adds to it. `count`: all requests so far.
+ * Counts requests to the store while a hundred members wait for a lease that another one has; then how long the next one waits after a release, as the
+ * median of several handovers. `count`: all requests so far.
  */
 export async function crowd(
   open: () => LeaseStore,
   count: () => Promise<number>,
   { durationMs, observeMs }: { readonly durationMs: number; readonly observeMs: number },
-): Promise<{ requestsPerSecond: number; handOverMs: number }> {
+): Promise<{ requestsPerSecond: number; handOverMs: number; bestHandOverMs: number }> {
   const members = Array.from({ length: MEMBERS }, () => createLeases({ store: open(), durationMs, logger: false }))
   try {
     let held = await members[0]!.hold('crowd')
@@ -50,7 +50,11 @@ export async function crowd(
       held = next.held
       await pause(100)
     }
-    return { requestsPerSecond, handOverMs: Math.min(...handOversMs) }
+    return {
+      requestsPerSecond,
+      handOverMs: handOversMs.toSorted((a, b) => a - b)[Math.floor(HAND_OVERS / 2)]!,
+      bestHandOverMs: Math.min(...handOversMs),
+    }
   } finally {
     await Promise.all(members.map((member) => member.close()))
   }

@@ -22,12 +22,10 @@ const limits: Readonly<Partial<FaultTimes>> = {
   silent: 2.5 * durationMs,
   closed: 2.5 * durationMs,
 }
-/** A busy machine adds to the times: the best of so many rounds counts. */
-const MAX_ROUNDS = 5
 const tooLong = (all: readonly FaultTimes[]): readonly string[] =>
   Object.entries(limits).flatMap(([fault, limitMs]) => {
-    const bestMs = Math.min(...all.map((times) => times[fault as Fault]))
-    return bestMs < limitMs ? [] : [`${fault}: ${bestMs} ms`]
+    const worstMs = Math.max(...all.map((times) => times[fault as Fault]))
+    return worstMs < limitMs ? [] : [`${fault}: ${worstMs} ms`]
   })
 const [load] = loadavg()
 const results = new Map<string, Measurement>()
@@ -53,8 +51,7 @@ describeStores.each(kinds)('%s', (kind) => {
     const all: FaultTimes[] = []
     try {
       await Promise.all([contest.add(), contest.add(), contest.add()])
-      while (all.length < rounds || (all.length < MAX_ROUNDS && tooLong(all).length > 0))
-        all.push(await causeFaults(contest, backend, durationMs))
+      while (all.length < rounds) all.push(await causeFaults(contest, backend, durationMs))
     } finally {
       await contest.close()
     }
@@ -62,11 +59,11 @@ describeStores.each(kinds)('%s', (kind) => {
     if (isFull) console.log(kind, all)
     expect(tooLong(all)).toEqual([])
     if (!isFull) return
-    const { requestsPerSecond, handOverMs } = await crowd(backend.open, backend.count, {
+    const { requestsPerSecond, bestHandOverMs } = await crowd(backend.open, backend.count, {
       durationMs,
       observeMs: 30_000,
     })
-    results.set(kind, { rounds: all, requestsPerSecond, crowdHandOverMs: handOverMs })
+    results.set(kind, { rounds: all, requestsPerSecond, crowdHandOverMs: bestHandOverMs })
     console.log(kind, JSON.stringify(results.get(kind)))
   })
 })

@@ -10,8 +10,6 @@ import { type Kubernetes, startKubernetes } from '../src/servers/kubernetes.ts'
 
 /** As long as in the Go program. */
 const LEASE_MS = 3000
-/** How soon the next one begins when the time has run out, also on a busy machine. */
-const SOON_MS = 5 * LEASE_MS
 
 let server: Kubernetes
 const running: GoCompetitor[] = []
@@ -61,29 +59,21 @@ it('takes turns with a Go program', async () => {
 })
 
 it('follows a Go program that ends, and is followed by one, within a second', async () => {
-  // At best, since a busy machine adds to it.
-  let [ourBestMs, bestOfGoMs] = [Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY]
-  for (let round = 0; round < 10 && Math.max(ourBestMs, bestOfGoMs) >= 1000; round++) {
-    const name = `clean-${round}`
-    const first = compete(name, { identity: 'first' })
-    await until(() => first.lines.includes('leading'))
-    const next = member().hold(name)
-    await sleep(1000)
-    await first.end('SIGTERM')
-    const released = performance.now()
-    const held = await next
-    ourBestMs = Math.min(ourBestMs, performance.now() - released)
-    const second = compete(name, { identity: 'second' })
-    await sleep(1000)
-    expect(second.lines).toEqual([])
-    await held.release()
-    bestOfGoMs = Math.min(bestOfGoMs, await until(() => second.lines.includes('leading')))
-    const { spec } = await server.leases.readNamespacedLease({ namespace: 'default', name })
-    expect(spec).toMatchObject({ holderIdentity: 'second', leaseTransitions: 2 })
-    await second.end('SIGTERM')
-  }
-  expect(ourBestMs).toBeLessThan(1000)
-  expect(bestOfGoMs).toBeLessThan(1000)
+  const first = compete('clean', { identity: 'first' })
+  await until(() => first.lines.includes('leading'))
+  const next = member().hold('clean')
+  await sleep(1000)
+  await first.end('SIGTERM')
+  const released = performance.now()
+  const held = await next
+  expect(performance.now() - released).toBeLessThan(1000)
+  const second = compete('clean', { identity: 'second' })
+  await sleep(1000)
+  expect(second.lines).toEqual([])
+  await held.release()
+  expect(await until(() => second.lines.includes('leading'))).toBeLessThan(1000)
+  const { spec } = await server.leases.readNamespacedLease({ namespace: 'default', name: 'clean' })
+  expect(spec).toMatchObject({ holderIdentity: 'second', leaseTransitions: 2 })
 })
 
 it('follows a Go program that was killed, and is followed by one, when the time has run out', async () => {
@@ -107,7 +97,7 @@ it('follows a Go program that was killed, and is followed by one, when the time 
   const killedAt = performance.now()
   const held = await next
   expect(Date.now() - new Date(spec!.renewTime!).getTime()).toBeGreaterThanOrEqual(LEASE_MS)
-  expect(performance.now() - killedAt).toBeLessThan(SOON_MS)
+  expect(performance.now() - killedAt).toBeLessThan(LEASE_MS + 2000)
   rmdirSync(mark)
 
   const second = compete('killed', { identity: 'second' })
@@ -118,5 +108,5 @@ it('follows a Go program that was killed, and is followed by one, when the time 
     if (second.lines.length > 0 && isHeld) throw new Error('both have it')
     return second.lines.includes('leading')
   })
-  expect(afterMs).toBeLessThan(SOON_MS)
+  expect(afterMs).toBeLessThan(LEASE_MS + 4000)
 })

@@ -191,7 +191,7 @@ describe('a watch', () => {
     await held.release()
     await next
     // Who does not hear of it asks again when the lease would have ended.
-    expect(performance.now() - releasedAt).toBeLessThan(10_000)
+    expect(performance.now() - releasedAt).toBeLessThan(1500)
     await Promise.allSettled(members.map((leases) => leases.close()))
   })
 })

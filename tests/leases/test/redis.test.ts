@@ -226,7 +226,7 @@ describe('a Redis that forgets', () => {
     const durationMs = 60_000
     const refused = await store.acquire({ ...request, durationMs, lease, holder: 'b' })
     expect(refused).toMatchObject({ holder: 'a holder from before the start of Redis' })
-    expect(refused.expiresInMs).toBeGreaterThan(durationMs / 2)
+    expect(refused.expiresInMs).toBeGreaterThan(durationMs - 2000)
     expect(await store.renew({ ...request, durationMs, lease, fence })).toMatchObject({ holder: 'a', fence })
     expect(await store.acquire({ ...request, lease, holder: 'b' })).toMatchObject({ holder: 'a', fence })
   })
@@ -263,7 +263,7 @@ describe('a Redis that forgets', () => {
     // It neither answers nor closes its connections.
     forgetful.signal('SIGSTOP')
     await expect(here!.hold('away', { waitMs: 300 })).rejects.toMatchObject({ code: 'STORE_UNREACHABLE' })
-    await expect.poll(() => held.signal.aborted).toBe(true)
+    await expect.poll(() => held.signal.aborted, { timeout: 1500 }).toBe(true)
     forgetful.signal('SIGCONT')
     await (await here!.hold('away')).release()
     await Promise.all([here!.close(), there!.close()])
