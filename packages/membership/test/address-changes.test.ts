@@ -279,6 +279,18 @@ describe('a live member whose address is claimed by another', () => {
     expect(bench.status('n2')).toBe('dead')
   })
 
+  it('is probed early again when this process was too busy to judge the first probe', () => {
+    const bench = six()
+    const from = bench.now
+    contest(bench)
+    bench.give({ kind: 'lag', lagMs: 900 })
+    live(bench, from + 1000, 'n2')
+    expect(bench.status('n2')).toBe('alive')
+    // The usual timeout of a suspicion is 24 s.
+    live(bench, from + 10_000, 'n2')
+    expect(bench.status('n2')).toBe('dead')
+  })
+
   it('is suspect for the usual time when it was probed in its turn', () => {
     const bench = six()
     live(bench, 12_000, 'n2')

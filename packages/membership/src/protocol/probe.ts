@@ -172,7 +172,12 @@ export class FailureDetector {
       return this.#finish(-1, now)
     }
     // An answer may have been missed while this process was busy. So the target is not suspected, but the score rises.
-    if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) return this.#finish(1, now)
+    if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
+      // A claim asks for an early probe only once. Without another, a dead member would get the longest suspicion.
+      const target = probe.isDecisive ? this.#targetOf(probe) : -1
+      if (target >= 0) this.#targets.addUrgent(target)
+      return this.#finish(1, now)
+    }
     const { name, incarnation, expectedNacks, nackedBy } = probe
     this.#changes.suspect(
       { type: 'suspect', incarnation, node: name, from: self.name },
