@@ -167,12 +167,14 @@ describe('an address that two members claim', () => {
     const bindPort = await freePort()
     await using former = await MemberlistPeer.start({ name: 'go-2', ...seldomProbing, bindPort })
     await former.join(go.address)
-    await former.kill()
-    await using heir = await MemberlistPeer.start({ name: 'go-3', ...seldomProbing, bindPort })
-    expect(heir.address).toBe(former.address)
+    // Of two names at one address, the one that we knew first is probed early. So we join before the second name exists: a state
+    // with both lists them in any order.
     await using node = await ourNode('ts-1', { ...common, join: [go.address] })
     const heard = hearing(node)
     expect(statusOf(node, 'go-2')).toBe('alive')
+    await former.kill()
+    await using heir = await MemberlistPeer.start({ name: 'go-3', ...seldomProbing, bindPort })
+    expect(heir.address).toBe(former.address)
     await heir.join(node.address)
     await agreed(
       [go, heir],
