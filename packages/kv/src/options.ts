@@ -35,7 +35,7 @@ export interface KvStoreOptions extends KvMachineOptions {
   readonly inboxPairsPerKey?: number | undefined
   /** Keys whose changes may wait for one prefix watcher; those of further ones are dropped and counted. Default 262 144. */
   readonly watchPrefixBufferSize?: number | undefined
-  /** Merge for this long, in milliseconds, before other input is handled. Default 4. */
+  /** Merge for this long, in milliseconds, before other input is handled; up to ten times as long while other work fills the event loop. Default 4. */
   readonly mergeSliceMs?: number | undefined
   /** Bytes of sent messages, and as many of received ones, that are kept in `history`. Default 0: none. */
   readonly messageHistoryBytes?: number | undefined

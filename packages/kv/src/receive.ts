@@ -15,6 +15,11 @@ import type { KvSystem } from './system.ts'
 /** How long pairs are merged before input and output is handled. A peer waits 2 s for the answer to a direct probe. */
 export const DEFAULT_MERGE_SLICE_MS = 4
 
+/** While there is a backlog, a slice lasts this share of the time that other work took since the last one. */
+const BACKLOG_SHARE = 0.25
+/** A slice lasts at most this many times its usual length. */
+const MAX_SLICE_STRETCH = 10
+
 /** Bytes of full states that are being read: three of the largest size that is received. */
 export const MAX_STATE_BYTES = 192 * 1024 * 1024
 
@@ -77,6 +82,8 @@ export class Receiver {
   #stateBytes = 0
   readonly #runSlice = (): void => this.#slice()
   #isScheduled = false
+  /** When the last slice ended, if it left a backlog. */
+  #yieldedAt: number | undefined
   /** Hashes of changes that were merged last. */
   readonly #recent = new Set<number>()
   #arrivals: Arrivals = { waitingCount: 0, whenMerged: undefined }
@@ -235,9 +242,15 @@ export class Receiver {
   #slice(): void {
     this.#isScheduled = false
     const { system, sliceMs } = this.#options
-    const until = system.now() + sliceMs
-    do this.#step()
-    while (this.#isBusy && system.now() < until)
+    let now = system.now()
+    // With a fixed slice, a backlog would grow without end in a process whose turns are long.
+    const restOfTurnMs = now - (this.#yieldedAt ?? now)
+    const until = now + Math.min(Math.max(sliceMs, BACKLOG_SHARE * restOfTurnMs), MAX_SLICE_STRETCH * sliceMs)
+    do {
+      this.#step()
+      now = system.now()
+    } while (this.#isBusy && now < until)
+    this.#yieldedAt = this.#isBusy ? now : undefined
     if (this.#isBusy) this.#schedule()
   }
 

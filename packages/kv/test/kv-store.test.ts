@@ -45,6 +45,23 @@ describe('a received pair', () => {
     expect(rounds.length).toBeGreaterThan(1)
   })
 
+  it('is merged in longer slices, within a bound, while other work makes the turns long', () => {
+    const mergedPerTurn = (otherWorkMs: number) => {
+      const peer = new StorePeer({ mergeSliceMs: 4 })
+      for (let at = 0; at < 1000; at++) peer.delegate.onMessage(broadcast(`k${at}`), source)
+      const looks = { other: otherWorkMs, own: 0.1 }
+      for (let turn = 0; turn < 3; turn++) {
+        peer.system.costPerLookMs = looks.other
+        peer.system.now()
+        peer.system.costPerLookMs = looks.own
+        peer.system.io()
+      }
+      return peer.store.keys().length / 3
+    }
+    expect(mergedPerTurn(200)).toBeGreaterThan(5 * mergedPerTurn(1))
+    expect(mergedPerTurn(60_000)).toBe(mergedPerTurn(200))
+  })
+
   it('is copied, so its bytes can be used again', async () => {
     const peer = new StorePeer()
     const payload = broadcast('k')
