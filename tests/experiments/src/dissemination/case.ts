@@ -69,7 +69,7 @@ export function drawCase(seed: number, maxNodes: number): DisseminationCase {
     changeCount: 100,
     intervalMs: pick([30, 300]),
     ...((scenario === 'links' || scenario === 'mixed-links') && { links }),
-    crashCount: scenario === 'crashes' ? 4 : 0,
+    crashCount: scenario === 'crashes' ? 6 : 0,
     joinCount: scenario === 'joins' ? 8 : 0,
   }
 }

@@ -9,6 +9,7 @@ const STALL_MS = 30_000
 const IDLE_MS = 60_000
 /** One-way trips before the first message: the handshakes of TCP and of the members. */
 const HANDSHAKE_TRIPS = 4
+const PAIRS_KIND = 1
 /** The first bytes of the messages of anti-entropy. They are acknowledged and dropped, so that no comparison hides a loss. */
 const ANTI_ENTROPY_KINDS: ReadonlySet<number | undefined> = new Set([3, 4, 5, 6])
 
@@ -23,14 +24,16 @@ export interface ConnectionsOptions {
   readonly endpointOf: (member: string) => Endpoint
   /** The present fault of what goes from one member to another. */
   readonly faultOf: (from: SimNode, to: SimNode) => Exclude<LinkFault, 'one-way'> | undefined
-  /** A message was acknowledged, and is about to be handed to the store. */
-  readonly onArrival: (to: SimNode, payload: Uint8Array) => void
+  /** A store has acknowledged a batch, and is about to forward it. */
+  readonly onRelay: (node: SimNode) => void
 }
 
 export class Connections {
   /** Messages that stores have sent, without those of anti-entropy. */
   messageCount = 0
   #hasSettled = false
+  /** The store that is handling a message right now. */
+  #receiving: Endpoint | undefined
   readonly #options: ConnectionsOptions
   /** By directed pair, when the last message arrives. */
   readonly #arrivals = new Map<number, number>()
@@ -62,8 +65,10 @@ export class Connections {
   }
 
   send(from: Endpoint, member: string, payload: Uint8Array): Promise<void> {
-    const { cluster, endpointOf, faultOf, onArrival } = this.#options
+    const { cluster, endpointOf, faultOf, onRelay } = this.#options
     const to = endpointOf(member)
+    if (from === this.#receiving && payload[0] === PAIRS_KIND) onRelay(from.node)
+    if (!from.node.running) return new Promise(() => {})
     const isDropped = ANTI_ENTROPY_KINDS.has(payload[0])
     if (!isDropped) this.messageCount++
     return new Promise((resolve, reject) => {
@@ -87,8 +92,9 @@ export class Connections {
           resolve()
         })
         if (isDropped) return
-        onArrival(to.node, payload)
-        if (to.node.running) to.delegate.onPeerMessage(payload.slice(), from.node.name)
+        this.#receiving = to
+        to.delegate.onPeerMessage(payload.slice(), from.node.name)
+        this.#receiving = undefined
       })
     })
   }

@@ -77,7 +77,7 @@ class Run {
       cluster: this.#cluster,
       endpointOf: (name) => this.#members.get(name)!,
       faultOf: (from, to) => this.#faults.now(from, to),
-      onArrival: (node, payload) => isForRelay(payload) && this.#crashIfDoomed(node),
+      onRelay: (node) => this.#crashIfDoomed(node),
     })
   }
 
@@ -107,7 +107,7 @@ class Run {
       world.schedule(random() * changeCount * intervalMs, () => this.#join(founders, count))
     const offset = Math.floor(random() * founders.length)
     const victims = founders.filter((_, index) => (index + offset) % founders.length < crashCount)
-    for (const { node } of victims) world.schedule(random() * changeCount * intervalMs, () => this.#doom(node))
+    for (const { node } of victims) world.schedule((random() * changeCount * intervalMs) / 2, () => this.#doom(node))
     // 46ded5b waits two seconds before it routes around a faulty link, which no other member can change.
     const mayWrite = ({ program }: Member): boolean => program !== '46ded5b' || this.#case.links === undefined
     const writers = founders.filter((member) => mayWrite(member) && !victims.includes(member))
@@ -186,16 +186,13 @@ class Run {
     node.join([seed!])
   }
 
-  /** The member crashes right after it has acknowledged a batch that it has to relay, or after ten more writes. */
+  /** The member crashes right after it has acknowledged a batch that it has to relay, or after fifty more writes. */
   #doom(node: SimNode): void {
     this.#doomed.add(node)
-    this.#cluster.world.schedule(10 * this.#case.intervalMs, () => this.#crashIfDoomed(node))
+    this.#cluster.world.schedule(50 * this.#case.intervalMs, () => this.#crashIfDoomed(node))
   }
 
   #crashIfDoomed(node: SimNode): void {
     if (this.#doomed.delete(node)) node.crash()
   }
 }
-
-/** Whether a message has pairs and asks for a receipt, as a batch for a relay does. */
-const isForRelay = (payload: Uint8Array): boolean => payload[0] === 1 && payload.subarray(2, 6).some((byte) => byte > 0)
