@@ -21,6 +21,7 @@ export {
   MergeDecisions as MergeDesk,
   type MergeDecisionsOptions as MergeDeskOptions,
 } from './internal.ts'
+export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
 export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
 export type { System } from './io/driver.ts'
 export { type NodeSystem, nodeSystem } from './io/system.ts'

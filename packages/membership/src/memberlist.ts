@@ -7,6 +7,7 @@ import { type Delegate, delegateHost, MergeDecisions } from './delegates.ts'
 import { closed, MemberlistError, notStarted } from './errors.ts'
 import { EventListeners, type Events, type Message } from './events.ts'
 import { IncarnationKeeper } from './incarnation.ts'
+import { CarriedPackets, type CarryingMember, type PacketCarrier, type PacketEndpoint } from './io/carried-packets.ts'
 import { type ConnectionHandler, Connections, type MemberConnection } from './io/connections.ts'
 import { MembershipDriver } from './io/driver.ts'
 import { Network } from './io/network.ts'
@@ -289,6 +290,25 @@ export class Memberlist {
   }
 
   /**
+   * Offers each packet for a live member to `carrier` before the transport, from now on. Returns `undefined` and offers none unless the
+   * transport opens a connection for each packet.
+   */
+  carryPackets(carrier: PacketCarrier): PacketEndpoint | undefined {
+    const { transport, tuning } = this.#settings
+    if (!transport.carriedPackets) return undefined
+    const member: CarryingMember = {
+      transport,
+      probeTimeoutMs: tuning.probe.timeoutMs,
+      memberCount: () => this.#machine?.memberCount() ?? 1,
+      // The process may exit right after its leave message, and only the transport finishes its writes when it closes.
+      recipientAt: (address) => (this.#machine?.hasLeft ? undefined : this.#livePeerAt(address)),
+      onPacket: (from, packet) => this.#network.onPacket(from, packet),
+    }
+    this.#network.carried = new CarriedPackets(carrier, member, transport.carriedPackets)
+    return this.#network.carried
+  }
+
+  /**
    * Announces that this member leaves, so that others record it as left and not as failed. Resolves when that was spread, when no
    * other member is there, or after `timeoutMs` (default 20 s); the member has left in each case. A second call waits for the same
    * announcement. The member still answers and listens, until it closes or comes back with `rejoin`.
@@ -431,10 +451,15 @@ export class Memberlist {
 
   /** Whether a live member, or the local one, has an address. */
   #isLive(address: string): boolean {
-    const machine = this.#machine
-    if (!machine) return false
-    const peer = machine.table.findEndpoint(address)
-    return (peer !== NO_PEER && isLivePeer(machine.table, peer)) || this.#isOwnEndpoint(address)
+    return this.#machine !== undefined && (this.#livePeerAt(address) !== undefined || this.#isOwnEndpoint(address))
+  }
+
+  /** The name of the other live member that has an address. */
+  #livePeerAt(address: string): string | undefined {
+    const table = this.#machine?.table
+    if (!table) return undefined
+    const peer = table.findEndpoint(address)
+    return peer !== NO_PEER && isLivePeer(table, peer) ? table.name(peer) : undefined
   }
 
   async #close(): Promise<void> {

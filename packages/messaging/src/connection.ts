@@ -10,6 +10,23 @@ const FIRST_BATCH_BYTES = 2048
 export const MAX_UNCONFIRMED_BYTES = 512 * 1024
 /** What may wait for a slow member. Further frames are refused. */
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024
+/** A packet of membership is not written behind more than this many queued or unacknowledged bytes. */
+export const MAX_BYTES_AHEAD_OF_PACKET = 64 * 1024
+/** Packets avoid a connection whose acknowledgement is overdue by this long. */
+export const PACKET_STALL_MS = 1000
+/** Gossip asks for an acknowledgement only when the connection has had none for this long. */
+export const PACKET_ACK_INTERVAL_MS = 1000
+/** It also asks after this many bytes, so that a fast stream of gossip cannot pile up unnoticed. */
+const PACKET_ACK_INTERVAL_BYTES = 16 * 1024
+/** Room for the header of a packet frame and a `taken` frame. */
+const PACKET_BATCH_OVERHEAD_BYTES = 16
+
+/** A batch that was written and awaits its acknowledgement. */
+interface Unconfirmed<Call> {
+  readonly sizeBytes: number
+  readonly calls: readonly Call[]
+  readonly isPacket: boolean
+}
 
 interface Batch<Call> {
   readonly writer: BatchWriter
@@ -28,12 +45,17 @@ interface Expected {
 export class Connection<Call> {
   readonly id: number
   readonly member: string
+  /** The address of the member, if both sides have agreed to carry packets. */
+  readonly packetAddress: string | undefined
   /** Filled until it is written or full. */
   #open: Batch<Call> | undefined
   readonly #full = new Fifo<Batch<Call>>()
   #waitingBytes = 0
-  readonly #unconfirmed = new Fifo<{ readonly sizeBytes: number; readonly calls: readonly Call[] }>()
+  readonly #unconfirmed = new Fifo<Unconfirmed<Call>>()
   #unconfirmedBytes = 0
+  #unconfirmedPackets = 0
+  /** Bytes of the packets that were written since the last one that asked for an acknowledgement. */
+  #untrackedPacketBytes = 0
   /** Batches that the other side has confirmed. */
   #confirmed = 0
   /** Batches of the other side that were taken here. */
@@ -56,8 +78,9 @@ export class Connection<Call> {
   /** The other side begins nothing new. */
   isPeerClosing = false
 
-  constructor(id: number, member: string, now: number) {
+  constructor(id: number, member: string, now: number, packetAddress?: string) {
     this.id = id
+    this.packetAddress = packetAddress
     this.member = member
     this.waitsSinceMs = now
     this.usedAtMs = now
@@ -78,6 +101,11 @@ export class Connection<Call> {
 
   get isUnconfirmed(): boolean {
     return this.#unconfirmed.length > 0
+  }
+
+  /** Whether anything but packets of membership is queued or unacknowledged. */
+  get hasPendingData(): boolean {
+    return this.#waitingBytes > 0 || this.#unconfirmed.length > this.#unconfirmedPackets
   }
 
   /** Whether nothing is under way in either direction. */
@@ -113,7 +141,7 @@ export class Connection<Call> {
       if (!this.isUnconfirmed) this.waitsSinceMs = now
       const bytes = batch.writer.finish()
       written.push(bytes)
-      this.#unconfirmed.push({ sizeBytes: bytes.length, calls: batch.calls })
+      this.#unconfirmed.push({ sizeBytes: bytes.length, calls: batch.calls, isPacket: false })
       this.#unconfirmedBytes += bytes.length
     }
     if (this.#isTakenTold && this.#isCloseTold) return written
@@ -123,6 +151,33 @@ export class Connection<Call> {
     this.#isCloseTold = true
     written.push(writer.finish())
     return written
+  }
+
+  /** Why a packet that is written now might arrive late or never. */
+  packetObstacle(now: number): 'backlogged' | 'stalled' | undefined {
+    if (this.#waitingBytes + this.#unconfirmedBytes > MAX_BYTES_AHEAD_OF_PACKET) return 'backlogged'
+    return this.isUnconfirmed && now - this.waitsSinceMs >= PACKET_STALL_MS ? 'stalled' : undefined
+  }
+
+  /** A batch with one packet, to be written now, ahead of whatever is queued. It does not keep the connection from being idle. */
+  packetBatch(body: Uint8Array, call: Call | undefined, now: number): Uint8Array {
+    this.#untrackedPacketBytes += body.length
+    const wantsAck =
+      call !== undefined ||
+      this.#untrackedPacketBytes >= PACKET_ACK_INTERVAL_BYTES ||
+      (!this.isUnconfirmed && now - this.waitsSinceMs >= PACKET_ACK_INTERVAL_MS)
+    const writer = new BatchWriter(body.length + PACKET_BATCH_OVERHEAD_BYTES)
+    writer.write({ kind: 'packet', wantsAck, body })
+    if (!this.#isTakenTold) this.#tellTaken(writer)
+    if (wantsAck) {
+      if (!this.isUnconfirmed) this.waitsSinceMs = now
+      const sizeBytes = this.#untrackedPacketBytes
+      this.#unconfirmed.push({ sizeBytes, calls: call === undefined ? [] : [call], isPacket: true })
+      this.#unconfirmedBytes += sizeBytes
+      this.#unconfirmedPackets++
+      this.#untrackedPacketBytes = 0
+    }
+    return writer.finish()
   }
 
   /** What is new is sent here from now on. */
@@ -161,9 +216,14 @@ export class Connection<Call> {
 
   /** A batch with more than confirmations was taken. It is confirmed with the next flush. */
   took(now: number): void {
+    this.tookPackets()
+    this.usedAtMs = now
+  }
+
+  /** The same for a batch of packets that asked for an acknowledgement. It does not keep the connection from being idle. */
+  tookPackets(): void {
     this.#taken++
     this.#isTakenTold = false
-    this.usedAtMs = now
   }
 
   /** The other side has taken so many batches. Returns who waited for them; `undefined`: it cannot have. */
@@ -176,6 +236,7 @@ export class Connection<Call> {
     for (; newly > 0; newly--) {
       const batch = this.#unconfirmed.shift()!
       this.#unconfirmedBytes -= batch.sizeBytes
+      if (batch.isPacket) this.#unconfirmedPackets--
       for (const call of batch.calls) calls.push(call)
     }
     return calls

@@ -4,8 +4,16 @@
  */
 import type { DeadlineInput } from '@hearsay/runtime'
 import { Connection, MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from './connection.ts'
-import { type Frame, frameRoom, isInOrder, readFrames, withOwnBody } from './frames.ts'
-import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
+import {
+  type Frame,
+  frameRoom,
+  isInOrder,
+  MAX_CARRIED_PACKET_BYTES,
+  type PacketFrame,
+  readFrames,
+  withOwnBody,
+} from './frames.ts'
+import type { CloseReason, ConnectionsEffect, ConnectionsInput, PacketFallback, SendProblem } from './inputs-effects.ts'
 
 /** A connection without traffic is closed after this time. */
 export const IDLE_MS = 60_000
@@ -19,6 +27,8 @@ const CHECK_MS = 5000
 const MEMBERLIST_ONLY_MS = 10_000
 /** Connections of one member. A member has one, or two if both sides began at the same time; the others are left over from before it restarted. */
 export const MAX_CONNECTIONS_PER_MEMBER = 4
+/** Connections that stay open for the packets of membership, however idle they are otherwise. The oldest ones are chosen. */
+export const MAX_PACKET_CONNECTIONS = 64
 
 interface Peer<Call> {
   readonly name: string
@@ -65,6 +75,12 @@ export class Connections<Call> {
     switch (input.kind) {
       case 'send':
         this.#send(input.member, input.frame, input.call)
+        break
+      case 'packet':
+        this.#sendPacket(input.member, input.packet, input.call)
+        break
+      case 'open':
+        this.#open(input.member)
         break
       case 'cancel':
         this.#cancel(input.member, input.id)
@@ -135,9 +151,32 @@ export class Connections<Call> {
   /** Whether nothing waits to be taken. */
   get isAllTaken(): boolean {
     for (const { waiting } of this.#peers.values()) if (waiting.length > 0) return false
-    for (const connection of this.#byId.values())
-      if (connection.isUnconfirmed || connection.waitingBytes > 0) return false
+    for (const connection of this.#byId.values()) if (connection.hasPendingData) return false
     return true
+  }
+
+  /** Why a packet for the member at `address` has to go through the transport; `undefined` if its connection can take it now. */
+  packetFallback(member: string, address: string, sizeBytes: number, now: number): PacketFallback | undefined {
+    const connection = this.#peers.get(member)?.current
+    if (connection === undefined) return 'no-connection'
+    if (connection.packetAddress !== address) return 'unsupported'
+    return sizeBytes > MAX_CARRIED_PACKET_BYTES ? 'too-large' : connection.packetObstacle(now)
+  }
+
+  #sendPacket(member: string, packet: Uint8Array, call: Call | undefined): void {
+    const connection = this.#peers.get(member)?.current
+    if (connection?.packetAddress !== undefined) {
+      const batches = [connection.packetBatch(packet, call, this.#now)]
+      this.#effects.push({ kind: 'write', connection: connection.id, batches })
+    }
+    // The connection closed while this input waited for its turn.
+    else if (call !== undefined)
+      this.#effects.push({ kind: 'not-taken', calls: [call], member, problem: 'connection-lost', detail: '' })
+  }
+
+  #open(member: string): void {
+    const peer = this.#peer(member)
+    if (!peer.current && peer.attempt === undefined && peer.memberlistOnlyUntilMs <= this.#now) this.#connect(peer)
   }
 
   #send(member: string, frame: Frame, call: Call | undefined): void {
@@ -211,11 +250,11 @@ export class Connections<Call> {
     this.#toFlush.clear()
   }
 
-  #opened({ connection: id, member, run, attempt }: OpenedInput): void {
+  #opened({ connection: id, member, run, attempt, packetAddress }: OpenedInput): void {
     const peer = this.#peer(member)
     peer.memberlistOnlyUntilMs = 0
     if (attempt === peer.attempt) peer.attempt = undefined
-    const connection = new Connection<Call>(id, member, this.#now)
+    const connection = new Connection<Call>(id, member, this.#now, packetAddress)
     this.#byId.set(id, connection)
     peer.open.add(connection)
     if (peer.open.size === 1) this.#effects.push({ kind: 'connected', member, isConnected: true })
@@ -277,9 +316,22 @@ export class Connections<Call> {
       this.#effects.push({ kind: 'ignored', reason: 'request-repeated', count: repeatedRequests })
     const { member } = connection
     if (frames.length > 0) this.#effects.push({ kind: 'frames', connection: id, member, frames }) // mutant: hand-over
-    if (read.frames.length + read.unknown > 0) connection.took(this.#now) // mutant: confirm-taken
+    if (read.frames.length + read.unknown > 0)
+      connection.took(this.#now) // mutant: confirm-taken
+    else if (read.packets.some(wantsAck)) connection.tookPackets()
+    if (read.packets.length > 0) this.#readPackets(connection, read.packets)
     if (read.isClosing) connection.isPeerClosing = true
     if (connection.hasWork) this.#flushSoon(connection)
+  }
+
+  #readPackets({ packetAddress: from }: Connection<Call>, frames: readonly PacketFrame[]): void {
+    const effects = this.#effects
+    if (from === undefined)
+      return void effects.push({ kind: 'ignored', reason: 'packet-unexpected', count: frames.length })
+    const packets = frames.map(({ body }) => body).filter(({ length }) => length <= MAX_CARRIED_PACKET_BYTES)
+    const count = frames.length - packets.length
+    if (count > 0) effects.push({ kind: 'ignored', reason: 'packet-too-large', count })
+    effects.push({ kind: 'packets', from, packets, wantsAck: frames.some(wantsAck) })
   }
 
   /**
@@ -360,13 +412,15 @@ export class Connections<Call> {
     this.#checkAt = this.#now + CHECK_MS
     // This process stood still. What has arrived meanwhile is read first.
     if (lateMs >= CHECK_MS) return
+    let keptCount = 0
     for (const connection of Array.from(this.#byId.values())) {
+      const isKept = this.#carriesPackets(connection) && ++keptCount <= MAX_PACKET_CONNECTIONS
       const { isUnconfirmed, unconfirmedBytes, isClosing, waitsSinceMs, usedAtMs } = connection
       const patienceMs = STALL_MS + unconfirmedBytes / SLOWEST_BYTES_PER_MS
       const isStalled = isUnconfirmed && this.#now - waitsSinceMs >= patienceMs
       if (isStalled || (isClosing && connection.isQuiet && this.#now - usedAtMs >= STALL_MS))
         this.#close(connection, isStalled ? 'stalled' : 'idle')
-      else if (!isClosing && connection.isQuiet && this.#now - usedAtMs >= IDLE_MS) {
+      else if (!isKept && !isClosing && connection.isQuiet && this.#now - usedAtMs >= IDLE_MS) {
         this.#beginClose(connection)
         this.#flushSoon(connection)
       }
@@ -374,6 +428,10 @@ export class Connections<Call> {
       const isSilent = !isUnconfirmed && !connection.isQuiet && this.#now - waitsSinceMs >= STALL_MS // mutant: ask-the-silent
       if (isSilent) this.#add(connection, { kind: 'cancel', id: 0 }, undefined)
     }
+  }
+
+  #carriesPackets(connection: Connection<Call>): boolean {
+    return connection.packetAddress !== undefined && this.#peers.get(connection.member)?.current === connection
   }
 
   #failWaiting(peer: Peer<Call>, problem: SendProblem, detail: string): void {
@@ -418,6 +476,8 @@ export class Connections<Call> {
 
 type OpenedInput = Extract<ConnectionsInput<never>, { readonly kind: 'opened' }>
 type NotOpenedInput = Extract<ConnectionsInput<never>, { readonly kind: 'not-opened' }>
+
+const wantsAck = (frame: PacketFrame): boolean => frame.wantsAck
 
 const unread = (id: number): Frame => ({
   kind: 'failure',

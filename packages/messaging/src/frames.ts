@@ -20,6 +20,8 @@ export const FrameKind = {
   store: 8,
   /** What follows was sent after everything on connections with a lower number. */
   epoch: 9,
+  /** A packet of membership. Only sent when both sides have offered it in the handshake. */
+  packet: 10,
 } as const
 
 /** How a body is to be read: as it is, as plain data in MessagePack, or as nothing at all. */
@@ -33,6 +35,11 @@ export const MAX_REQUEST_NAME_BYTES = 255
 export const MAX_ERROR_TEXT_BYTES = 4096
 /** The most frames of one batch. Members of this package gather far fewer, since a batch with several frames is small. */
 export const MAX_FRAMES_PER_BATCH = 16_384
+/** The largest packet of membership on a connection. A larger one is sent through the transport, and dropped if it is received. */
+export const MAX_CARRIED_PACKET_BYTES = 64 * 1024
+
+/** Flag in the first byte of a packet frame: the sender wants its batch acknowledged. */
+const WANTS_ACK = 1
 
 /** Only to be sent: {@link readFrames} gives `messages`. */
 export interface MessageFrame {
@@ -95,6 +102,14 @@ export type ReceivedFrame = Exclude<Frame, MessageFrame>
 /** Frames of the connection itself. */
 export type ControlFrame = { readonly kind: 'taken' | 'epoch'; readonly count: number } | { readonly kind: 'close' }
 
+/** A packet of membership. It is not ordered with other frames, and never queued. */
+export interface PacketFrame {
+  readonly kind: 'packet'
+  /** Whether its batch is to be acknowledged by `taken`. */
+  readonly wantsAck: boolean
+  readonly body: Uint8Array
+}
+
 export const FRAME_HEADER_BYTES = 5
 export const BATCH_HEADER_BYTES = 5
 
@@ -118,7 +133,7 @@ export class BatchWriter {
     return this.#bytes.subarray(BATCH_HEADER_BYTES, this.#length)
   }
 
-  write(frame: Frame | ControlFrame): void {
+  write(frame: Frame | ControlFrame | PacketFrame): void {
     switch (frame.kind) {
       case 'message':
         this.#reserve(messageBytes(frame.body))
@@ -165,6 +180,12 @@ export class BatchWriter {
         return this.#uint32(this.#begin(FrameKind[frame.kind], 4), frame.count)
       case 'close':
         return void this.#begin(FrameKind.close, 0)
+      case 'packet': {
+        const at = this.#begin(FrameKind.packet, 1 + frame.body.length)
+        this.#bytes[at] = frame.wantsAck ? WANTS_ACK : 0
+        this.#bytes.set(frame.body, at + 1)
+        return
+      }
       case 'store': {
         // First, since it may replace the array.
         const at = this.#begin(FrameKind.store, frame.body.length)
@@ -252,6 +273,7 @@ function shortText(text: string): Uint8Array {
 /** What {@link readFrames} found. */
 export interface FramesRead {
   readonly frames: readonly ReceivedFrame[]
+  readonly packets: readonly PacketFrame[]
   /** The last count of batches that the other side has taken, if it named one. */
   readonly taken: number | undefined
   readonly epoch: number | undefined
@@ -263,6 +285,7 @@ export interface FramesRead {
 /** The frames of a batch; `undefined` when a length is wrong, or there are too many. Never throws. */
 export function readFrames(bytes: Uint8Array): FramesRead | undefined {
   const frames: ReceivedFrame[] = []
+  const packets: PacketFrame[] = []
   let taken: number | undefined
   let epoch: number | undefined
   let isClosing = false
@@ -293,7 +316,14 @@ export function readFrames(bytes: Uint8Array): FramesRead | undefined {
       if (kind === FrameKind.taken) taken = uint32(bytes, start)
       else epoch = uint32(bytes, start)
     } else if (kind === FrameKind.close) isClosing = true
-    else if (kind === 0 || kind > FrameKind.epoch) unknown++
+    else if (kind === FrameKind.packet) {
+      if (end === start) return undefined
+      packets.push({
+        kind: 'packet',
+        wantsAck: (bytes[start]! & WANTS_ACK) !== 0,
+        body: bytes.subarray(start + 1, end),
+      })
+    } else if (kind === 0 || kind > FrameKind.packet) unknown++
     else {
       const frame = readFrame(kind, bytes, start, end)
       if (frame === undefined) return undefined
@@ -301,7 +331,7 @@ export function readFrames(bytes: Uint8Array): FramesRead | undefined {
     }
   }
   if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt) })
-  return { frames, taken, epoch, isClosing, unknown }
+  return { frames, packets, taken, epoch, isClosing, unknown }
 }
 
 function readFrame(kind: number, bytes: Uint8Array, start: number, end: number): ReceivedFrame | undefined {

@@ -1,4 +1,4 @@
-/** The handshake has the version of what travels on a connection, a random name of the process, and a random part of the encryption. */
+/** The handshake has the version of what travels on a connection, a random name of the process, a random part of the encryption, and optional features. */
 import { concatBytes, toHex } from '@hearsay/encoding'
 import { randomBytes } from './system.ts'
 
@@ -6,16 +6,27 @@ const VERSION = 1
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
+/** Flag in the byte of features, which follows the other fields. A hello without that byte offers none. */
+const CARRIES_PACKETS = 1
+
 /** The side of this process. */
 export class Handshake {
   readonly #run = randomBytes(RUN_BYTES)
+  readonly #features: Uint8Array
+
+  constructor({ carriesPackets }: { readonly carriesPackets: boolean }) {
+    this.#features = carriesPackets ? Uint8Array.of(CARRIES_PACKETS) : new Uint8Array(0)
+  }
 
   newHello(): Uint8Array {
-    return concatBytes([Uint8Array.of(VERSION), this.#run, randomBytes(HELLO_BYTES - 1 - RUN_BYTES)])
+    return concatBytes([Uint8Array.of(VERSION), this.#run, randomBytes(HELLO_BYTES - 1 - RUN_BYTES), this.#features])
   }
 }
 
 export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && hello.length >= HELLO_BYTES
+
+/** Whether the sender of a hello accepts packet frames. */
+export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & CARRIES_PACKETS) !== 0
 
 /** Names the process that sent it. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

@@ -16,6 +16,22 @@ export type SendProblem =
   /** More than `MAX_WAITING_BYTES` wait for it. */
   | 'too-slow'
 
+/** Why a packet of membership went through the transport. */
+export type PacketFallback =
+  | 'no-connection'
+  /** The member does not accept packets on its connection, or has another address by now. */
+  | 'unsupported'
+  /** Larger than `MAX_CARRIED_PACKET_BYTES`. */
+  | 'too-large'
+  /** It would have waited behind other data. */
+  | 'backlogged'
+  /** An acknowledgement on the connection is overdue. */
+  | 'stalled'
+  /** A probe or ack was resent, since it was not acknowledged in time. */
+  | 'unacknowledged'
+  /** A probe or ack was resent, since its connection closed. */
+  | 'connection-lost'
+
 /** Why a connection was not opened. */
 export type NotOpened = 'memberlist-only' | 'unknown-member' | 'unreachable'
 
@@ -25,6 +41,10 @@ export type CloseReason = 'idle' | 'stalled' | 'gone' | 'replaced' | 'malformed'
 /** Everything that can happen. `Call` stands for whoever waits until a frame was taken. */
 export type ConnectionsInput<Call> =
   | { readonly kind: 'send'; readonly member: string; readonly frame: Frame; readonly call?: Call }
+  /** A packet of membership, for which `packetFallback` has found no obstacle. With a `call` it is acknowledged. */
+  | { readonly kind: 'packet'; readonly member: string; readonly packet: Uint8Array; readonly call: Call | undefined }
+  /** Open a connection with nothing to send yet. */
+  | { readonly kind: 'open'; readonly member: string }
   /** The answer to a request of this number is no longer wanted. */
   | { readonly kind: 'cancel'; readonly member: string; readonly id: number }
   /** An answer to a request, which goes back on the connection of the request. */
@@ -36,6 +56,8 @@ export type ConnectionsInput<Call> =
       readonly member: string
       readonly run: string
       readonly attempt: number | undefined
+      /** The address of the member, if both sides have agreed to carry packets. */
+      readonly packetAddress?: string | undefined
     }
   /** What `connect` asked for failed, or the member knows only memberlist's protocol. */
   | {
@@ -72,6 +94,13 @@ export type ConnectionsEffect<Call> =
       readonly member: string
       readonly frames: readonly ReceivedFrame[]
     }
+  /** Packets of membership from the member at `from`. `wantsAck`: hand in `flush` at once, since its sender is timing the answer. */
+  | {
+      readonly kind: 'packets'
+      readonly from: string
+      readonly packets: readonly Uint8Array[]
+      readonly wantsAck: boolean
+    }
   /** The other side has taken what these calls sent. */
   | { readonly kind: 'taken'; readonly calls: readonly Call[] }
   | {
@@ -92,7 +121,12 @@ export type ConnectionsEffect<Call> =
     }
   | {
       readonly kind: 'ignored'
-      readonly reason: 'frame-unknown' | 'answer-unknown' | 'request-repeated'
+      readonly reason:
+        | 'frame-unknown'
+        | 'answer-unknown'
+        | 'request-repeated'
+        | 'packet-unexpected'
+        | 'packet-too-large'
       readonly count: number
     }
   /** The first connection to a member is open, or the last one is lost. */

@@ -7,11 +7,12 @@ import { Connections } from './connections.ts'
 import { MessagingError } from './errors.ts'
 import { type Frame, MAX_BODY_BYTES, withOwnBody } from './frames.ts'
 import { GatheredMessages } from './gathered-messages.ts'
-import { Handshake, isHello, runOf } from './handshake.ts'
+import { carriesPackets, Handshake, isHello, runOf } from './handshake.ts'
 import { HeldFrames } from './held-frames.ts'
 import type { ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import { Counters, type MessagingMetrics } from './metrics.ts'
 import type { Call, MemberConnection, MessagingHost, MessagingOptions } from './options.ts'
+import { type CarrierConnections, PacketCarrier } from './packet-carrier.ts'
 import { ReceivedMessages } from './received-messages.ts'
 import {
   abortedBy,
@@ -52,7 +53,9 @@ export class Messaging {
   readonly #open = new Map<number, Open>()
   /** Streams that are finished here, and how to cancel their timers. */
   readonly #finishing = new Map<TransportStream, () => void>()
-  readonly #handshake = new Handshake()
+  readonly #handshake: Handshake
+  /** `undefined`: the packets of membership need no connections. */
+  readonly #packets: PacketCarrier | undefined
   #lastConnection = 0
   #heldBytes = 0
   #held: HeldFrames | undefined
@@ -91,6 +94,8 @@ export class Messaging {
       handlerFailed: (failure) => this.#guard(() => this.#options.onHandlerFailed?.(failure)),
       counters: this.#counters,
     })
+    this.#packets = this.#carryPackets()
+    this.#handshake = new Handshake({ carriesPackets: this.#packets !== undefined })
     host.on?.('member', ({ type, member: { name } }) => {
       if (type === 'fail' || type === 'leave') this.memberGone(name)
       else if (type === 'join') this.memberJoined(name)
@@ -177,11 +182,13 @@ export class Messaging {
 
   /** Membership found that a member died or left. Whoever waits for it is told. */
   memberGone(member: string): void {
+    this.#packets?.forget(member)
     this.#input({ kind: 'gone', member })
   }
 
   /** A member has joined, perhaps with another version of its program. */
   memberJoined(member: string): void {
+    this.#packets?.forget(member)
     this.#input({ kind: 'restarted', member })
   }
 
@@ -233,8 +240,26 @@ export class Messaging {
     if (this.#closed) return
     this.#handOver()
     this.#closed = new MessagingError('CLOSED', 'this member was closed')
+    this.#packets?.close()
     // In its turn: whoever sent something before is told, too.
     this.#driver.input({ kind: 'shut-down' })
+  }
+
+  #carryPackets(): PacketCarrier | undefined {
+    const endpoint = this.#host.carryPackets?.({
+      send: (member, to, packet, lane) => this.#packets?.send(member, to, packet, lane) ?? false,
+    })
+    if (endpoint === undefined) return undefined
+    const system = this.#system
+    const connections: CarrierConnections = {
+      name: this.#host.name,
+      system,
+      counters: this.#counters,
+      fallbackReason: (member, to, sizeBytes) => this.#machine.packetFallback(member, to, sizeBytes, system.now()),
+      write: (member, packet, call) => this.#input({ kind: 'packet', member, packet, call }),
+      open: (member) => this.#input({ kind: 'open', member }),
+    }
+    return new PacketCarrier(connections, endpoint)
   }
 
   #input(input: ConnectionsInput<Call>): void {
@@ -305,6 +330,8 @@ export class Messaging {
         return this.#end(effect)
       case 'frames':
         return this.#receive(effect)
+      case 'packets':
+        return this.#receivePackets(effect)
       case 'taken':
         for (const call of effect.calls) call.resolve()
         for (const resolve of this.#whenTaken) resolve()
@@ -337,6 +364,7 @@ export class Messaging {
       const connection = await this.#host.connect(member, this.#handshake.newHello())
       if (connection && isHello(connection.hello)) return this.#opened(connection, attempt)
       connection?.stream.destroy()
+      this.#packets?.unsupported(member)
       notOpened('memberlist-only', '')
     } catch (error) {
       const { code, message } = Object(error) as NodeJS.ErrnoException
@@ -345,7 +373,8 @@ export class Messaging {
   }
 
   /** `attempt`: it was begun here. */
-  #opened({ member, hello, ownHello, label = this.#host.label, stream }: MemberConnection, attempt?: number): void {
+  #opened(connection: MemberConnection, attempt?: number): void {
+    const { member, address, hello, ownHello, label = this.#host.label, stream } = connection
     if (this.#closed) return stream.destroy()
     const id = ++this.#lastConnection
     const isDialler = attempt !== undefined
@@ -361,7 +390,8 @@ export class Messaging {
     }
     this.#open.set(id, open)
     const run = runOf(hello)
-    this.#input({ kind: 'opened', connection: id, member, run, attempt })
+    const packetAddress = this.#packets && carriesPackets(hello) ? address : undefined
+    this.#input({ kind: 'opened', connection: id, member, run, attempt, packetAddress })
     const take = (bytes: Uint8Array): void => this.#input({ kind: 'batch', connection: id, bytes })
     stream.receive({
       onData: (chunk) => {
@@ -454,6 +484,12 @@ export class Messaging {
         if (frame.kind === 'request') this.#counters.requestsReceived++
         this.#requests.received(connection, member, frame)
       }
+  }
+
+  #receivePackets({ from, packets, wantsAck }: EffectOf<'packets'>): void {
+    for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
+    // The end of a slow turn would be too late. The answer to a ping is ahead of this input, and takes the acknowledgement along.
+    if (wantsAck) this.#input({ kind: 'flush' })
   }
 
   /** What the application does wrong must not end the connection. */

@@ -1,5 +1,6 @@
 /** The counters of messaging. */
 import type { MessagingErrorCode } from './errors.ts'
+import type { PacketFallback } from './inputs-effects.ts'
 
 /** Counters since the start, and gauges. */
 export interface MessagingMetrics {
@@ -11,6 +12,11 @@ export interface MessagingMetrics {
   readonly requestsReceived: number
   readonly bytesSent: number
   readonly bytesReceived: number
+  /** Packets of membership on these connections. Always 0 unless the transport opens a connection for each packet. */
+  readonly packetsSent: number
+  readonly packetsReceived: number
+  /** Packets of membership that went through such a transport instead, or as well, by reason. */
+  readonly packetFallbacks: ReadonlyMap<string, number>
   /** What was refused or ended early here, by reason. Among them requests of others that were not answered, by the code that they got. */
   readonly drops: ReadonlyMap<string, number>
   /** Messages and requests of this member that failed, by the code of the error. */
@@ -24,11 +30,18 @@ export class Counters {
   requestsReceived = 0
   bytesSent = 0
   bytesReceived = 0
+  packetsSent = 0
+  packetsReceived = 0
+  readonly #packetFallbacks = new Map<string, number>()
   readonly #drops = new Map<string, number>()
   readonly #failures = new Map<string, number>()
 
   drop(reason: string, count = 1): void {
     this.#drops.set(reason, (this.#drops.get(reason) ?? 0) + count)
+  }
+
+  packetFallback(reason: PacketFallback): void {
+    this.#packetFallbacks.set(reason, (this.#packetFallbacks.get(reason) ?? 0) + 1)
   }
 
   fail(code: MessagingErrorCode, count = 1): void {
@@ -45,6 +58,9 @@ export class Counters {
       requestsReceived,
       bytesSent,
       bytesReceived,
+      packetsSent: this.packetsSent,
+      packetsReceived: this.packetsReceived,
+      packetFallbacks: new Map(this.#packetFallbacks),
       drops: new Map(this.#drops),
       failures: new Map(this.#failures),
     }

@@ -1,5 +1,5 @@
 /** What messaging needs, and what its owner gets from it. */
-import type { TransportStream } from '@hearsay/transport'
+import type { Lane, TransportStream } from '@hearsay/transport'
 import type { Encryption } from '@hearsay/wire'
 import type { MessagingError } from './errors.ts'
 import type { ReceivedMessages } from './received-messages.ts'
@@ -9,6 +9,8 @@ import type { MessagingSystem } from './system.ts'
 /** An open stream to another member, after its handshake. */
 export interface MemberConnection {
   readonly member: string
+  /** The address that the member advertises. Without it the connection carries no packets. */
+  readonly address?: string | undefined
   /** What the other side sent in its handshake. */
   readonly hello: Uint8Array
   /** What this side sent. */
@@ -16,6 +18,18 @@ export interface MemberConnection {
   /** The label of the side that opened it, where that may differ from the own one. */
   readonly label?: string | undefined
   readonly stream: TransportStream
+}
+
+/** The side of membership that sends and receives packets. */
+export interface PacketEndpoint {
+  /** How long the answer to a ping may take. */
+  readonly probeTimeoutMs: number
+  /** The number of live members, including the local one. */
+  memberCount(): number
+  /** Takes a packet that arrived on a connection, and may keep it. */
+  receive(from: string, packet: Uint8Array): void
+  /** Sends a probe or ack again, through the transport. */
+  resend(to: string, packet: Uint8Array): void
 }
 
 /** What messaging needs of membership. A `Memberlist` of `@hearsay/membership` has all of it. */
@@ -29,6 +43,10 @@ export interface MessagingHost {
     answer(member: string, hello: Uint8Array): Uint8Array | undefined
     opened(connection: MemberConnection): void
   }): void
+  /** Offers packets to `carrier`, which returns false for those it leaves to the transport. `undefined`: packets need no connections. */
+  carryPackets?(carrier: {
+    send(member: string, to: string, packet: Uint8Array, lane: Lane): boolean
+  }): PacketEndpoint | undefined
   /** Tells who comes and goes. Without it, {@link Messaging.memberGone} and {@link Messaging.memberJoined} have to be called. */
   on?(
     type: 'member',

@@ -33,6 +33,7 @@ export type { Schedule } from './system.ts'
 export {
   type Address,
   type AddressParts,
+  type CarriedPacketCounters,
   canonicalIp,
   type DialOptions,
   formatAddress,

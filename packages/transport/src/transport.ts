@@ -144,6 +144,12 @@ export interface TransportStats {
   readonly detail?: Readonly<Record<string, number>>
 }
 
+/** Counts packets that bypassed a transport on one of its open streams, so that its statistics cover all packets. */
+export interface CarriedPacketCounters {
+  sent(sizeBytes: number): void
+  received(sizeBytes: number): void
+}
+
 /** Options of one dial. */
 export interface DialOptions {
   /** Until connected, or the promise rejects with code `DIAL_TIMEOUT`. */
@@ -161,6 +167,8 @@ export interface DialOptions {
 export interface Transport {
   /** The largest packet that should be sent: 1400 bytes for UDP, 10 MiB for dskit's framing. */
   readonly packetBudgetBytes: number
+  /** Present if each packet costs a connection. Members then carry packets on streams that stay open, and count them here. */
+  readonly carriedPackets?: CarriedPacketCounters
   /** Starts to listen, once. Rejects with a {@link TransportError} (`ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, …). */
   listen(handler: TransportHandler): Promise<Listening>
   /** Sends a packet. Its bytes must not be changed afterwards. */

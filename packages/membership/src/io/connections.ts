@@ -16,6 +16,8 @@ import { streamReader, unreadableAnswer } from './streams.ts'
 export interface MemberConnection {
   /** The name of the member at the other end. */
   readonly member: string
+  /** The address that the member advertises: the one that was dialled, or the one that its ping names. */
+  readonly address?: string | undefined
   /** What the other side sent in its ping or ack. */
   readonly hello: Uint8Array
   /** What this side sent in its own. */
@@ -112,10 +114,15 @@ export class Connections {
       throw closed()
     }
     this.#open.add(stream)
-    return this.#ask(member, stream, hello)
+    return this.#ask(member, to, stream, hello)
   }
 
-  #ask(member: string, stream: TransportStream, hello: Uint8Array): Promise<MemberConnection | undefined> {
+  #ask(
+    member: string,
+    address: string,
+    stream: TransportStream,
+    hello: Uint8Array,
+  ): Promise<MemberConnection | undefined> {
     const network = this.#network
     const { system, tuning, label } = network.settings
     const { remote } = stream
@@ -152,7 +159,7 @@ export class Connections {
         if (!settle()) return
         if (message.connection?.length) {
           following = this.#follow(stream, reader.rest)
-          resolve({ member, hello: message.connection.slice(), ownHello: hello, label, stream: following })
+          resolve({ member, address, hello: message.connection.slice(), ownHello: hello, label, stream: following })
         } else {
           stream.destroy()
           resolve(undefined)
@@ -207,7 +214,8 @@ export class Connections {
     stream.write(network.encodeStreamMessage(ack, stream.remote, label))
     this.#open.add(stream)
     const following = this.#follow(stream, rest)
-    this.#guard(() => this.#handler?.opened({ member, hello, ownHello: answer, label, stream: following }))
+    const address = sourceOf(ping)
+    this.#guard(() => this.#handler?.opened({ member, address, hello, ownHello: answer, label, stream: following }))
     return following
   }
 
@@ -248,6 +256,10 @@ export class Connections {
     }
   }
 }
+
+/** The address that a ping names as its sender; `undefined` if that is no IP address. */
+const sourceOf = ({ sourceAddress: ip, sourcePort }: Ping): string | undefined =>
+  ip?.length === 4 || ip?.length === 16 ? formatAddress(ip, sourcePort) : undefined
 
 const failed = (reason: string, cause?: unknown): MemberlistError =>
   new MemberlistError('CONNECT_FAILED', reason, { cause })

@@ -21,6 +21,7 @@ import {
 import type { Counters } from '../metrics.ts'
 import type { MemberlistSettings } from '../options.ts'
 import type { Input } from '../protocol/inputs-effects.ts'
+import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { type EffectOf, Streams } from './streams.ts'
@@ -58,6 +59,8 @@ export class Network implements TransportHandler {
   readonly turns: ReadingTurns
   /** Asked about each ping that asks for a stream that stays open. Who gets what follows it; `undefined` to answer it as any other. */
   takeOver: ((opening: Opening) => StreamHandler | undefined) | undefined
+  /** Is offered each packet before the transport. */
+  carried: CarriedPackets | undefined
   readonly #promptLimits: PacketLimits
   readonly #largePackets: LargePackets
   readonly #streams: Streams
@@ -106,7 +109,7 @@ export class Network implements TransportHandler {
     this.counters.packetsOut++
     this.counters.packetBytesOut += packet.length
     for (const part of parts) this.counters.messagesOut.add(part.message.type)
-    transport.send(to, packet, lane)
+    if (!this.carried?.trySend(to, packet, lane)) transport.send(to, packet, lane)
   }
 
   openStream(effect: EffectOf<'open-stream'>): void {

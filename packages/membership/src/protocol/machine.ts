@@ -122,6 +122,11 @@ export class Machine {
     return snapshot(table, table.selfIndex)
   }
 
+  /** Whether the local member has announced that it leaves. */
+  get hasLeft(): boolean {
+    return this.#localMember.hasLeft
+  }
+
   /** Names of the other members that are alive or suspect. */
   peerNames(): string[] {
     const { table } = this.#context

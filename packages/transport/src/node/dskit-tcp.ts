@@ -6,6 +6,7 @@ import { realSchedule } from '../system.ts'
 import {
   type Address,
   anything,
+  type CarriedPacketCounters,
   type DialOptions,
   isDialable,
   type Lane,
@@ -111,6 +112,14 @@ class DskitTcpTransport extends SocketTransport {
     unknown_connections_total: 0,
     accept_errors_total: 0,
   }
+  readonly carriedPackets: CarriedPacketCounters = {
+    sent: (sizeBytes) => this.#countSent(sizeBytes),
+    received: (sizeBytes) => {
+      this.counters.received(sizeBytes)
+      this.metrics.packets_received_total++
+      this.metrics.packets_received_bytes_total += sizeBytes
+    },
+  }
   readonly #options: TcpOptions
   readonly #writers: Readonly<Record<Lane, WriterPool>>
   readonly #reader: PacketReader
@@ -208,6 +217,12 @@ class DskitTcpTransport extends SocketTransport {
     this.connections.track(socket)
   }
 
+  #countSent(sizeBytes: number): void {
+    this.counters.sent(sizeBytes)
+    this.metrics.packets_sent_total++
+    this.metrics.packets_sent_bytes_total += sizeBytes
+  }
+
   #writerPool(maxConcurrentWrites: number): WriterPool {
     const options = this.#options
     const { metrics, counters } = this
@@ -226,9 +241,7 @@ class DskitTcpTransport extends SocketTransport {
         counters.dropped(reason, peer, detail)
       },
       write: async (packet, connected, done) => {
-        counters.sent(packet.payload.length)
-        metrics.packets_sent_total++
-        metrics.packets_sent_bytes_total += packet.payload.length
+        this.#countSent(packet.payload.length)
         const failure = await this.#write(packet, connected)
         if (failure !== undefined) {
           metrics.packets_sent_errors_total++

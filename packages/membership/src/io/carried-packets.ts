@@ -1,0 +1,68 @@
+/** Lets packets travel on connections that stay open, where the transport would open a connection for each of them. */
+import type { Address, CarriedPacketCounters, Lane, Transport } from '@hearsay/transport'
+
+/** Sends packets on connections that stay open. `@hearsay/messaging` has one. */
+export interface PacketCarrier {
+  /** Returns false to leave the packet to the transport. `packet` is labelled and encrypted already, and is never changed. */
+  send(member: string, to: Address, packet: Uint8Array, lane: Lane): boolean
+}
+
+/** What a {@link PacketCarrier} gets from membership. */
+export interface PacketEndpoint {
+  /** How long the answer to a ping may take. */
+  readonly probeTimeoutMs: number
+  /** The number of live members, including the local one. */
+  memberCount(): number
+  /** Hands in a packet that arrived on a connection. Membership may keep and change `packet`. */
+  receive(from: Address, packet: Uint8Array): void
+  /** Sends a packet of the probe lane again, through the transport. */
+  resend(to: Address, packet: Uint8Array): void
+}
+
+/** What {@link CarriedPackets} needs of its member. */
+export interface CarryingMember {
+  readonly transport: Transport
+  readonly probeTimeoutMs: number
+  memberCount(): number
+  /** The name of the live member at an address. `undefined`: packets to it are not carried. */
+  recipientAt(address: Address): string | undefined
+  onPacket(from: Address, packet: Uint8Array): void
+}
+
+/** Joins a carrier to a member, and keeps the packet counters of the transport complete. */
+export class CarriedPackets implements PacketEndpoint {
+  readonly probeTimeoutMs: number
+  readonly #carrier: PacketCarrier
+  readonly #member: CarryingMember
+  readonly #counters: CarriedPacketCounters
+
+  constructor(carrier: PacketCarrier, member: CarryingMember, counters: CarriedPacketCounters) {
+    this.probeTimeoutMs = member.probeTimeoutMs
+    this.#carrier = carrier
+    this.#member = member
+    this.#counters = counters
+  }
+
+  /** Returns whether the carrier took the packet. */
+  trySend(to: Address, packet: Uint8Array, lane: Lane): boolean {
+    // The transport drops and counts a packet that exceeds its budget.
+    if (packet.length > this.#member.transport.packetBudgetBytes) return false
+    const name = this.#member.recipientAt(to)
+    if (name === undefined || !this.#carrier.send(name, to, packet, lane)) return false
+    this.#counters.sent(packet.length)
+    return true
+  }
+
+  memberCount(): number {
+    return this.#member.memberCount()
+  }
+
+  receive(from: Address, packet: Uint8Array): void {
+    this.#counters.received(packet.length)
+    this.#member.onPacket(from, packet)
+  }
+
+  resend(to: Address, packet: Uint8Array): void {
+    this.#member.transport.send(to, packet, 'probe')
+  }
+}
