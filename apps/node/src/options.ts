@@ -97,11 +97,15 @@ export interface NodeOptions
   readonly transport?: 'udp' | 'tcp' | Transport | TransportSource | undefined
   /** TLS between members, for all of them or none; only with the transport `tcp`. Default: none. */
   readonly tls?: TlsOptions | undefined
-  /** How the transport `tcp` writes packets. Defaults: those of dskit, and under `mimir` those of Mimir since 2.17. */
+  /** How the transport `tcp` writes and accepts packets. Defaults: those of dskit, and under `mimir` those of Mimir since 2.17. */
   readonly tcp?:
     | Pick<
         TcpOptions,
-        'packetDialTimeoutMs' | 'packetWriteTimeoutMs' | 'maxConcurrentWrites' | 'acquireWriterTimeoutMs'
+        | 'packetDialTimeoutMs'
+        | 'packetWriteTimeoutMs'
+        | 'maxConcurrentWrites'
+        | 'acquireWriterTimeoutMs'
+        | 'maxAcceptsPerTurn'
       >
     | undefined
   /**
@@ -283,6 +287,7 @@ const checks: Checks<NodeOptions> = {
     packetWriteTimeoutMs: milliseconds,
     maxConcurrentWrites: number(1),
     acquireWriterTimeoutMs: milliseconds,
+    maxAcceptsPerTurn: count(1),
   }),
   label: checkedLater,
   labelMode: checkedLater,

@@ -181,6 +181,8 @@ export interface Transport {
    * can wait until this number stops to grow, so that everything has been read.
    */
   activity?(): number
+  /** Whether packets may have arrived that take further turns of the event loop to read, such as connections in an accept queue. */
+  hasBacklog?(): boolean
   /** Stops listening and closes every stream and socket. Resolves when all are closed. */
   close(): Promise<void>
 }

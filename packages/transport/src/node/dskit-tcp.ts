@@ -8,6 +8,7 @@ import {
   anything,
   type CarriedPacketCounters,
   type DialOptions,
+  isCount,
   isDialable,
   type Lane,
   type Listening,
@@ -48,6 +49,11 @@ export interface TcpOptions extends BindOptions {
   readonly receiveIdleTimeoutMs?: number | undefined
   /** How long a peer may take for a packet. Default 30 s. */
   readonly receiveTotalTimeoutMs?: number | undefined
+  /**
+   * Connections accepted in one turn of the event loop. Node.js accepts one. When connections have queued up for a second, a short-lived
+   * child process duplicates the listening socket to reach this number. Default 32; 1 never starts a process.
+   */
+  readonly maxAcceptsPerTurn?: number | undefined
   /** How long `close` waits for packets that are being sent. Default 500 ms. */
   readonly closeLingerMs?: number | undefined
 }
@@ -65,6 +71,7 @@ const optionChecks: OptionChecks<TcpOptions> = {
   firstByteTimeoutMs: anything,
   receiveIdleTimeoutMs: anything,
   receiveTotalTimeoutMs: anything,
+  maxAcceptsPerTurn: isCount,
   closeLingerMs: anything,
 }
 
@@ -97,6 +104,7 @@ export function tcpTransport(options: TcpOptions = {}): Transport {
 
 class DskitTcpTransport extends SocketTransport {
   readonly packetBudgetBytes: number
+  protected override readonly maxAcceptsPerTurn: number
   /** Named as in dskit, where they have the prefix `memberlist_tcp_transport_`, except for `accept_errors_total`. */
   protected readonly metrics = {
     incoming_streams_total: 0,
@@ -129,6 +137,7 @@ class DskitTcpTransport extends SocketTransport {
   constructor(options: TcpOptions) {
     super(options, optionChecks)
     this.#options = options
+    this.maxAcceptsPerTurn = options.maxAcceptsPerTurn ?? 32
     this.packetBudgetBytes = options.packetBudgetBytes ?? 10 * 1024 * 1024
     this.#reader = new PacketReader({
       maxPacketBytes: Math.max(options.maxPacketBytes ?? 16 * 1024 * 1024, this.packetBudgetBytes + 1024),
@@ -167,8 +176,13 @@ class DskitTcpTransport extends SocketTransport {
       sent_bytes_total: connections.bytesWritten,
       received_bytes_total: connections.bytesRead,
       open_connections: connections.size,
+      listening_handles: this.listeners.reduce((sum, { handleCount }) => sum + handleCount, 0),
       ...(tls && { tls_reloads_total: tls.reloads, tls_reload_errors_total: tls.reloadErrors }),
     })
+  }
+
+  hasBacklog(): boolean {
+    return this.listeners.some((listener) => listener.hasBacklog)
   }
 
   protected sendPacket(to: Address, packet: Uint8Array, lane: Lane): void {

@@ -31,7 +31,8 @@ import {
   isWildcard,
 } from './advertised-address.ts'
 import { InboundConnections } from './inbound-connections.ts'
-import { dialTcp, listenTcp, SocketStream } from './tcp.ts'
+import { dialTcp, SocketStream } from './tcp.ts'
+import { TcpListener } from './tcp-listener.ts'
 import type { TlsIdentity } from './tls.ts'
 
 /** Options of every transport on sockets. */
@@ -104,6 +105,8 @@ export abstract class SocketTransport implements Transport {
   /** Counters that not every transport has. */
   protected abstract readonly metrics: { outgoing_stream_errors_total: number; accept_errors_total: number }
   protected tls: TlsIdentity | undefined
+  /** Set by a transport that receives packets as connections, and so has to keep up with its accept queue. */
+  protected readonly maxAcceptsPerTurn: number | undefined
   readonly #options: BindOptions
   readonly #ips: readonly string[]
   readonly #inbound: InboundConnections
@@ -137,6 +140,10 @@ export abstract class SocketTransport implements Transport {
   /** Who gets what arrives, while the transport is open. */
   protected get handler(): TransportHandler | undefined {
     return this.#phase === 'open' ? this.#handler : undefined
+  }
+
+  protected get listeners(): readonly TcpListener[] {
+    return this.#sockets.filter((socket) => socket instanceof TcpListener)
   }
 
   /** After a failure it may be called again. */
@@ -281,10 +288,11 @@ export abstract class SocketTransport implements Transport {
   }
 
   #listenTcp(ip: string, port: number, ipv6Only: boolean): Promise<BoundSocket> {
-    return listenTcp({
+    return TcpListener.listen({
       ip,
       port,
       ipv6Only,
+      maxAcceptsPerTurn: this.maxAcceptsPerTurn,
       onConnection: (socket) => this.#accept(socket),
       onError: () => this.metrics.accept_errors_total++,
     })

@@ -1,5 +1,5 @@
-/** TCP connections: listening, dialling, and streams. */
-import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+/** TCP connections: dialling, and streams. */
+import { connect, type Socket } from 'node:net'
 import {
   alreadyReceiving,
   closedEarly,
@@ -8,7 +8,6 @@ import {
   dialRefused,
   dialTimedOut,
   invalidAddress,
-  listenFailed,
   notOpen,
   TransportError,
 } from '../errors.ts'
@@ -17,53 +16,13 @@ import {
   type Address,
   type Counters,
   type DialOptions,
-  formatAddress,
   MAX_STREAM_QUEUE_BYTES,
   parseAddress,
   type StreamHandler,
   type TransportStream,
 } from '../transport.ts'
-import type { BoundSocket, Connections } from './socket-transport.ts'
+import type { Connections } from './socket-transport.ts'
 import { connectTls, dialTlsError, type TlsIdentity } from './tls.ts'
-
-export interface TcpListenerOptions {
-  readonly ip: string
-  /** 0 picks a free one. */
-  readonly port: number
-  /** For `::`: do not accept IPv4. */
-  readonly ipv6Only: boolean
-  /** The socket is paused, may be half open, and has no Nagle delay. */
-  onConnection(socket: Socket): void
-  /** A connection could not be accepted. */
-  onError(error: Error): void
-}
-
-/** Connections that may wait to be accepted. The system takes less if it has a smaller bound, as it does for Go. */
-const LISTEN_BACKLOG = 65_535
-
-/** Resolves when bound. Rejects with a {@link TransportError}. `close` waits for accepted connections. */
-export function listenTcp(options: TcpListenerOptions): Promise<BoundSocket> {
-  const { ip, port, ipv6Only } = options
-  const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (socket) => {
-    // Without a listener a reset connection would end the process.
-    socket.on('error', () => {})
-    options.onConnection(socket)
-  })
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error) => {
-      server.close(() => {})
-      reject(listenFailed(error, 'TCP', formatAddress(ip, port)))
-    }
-    server.once('error', fail)
-    // Otherwise the workers of `cluster` would share the port, and be several members with one address.
-    server.listen({ host: ip, port, ipv6Only, exclusive: true, backlog: LISTEN_BACKLOG }, () => {
-      server.off('error', fail)
-      server.on('error', options.onError)
-      const { port: boundPort } = server.address() as AddressInfo
-      resolve({ port: boundPort, close: () => new Promise((closed) => server.close(() => closed())) })
-    })
-  })
-}
 
 /**
  * Connects a socket that is paused, may be half open, has no Nagle delay and is tracked in `connections`. With `tls` the peer is

@@ -1,0 +1,121 @@
+// A process with slow turns notices that connections queue up, and accepts more of them in each turn.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { AcceptBacklog } from '../src/node/accept-backlog.ts'
+import { encodePacketFrame } from '../src/node/dskit-packets.ts'
+import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
+import { Recorder } from './recorder.ts'
+
+describe('the detection of a backlog', () => {
+  /** Plays turns of `turnMs` that accept the given numbers of connections. Returns the state after each. */
+  function play(handleCount: number, turnMs: number, turns: readonly number[]): string[] {
+    let nowMs = 0
+    let isPersistent = false
+    const atEndOfTurn: (() => void)[] = []
+    const backlog = new AcceptBacklog({
+      now: () => nowMs,
+      schedule: (_delayMs, run) => {
+        atEndOfTurn.push(run)
+        return () => {}
+      },
+      handleCount: () => handleCount,
+      onPersistent: () => {
+        isPersistent = true
+      },
+    })
+    return turns.map((count) => {
+      isPersistent = false
+      for (let index = 0; index < count; index++) backlog.accepted()
+      nowMs += turnMs
+      for (const run of atEndOfTurn.splice(0)) run()
+      return isPersistent ? 'persistent' : backlog.exists ? 'backlog' : 'none'
+    })
+  }
+
+  it('reports one while every handle accepts a connection in each turn', () => {
+    expect(play(3, 10, [2, 3, 3, 1, 0])).toEqual(['none', 'backlog', 'backlog', 'none', 'none'])
+  })
+
+  it('calls it persistent after a second without a break', () => {
+    expect(play(1, 200, [1, 1, 1, 1, 0, 1, 1, 1, 1, 1]).indexOf('persistent')).toBe(9)
+  })
+
+  it('does not call one long pause persistent', () => {
+    expect(play(1, 5000, [1, 1, 0])).toEqual(['backlog', 'backlog', 'none'])
+  })
+})
+
+describe.skipIf(process.platform !== 'linux')('a transport in a process with slow turns', () => {
+  const TURN_MS = 50
+  const SENDER = `const [port, count, hex] = process.argv.slice(1)
+    let written = 0
+    for (let index = 0; index < count; index++)
+      require('node:net').connect(port, '127.0.0.1').on('error', () => {})
+        .end(Buffer.from(hex, 'hex'), () => ++written == count && console.log('sent'))`
+
+  /** A transport with `count` packets on their way to it, and a way to run slow turns until a condition holds. */
+  async function flooded(count: number, options: TcpOptions = {}) {
+    const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, ...options })
+    onTestFinished(() => transport.close())
+    const seen = new Recorder()
+    const port = Number((await transport.listen(seen)).bound.split(':')[1])
+    const frame = Buffer.from(encodePacketFrame('127.0.0.1:1', Uint8Array.of(1))).toString('hex')
+    const sender = spawn(process.execPath, ['-e', SENDER, `${port}`, `${count}`, frame])
+    onTestFinished(() => void sender.kill())
+    await once(sender, 'spawn')
+    const slowTurnsUntil = async (isDone: () => boolean): Promise<void> => {
+      while (!isDone()) {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TURN_MS)
+        await new Promise((resolve) => setImmediate(resolve))
+      }
+    }
+    return { transport, seen, port, slowTurnsUntil, handles: () => transport.stats().detail?.listening_handles ?? 0 }
+  }
+
+  it('accepts several connections in a turn, and loses none', async () => {
+    const { transport, seen, slowTurnsUntil } = await flooded(400)
+    let mostInOneTurn = 0
+    let before = 0
+    let hadBacklog = false
+    await slowTurnsUntil(() => {
+      mostInOneTurn = Math.max(mostInOneTurn, seen.packets.length - before)
+      before = seen.packets.length
+      hadBacklog ||= transport.hasBacklog!()
+      return before === 400
+    })
+    expect(mostInOneTurn).toBeGreaterThanOrEqual(8)
+    expect([hadBacklog, transport.hasBacklog!()]).toEqual([true, false])
+    expect(transport.stats().detail?.accept_errors_total).toBe(0)
+  }, 60_000)
+
+  it('frees its port when it closes while handles are being added', async () => {
+    const { transport, port, slowTurnsUntil, handles } = await flooded(400)
+    await slowTurnsUntil(() => handles() >= 3)
+    await transport.close()
+    const next = tcpTransport({ bindAddress: '127.0.0.1', bindPort: port })
+    onTestFinished(() => next.close())
+    await expect(next.listen(new Recorder())).resolves.toMatchObject({ bound: `127.0.0.1:${port}` })
+  }, 60_000)
+
+  it('keeps one handle with maxAcceptsPerTurn: 1', async () => {
+    const { seen, slowTurnsUntil, handles } = await flooded(50, { maxAcceptsPerTurn: 1 })
+    await slowTurnsUntil(() => seen.packets.length === 50)
+    expect(handles()).toBe(1)
+  }, 60_000)
+
+  it.each(['/nonexistent/node', '/nonexistent/application'])(
+    'counts an error and goes on with one handle when its executable is %s',
+    async (execPath) => {
+      const { transport, seen, slowTurnsUntil, handles } = await flooded(30)
+      const own = process.execPath
+      process.execPath = execPath
+      onTestFinished(() => {
+        process.execPath = own
+      })
+      await slowTurnsUntil(() => seen.packets.length === 30)
+      expect([handles(), transport.stats().detail?.accept_errors_total]).toEqual([1, 1])
+    },
+    60_000,
+  )
+})
