@@ -372,6 +372,9 @@ export class Memberlist {
       get receivedBytes() {
         return network.receivedBytes
       },
+      get hasBacklog() {
+        return transport.hasBacklog?.() ?? false
+      },
     }
     const watcher = {
       fault: (error: unknown, input: Input) => {

@@ -341,6 +341,24 @@ describe('lateness', () => {
   })
 })
 
+describe('a backlog in the transport', () => {
+  it.each([
+    [true, ['start', 'lag', 'backlog', 'deadline']],
+    [false, ['start', 'lag', 'deadline']],
+  ])('is reported before a verdict when draining was cut short: %s', (hasBacklog, expected) => {
+    const { host, machine, effects, driver } = scripted([[100, 'suspicion']])
+    effects.hasBacklog = hasBacklog
+    driver.input({ kind: 'start' })
+    host.nowMs = 100
+    for (let round = 0; round < 40 && !machine.kinds().includes('deadline'); round++) {
+      effects.activity++
+      host.round()
+      host.nowMs += 5
+    }
+    expect(machine.kinds()).toEqual(expected)
+  })
+})
+
 describe('the timers of this process', () => {
   it('accept delays that are too long for Node, and do not go off at once', async () => {
     const fired = vi.fn()

@@ -88,6 +88,7 @@ export class Script implements DrivenMachine {
 export class ScriptedEffects implements MembershipHost {
   activity = 0
   receivedBytes = 0
+  hasBacklog = false
   perform: (effect: Effect) => void = () => {}
 }
 

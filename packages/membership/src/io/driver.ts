@@ -26,6 +26,8 @@ export interface MembershipHost {
   readonly activity: number
   /** Bytes that arrived since the start. */
   readonly receivedBytes: number
+  /** Whether the transport has packets queued that take further turns of the event loop to read. */
+  readonly hasBacklog?: boolean
 }
 
 /** Is told of what should not happen. */
@@ -182,7 +184,10 @@ export class MembershipDriver extends Driver<Input, Effect> {
     // Something that arrived is still unread. To the machine that is as if it had been away for a probe timeout, with
     // which no probe is conclusive.
     this.#tellLag(Math.max(this.#probeTimeoutMs, spentMs))
-    this.#drained(this.system.now())
+    const now = this.system.now()
+    // Waiting here for the backlog would hold up gossip and probes, too. So only the suspicions wait.
+    if (this.handler.hasBacklog) this.input({ kind: 'backlog' })
+    this.#drained(now)
   }
 
   #drained(upTo: number): void {

@@ -41,6 +41,8 @@ export type Input =
   | { readonly kind: 'deadline' }
   /** The event loop was late by so many milliseconds. */
   | { readonly kind: 'lag'; readonly lagMs: number }
+  /** Packets have arrived that cannot be read before the deadlines that are due. A refutation may be among them. */
+  | { readonly kind: 'backlog' }
   /** The application's answer to a `merge-ask`. */
   | { readonly kind: 'merge-answer'; readonly ask: number; readonly accept: boolean }
   | Command

@@ -197,6 +197,8 @@ export class Machine {
         return this.#deadline(now)
       case 'lag':
         return this.#detector.lagged(input.lagMs)
+      case 'backlog':
+        return this.#context.suspicions.postponeDue(now, this.#context.tuning.probe.timeoutMs)
       case 'merge-answer':
         return this.#pushPulls.decided(input.ask, input.accept, now)
       case 'stop':

@@ -144,6 +144,16 @@ export class Suspicions {
     this.#timeouts.move(suspicion, Math.min(suspicion.at, suspicion.startedAtMs + suspicion.times.minMs))
   }
 
+  /** Gives the suspicions that are due another `delayMs`, but never more than their maximum timeout. */
+  postponeDue(now: number, delayMs: number): void {
+    const due: Suspicion[] = []
+    while (this.#timeouts.nextAt <= now) due.push(this.#timeouts.shift()!)
+    for (const suspicion of due) {
+      suspicion.at = Math.min(now + delayMs, suspicion.startedAtMs + suspicion.times.maxMs)
+      this.#timeouts.add(suspicion)
+    }
+  }
+
   end(peer: PeerIndex): Suspicion | undefined {
     const suspicion = this.#byPeer.take(peer)
     if (!suspicion) return undefined
