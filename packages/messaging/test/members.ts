@@ -96,9 +96,10 @@ export class Members {
   readonly unreachable = new Set<string>()
   readonly #accepts = new Map<string, Accept>()
 
-  add(name: string, options: MessagingOptions = {}): Messaging {
+  add(name: string, options: MessagingOptions = {}, more: Partial<MessagingHost> = {}): Messaging {
     const received: [string, string][] = []
     const host: MessagingHost = {
+      ...more,
       name,
       label: 'test',
       encryption: { keyring: new Keyring(this.keys) },
@@ -116,8 +117,8 @@ export class Members {
         near.other = far
         far.other = near
         this.links.push({ ...link, near, far })
-        setImmediate(() => accept.opened({ member: name, hello, ownHello: answer, stream: far }))
-        return { member: to, hello: answer, ownHello: hello, stream: near }
+        setImmediate(() => accept.opened({ member: name, address: `${name}:1`, hello, ownHello: answer, stream: far }))
+        return { member: to, address: `${to}:1`, hello: answer, ownHello: hello, stream: near }
       },
     }
     const messaging = new Messaging(host, {

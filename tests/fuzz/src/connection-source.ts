@@ -21,6 +21,8 @@ export interface HostileConnection {
   readonly bytes: (hellos: Hellos) => Uint8Array
   /** Bodies that must arrive in this order, or the first of them if it is cut. `undefined`: any may. */
   readonly sent: readonly string[] | undefined
+  /** The same for packets of membership, which are not ordered with the other frames. */
+  readonly packets: readonly string[] | undefined
 }
 
 const weights = {
@@ -46,7 +48,9 @@ export const KEY = new Uint8Array(32).fill(5)
 /** Names of requests that the victims answer; another one they do not. */
 export const handlers = ['echo', 'wait'] as const
 /** Unknown kinds of frames are skipped, from here on. */
-const FIRST_UNKNOWN_KIND = 10
+const FIRST_UNKNOWN_KIND = 11
+/** One byte more than a connection carries: it is dropped, and the connection goes on. */
+const OVERSIZED_PACKET_BYTES = 64 * 1024 + 1
 const FLOOD_REQUESTS = 5000
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
@@ -57,6 +61,8 @@ export const frame = (kind: number, ...body: readonly Uint8Array[]): Uint8Array 
 export const message = (body: Uint8Array): Uint8Array => frame(1, Uint8Array.of(0), body)
 export const request = (id: number, name: string, body: Uint8Array): Uint8Array =>
   frame(2, bigEndian(id, 4), Uint8Array.of(0, name.length), text(name), body)
+
+const packet = (flags: number, body: Uint8Array): Uint8Array => frame(10, Uint8Array.of(flags), body)
 
 /** A batch as the side that dialled writes it; the first one has the number 1. */
 export function batch(frames: Uint8Array, number: number, hellos: Hellos, key?: Uint8Array): Uint8Array {
@@ -91,7 +97,7 @@ export class ConnectionSource {
     const kind = random.pick(lottery)
     const isSealed = kind === 'wrong-key' || random.oneIn(5)
     const key = isSealed ? (kind === 'wrong-key' ? KEY.slice(16) : KEY) : undefined
-    const { all, sent } = kind === 'flood' ? flood() : this.#batches()
+    const { all, sent, packets } = kind === 'flood' ? flood() : this.#batches()
     const cuts = Array.from({ length: random.below(6) }, () => random.below(3000)).sort((a, b) => a - b)
     // Damage is random: it must be the same each time that the bytes are asked for.
     const plain = isSealed && kind !== 'wrong-key' ? all.map((each) => this.#spoil(kind, each)) : all
@@ -103,6 +109,7 @@ export class ConnectionSource {
       cuts,
       bytes: (hellos) => whole ?? batches(plain, hellos, key),
       sent: isRead ? sent : undefined,
+      packets: isRead ? packets : undefined,
     }
   }
 
@@ -131,17 +138,22 @@ export class ConnectionSource {
   }
 
   /** Everything that a member may say, and some things that it may not know yet. */
-  #batches(): { readonly all: readonly Uint8Array[]; readonly sent: readonly string[] } {
+  #batches(): {
+    readonly all: readonly Uint8Array[]
+    readonly sent: readonly string[]
+    readonly packets: readonly string[]
+  } {
     const random = this.#random
     const sent: string[] = []
+    const packets: string[] = []
     let id = 0
-    const body = (): Uint8Array => {
+    const body = (expected: string[] = sent): Uint8Array => {
       const own = random.bytes(random.below(random.oneIn(20) ? 3000 : 60))
-      sent.push(Buffer.from(own).toString('latin1'))
+      expected.push(Buffer.from(own).toString('latin1'))
       return own
     }
     const one = (): Uint8Array => {
-      switch (random.below(9)) {
+      switch (random.below(10)) {
         case 0:
           return request(++id, 'echo', body())
         case 1:
@@ -166,6 +178,10 @@ export class ConnectionSource {
           return random.oneIn(2)
             ? frame(6, bigEndian(0, 4))
             : frame(FIRST_UNKNOWN_KIND + random.below(240), random.bytes(9))
+        case 8:
+          return random.oneIn(500)
+            ? packet(random.below(256), new Uint8Array(OVERSIZED_PACKET_BYTES))
+            : packet(random.below(256), body(packets))
         default:
           return message(body())
       }
@@ -173,14 +189,14 @@ export class ConnectionSource {
     const all = Array.from({ length: 1 + random.below(4) }, () =>
       concat(...Array.from({ length: 1 + random.below(random.oneIn(10) ? 100 : 6) }, one)),
     )
-    return { all: [concat(frame(9, bigEndian(1, 4)), all[0]!), ...all.slice(1)], sent }
+    return { all: [concat(frame(9, bigEndian(1, 4)), all[0]!), ...all.slice(1)], sent, packets }
   }
 }
 
 /** Very many small requests. */
-function flood(): { readonly all: readonly Uint8Array[]; readonly sent: undefined } {
+function flood(): { readonly all: readonly Uint8Array[]; readonly sent: undefined; readonly packets: undefined } {
   const all = Array.from({ length: FLOOD_REQUESTS / 1000 }, (_, part) =>
     concat(...Array.from({ length: 1000 }, (_, index) => request(1 + part * 1000 + index, 'wait', new Uint8Array(0)))),
   )
-  return { all, sent: undefined }
+  return { all, sent: undefined, packets: undefined }
 }

@@ -98,6 +98,7 @@ export class Victim {
   readonly #honest: { readonly line: Line; readonly hellos: Hellos }
   #honestCount = 0
   #received: string[] = []
+  #packets: string[] = []
   #afterIo: (() => void)[] = []
   #runs = 0
 
@@ -113,6 +114,12 @@ export class Victim {
       acceptConnections: (handler) => {
         acceptor = handler
       },
+      carryPackets: () => ({
+        probeTimeoutMs: 500,
+        memberCount: () => 3,
+        receive: (_from, packet) => void this.#packets.push(Buffer.from(packet).toString('latin1')),
+        resend: () => {},
+      }),
     }
     const take = (bytes: Uint8Array): void => void this.#received.push(Buffer.from(bytes).toString('latin1'))
     this.messaging = new Messaging(host, {
@@ -139,6 +146,7 @@ export class Victim {
   async attack(connection: HostileConnection, cuts: readonly number[]): Promise<string> {
     const before = this.#drops()
     this.#received = []
+    this.#packets = []
     const { line, hellos } = this.open('stranger')
     const bytes = connection.bytes(hellos)
     try {
@@ -161,7 +169,10 @@ export class Victim {
     const expected = kind === 'cut' ? sent?.slice(0, this.#received.length) : sent
     if (expected && expected.join('\n') !== this.#received.join('\n'))
       this.fail('wrong-message', connection, `${this.#received.length} of ${sent!.length} arrived, or others`)
-    const outcome = `${this.#received.length} bodies; ${drops.map((each) => each.replace(/ \d+$/, ''))}`
+    const packets = kind === 'cut' ? connection.packets?.slice(0, this.#packets.length) : connection.packets
+    if (packets && packets.join('\n') !== this.#packets.join('\n'))
+      this.fail('wrong-message', connection, `${this.#packets.length} of ${packets.length} packets arrived, or others`)
+    const outcome = `${this.#received.length} bodies; ${this.#packets.length} packets; ${drops.map((each) => each.replace(/ \d+$/, ''))}`
     line.handler!.onClose(new Error('over'))
     await this.#turn()
     const { openConnections } = this.messaging.metrics()
@@ -185,19 +196,21 @@ export class Victim {
   }
 
   fail(kind: FindingKind, { bytes, ...connection }: HostileConnection, what: string, cause?: unknown): never {
-    const input = bytes({ own: new Uint8Array(25), other: new Uint8Array(25) })
+    const input = bytes({ own: new Uint8Array(26), other: new Uint8Array(26) })
     const as = connection.isSealed ? 'sealed connection' : 'plain connection'
     throw new Finding(kind, `${what} (a ${connection.kind} connection)`, { stage: 'connections', input, as }, { cause })
   }
 
   /** Another member connects to it. */
   open(member: string): { readonly line: Line; readonly hellos: Hellos } {
-    const own = new Uint8Array(25)
+    const own = new Uint8Array(26)
     own[0] = 1
+    // It offers to carry packets.
+    own[25] = 1
     own.set(bigEndian(++this.#runs, 8), 1)
     const other = this.#acceptor.answer(member, own)!
     const line = new Line(this.#subject.streamHandler)
-    this.#acceptor.opened({ member, hello: own, ownHello: other, stream: line })
+    this.#acceptor.opened({ member, address: line.remote, hello: own, ownHello: other, stream: line })
     return { line, hellos: { own, other } }
   }
 
