@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { AcceptBacklog } from '../src/node/accept-backlog.ts'
 import { encodePacketFrame } from '../src/node/dskit-packets.ts'
 import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
+import { socketTimeout } from '../src/system.ts'
 import { Recorder } from './recorder.ts'
 
 describe('the detection of a backlog', () => {
@@ -43,6 +44,19 @@ describe('the detection of a backlog', () => {
 
   it('does not call one long pause persistent', () => {
     expect(play(1, 5000, [1, 1, 0])).toEqual(['backlog', 'backlog', 'none'])
+  })
+})
+
+describe('the timeout of a socket', () => {
+  it('expires only after the turns that a handshake needs, however long one of them took', async () => {
+    let isExpired = false
+    socketTimeout(1, () => {
+      isExpired = true
+    })
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10)
+    let turns = 0
+    for (; !isExpired; turns++) await new Promise((resolve) => setImmediate(resolve))
+    expect(turns).toBeGreaterThanOrEqual(4)
   })
 })
 

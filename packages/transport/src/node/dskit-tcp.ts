@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
 import { invalidAddress, systemCode, TransportError } from '../errors.ts'
-import { realSchedule } from '../system.ts'
+import { realSchedule, socketTimeout } from '../system.ts'
 import {
   type Address,
   anything,
@@ -292,7 +292,7 @@ class DskitTcpTransport extends SocketTransport {
         failure = { reason: 'write-failed', detail: `not written within ${packetWriteTimeoutMs} ms` }
         socket.destroy()
       }
-      const deadline = packetWriteTimeoutMs > 0 ? setTimeout(giveUp, packetWriteTimeoutMs) : undefined
+      const cancelTimeout = packetWriteTimeoutMs > 0 ? socketTimeout(packetWriteTimeoutMs, giveUp) : undefined
       socket.on('error', (cause) => {
         const isWritten = socket.writableFinished
         // After everything was written, a closed connection alone is no error.
@@ -303,11 +303,11 @@ class DskitTcpTransport extends SocketTransport {
         if (failure.reason === 'tls-failed' && isWritten) this.counters.dropped('tls-failed', to, failure.detail)
       })
       socket.once('close', () => {
-        clearTimeout(deadline)
+        cancelTimeout?.()
         resolve(socket.writableFinished ? undefined : failure)
       })
       socket.once('finish', () => {
-        clearTimeout(deadline)
+        cancelTimeout?.()
         resolve(undefined)
         if (this.#lingeringCount >= MAX_LINGERING_CONNECTIONS) return void socket.destroy()
         this.#lingeringCount++

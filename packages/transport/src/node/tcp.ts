@@ -11,7 +11,7 @@ import {
   notOpen,
   TransportError,
 } from '../errors.ts'
-import { MAX_TIMEOUT_MS } from '../system.ts'
+import { socketTimeout } from '../system.ts'
 import {
   type Address,
   type Counters,
@@ -54,10 +54,10 @@ export function dialTcp(
     }
     const onAbort = () => fail(dialAborted(to, signal!))
     const onTimeout = () => fail(connected ? handshakeTimedOut(to, timeoutMs) : dialTimedOut(to, timeoutMs))
-    const timer = timeoutMs <= MAX_TIMEOUT_MS ? setTimeout(onTimeout, timeoutMs) : undefined
+    const cancelTimeout = socketTimeout(timeoutMs, onTimeout)
     signal?.addEventListener('abort', onAbort, { once: true })
     const settle = () => {
-      clearTimeout(timer)
+      cancelTimeout()
       signal?.removeEventListener('abort', onAbort)
     }
     socket.on('error', (cause) =>
