@@ -1,0 +1,74 @@
+// Goal: with the TCP transport, packets use the open connection, and its silent loss causes no suspicion. Method: two nodes on loopback,
+// with no relay and no ping over a stream that could make up for a lost probe.
+import { type Transport, type TransportStream, tcpTransport } from '@hearsay/transport'
+import { describe, expect, it } from 'vitest'
+import type { HearsayNode } from '../src/node.ts'
+import type { NodeOptions } from '../src/options.ts'
+import { soon, start } from './nodes.ts'
+
+const anyPort = { bindAddress: '127.0.0.1', bindPort: 0 }
+const tuning = { probe: { intervalMs: 1000, timeoutMs: 200, streamFallback: false } }
+
+/** A TCP transport whose dialled streams can be made to discard everything in both directions. */
+function droppableTransport(): { readonly transport: Transport; dropOpenStreams(): void } {
+  const transport = tcpTransport(anyPort)
+  const dial = transport.dial.bind(transport)
+  const streams: { isDropped: boolean }[] = []
+  transport.dial = async (to, options): Promise<TransportStream> => {
+    const stream = await dial(to, options)
+    const state = { isDropped: false }
+    streams.push(state)
+    return {
+      remote: stream.remote,
+      write: (bytes) => void (state.isDropped || stream.write(bytes)),
+      receive: (handler) => stream.receive({ ...handler, onData: (chunk) => state.isDropped || handler.onData(chunk) }),
+      end: () => stream.end(),
+      destroy: () => stream.destroy(),
+    }
+  }
+  const dropOpenStreams = (): void => {
+    for (const state of streams) state.isDropped = true
+  }
+  return { transport, dropOpenStreams }
+}
+
+async function pair(ofA: NodeOptions, ofB: NodeOptions): Promise<readonly [HearsayNode, HearsayNode]> {
+  const a = await start({ name: 'a', tuning, kvTraffic: false, ...ofA })
+  return [a, await start({ name: 'b', tuning, kvTraffic: false, join: [a.address], ...ofB })]
+}
+
+const acksOf = (node: HearsayNode): number => node.metrics().membership.messagesIn.ack ?? 0
+
+describe('packets between two nodes', () => {
+  it('use the open connection with a label and keys, and count in the metrics of the transport', async () => {
+    const options: NodeOptions = { ...anyPort, transport: 'tcp', label: 'x', encryptionKeys: [new Uint8Array(16)] }
+    const [a] = await pair(options, options)
+    await soon(() => expect(a.metrics().messaging.packetsReceived).toBeGreaterThan(2))
+    const { membership, transport } = a.metrics()
+    expect(transport.packetsReceived).toBe(membership.packetsIn)
+    expect(transport.detail?.packets_received_bytes_total).toBe(membership.packetBytesIn)
+    expect(membership.drops).toEqual({})
+  })
+
+  it('stay on UDP where there is UDP', async () => {
+    const [a] = await pair(anyPort, anyPort)
+    await a.send('b', 'hello')
+    const before = acksOf(a)
+    await soon(() => expect(acksOf(a)).toBeGreaterThan(before))
+    expect(a.metrics().messaging).toMatchObject({ packetsSent: 0, packetsReceived: 0, packetFallbacks: new Map() })
+  })
+
+  it('cause no suspicion when their connection is silently dropped', async () => {
+    const { transport, dropOpenStreams } = droppableTransport()
+    const [a, b] = await pair({ transport }, { ...anyPort, transport: 'tcp' })
+    // The gossip about the join has ended, so that a probe is the first packet to be lost.
+    await soon(() => expect(Math.min(acksOf(a), acksOf(b))).toBeGreaterThan(1))
+    const events: string[] = []
+    for (const node of [a, b]) node.on('member', ({ type }) => void events.push(type))
+    dropOpenStreams()
+    for (const node of [a, b])
+      await soon(() => expect(node.metrics().messaging.packetFallbacks.get('stalled')).toBeGreaterThan(2))
+    expect(events).toEqual([])
+    expect(a.metrics().messaging.packetFallbacks.get('unacknowledged')).toBeGreaterThan(0)
+  })
+})
