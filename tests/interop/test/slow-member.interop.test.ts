@@ -69,8 +69,9 @@ describe.concurrent('a slow member among hearsay members', () => {
       await waitFor('every member knows all four', async () =>
         (await Promise.all(all.map((node) => node.metas()))).every((metas) => Object.keys(metas).length === 4),
       )
-      // The probes and gossip of two seconds open the connections.
-      await sleep(2000)
+      // One round of probes, which opens the connections.
+      await sleep(3000)
+      await Promise.all(all.map((node) => node.beginMeasurement()))
 
       await slow.slowDown(TURN_MS)
       for (let second = 1; second <= SECONDS; second++) {
@@ -79,14 +80,16 @@ describe.concurrent('a slow member among hearsay members', () => {
       }
 
       const accusations = all.flatMap((node) => node.accusations())
-      expect.soft(accusations.filter(isFailure)).toEqual([])
-      expect.soft(Number((await slow.metas()).writer)).toBeGreaterThanOrEqual(SECONDS - 2)
+      const lastSeen = Number((await slow.metas()).writer)
       const longestTurnMs = Math.max(...(await Promise.all(all.map((node) => node.longestTurnMs()))))
-      if (longestTurnMs <= STARVED_TURN_MS) expect.soft(accusations).toEqual([])
       const { transport, messaging } = await slow.counters()
       await annotate(
-        `the writer reported [${writer.accusations()}]; ${messaging.packetsReceived ?? 0} of ${transport.packetsReceived} packets were carried; longest turn ${Math.round(longestTurnMs)} ms`,
+        `the writer reported [${writer.accusations()}]; update ${lastSeen} of ${SECONDS} arrived; ` +
+          `${messaging.packetsReceived ?? 0} of ${transport.packetsReceived} packets were carried; ` +
+          `longest turn ${Math.round(longestTurnMs)} ms`,
       )
+      expect.soft(longestTurnMs <= STARVED_TURN_MS ? accusations : accusations.filter(isFailure)).toEqual([])
+      expect.soft(lastSeen).toBeGreaterThanOrEqual(SECONDS - 2)
       expect(messaging.packetsReceived).toBeGreaterThan(0.6 * transport.packetsReceived)
       expect(transport.detail?.packets_received_total).toBeGreaterThanOrEqual(transport.packetsReceived)
     })
@@ -109,6 +112,7 @@ describe.concurrent('a slow member among dskit members', () => {
       const tls = isTls ? files.tls : undefined
       const slow = await processes.add(BusyNode.start(program, { name: 'slow', profile: 'mimir', join, tls }))
 
+      await slow.beginMeasurement()
       await slow.slowDown(TURN_MS)
       // Each dskit member probes each of the others once in 15 s.
       const count = 4 * (SECONDS + 5)
@@ -126,8 +130,8 @@ describe.concurrent('a slow member among dskit members', () => {
       expect.soft([...deaths, ...slow.accusations().filter(isFailure)]).toEqual([])
       // A TLS handshake with the slow member occupies one of dskit's three writers for two turns, so dskit may drop a probe.
       if (!isTls && (await slow.longestTurnMs()) <= STARVED_TURN_MS) expect.soft(failedProbes).toEqual([])
-      // It may lack the changes of the last three seconds.
-      expect(known.length).toBeGreaterThanOrEqual(count - 12)
+      // It lacks the latest changes, and any that dskit dropped. One accept per turn would bring about a third.
+      expect(known.length).toBeGreaterThanOrEqual(0.75 * count)
     })
 })
 

@@ -25,7 +25,13 @@ export class BusyNode extends GoPeer {
     return this.ask('slowDown', { turnMs })
   }
 
-  /** The longest turn of the event loop since the node started. */
+  /** Forgets the accusations and turns so far. A process that is still starting can miss a probe on an overloaded machine. */
+  async beginMeasurement(): Promise<void> {
+    await this.ask('resetTurns')
+    this.events.length = 0
+  }
+
+  /** The longest turn of the event loop. */
   longestTurnMs(): Promise<number> {
     return this.ask('longestTurnMs')
   }

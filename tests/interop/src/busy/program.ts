@@ -30,6 +30,8 @@ function answer({ command, turnMs, text, key }: Request): unknown {
   switch (command) {
     case 'slowDown':
       return void setImmediate(blockEveryTurn, turnMs)
+    case 'resetTurns':
+      return delays.reset()
     case 'longestTurnMs':
       return delays.max / 1e6
     case 'updateMeta':
