@@ -103,7 +103,7 @@ export class PacketCarrier {
       settle()
       if (this.#isClosed) return
       counters.packetFallback(reason)
-      this.#endpoint.resend(to, packet)
+      this.#endpoint.resend(to, packet) // mutant: resend-probe
     }
     // Timers run before sockets are read, and the acknowledgement may be waiting there.
     const disarm = system.arm(RESEND_SHARE * this.#endpoint.probeTimeoutMs, () =>

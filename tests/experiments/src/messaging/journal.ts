@@ -12,6 +12,7 @@ export const messagingLaws = {
   bounded: 'At most half a megabyte, or one larger frame, is on its way to a member that has not confirmed it',
   quiet: 'When everything is over and the idle time, too, no connection, no timer and no handler is left',
   prompt: 'Between members without faults everything is soon confirmed, whatever others do',
+  packets: 'A packet on a connection arrives at most once, and a probe or ack that does not arrive is resent',
   'no-exception': 'Nothing throws',
 } as const
 export type MessagingLaw = keyof typeof messagingLaws

@@ -9,6 +9,12 @@ export const messagingMutants: readonly Mutant[] = [
     change: condition(false),
   },
   {
+    name: 'probe not resent',
+    wrong: 'a probe that is lost on a connection is not resent through the transport',
+    at: 'resend-probe',
+    change: drop,
+  },
+  {
     name: 'never confirmed',
     wrong: 'what was taken is not confirmed',
     at: 'confirm-taken',

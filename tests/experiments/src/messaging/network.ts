@@ -164,10 +164,10 @@ export class Network {
         ends[1].other = ends[0]
         near = ends[0]
         if (isOver || !process.isUp) near.destroy()
-        target.acceptor!.opened({ member: process.member, hello, ownHello, stream: ends[1] })
+        target.acceptor!.opened({ member: process.member, address: process.member, hello, ownHello, stream: ends[1] })
         this.#carry(member, process.member, () => {
           if (isOver) return
-          const connection = { member, hello: ownHello, ownHello: hello, stream: ends[0] }
+          const connection = { member, address: member, hello: ownHello, ownHello: hello, stream: ends[0] }
           finish(() => process.run(() => resolve(connection)))
         })
       })

@@ -1,10 +1,11 @@
 /** Runs one case of messaging: real members on virtual time, under every law. */
-import { type Body, Messaging } from '@hearsay/messaging'
+import { type Body, Messaging, type MessagingHost } from '@hearsay/messaging'
 import { type Violation, World } from '@hearsay/simulator'
 import { Keyring } from '@hearsay/wire'
 import type { MessagingCase, RequestName, Step } from './case.ts'
 import { Journal, type Sent } from './journal.ts'
 import { Network, Process } from './network.ts'
+import { Packets } from './packets.ts'
 
 export interface MessagingResult {
   readonly events: number
@@ -25,6 +26,8 @@ const WORK_MS = 300
 /** In such a time every request is answered, if the network is no slower than that. */
 const ENOUGH_MS = 30_000
 const SHORT_LATENCY_MS = 100
+/** One seed in this many also carries packets of membership, as with the TCP transport. */
+const PACKET_SEEDS = 4
 
 /** Runs a case. The same case gives the same result. */
 export async function messagingTrial(each: MessagingCase): Promise<MessagingResult> {
@@ -34,6 +37,7 @@ export async function messagingTrial(each: MessagingCase): Promise<MessagingResu
   const lastMs = Math.max(0, ...each.steps.map((step) => step.atMs + ('forMs' in step ? step.forMs : 0)))
   await world.advance(lastMs + QUIET_MS)
   journal.end()
+  await cluster.endPackets()
   cluster.judgeQuiet()
   return {
     events: world.eventCount,
@@ -60,6 +64,7 @@ class Members {
   readonly journal: Journal
   readonly #case: MessagingCase
   readonly #network: Network
+  readonly #packets: Packets | undefined
   readonly #members = new Map<string, Member>()
   readonly #random: () => number
   #mostBytes = 0
@@ -70,6 +75,7 @@ class Members {
     this.#random = this.world.random('messaging members')
     this.journal = new Journal(this.world, each.latencyMs)
     this.#network = new Network(this.world, each)
+    this.#packets = each.seed % PACKET_SEEDS === 0 ? new Packets(this.journal) : undefined
     const names = Array.from({ length: each.nodes }, (_, index) => nameOf(index))
     for (const name of names) {
       this.#start(name, 0)
@@ -84,11 +90,14 @@ class Members {
     journal.count(step.kind)
     switch (step.kind) {
       case 'send':
+        this.#packets?.send(this.#process(from), to, 'ping')
         for (let index = 0; index < step.count; index++)
           this.#send(from, to, step.sizeBytes, step.mixed ? ways[index % ways.length]! : 'message', step.replies)
+        this.#packets?.send(this.#process(from), to, 'gossip')
         return
       case 'request':
         for (let index = 0; index < step.count; index++) this.#ask(from, to, step)
+        this.#packets?.send(this.#process(from), to, 'ping')
         return
       case 'crash':
         return this.#crash(from, step.downMs, step.silent)
@@ -109,6 +118,15 @@ class Members {
         this.#lose(this.#process(from), to)
         this.world.schedule(step.forMs, () => this.#find(this.#process(from), to))
     }
+  }
+
+  /** Judges the packets. Their connections stay open while idle, so all members then lose each other. */
+  async endPackets(): Promise<void> {
+    if (!this.#packets) return
+    this.#packets.judge()
+    for (const { process, messaging } of this.#members.values())
+      for (const member of messaging?.connected() ?? []) process.run(() => messaging?.memberGone(member))
+    await this.world.advance(QUIET_MS)
   }
 
   judgeQuiet(): void {
@@ -144,8 +162,12 @@ class Members {
     const scratch = Buffer.alloc(
       Math.max(HEADER_BYTES, ...this.#case.steps.map((step) => ('sizeBytes' in step ? step.sizeBytes : 0))),
     )
+    const host: MessagingHost = {
+      ...this.#network.host(process, { keyring }),
+      carryPackets: (carrier) => this.#packets?.endpoint(process, carrier),
+    }
     const messaging = speaksMore
-      ? new Messaging(this.#network.host(process, { keyring }), {
+      ? new Messaging(host, {
           system: process.system,
           onMessages: (messages) => {
             const { member } = messages
