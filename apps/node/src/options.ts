@@ -165,7 +165,7 @@ export interface ProfileSettings
     >,
     Required<Given<Pick<MemberlistOptions, 'tuning' | 'streamCompression' | 'maxDecompressedBytes'>>> {
   readonly transport: 'udp' | 'tcp'
-  readonly tcp: Required<Given<NonNullable<NodeOptions['tcp']>>>
+  readonly tcp: Required<Given<Omit<NonNullable<NodeOptions['tcp']>, 'maxAcceptsPerTurn'>>>
   /** The beginning of a default name. */
   readonly namePrefix: string
 }
@@ -347,7 +347,10 @@ export function resolveOptions(options: NodeOptions): Settings {
     profile,
     logger: loggerOf(given.logger),
     tuning: tune(usual.tuning, given.tuning),
-    tcp: { ...usual.tcp, ...pick(given.tcp ?? {}, ...(Object.keys(usual.tcp) as (keyof typeof usual.tcp)[])) },
+    tcp: {
+      ...usual.tcp,
+      ...pick(given.tcp ?? {}, 'maxAcceptsPerTurn', ...(Object.keys(usual.tcp) as (keyof typeof usual.tcp)[])),
+    },
     kvTraffic: otherProgram(given) === undefined && given.kvTraffic !== false,
   }
   throwIfInvalid([

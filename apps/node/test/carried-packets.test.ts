@@ -3,7 +3,7 @@
 import { type Transport, type TransportStream, tcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import type { HearsayNode } from '../src/node.ts'
-import type { NodeOptions } from '../src/options.ts'
+import { type NodeOptions, resolveOptions } from '../src/options.ts'
 import { soon, start } from './nodes.ts'
 
 const anyPort = { bindAddress: '127.0.0.1', bindPort: 0 }
@@ -38,6 +38,12 @@ async function pair(ofA: NodeOptions, ofB: NodeOptions): Promise<readonly [Hears
 }
 
 const acksOf = (node: HearsayNode): number => node.metrics().membership.messagesIn.ack ?? 0
+
+it('passes tcp.maxAcceptsPerTurn on, although no profile sets it', () => {
+  expect(resolveOptions({ profile: 'mimir', tcp: { maxAcceptsPerTurn: 1 } }).tcp).toMatchObject({
+    maxAcceptsPerTurn: 1,
+  })
+})
 
 describe('packets between two nodes', () => {
   it('use the open connection with a label and keys, and count in the metrics of the transport', async () => {
