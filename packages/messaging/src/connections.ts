@@ -316,9 +316,9 @@ export class Connections<Call> {
       this.#effects.push({ kind: 'ignored', reason: 'request-repeated', count: repeatedRequests })
     const { member } = connection
     if (frames.length > 0) this.#effects.push({ kind: 'frames', connection: id, member, frames }) // mutant: hand-over
-    if (read.frames.length + read.unknown > 0)
-      connection.took(this.#now) // mutant: confirm-taken
-    else if (read.packets.some(wantsAck)) connection.tookPackets()
+    const hasData = read.frames.length + read.unknown > 0
+    if (hasData) connection.took(this.#now) // mutant: confirm-taken
+    if (!hasData && read.packets.some(wantsAck)) connection.tookPackets()
     if (read.packets.length > 0) this.#readPackets(connection, read.packets)
     if (read.isClosing) connection.isPeerClosing = true
     if (connection.hasWork) this.#flushSoon(connection)
