@@ -135,11 +135,16 @@ export class SentChanges {
       if (this.#queued.local === 0) for (const resolve of this.#whenFlushed.splice(0)) resolve()
     }
     const queued = { key, names, version, class: broadcastClass, payload, onFinished }
-    if (this.#gossipedBytes < this.#maxGossipedBytes) this.#gossip(queued)
+    if (!this.isSaturated) this.#gossip(queued)
     else {
       this.#backlog.add(queued)
       if (broadcastClass === 'local') this.onWaiting?.()
     }
+  }
+
+  /** Whether a further change has to wait for room in the gossip queue. */
+  get isSaturated(): boolean {
+    return this.#gossipedBytes >= this.#maxGossipedBytes
   }
 
   /** Gossip cannot send a change: it is larger than members take in one message, or there are too many. */

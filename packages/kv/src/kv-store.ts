@@ -438,6 +438,7 @@ export class KvStore {
       },
       idle: () => this.idle(),
       gossip: (item) => this.#sent.send(item),
+      isGossipSaturated: () => this.#sent.isSaturated,
     })
     this.#propagations.peers = this.#peers
   }

@@ -20,6 +20,8 @@ export interface Batch {
   readonly pairs: Uint8Array
   /** False: nobody is responsible for other members, so that the recipients treat the pairs as gossip. */
   readonly isRouted: boolean
+  /** Whether a peer outside of the range may be asked to reach a member that did not acknowledge. */
+  readonly mayDetour?: boolean | undefined
   /** Asks each direct recipient for a receipt, and gets it; `undefined`: none arrived. */
   readonly onReceipt?: ((member: string, receipt: ReceiptMessage | undefined) => void) | undefined
   /** A member, or some members if none is named, may not get the batch in time. */
@@ -90,7 +92,7 @@ export class BroadcastTree {
       const size = (next ?? span.end) - (index === 0 ? span.start : position)
       const range: NameRange = { from, to }
       const onOverdue = (isAcknowledged: boolean): void => {
-        if (!isAcknowledged) broadcast.batch.onUnreached?.(member) // mutant: unacknowledged
+        if (!isAcknowledged) this.#unacknowledged(broadcast, member) // mutant: unacknowledged
         const current = this.#links.overlay
         const again = { failed: member, count: (reroute?.count ?? 0) + 1 }
         for (const rest of current.spans(range)) this.#route(broadcast, current, rest, again) // mutant: reroute
@@ -106,7 +108,7 @@ export class BroadcastTree {
     const mayRelay = (position: number): boolean => {
       const member = members[position]!
       const link = this.#links.find(member)
-      const isHealthy = link === undefined || (link.isUsable && !link.isStalled && link.canRelay !== false)
+      const isHealthy = link === undefined || (link.isHealthy && link.canRelay !== false)
       return isHealthy && member !== reroute?.failed
     }
     const relays = peers.filter((position) => position >= start && position < end && mayRelay(position))
@@ -122,10 +124,19 @@ export class BroadcastTree {
       if (member === reroute?.failed) continue
       // A stalled member still gets its copy, since it may only be paused, and gossip cannot carry as much.
       const isStalled = this.#links.find(member)?.isStalled
-      const onOverdue = isStalled ? undefined : (isAcknowledged: boolean) => isAcknowledged || onUnreached?.(member)
+      const onOverdue = isStalled ? undefined : (isAcknowledged: boolean) => isAcknowledged || this.#unacknowledged(broadcast, member)
       const isSent = this.#deliver(broadcast, member, { relayHops: 0, onOverdue, isOverdue: isStalled })
       if (isStalled || !isSent) onUnreached?.(member) // mutant: unreachable-leaf
     }
+  }
+
+  /** Perhaps only the link from here is broken. One more message is cheap, also for a batch that is too large for gossip. */
+  #unacknowledged(broadcast: Broadcast, member: string): void {
+    const links = this.#links
+    broadcast.batch.onUnreached?.(member)
+    if (!broadcast.batch.mayDetour || links.find(member)?.status === 'unsupported' || !links.overlay.has(member)) return
+    const helper = links.overlay.peerNames().find((name) => links.find(name)?.canRelay && links.find(name)?.isHealthy)
+    if (helper !== undefined) this.#deliver(broadcast, helper, { range: { from: member, to: `${member}\0` }, relayHops: 0 })
   }
 
   #deliver(broadcast: Broadcast, member: string, options: DeliveryOptions): boolean {

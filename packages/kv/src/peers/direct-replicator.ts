@@ -40,6 +40,7 @@ export interface DirectReplicatorOptions {
   readonly idle: () => Promise<void>
   /** Queues a change for gossip. */
   readonly gossip: (change: KvBroadcast) => void
+  readonly isGossipSaturated: () => boolean
 }
 
 export class DirectReplicator {

@@ -14,8 +14,13 @@ import { RecentChanges } from './recent-changes.ts'
 
 /** Pause between two batches, for each peer that gets them: under load, many small messages cost more than a short wait. */
 const PACE_MS_PER_PEER = 1
-/** Pairs of a batch that are also sent as packets to a member whose connection does not work. Gossip carries larger batches alone. */
-export const MAX_FALLBACK_PACKETS = 8
+/**
+ * A batch of up to so many pairs is hedged: after a timeout it is gossiped at once, and sent to the late member as packets. Larger batches mean
+ * heavy load, where most timeouts are spurious and an epidemic for each of them would cause more.
+ */
+export const MAX_HEDGED_PAIRS = 8
+/** A larger batch is gossiped if the link is still stalled after this time. */
+const STALL_CONFIRMATION_MS = 2000
 
 /** Gets whether a member has merged a change; `undefined`: that is not known. */
 export type OnSettled = (member: string, isTaken: boolean | undefined) => void
@@ -40,6 +45,8 @@ export interface DisseminationOptions {
   readonly maySend: (codecId: string) => boolean
   /** Queues a change for gossip. */
   readonly gossip: (change: KvBroadcast) => void
+  /** Whether more changes wait for gossip than it can carry now. */
+  readonly isGossipSaturated: () => boolean
   /** Asks anti-entropy for a comparison soon. */
   readonly scheduleAntiEntropy: () => void
   /** Local changes that were queued or in flight have ended. */
@@ -63,6 +70,7 @@ export class Dissemination {
   readonly #inFlight = new Set<number>()
   #flushedAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
+  #isClosed = false
   /** Local batches stay in flight until they are merged, since somebody waits for that. */
   isFlushing = false
   /** Some value does not fit into a message, so that members also need push/pulls. */
@@ -102,8 +110,8 @@ export class Dissemination {
    * already have a change would smother the epidemic that is meant for the others.
    */
   heardByGossip(payload: Uint8Array): void {
-    const change = this.#recent.take(payload, this.#options.system.now())
-    if (change) this.#options.gossip(change) // mutant: join-epidemic
+    // A backlog of changes that nearly everybody has would keep gossip busy long after the fault is over.
+    if (!this.#options.isGossipSaturated()) this.#gossipRecent(payload) // mutant: join-epidemic
   }
 
   /**
@@ -120,8 +128,12 @@ export class Dissemination {
     }
     if (!this.#maySendAll(pairs)) return false
     // Only a merged change is known well enough to be gossiped.
-    const gossip = (): void => whenMerged(() => this.#gossipReceived(pairs))
-    const batch = { pairs, isRouted: true, onUnreached: this.#fallback(pairs, gossip), onRouted }
+    const gossip = (): void => whenMerged(() => {
+for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
+})
+    // A range without its receiver is a detour already.
+    const mayDetour = this.#links.overlay.includesSelf(range)
+    const batch = { pairs, isRouted: true, mayDetour, onUnreached: this.#fallback(pairs, gossip), onRouted }
     this.#tree.broadcast(batch, spans) // mutant: relay-range
     return true
   }
@@ -153,8 +165,8 @@ export class Dissemination {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#cancelFlush?.()
-    this.#cancelFlush = () => {}
   }
 
   get #isConnectedToAll(): boolean {
@@ -173,7 +185,7 @@ export class Dissemination {
   }
 
   #flushSoon(): void {
-    if (this.#cancelFlush) return
+    if (this.#cancelFlush || this.#isClosed) return
     const { system } = this.#options
     const delayMs = this.#flushedAt + PACE_MS_PER_PEER * this.#links.overlay.peers.length - system.now()
     if (delayMs > 0) {
@@ -181,11 +193,8 @@ export class Dissemination {
       return
     }
     // With a timer the process would sleep first, and on a busy machine wait for its turn.
-    let isCancelled = false
-    this.#cancelFlush = () => {
-      isCancelled = true
-    }
-    system.afterIo(() => isCancelled || this.#flush())
+    this.#cancelFlush = () => {}
+    system.afterIo(() => this.#isClosed || this.#flush())
   }
 
   #flush(): void {
@@ -214,6 +223,7 @@ export class Dissemination {
       const batch: Batch = {
         pairs,
         isRouted: true,
+        mayDetour: true,
         onReceipt: isAwaited ? settling(questions, positions) : undefined,
         onUnreached: this.#fallback(pairs, () => {
           for (const { change, payload } of changes)
@@ -261,27 +271,34 @@ export class Dissemination {
       // Among members that only gossip, dialling unknown ones would mostly fail.
       if (link ? link.status === 'unsupported' : links.hasGossipOnlyMember) continue
       successors.push(member)
-      if (link?.canRelay && link.isUsable && !link.isStalled) break
+      if (link?.canRelay && link.isHealthy) break
     }
     return successors
   }
 
   /** What to do when a member may not get a batch: start the epidemic, once, and send the member the pairs as packets. */
   #fallback(pairs: Uint8Array, gossip?: () => void): NonNullable<Batch['onUnreached']> {
+    const { host, system } = this.#options
     let isGossiped = false
-    return (member) => {
-      if (!isGossiped) gossip?.() // mutant: start-gossip
+    const gossipOnce = (): void => {
+      if (!isGossiped && !this.#isClosed) gossip?.() // mutant: start-gossip
       isGossiped = true
+    }
+    return (member) => {
+      const link = member === undefined ? undefined : this.#links.find(member)
       // Members that only gossip get nothing else, as among Go members, where zone-aware routing decides who talks to whom.
-      if (member === undefined || this.#links.find(member)?.status === 'unsupported') return
-      const payloads = payloadsOf(pairs, MAX_FALLBACK_PACKETS + 1)
-      if (payloads.length > MAX_FALLBACK_PACKETS) return
-      for (const payload of payloads) this.#options.host.sendPacket?.(member, payload) // mutant: fallback-packet
+      if (link === undefined || link.status === 'unsupported') return gossipOnce()
+      const payloads = payloadsOf(pairs, MAX_HEDGED_PAIRS + 1)
+      const isHedged = payloads.length <= MAX_HEDGED_PAIRS
+      if (isHedged || !link.isUsable) gossipOnce()
+      else system.arm(STALL_CONFIRMATION_MS, () => link.isHealthy || gossipOnce())
+      for (const payload of isHedged ? payloads : []) host.sendPacket?.(link.member, payload) // mutant: fallback-packet
     }
   }
 
-  #gossipReceived(pairs: Uint8Array): void {
-    for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.heardByGossip(payload)
+  #gossipRecent(payload: Uint8Array): void {
+    const change = this.#recent.take(payload, this.#options.system.now())
+    if (change) this.#options.gossip(change)
   }
 
   #maySendAll(pairs: Uint8Array): boolean {

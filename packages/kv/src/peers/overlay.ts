@@ -48,11 +48,16 @@ export class Overlay {
     return this.peers.map((position) => this.members[position]!)
   }
 
+  includesSelf({ from, to }: NameRange): boolean {
+    return this.#precedes(to, from)
+  }
+
   /** Splits a range at the local member. Every hop of a broadcast thereby removes a member from the range, so forwarding cannot loop. */
-  spans({ from, to }: NameRange): Span[] {
+  spans(range: NameRange): Span[] {
+    const { from, to } = range
     const { everyone } = this
     const [start, end] = [this.#position(from), this.#position(to)]
-    const spans = this.#precedes(to, from)
+    const spans = this.includesSelf(range)
       ? [
           { from: everyone.from, to, start: 0, end },
           { from, to: everyone.to, start, end: everyone.end },

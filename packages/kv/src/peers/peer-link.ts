@@ -67,6 +67,11 @@ export class PeerLink {
     return this.status === 'up' || this.status === 'new'
   }
 
+  /** Whether what is sent is expected to arrive in time. */
+  get isHealthy(): boolean {
+    return this.isUsable && !this.isStalled
+  }
+
   get isBusy(): boolean {
     return this.#inFlight.size > 0
   }
