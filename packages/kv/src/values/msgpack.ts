@@ -30,13 +30,11 @@ export function scanMsgpack(bytes: Uint8Array): void {
 export class Scan {
   offset: number
   readonly #bytes: Uint8Array
-  readonly #view: DataView
   #itemsLeft = MAX_VALUE_ITEMS
 
   constructor(bytes: Uint8Array, offset = 0) {
     this.offset = offset
     this.#bytes = bytes
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
 
   /** Throws unless everything has been read. */
@@ -132,7 +130,8 @@ export class Scan {
   #text(length: number): void {
     const start = this.offset
     this.#skip(length)
-    if (!isUtf8(this.#bytes.subarray(start, this.offset))) throw refused(start, 'a string is not UTF-8')
+    if (!isShortAscii(this.#bytes, start, this.offset) && !isUtf8(this.#bytes.subarray(start, this.offset)))
+      throw refused(start, 'a string is not UTF-8')
   }
 
   #extension(length: number): void {
@@ -143,7 +142,7 @@ export class Scan {
     const start = this.offset
     this.#skip(length)
     if (length === 12) {
-      const seconds = this.#view.getBigInt64(start + 4)
+      const seconds = new DataView(this.#bytes.buffer, this.#bytes.byteOffset).getBigInt64(start + 4)
       if (seconds > MAX_DATE_SECONDS || seconds < -MAX_DATE_SECONDS) throw refused(at, 'timestamp out of range')
     }
   }
@@ -151,7 +150,9 @@ export class Scan {
   #uint(width: number): number {
     const at = this.offset
     this.#skip(width)
-    return readUint(this.#view, at, width)
+    let value = 0
+    for (let index = at; index < this.offset; index++) value = value * 256 + this.#bytes[index]!
+    return value
   }
 
   #skip(length: number): void {
@@ -162,8 +163,14 @@ export class Scan {
 
 const PROTO = Array.from('__proto__', (character) => character.charCodeAt(0))
 
-const readUint = (view: DataView, at: number, width: number): number =>
-  width === 1 ? view.getUint8(at) : width === 2 ? view.getUint16(at) : view.getUint32(at)
+/** Up to this length a loop is faster than a call of `isUtf8`. */
+const SHORT_TEXT_BYTES = 96
+
+function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start > SHORT_TEXT_BYTES) return false
+  for (let at = start; at < end; at++) if (bytes[at]! >= 0x80) return false
+  return true
+}
 
 export const refused = (offset: number, why: string): KvError =>
   new KvError('VALUE_INVALID', `not an acceptable MessagePack value: ${why} (at byte ${offset})`)
@@ -192,6 +199,9 @@ const unpackr = new Unpackr({
   int64AsType: 'auto' as 'number',
 })
 
+/** Small values are decoded from here: the decoder makes a DataView of each new array, which costs more than the copy. */
+const scratch = new Uint8Array(1024)
+
 /**
  * Encodes plain data as standard MessagePack. The only extension is the timestamp; whole numbers beyond 32 bits are 64-bit integers, since
  * other languages do not accept floats for them. Throws VALUE_INVALID, with the path, for what is not plain data: functions, symbols,
@@ -216,6 +226,10 @@ export function encodeValueAt(value: PlainValue, path: string): Uint8Array {
  */
 export function decodeValue(bytes: Uint8Array): PlainValue {
   scanMsgpack(bytes)
+  if (bytes.length <= scratch.length) {
+    scratch.set(bytes)
+    return unpackr.unpack(scratch, bytes.length) as PlainValue
+  }
   // A new view, since the decoder adds a property to the array, and returns Buffers for a Buffer.
   return unpackr.unpack(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as PlainValue
 }
@@ -271,8 +285,16 @@ function prepare(value: unknown, path: string, depth: number): unknown {
 }
 
 function prepareArray(array: readonly unknown[], path: string, depth: number): readonly unknown[] {
-  const prepared = Array.from(array, (item, i) => prepare(item, `${path}[${i}]`, depth + 1))
-  return prepared.some((item, i) => item !== array[i]) ? prepared : array
+  let prepared: unknown[] | undefined
+  for (let index = 0; index < array.length; index++) {
+    const item = array[index]
+    // A number is never refused, so it needs no path.
+    const next = prepare(item, typeof item === 'number' ? path : `${path}[${index}]`, depth + 1)
+    if (next === item) continue
+    prepared ??= Array.from(array)
+    prepared[index] = next
+  }
+  return prepared ?? array
 }
 
 function prepareObject(object: Record<string, unknown>, path: string, depth: number): Record<string, unknown> {
@@ -305,7 +327,7 @@ const MAX_SHOWN_PATH_LENGTH = 80
 export function freeze(value: PlainValue): PlainValue {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value
   if (value instanceof Date) return Object.freeze(value)
-  for (const item of Object.values(value)) if (item !== undefined) freeze(item)
+  for (const item of Array.isArray(value) ? value : Object.values(value)) if (item !== undefined) freeze(item)
   return Object.freeze(value)
 }
 

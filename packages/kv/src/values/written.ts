@@ -12,7 +12,7 @@ import {
   timeAfter,
   type WriteOptions,
 } from './common.ts'
-import { decodeValue, encodeJsonAt, encodeValue, freeze, type PlainValue, toJsonValue } from './msgpack.ts'
+import { decodeValue, encodeJsonAt, encodeValue, freeze, type PlainValue, scanMsgpack, toJsonValue } from './msgpack.ts'
 import type { Part } from './part-map.ts'
 
 /** The time of an edit until the store stamps it. */
@@ -155,10 +155,9 @@ export class Written<T> implements Part<Written<T>> {
       writer.length <= MAX_WRITER_LENGTH &&
       (bytes === null || bytes instanceof Uint8Array)
     if (!isValid) throw new KvError('VALUE_INVALID', 'malformed value with a time and a writer')
-    const written = new Written<T>(asUnixMs(timestampMs), writer, bytes ?? undefined, expiresAtMs as UnixMs | undefined)
-    // Decoded here once, so that a damaged value is neither stored nor forwarded.
-    void written.value
-    return written
+    // Checked here, so that a damaged value is neither stored nor forwarded. It is decoded when it is first read.
+    if (bytes) scanMsgpack(bytes)
+    return new Written<T>(asUnixMs(timestampMs), writer, bytes ?? undefined, expiresAtMs as UnixMs | undefined)
   }
 
   toJson(): WrittenJson {
