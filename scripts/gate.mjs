@@ -63,6 +63,14 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'simulated dissemination',
+    run: 'npm run -s simulate -- dissemination --seeds 600 --nodes 200',
+    smoke: 'npm run -s simulate -- dissemination --from 100 --seeds 18 --nodes 100',
+    shown: 40,
+    lane: 'computing',
+  },
+  { name: 'dissemination among 1,000', run: 'npm run -s simulate -- dissemination --size 1000', lane: 'computing' },
+  {
     name: 'simulated messages',
     run: 'npm run -s simulate -- messaging --seeds 5000',
     smoke: 'npm run -s simulate -- messaging --seeds 100',
@@ -80,6 +88,12 @@ const nightly = [
   {
     name: 'mutants of the store',
     run: 'npm run -s simulate -- mutants --of store --seeds 100 --nodes 8',
+    shown: 30,
+    lane: 'computing',
+  },
+  {
+    name: 'mutants of dissemination',
+    run: 'npm run -s simulate -- mutants --of dissemination --seeds 20 --nodes 40',
     shown: 30,
     lane: 'computing',
   },
@@ -104,6 +118,13 @@ const nightly = [
   },
   { name: 'experiments', run: 'npm run -s simulate -- all --smoke', shown: 40, lane: 'computing' },
   { name: 'bench', run: 'npm run bench', smoke: 'npm run bench -- --quick', shown: 30, lane: 'alone' },
+  {
+    name: 'propagation beside dskit',
+    run: 'npm run bench -- --propagation',
+    smoke: 'npm run bench -- --propagation --quick',
+    shown: 30,
+    lane: 'alone',
+  },
   { name: 'completion in shells', run: 'node scripts/completion.mjs', lane: 'waiting' },
   { name: 'browser', run: 'node scripts/page.mjs', lane: 'waiting' },
   {

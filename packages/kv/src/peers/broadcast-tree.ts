@@ -124,7 +124,9 @@ export class BroadcastTree {
       if (member === reroute?.failed) continue
       // A stalled member still gets its copy, since it may only be paused, and gossip cannot carry as much.
       const isStalled = this.#links.find(member)?.isStalled
-      const onOverdue = isStalled ? undefined : (isAcknowledged: boolean) => isAcknowledged || this.#unacknowledged(broadcast, member)
+      const onOverdue = isStalled
+        ? undefined
+        : (isAcknowledged: boolean) => isAcknowledged || this.#unacknowledged(broadcast, member)
       const isSent = this.#deliver(broadcast, member, { relayHops: 0, onOverdue, isOverdue: isStalled })
       if (isStalled || !isSent) onUnreached?.(member) // mutant: unreachable-leaf
     }
@@ -136,7 +138,8 @@ export class BroadcastTree {
     broadcast.batch.onUnreached?.(member)
     if (!broadcast.batch.mayDetour || links.find(member)?.status === 'unsupported' || !links.overlay.has(member)) return
     const helper = links.overlay.peerNames().find((name) => links.find(name)?.canRelay && links.find(name)?.isHealthy)
-    if (helper !== undefined) this.#deliver(broadcast, helper, { range: { from: member, to: `${member}\0` }, relayHops: 0 })
+    if (helper !== undefined)
+      this.#deliver(broadcast, helper, { range: { from: member, to: `${member}\0` }, relayHops: 0 })
   }
 
   #deliver(broadcast: Broadcast, member: string, options: DeliveryOptions): boolean {

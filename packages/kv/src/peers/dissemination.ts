@@ -128,9 +128,10 @@ export class Dissemination {
     }
     if (!this.#maySendAll(pairs)) return false
     // Only a merged change is known well enough to be gossiped.
-    const gossip = (): void => whenMerged(() => {
-for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
-})
+    const gossip = (): void =>
+      whenMerged(() => {
+        for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
+      })
     // A range without its receiver is a detour already.
     const mayDetour = this.#links.overlay.includesSelf(range)
     const batch = { pairs, isRouted: true, mayDetour, onUnreached: this.#fallback(pairs, gossip), onRouted }

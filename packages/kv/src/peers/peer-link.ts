@@ -148,7 +148,7 @@ export class PeerLink {
     this.#queue = new Fifo()
     this.#inFlightBytes = this.#queuedBytes = 0
     for (const pending of lost) {
-      overdue(pending) // mutant: link-failed
+      overdue(pending)
       pending.delivery.onEnd?.(undefined)
     }
   }

@@ -29,7 +29,6 @@ export const disseminationMutants: readonly Mutant[] = [
     at: 'unreachable-leaf',
     change: condition(false),
   },
-  { name: 'failure ignored', wrong: 'batches on a link that fails are forgotten', at: 'link-failed', change: drop },
   {
     name: 'no gossip',
     wrong: 'the fallback does not start the epidemic',

@@ -1,9 +1,9 @@
 /** Bundles `program.ts` with the packages of the working tree, or with those of a commit. */
-import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build } from 'esbuild'
+import { packagesAt } from '../../../released/sources.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '..', '..')
@@ -16,12 +16,11 @@ export interface Program extends Disposable {
 export async function buildProgram(commit?: string): Promise<Program> {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-busy-'))
   const path = join(folder, 'node.mjs')
-  if (commit !== undefined) extractPackages(commit, join(folder, 'node_modules', '@hearsay'))
   await build({
     stdin: {
       contents: readFileSync(join(import.meta.dirname, 'program.ts'), 'utf8'),
       loader: 'ts',
-      resolveDir: commit === undefined ? interop : folder,
+      resolveDir: commit === undefined ? interop : packagesAt(commit),
     },
     // The store is the only package with a third-party dependency.
     nodePaths: [join(root, 'packages', 'kv', 'node_modules')],
@@ -34,12 +33,4 @@ export async function buildProgram(commit?: string): Promise<Program> {
     logLevel: 'silent',
   })
   return { path, [Symbol.dispose]: () => rmSync(folder, { recursive: true }) }
-}
-
-function extractPackages(commit: string, into: string): void {
-  mkdirSync(into, { recursive: true })
-  for (const tree of [['--prefix=node/', `${commit}:apps/node`], [`${commit}:packages`]]) {
-    const input = execFileSync('git', ['archive', ...tree], { cwd: root, maxBuffer: 256 * 1024 * 1024 })
-    execFileSync('tar', ['-x', '-C', into], { input })
-  }
 }
