@@ -63,13 +63,14 @@ describe('a change', () => {
     for (const name of ['m0', 'm1']) expect(network.members.get(name)!.queue.map(({ key }) => key)).toEqual(['k'])
   })
 
-  it('goes as a packet and by gossip when a link fails, and by way of another member from then on', async () => {
+  it('goes by way of another member when a link fails, and the first one also as a packet and by gossip', async () => {
     const { network, system } = await settledCluster(4)
     network.cut('m0', 'm3')
     await write(network, 'm0', 'first')
     await system.advance(10)
     expect(gossiped(network, 'm0')).toEqual(['first'])
     expect(network.packets).toEqual([{ from: 'm0', to: 'm3', payload: network.members.get('m0')!.queue[0]!.payload }])
+    expect(lacking(network, 'first')).toEqual([])
     await write(network, 'm0', 'second')
     await system.advance(10)
     expect(lacking(network, 'second')).toEqual([])
@@ -99,6 +100,19 @@ describe('a change', () => {
     expect(new Set(network.unreachable)).toEqual(new Set(['m0 m3']))
   })
 
+  it.each([
+    [500, 0],
+    [10_000, 20],
+  ])('in a large batch takes a detour, and after a stall of %i ms %i are gossiped', async (stallMs, count) => {
+    const { network, system } = await settledCluster(3)
+    network.delayMs.set('m0 m2', stallMs)
+    for (let i = 0; i < 20; i++) void write(network, 'm0', `k${i}`)
+    await system.advance(200)
+    expect([lacking(network, 'k19'), gossiped(network, 'm0')]).toEqual([[], []])
+    await system.advance(3000)
+    expect([gossiped(network, 'm0').length, network.packets]).toEqual([count, []])
+  })
+
   it('is not gossiped over a link that is merely slow, once its round-trip time is known', async () => {
     const { network, system } = await settledCluster(3)
     network.delayMs.set('m2', 300)
@@ -112,7 +126,9 @@ describe('a change', () => {
 
   it('that came over a connection is retransmitted once when it comes by gossip, too', async () => {
     const { network, stores, system } = await settledCluster(3)
+    // The detour by way of m1 is still under way when the gossip arrives.
     network.cut('m0', 'm2')
+    network.delayMs.set('m1 m2', 50)
     await write(network, 'm0', 'k')
     await system.advance(10)
     expect([lacking(network, 'k'), gossiped(network, 'm1')]).toEqual([['m2'], []])

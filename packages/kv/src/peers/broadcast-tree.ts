@@ -22,6 +22,8 @@ export interface Batch {
   readonly isRouted: boolean
   /** Whether a peer outside of the range may be asked to reach a member that did not acknowledge. */
   readonly mayDetour?: boolean | undefined
+  /** The member that the batch came from. It is no use for a detour. */
+  readonly sender?: string | undefined
   /** Asks each direct recipient for a receipt, and gets it; `undefined`: none arrived. */
   readonly onReceipt?: ((member: string, receipt: ReceiptMessage | undefined) => void) | undefined
   /** A member, or some members if none is named, may not get the batch in time. */
@@ -127,7 +129,7 @@ export class BroadcastTree {
       const onOverdue = isStalled
         ? undefined
         : (isAcknowledged: boolean) => isAcknowledged || this.#unacknowledged(broadcast, member)
-      const isSent = this.#deliver(broadcast, member, { relayHops: 0, onOverdue, isOverdue: isStalled })
+      const isSent = this.#deliver(broadcast, member, { relayHops: 0, onOverdue })
       if (isStalled || !isSent) onUnreached?.(member) // mutant: unreachable-leaf
     }
   }
@@ -136,19 +138,25 @@ export class BroadcastTree {
   #unacknowledged(broadcast: Broadcast, member: string): void {
     const links = this.#links
     broadcast.batch.onUnreached?.(member)
-    if (!broadcast.batch.mayDetour || links.find(member)?.status === 'unsupported' || !links.overlay.has(member)) return
-    const helper = links.overlay.peerNames().find((name) => links.find(name)?.canRelay && links.find(name)?.isHealthy)
+    const link = links.find(member)
+    // A member whose queue is full is slow on any path.
+    if (!broadcast.batch.mayDetour || !link || link.status === 'unsupported' || link.isHealthy) return
+    const mayHelp = (name: string): boolean =>
+      name !== broadcast.batch.sender && links.find(name)?.canRelay === true && links.find(name)!.isHealthy
+    const helper = links.overlay.peerNames().find(mayHelp)
     if (helper !== undefined)
       this.#deliver(broadcast, helper, { range: { from: member, to: `${member}\0` }, relayHops: 0 })
   }
 
   #deliver(broadcast: Broadcast, member: string, options: DeliveryOptions): boolean {
-    const { range, relayHops, onOverdue, isOverdue } = options
+    const { range, relayHops, onOverdue } = options
     const { pairs, isRouted, onReceipt } = broadcast.batch
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
     if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % 0xffff_fffe) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
-    let isAwaited = !isOverdue
+    // The report of a relay holds up its sender, so it does not wait for a member that is known to be slow.
+    const link = this.#links.find(member)
+    let isAwaited = !link?.isStalled && !link?.isWindowFull
     const finishWaiting = (): void => {
       if (isAwaited) stopAwaiting(broadcast)
       isAwaited = false
@@ -179,8 +187,6 @@ interface DeliveryOptions {
   readonly range?: NameRange
   readonly relayHops: number
   readonly onOverdue?: ((isAcknowledged: boolean) => void) | undefined
-  /** The fallback has begun already, so that the report of this relay need not wait. */
-  readonly isOverdue?: boolean | undefined
 }
 
 function stopAwaiting(broadcast: Broadcast): void {

@@ -179,7 +179,7 @@ export class DirectReplicator {
       whenMerged(() => {
         if (receipt > 0) this.#post(member, encodeStoreMessage({ kind, receipt, refused: refused! }))
       })
-    if (!this.dissemination.relay(message, whenMerged, () => answer('relayed'))) answer('receipt')
+    if (!this.dissemination.relay(message, member, whenMerged, () => answer('relayed'))) answer('receipt')
     this.#options.merge(message, member, (positions) => {
       refused = positions
       for (const run of afterMerge) run()

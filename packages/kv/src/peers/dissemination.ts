@@ -118,7 +118,12 @@ export class Dissemination {
    * Forwards a received batch to the members that its sender has named. `whenMerged` defers work until the batch is merged here. `onRouted` is called
    * when each of those members has it or the fallback has begun. False: this member declines the range.
    */
-  relay({ pairs, range, passTo }: PairsMessage, whenMerged: (run: () => void) => void, onRouted: () => void): boolean {
+  relay(
+    { pairs, range, passTo }: PairsMessage,
+    sender: string,
+    whenMerged: (run: () => void) => void,
+    onRouted: () => void,
+  ): boolean {
     if (passTo.length > 0 && this.#maySendAll(pairs)) this.#tree.sendTo({ pairs, isRouted: true }, passTo)
     if (range === undefined || this.#options.host.name === undefined) return false
     const spans = this.#links.overlay.spans(range)
@@ -132,9 +137,18 @@ export class Dissemination {
       whenMerged(() => {
         for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
       })
-    // A range without its receiver is a detour already.
-    const mayDetour = this.#links.overlay.includesSelf(range)
-    const batch = { pairs, isRouted: true, mayDetour, onUnreached: this.#fallback(pairs, gossip), onRouted }
+    // A range without its receiver is a detour. It is not detoured again, and its sender does not wait for it.
+    const isDetour = !this.#links.overlay.includesSelf(range)
+    if (isDetour) onRouted()
+    const onUnreached = this.#fallback(pairs, gossip)
+    const batch = {
+      pairs,
+      isRouted: true,
+      mayDetour: !isDetour,
+      sender,
+      onUnreached,
+      onRouted: isDetour ? undefined : onRouted,
+    }
     this.#tree.broadcast(batch, spans) // mutant: relay-range
     return true
   }

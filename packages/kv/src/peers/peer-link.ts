@@ -72,6 +72,11 @@ export class PeerLink {
     return this.isUsable && !this.isStalled
   }
 
+  /** Whether a further delivery has to wait in the queue. */
+  get isWindowFull(): boolean {
+    return this.#inFlightBytes >= MAX_IN_FLIGHT_BYTES
+  }
+
   get isBusy(): boolean {
     return this.#inFlight.size > 0
   }
@@ -183,7 +188,7 @@ export class PeerLink {
   }
 
   #fillWindow(now: number): void {
-    while (this.#inFlightBytes < MAX_IN_FLIGHT_BYTES && this.#queue.length > 0) {
+    while (!this.isWindowFull && this.#queue.length > 0) {
       const pending = this.#queue.shift()!
       this.#queuedBytes -= sizeOf(pending.delivery)
       this.#inFlightBytes += sizeOf(pending.delivery)
