@@ -29,12 +29,17 @@ export interface CarryingMember {
   onPacket(from: Address, packet: Uint8Array): void
 }
 
+/** Addresses that are remembered as reachable. With more, all are forgotten and proven again. */
+export const MAX_PROVEN_ADDRESSES = 4096
+
 /** Joins a carrier to a member, and keeps the packet counters of the transport complete. */
 export class CarriedPackets implements PacketEndpoint {
   readonly probeTimeoutMs: number
   readonly #carrier: PacketCarrier
   readonly #member: CarryingMember
   readonly #counters: CarriedPacketCounters
+  /** Addresses from which a ping was answered. */
+  readonly #proven = new Set<Address>()
 
   constructor(carrier: PacketCarrier, member: CarryingMember, counters: CarriedPacketCounters) {
     this.probeTimeoutMs = member.probeTimeoutMs
@@ -44,13 +49,21 @@ export class CarriedPackets implements PacketEndpoint {
   }
 
   /** Returns whether the carrier took the packet. */
-  trySend(to: Address, packet: Uint8Array, lane: Lane): boolean {
+  trySend(to: Address, packet: Uint8Array, lane: Lane, isPing: boolean): boolean {
+    // A connection that the member has opened says nothing about its address. If that is wrong, probes have to fail, so that it is reported.
+    if (isPing && !this.#proven.has(to)) return false
     // The transport drops and counts a packet that exceeds its budget.
     if (packet.length > this.#member.transport.packetBudgetBytes) return false
     const name = this.#member.recipientAt(to)
     if (name === undefined || !this.#carrier.send(name, to, packet, lane)) return false
     this.#counters.sent(packet.length)
     return true
+  }
+
+  /** An ack has arrived from an address. */
+  answered(from: Address): void {
+    if (this.#proven.size >= MAX_PROVEN_ADDRESSES) this.#proven.clear()
+    this.#proven.add(from)
   }
 
   memberCount(): number {

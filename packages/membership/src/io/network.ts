@@ -109,7 +109,7 @@ export class Network implements TransportHandler {
     this.counters.packetsOut++
     this.counters.packetBytesOut += packet.length
     for (const part of parts) this.counters.messagesOut.add(part.message.type)
-    if (!this.carried?.trySend(to, packet, lane)) transport.send(to, packet, lane)
+    if (!this.carried?.trySend(to, packet, lane, parts[0]?.message.type === 'ping')) transport.send(to, packet, lane)
   }
 
   openStream(effect: EffectOf<'open-stream'>): void {
@@ -135,7 +135,10 @@ export class Network implements TransportHandler {
   #take(from: Address, { messages, drops }: ReadPacket): void {
     for (const drop of drops) this.refused(drop, from)
     const taken = this.#withFewPings(from, messages)
-    for (const message of taken) this.counters.messagesIn.add(message.type)
+    for (const { type } of taken) {
+      this.counters.messagesIn.add(type)
+      if (type === 'ack') this.carried?.answered(from)
+    }
     if (taken.length > 0) this.input({ kind: 'packet', from, messages: taken })
   }
 
