@@ -7,7 +7,7 @@ import { messages, requests } from './contest.mjs'
 import { print, writePage } from './page.mjs'
 import { installServers, versionOf } from './servers.mjs'
 import { socketIo } from './socket-io.mjs'
-import { changes, idleTraffic } from './store.mjs'
+import { idleTraffic } from './store.mjs'
 
 /** In the order of the table. */
 const measurements = {
@@ -16,7 +16,6 @@ const measurements = {
   'socket.io': socketIo,
   probes,
   connections,
-  changes,
   'idle-traffic': idleTraffic,
 }
 

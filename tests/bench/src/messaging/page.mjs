@@ -44,7 +44,6 @@ export function print(rows, environment) {
 
 /** Writes the page. */
 export function writePage(rows, environment) {
-  const aims = rows.filter(({ aim }) => aim !== undefined)
   const parts = [
     '# Speed of messages and of the store',
     '',
@@ -53,7 +52,7 @@ export function writePage(rows, environment) {
     'absolute figures are for orientation. The command is `npm run bench -- --messaging --write`. The [method](../../tests/bench/README.md#messaging)',
     'also says what is not the same on both sides.',
     '',
-    `${about(environment)} ${aims.filter(isMet).length} of ${aims.length} aims met.`,
+    about(environment),
     '',
     ...markdown(linesOf(rows), isNumber),
   ]
