@@ -102,7 +102,12 @@ export class BatchReader {
       const end = at + this.#wantedBytes() - this.#length
       this.#hold(bytes.subarray(at, end))
       at = Math.min(end, bytes.length)
-      if (this.#tooLarge(this.#held, this.#length)) return 'batch-too-large'
+      if (this.#tooLarge(this.#held, this.#length)) {
+        // Otherwise the connection would be counted again, as one with an unfinished batch.
+        this.#held = noBytes
+        this.#length = 0
+        return 'batch-too-large'
+      }
       if (this.#length < BATCH_HEADER_BYTES || this.#length < this.#wantedBytes()) continue
       const batch = this.#held.subarray(0, this.#length)
       this.#held = noBytes
