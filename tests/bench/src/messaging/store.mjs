@@ -38,6 +38,8 @@ async function changeRate({ members, limitMs, least, quick, start }) {
   const cluster = await startCluster(members, PROCESSES, start)
   const askAll = (line) => Promise.all(cluster.map((process) => process.ask(line)))
   const trialS = quick ? 0.5 : 2
+  // From below, so that an overloaded trial does not precede those that count.
+  const firstRate = least / 8
   let written = 0
   const write = async (rate) => {
     const count = Math.max(LEAST_CHANGES, Math.round(rate * trialS))
@@ -51,9 +53,9 @@ async function changeRate({ members, limitMs, least, quick, start }) {
     return inAll(noted) / count >= SHARE
   }
   try {
-    for (let time = 0; time < WARM_UPS; time++) await write(least)
+    for (let time = 0; time < WARM_UPS; time++) await write(firstRate)
     // Once more where it does not hold: the machine may have been busy.
-    return await highest(async (rate) => (await write(rate)) || write(rate), least)
+    return await highest(async (rate) => (await write(rate)) || write(rate), firstRate)
   } finally {
     await Promise.all(cluster.map((process) => process.stop()))
   }
