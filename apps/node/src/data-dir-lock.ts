@@ -9,10 +9,11 @@ import { readFileSync, readlinkSync } from 'node:fs'
 import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
+import { nodeClock } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
 import { makeDirectory, removeDrafts } from './data-dir.ts'
 import { NodeError } from './errors.ts'
 import type { Settings } from './options.ts'
-import { pause } from './timers.ts'
 
 /** How often the file is written again. */
 const WRITE_INTERVAL_MS = 1000
@@ -104,7 +105,7 @@ export class DataDirLock {
       return false
     }
     await rename(draft, this.#path)
-    await pause(SETTLING_MS, this.#ending.signal)
+    await pause(nodeClock, SETTLING_MS, this.#ending.signal)
     return this.#isOurs()
   }
 
@@ -140,7 +141,7 @@ export class DataDirLock {
     if (holder && isSurelyDead(holder)) return false
     const until = performance.now() + SILENCE_MS
     while (performance.now() < until && !this.#ending.signal.aborted) {
-      await pause(READ_INTERVAL_MS, this.#ending.signal)
+      await pause(nodeClock, READ_INTERVAL_MS, this.#ending.signal)
       const now = await this.#read()
       if (!now) return false
       if (now.text !== found.text || now.writtenAtMs !== found.writtenAtMs) return true
@@ -151,7 +152,7 @@ export class DataDirLock {
   async #keep(): Promise<void> {
     const { signal } = this.#ending
     while (!signal.aborted) {
-      await pause(WRITE_INTERVAL_MS, signal, false)
+      await pause(nodeClock, WRITE_INTERVAL_MS, signal, false)
       if (signal.aborted) return
       try {
         if (await this.#writeAgain()) continue

@@ -6,10 +6,11 @@ import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
 import { makeDirectory, replaceFile } from './data-dir.ts'
 import { messageOf } from './errors.ts'
 import type { Settings } from './options.ts'
-import { pause } from './timers.ts'
 
 /** The largest file of a store that is read. The largest state that is accepted from a peer is smaller. */
 const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
@@ -58,7 +59,7 @@ export class StoreFile {
   async #keep(): Promise<void> {
     const { signal } = this.#closing
     while (!signal.aborted) {
-      await pause(this.#settings.snapshotIntervalMs, signal, false)
+      await pause(nodeClock, this.#settings.snapshotIntervalMs, signal, false)
       if (!signal.aborted) await this.#save()
     }
   }

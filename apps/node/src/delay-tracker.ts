@@ -7,9 +7,9 @@ import { asUnixMs, type HistogramCounts } from '@hearsay/kv'
 import { Histogram } from '@hearsay/kv/internal'
 import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '@hearsay/ring'
 import type { Given, ProblemLogger } from '@hearsay/runtime'
+import { nodeClock } from '@hearsay/runtime'
+import { type Checks, number, pause } from '@hearsay/runtime/internal'
 import type { HearsayNode } from './node.ts'
-import { type Checks, number } from './option-checks.ts'
-import { pause } from './timers.ts'
 
 /** How a member measures. */
 export interface DelayTrackerOptions {
@@ -79,7 +79,7 @@ export class DelayTracker {
   async #publishAll(): Promise<void> {
     const { signal } = this.#closing
     const { beaconIntervalMs } = this.#options
-    await pause(Math.random() * beaconIntervalMs, signal, false)
+    await pause(nodeClock, Math.random() * beaconIntervalMs, signal, false)
     while (!signal.aborted) {
       await this.#publish().catch((error: unknown) => {
         if (!signal.aborted)
@@ -88,7 +88,7 @@ export class DelayTracker {
             code: 'HEARSAY_BEACON_UNPUBLISHED',
           })
       })
-      await pause(beaconIntervalMs, signal, false)
+      await pause(nodeClock, beaconIntervalMs, signal, false)
     }
   }
 

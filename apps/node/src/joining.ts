@@ -1,14 +1,23 @@
 /** Joining a cluster: the options, a first round over the seeds, and further rounds in the background. */
 import { type JoinResult, type Memberlist, nodeSystem, resolveSeed } from '@hearsay/membership'
 import { nameInUse, noAnswer } from '@hearsay/membership/internal'
-import { shown } from '@hearsay/runtime'
+import { nodeClock, shown, unlessAborted } from '@hearsay/runtime'
+import {
+  type Check,
+  type Checks,
+  checkOptions,
+  count,
+  flag,
+  must,
+  number,
+  pause,
+  withTimeout,
+} from '@hearsay/runtime/internal'
 import { defaultPort, parseAddress } from '@hearsay/transport'
 import { messageOf, NodeError } from './errors.ts'
 import type { SeedStatus } from './node.ts'
-import { type Check, type Checks, checkOptions, count, flag, must, number } from './option-checks.ts'
 import type { Settings } from './options.ts'
 import { isSeedSource, SeedList, type SeedSource } from './seeds.ts'
-import { pause, unlessAborted, withTimeout } from './timers.ts'
 
 /** Further rounds after a first one that joined no seed. The pauses are random, and twice as long each time. */
 export interface JoinRetry {
@@ -154,13 +163,13 @@ export class SeedJoiner {
     const found = new Set<string>()
     const { resolver } = nodeSystem()
     const timeoutMs = Math.min(SEED_IPS_TIMEOUT_MS, this.#settings.joinTimeoutMs)
-    await withTimeout(timeoutMs, this.#stopped.signal, async (signal) => {
+    await withTimeout(nodeClock, timeoutMs, this.#stopped.signal, async (signal) => {
       const seeds = (await this.#seeds.ask(signal)).slice(0, MAX_SEEDS_FOR_IPS)
       const lookUp = async (seed: string): Promise<void> => {
         const { addresses } = await resolveSeed(seed, defaultPort, resolver)
         for (const address of addresses) found.add(parseAddress(address)!.ip)
       }
-      await unlessAborted(signal, () => Promise.all(seeds.map(lookUp)))
+      await unlessAborted(Promise.all(seeds.map(lookUp)), signal)
     }).catch(() => {})
     return [...found]
   }
@@ -173,7 +182,7 @@ export class SeedJoiner {
     if (!this.#settings.requireJoin) return
     if (isInUse || reachedCount < this.#settings.joinMinNodes) throw this.#failure()
     if (isAlone(this.#memberlist)) return
-    await pause(NAMESAKE_MS, this.#stopped.signal)
+    await pause(nodeClock, NAMESAKE_MS, this.#stopped.signal)
     const problem = this.#memberlist.problems().find(({ code }) => code === nameInUse.code)
     if (problem) throw new NodeError('NAME_IN_USE', problem.message, { seeds: this.status() })
   }
@@ -231,7 +240,9 @@ export class SeedJoiner {
 
   /** Whether a provider names seeds that were never tried. The membership itself looks after all others. */
   async #hasNewSeeds(): Promise<boolean> {
-    await withTimeout(this.#settings.joinTimeoutMs, this.#stopped.signal, (signal) => this.#seeds.ask(signal))
+    await withTimeout(nodeClock, this.#settings.joinTimeoutMs, this.#stopped.signal, (signal) =>
+      this.#seeds.ask(signal),
+    )
     return this.status().some(({ outcome }) => outcome === 'pending')
   }
 
@@ -242,7 +253,7 @@ export class SeedJoiner {
   }
 
   async #isStoppedAfter(pauseMs: number): Promise<boolean> {
-    await pause(pauseMs, this.#stopped.signal, false)
+    await pause(nodeClock, pauseMs, this.#stopped.signal, false)
     return this.#stopped.signal.aborted
   }
 
@@ -250,7 +261,7 @@ export class SeedJoiner {
   async #round(list = this.#seeds): Promise<number> {
     const { logger, joinTimeoutMs } = this.#settings
     let seeds: readonly string[] = []
-    const result = await withTimeout(joinTimeoutMs, this.#stopped.signal, async (signal) => {
+    const result = await withTimeout(nodeClock, joinTimeoutMs, this.#stopped.signal, async (signal) => {
       seeds = await list.ask(signal)
       return seeds.length > 0 ? await this.#memberlist.join(seeds, { signal }) : undefined
     }).catch((error: unknown) => {

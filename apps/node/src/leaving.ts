@@ -3,15 +3,14 @@ import type { KvStore } from '@hearsay/kv'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { type Ring, RingError } from '@hearsay/ring'
-import { OptionProblems } from '@hearsay/runtime'
+import { nodeClock, OptionProblems } from '@hearsay/runtime'
+import { abortSignal, type Checks, checkOptions, must, pause, withTimeout } from '@hearsay/runtime/internal'
 import { throwIfInvalid } from './errors.ts'
 import { isAlone } from './joining.ts'
 import type { LeaveOptions } from './node.ts'
-import { abortSignal, type Checks, checkOptions, must } from './option-checks.ts'
 import type { Settings } from './options.ts'
 import type { PublishedState } from './published-state.ts'
 import type { SerfMember } from './serf.ts'
-import { pause, withTimeout } from './timers.ts'
 
 /** How long a Serf agent announces that it leaves, before the memberlist does. */
 const SERF_LEAVE_TIMEOUT_MS = 5000
@@ -75,7 +74,7 @@ const GOSSIP_ONLY_MS = 1000
  * it on.
  */
 async function sendChanges(store: KvStore, memberlist: Memberlist, signal: AbortSignal): Promise<void> {
-  if (await withTimeout(GOSSIP_ONLY_MS, signal, (gossipOnly) => store.flushed(gossipOnly))) return
+  if (await withTimeout(nodeClock, GOSSIP_ONLY_MS, signal, (gossipOnly) => store.flushed(gossipOnly))) return
   const others = memberlist.members().filter(({ isSelf, status }) => !isSelf && status === 'alive')
   const names = others.map(({ name }) => name)
   const sent = store.sendTo(names, signal)
@@ -89,7 +88,8 @@ const SHARE_FOR_HOOKS = 0.75
 async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | undefined> {
   try {
     const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
-    if (await limit.allows(withTimeout(timeoutMs, limit.signal, (signal) => ring.leave({ signal })))) return undefined
+    if (await limit.allows(withTimeout(nodeClock, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
+      return undefined
     return new RingError('LEAVE_FAILED', `there was no time to take ${ring.instance.id} out of ${ring.key}`)
   } catch (error) {
     return error as RingError
@@ -137,7 +137,11 @@ export class TimeLimit {
   /** Waits for a step while there is time. False: it was not done by then. Rejects when the step does. */
   allows(step: Promise<unknown>): Promise<boolean> {
     const stopTimer = new AbortController()
-    const timeIsOver = pause(this.atMost(Number.POSITIVE_INFINITY), AbortSignal.any([stopTimer.signal, this.signal]))
+    const timeIsOver = pause(
+      nodeClock,
+      this.atMost(Number.POSITIVE_INFINITY),
+      AbortSignal.any([stopTimer.signal, this.signal]),
+    )
     const outcomes = [step.then(() => true), timeIsOver.then(() => false)]
     return Promise.race(outcomes).finally(() => stopTimer.abort())
   }

@@ -25,9 +25,9 @@ import {
   shown,
   ThrottledLogger,
 } from '@hearsay/runtime'
+import { abortSignal, type Checks, checkOptions, flag, must } from '@hearsay/runtime/internal'
 import type { NodeMessage } from './events.ts'
 import type { Abortable, BroadcastResult, RequestHandler, RequestOptions } from './node.ts'
-import { abortSignal, type Checks, checkOptions, flag, must } from './option-checks.ts'
 
 /** Members that are sent a message for all at the same time. The others follow, so that not all connections are opened at once. */
 const MAX_RECEIVERS_AT_ONCE = 64

@@ -4,7 +4,8 @@ import { isIPv6 } from 'node:net'
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import { type Member, type MemberStatus, nodeSystem, resolveSeed } from '@hearsay/membership'
 import { partitionRingDesc, propagationDelayTracker, RingView, replicaDesc, ringDesc } from '@hearsay/ring'
-import { OptionProblems, whenAborted } from '@hearsay/runtime'
+import { nodeClock, OptionProblems, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { type Checks, checkedLater, checkOptions, withTimeout } from '@hearsay/runtime/internal'
 import { decodeMessage, type SharedState } from '@hearsay/serf'
 import {
   defaultPort,
@@ -30,9 +31,7 @@ import {
 } from '@hearsay/wire'
 import { NodeError, throwIfInvalid } from './errors.ts'
 import type { SeedStatus } from './node.ts'
-import { type Checks, checkedLater, checkOptions } from './option-checks.ts'
 import { checkEncryptionKeys, encryptionOf, type NodeOptions, type TransportSource } from './options.ts'
-import { unlessAborted, withTimeout } from './timers.ts'
 
 /** `udp`: packets by UDP and streams by TCP, as memberlist. `tcp`: everything by TCP, as dskit. */
 type Framing = 'udp' | 'tcp'
@@ -93,7 +92,7 @@ async function observeSeed(seed: string, options: ObserveOptions, signal: AbortS
   let failure = reason
   for (const address of addresses) {
     if (signal.aborted) break
-    const answer = await withTimeout(options.timeoutMs ?? 5000, signal, (timeout) =>
+    const answer = await withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) =>
       askAddress(address, options, timeout),
     )
     if (answer.ok) return Observation.of({ seed, address, transport: answer.transport }, answer.state)
@@ -185,7 +184,7 @@ async function requestState(transport: Transport, question: Question): Promise<S
       stream.write(labelHeader(label))
       stream.write(encodeStreamMessage(request, { compression: 'none', label, encryption }))
     })
-  return unlessAborted(signal, answer).finally(() => stream.destroy())
+  return unlessAborted(answer(), signal).finally(() => stream.destroy())
 }
 
 function answerOf(result: StreamResult, { encryption }: Question, transport: Observation['transport']): Answer {
@@ -233,7 +232,7 @@ async function detectFramings({ address, label, encryption, signal }: Question):
       // Only a connected socket learns that a port is closed.
       socket.connect(port, host, () => socket.send(packet))
     })
-  return withTimeout(PING_TIMEOUT_MS, signal, (timeout) => unlessAborted(timeout, detect))
+  return withTimeout(nodeClock, PING_TIMEOUT_MS, signal, (timeout) => unlessAborted(detect(), timeout))
     .catch((): Framing[] => ['tcp', 'udp'])
     .finally(() => socket.close())
 }

@@ -27,6 +27,19 @@ import {
   type ProblemLogger,
   type Some,
 } from '@hearsay/runtime'
+import {
+  abortSignal,
+  type Check,
+  type Checks,
+  checkedLater,
+  checkOptions,
+  count,
+  flag,
+  group,
+  must,
+  number,
+  pick,
+} from '@hearsay/runtime/internal'
 import { encodeTags, SerfError } from '@hearsay/serf'
 import {
   type BindOptions,
@@ -42,19 +55,6 @@ import { IncarnationFile } from './data-files.ts'
 import { type DelayTrackerOptions, delayTrackerChecks } from './delay-tracker.ts'
 import { throwIfInvalid } from './errors.ts'
 import { type JoinOptions, joinChecks } from './joining.ts'
-import {
-  abortSignal,
-  type Check,
-  type Checks,
-  checkedLater,
-  checkOptions,
-  count,
-  flag,
-  group,
-  must,
-  number,
-  pick,
-} from './option-checks.ts'
 import { tlsOptionProblems } from './transport.ts'
 
 /** A preset: the transport, and all numbers that no option sets. */

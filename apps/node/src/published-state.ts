@@ -4,10 +4,10 @@
  * its next sign of life.
  */
 import { type KvChange, type KvClient, type LastWriterMap, lastWriterMap, type PlainValue, prefixed } from '@hearsay/kv'
-import { droppable, EventStream } from '@hearsay/runtime'
+import { droppable, EventStream, nodeClock } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
 import { NodeError } from './errors.ts'
 import type { HearsayNode } from './node.ts'
-import { pause } from './timers.ts'
 
 /** The keys of the store that hold published state begin with it. */
 export const PUBLISHED_PREFIX = 'hearsay/published/'
@@ -147,7 +147,7 @@ export class PublishedState {
     const { signal } = this.#closing
     this.#isRenewing = true
     while (!signal.aborted) {
-      await pause(TTL_MS / 3, signal, false)
+      await pause(nodeClock, TTL_MS / 3, signal, false)
       if (signal.aborted) return
       for (const [key, value] of this.#own) await this.#write(key, value).catch(() => {})
     }

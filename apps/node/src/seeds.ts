@@ -3,11 +3,10 @@ import { unwatchFile, watchFile } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import type { Resolver } from '@hearsay/membership'
-import { OptionProblems, type ProblemLogger, shown, whenAborted } from '@hearsay/runtime'
+import { OptionProblems, type ProblemLogger, shown, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { checkOptions, number } from '@hearsay/runtime/internal'
 import { messageOf, throwIfInvalid } from './errors.ts'
 import type { SeedStatus } from './node.ts'
-import { checkOptions, number } from './option-checks.ts'
-import { unlessAborted } from './timers.ts'
 
 /** Names seeds. It is asked before every round over the seeds, so that its answer may change while the node runs. */
 export interface SeedProvider {
@@ -134,7 +133,8 @@ export class SeedList {
   async #askOne(source: Source, signal: AbortSignal): Promise<void> {
     const { provider } = source
     try {
-      const seeds = await unlessAborted(signal, async () => provider.seeds({ signal }))
+      signal.throwIfAborted()
+      const seeds = await unlessAborted(Promise.resolve(provider.seeds({ signal })), signal)
       if (!(Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string' && seed !== '')))
         throw new TypeError('it must give a list of strings')
       source.seeds = seeds.slice(0, MAX_PROVIDED_SEEDS)

@@ -6,8 +6,8 @@ import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
 import type { Messaging } from '@hearsay/messaging'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
 import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import { pick } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
-import { pick } from './option-checks.ts'
 import type { Settings } from './options.ts'
 
 /** Left for the members in an encrypted state, of which each has about 150 bytes. */

@@ -1,9 +1,9 @@
 /** The transport of a node. */
 
 import type { OptionProblem } from '@hearsay/runtime'
+import { pick } from '@hearsay/runtime/internal'
 import { type TlsOptions, type Transport, tcpTransport, tlsProblems, udpTcpTransport } from '@hearsay/transport'
 import { CidrList } from '@hearsay/wire'
-import { pick } from './option-checks.ts'
 import type { NodeOptions, Settings } from './options.ts'
 
 /** The transport that the options or the profile name. It opens nothing yet. `seedIps` names the addresses of the seeds. */

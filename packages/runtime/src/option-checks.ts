@@ -1,5 +1,5 @@
 /** How options are checked: by a table with an entry for each, so that none is forgotten and a misspelt one is refused. */
-import { type Given, type OptionProblems, shown } from '@hearsay/runtime'
+import { type Given, type OptionProblems, shown } from './options.ts'
 
 /** Notes what is wrong with the value of one option. */
 export type Check = (problems: OptionProblems, value: unknown, path: string) => unknown

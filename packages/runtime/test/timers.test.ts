@@ -1,5 +1,6 @@
 // Goal: a pause ends at its time or with its signal, and many pauses with one signal are no leak.
 import { expect, it } from 'vitest'
+import { nodeClock } from '../src/driver.ts'
 import { pause } from '../src/timers.ts'
 
 it('pauses end with their signal, however many there are, and without a warning', async () => {
@@ -7,10 +8,10 @@ it('pauses end with their signal, however many there are, and without a warning'
   const note = (warning: Error) => warnings.push(warning)
   process.on('warning', note)
   const stopped = new AbortController()
-  const pauses = Array.from({ length: 20 }, () => pause(60_000, stopped.signal))
-  await pause(1, stopped.signal)
+  const pauses = Array.from({ length: 20 }, () => pause(nodeClock, 60_000, stopped.signal))
+  await pause(nodeClock, 1, stopped.signal)
   stopped.abort()
-  await Promise.all([...pauses, pause(60_000, stopped.signal)])
+  await Promise.all([...pauses, pause(nodeClock, 60_000, stopped.signal)])
   process.off('warning', note)
   expect(warnings).toEqual([])
 })

@@ -1,0 +1,4 @@
+/** Shared by the packages of hearsay. Not a public interface: it may change in any version. */
+export { messageOf } from './logger.ts'
+export * from './option-checks.ts'
+export * from './timers.ts'
