@@ -223,6 +223,9 @@ importers:
 
   apps/node:
     dependencies:
+      '@hearsay/discovery':
+        specifier: workspace:^
+        version: link:../../packages/discovery
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -232,6 +235,9 @@ importers:
       '@hearsay/messaging':
         specifier: workspace:^
         version: link:../../packages/messaging
+      '@hearsay/persistence':
+        specifier: workspace:^
+        version: link:../../packages/persistence
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../packages/ring
@@ -419,6 +425,21 @@ importers:
         specifier: 'catalog:'
         version: 1.65.1
 
+  packages/discovery:
+    dependencies:
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../membership
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      '@hearsay/transport':
+        specifier: workspace:^
+        version: link:../transport
+      '@hearsay/wire':
+        specifier: workspace:^
+        version: link:../wire
+
   packages/encoding:
     devDependencies:
       snappyjs:
@@ -477,6 +498,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../encoding
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../membership
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../runtime
@@ -486,6 +510,21 @@ importers:
       '@hearsay/wire':
         specifier: workspace:^
         version: link:../wire
+
+  packages/persistence:
+    dependencies:
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../membership
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../ring
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
 
   packages/ring:
     dependencies:
@@ -510,6 +549,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../encoding
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../membership
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../runtime

@@ -1,7 +1,9 @@
 /** A node: transport, membership, store and rings, composed. */
 
-import { randomUUID } from 'node:crypto'
+import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
+import { CountingResolver } from '@hearsay/discovery/internal'
 import type { KvStore, PlainValue } from '@hearsay/kv'
+import { Histogram, isStorePair, PublishedState } from '@hearsay/kv/internal'
 import {
   type JoinResult,
   type Member,
@@ -13,20 +15,21 @@ import {
   type SpreadResult,
   type ZoneRouting,
 } from '@hearsay/membership'
+import { startedAtMs } from '@hearsay/membership/internal'
+import { Messages, nameOf } from '@hearsay/messaging/internal'
+import { DataDir } from '@hearsay/persistence'
+import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
-import { dskitCodecIds } from '@hearsay/ring/internal'
-import { nodeClock, shown } from '@hearsay/runtime'
+import { DeadMembers, DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
+import { shown } from '@hearsay/runtime'
+import { messageOf, pick, TimeLimit, uuid } from '@hearsay/runtime/internal'
+import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
-import { DataDirLock } from './data-dir-lock.ts'
-import { StoreFile } from './data-files.ts'
-import { DeadMembers } from './dead-members.ts'
-import { DelayTracker } from './delay-tracker.ts'
-import { messageOf, NodeError } from './errors.ts'
+import { dataCodec } from './data-codec.ts'
+import { NodeError } from './errors.ts'
 import { diagnostics, type NodeEvents, NodeListeners, type NodeMessage } from './events.ts'
-import { SeedJoiner } from './joining.ts'
-import { checkLeaveOptions, leaveCluster, TimeLimit } from './leaving.ts'
-import { Messages, nameOf } from './messages.ts'
+import { checkLeaveOptions, leaveCluster } from './leaving.ts'
 import type {
   Abortable,
   BroadcastResult,
@@ -39,6 +42,7 @@ import type {
   SeedStatus,
 } from './node.ts'
 import {
+  type HostSystem,
   memberlistOptions,
   type NodeOptions,
   otherProgram,
@@ -47,11 +51,8 @@ import {
   withZone,
   zoneRouting,
 } from './options.ts'
-import { PUBLISHED_PREFIX, PublishedState } from './published-state.ts'
 import { Rings } from './rings.ts'
-import { CountingResolver } from './seeds.ts'
-import { SerfMember } from './serf.ts'
-import { createStore, isStorePair, storeDelegate, storePeers } from './store.ts'
+import { createStore, storeDelegate, storePeers } from './store.ts'
 import { createTransport } from './transport.ts'
 
 /**
@@ -91,6 +92,8 @@ async function startNode(options: NodeOptions): Promise<HearsayNode> {
 const aborted = (signal: AbortSignal): NodeError =>
   new NodeError('ABORTED', 'the start was aborted', { cause: signal.reason })
 
+const joinError = ({ code, message, seeds }: JoinFailure): NodeError => new NodeError(code, message, { seeds })
+
 /** Without types, a forgotten `await` would end in "node.members is not a function". */
 function explainMissingAwait(node: Promise<HearsayNode>): Promise<HearsayNode> {
   const get = (): never => {
@@ -103,7 +106,7 @@ function explainMissingAwait(node: Promise<HearsayNode>): Promise<HearsayNode> {
 
 class ClusterNode implements HearsayNode {
   readonly name: string
-  readonly bootId = randomUUID()
+  readonly bootId: string
   readonly kv: KvStore
   readonly serf: SerfMember | undefined
   readonly #settings: Settings
@@ -112,8 +115,8 @@ class ClusterNode implements HearsayNode {
   readonly #messages: Messages
   readonly #resolver: CountingResolver
   readonly #seeds: SeedJoiner
-  readonly #storeFile: StoreFile | undefined
-  readonly #dataDir: DataDirLock | undefined
+  readonly #system: HostSystem
+  readonly #dataDir: DataDir | undefined
   readonly #published: PublishedState
   readonly #delays: DelayTracker | undefined
   readonly #routing: ZoneRouting | undefined
@@ -124,71 +127,90 @@ class ClusterNode implements HearsayNode {
   #closing: Promise<void> | undefined
 
   constructor(settings: Settings) {
-    const { name, logger, dataDir: directory, propagationDelayTracker } = settings
+    const { name, logger, dataDir: path, snapshotIntervalMs, propagationDelayTracker, system = nodeSystem() } = settings
     this.name = name
+    this.bootId = uuid(system)
+    this.#system = system
     this.#settings = settings
     this.#transport = createTransport(settings, () => this.#seeds.ips())
     this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, (codecId) => this.sends(codecId))
     this.#routing = zoneRouting(settings)
-    const system = nodeSystem()
+    if (path !== undefined)
+      this.#dataDir = new DataDir({
+        path,
+        name,
+        store: this.kv,
+        snapshotIntervalMs,
+        logger,
+        system: { ...realHost, ...system },
+      })
     const seedOf = (host: string) => this.seeds().find(({ seed }) => seed.includes(host))?.seed
     this.#resolver = new CountingResolver(system.resolver, seedOf)
     this.#memberlist = new Memberlist({
       ...memberlistOptions(settings, this.#transport, this.#routing),
       system: { ...system, resolver: this.#resolver },
+      ...(this.#dataDir && pick(this.#dataDir, 'incarnationStore')),
     })
     const store = this.kv.delegate()
     this.#messages = new Messages(this.#memberlist, {
       payloadError: (payload) => this.#payloadError(payload),
       onStore: store.onPeerMessage,
       logger,
+      codec: dataCodec,
+      system: settings.system,
     })
     if (settings.kvTraffic) {
-      const peers = storePeers(this.#memberlist, this.#messages.messaging, logger)
+      const peers = storePeers(this.#memberlist, this.#messages.messaging, settings)
       this.#memberlist.use(storeDelegate(store, peers, otherProgram(settings) === undefined))
       this.#memberlist.on('member', ({ type }) => {
         if (type === 'join' || type === 'fail' || type === 'leave') store.peersChanged()
       })
     }
-    if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings)
+    if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
     this.#listeners = new NodeListeners(this.#memberlist, ({ payload }) => settings.kvTraffic && isStorePair(payload))
-    const deadMembers = new DeadMembers()
-    this.#rings = new Rings(this, this.#memberlist, settings, deadMembers)
-    this.#published = new PublishedState(this, settings.allowForeignCodecs)
+    const deadMembers = new DeadMembers((incarnation) => startedAtMs(incarnation) !== undefined)
+    this.#rings = new Rings(this, this.#memberlist, settings, deadMembers, this.#dataDir)
+    this.#published = new PublishedState(this, system)
     this.#memberlist.on('member', (event) => {
       deadMembers.memberChanged(event)
       this.#published.memberChanged()
       diagnostics['hearsay:member'].publish({ node: this, event })
     })
     this.kv.on('change', (change) => {
-      if (change.key.startsWith(PUBLISHED_PREFIX)) this.#published.storeChanged(change)
+      this.#published.storeChanged(change)
       diagnostics['hearsay:kv'].publish({ node: this, change })
     })
-    if (propagationDelayTracker) this.#delays = new DelayTracker(this, propagationDelayTracker, logger)
-    if (directory !== undefined) {
-      const storeFile = new StoreFile(directory, this.kv, settings)
-      this.#storeFile = storeFile
-      this.#dataDir = new DataDirLock(directory, settings, () => storeFile.abandon())
-    }
-    this.#seeds = new SeedJoiner(settings, this.#memberlist, (status) =>
-      diagnostics['hearsay:seed'].publish({ node: this, status }),
-    )
+    if (propagationDelayTracker)
+      this.#delays = new DelayTracker(
+        { name, kv: this.kv, delays: new Histogram() },
+        propagationDelayTracker,
+        logger,
+        system,
+      )
+    this.#seeds = new SeedJoiner(this.#memberlist, {
+      ...settings,
+      onOutcome: (status) => diagnostics['hearsay:seed'].publish({ node: this, status }),
+      onFailure: (failure) => settings.onJoinFailed?.(joinError(failure)),
+    })
   }
 
   /** Listens, tries each seed once, and keeps trying in the background. */
   async start(): Promise<void> {
-    await this.#dataDir?.take().catch((error: unknown) => {
-      throw error instanceof NodeError ? error : this.#dataDirError(error)
-    })
-    await this.#storeFile?.open().catch((error: unknown) => {
+    const opened = await this.#dataDir?.open().catch((error: unknown) => {
       throw this.#dataDirError(error)
     })
+    if (opened?.ok === false)
+      throw new NodeError(
+        'DATA_DIR_IN_USE',
+        `dataDir ${this.#settings.dataDir} is used by ${opened.holder}; give each node its own`,
+      )
     this.#messages.messaging.hold()
     await this.#memberlist.start().catch((error: unknown) => {
       const isOfFile = error instanceof MemberlistError && error.code === 'INCARNATION_STORE'
       throw isOfFile ? this.#dataDirError(error.cause) : error
     })
-    await this.#seeds.joinFirst()
+    const failure = await this.#seeds.joinFirst()
+    if (failure) throw joinError(failure)
     if (this.#routing) this.#routing.hasJoined = true
     // The state of the seeds is merged in slices. After a join, the application finds all of it.
     await this.kv.idle()
@@ -198,7 +220,7 @@ class ClusterNode implements HearsayNode {
     this.#seeds.start()
     diagnostics['hearsay:start'].publish({ node: this })
     // After this turn, in which the application adds its listeners and handlers.
-    nodeClock.afterIo(() => this.#messages.messaging.release())
+    this.#system.afterIo(() => this.#messages.messaging.release())
   }
 
   get address(): string {
@@ -247,7 +269,9 @@ class ClusterNode implements HearsayNode {
   }
 
   publish(key: string, value: PlainValue): Promise<void> {
-    return this.#published.publish(key, value)
+    if (this.#settings.allowForeignCodecs) return this.#published.publish(key, value)
+    const message = 'this profile sends dskit’s values only, unless allowForeignCodecs is set'
+    return Promise.reject(new NodeError('CODEC_NOT_SENT', message))
   }
 
   unpublish(key: string): Promise<void> {
@@ -284,7 +308,7 @@ class ClusterNode implements HearsayNode {
       )
     const problem = this.#payloadError(body)
     if (problem) throw problem
-    this.#memberlist.broadcast(options.key ?? randomUUID(), body)
+    this.#memberlist.broadcast(options.key ?? uuid(this.#system), body)
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
@@ -382,7 +406,7 @@ class ClusterNode implements HearsayNode {
     }
     let ringError: unknown
     try {
-      ringError = await leaveCluster(parts, this.#settings, new TimeLimit(timeoutMs, signal))
+      ringError = await leaveCluster(parts, this.#settings, new TimeLimit(this.#system, timeoutMs, signal))
     } catch (error) {
       // `close` was called in the meantime: the application does not want to wait.
       if (!this.#closing) throw error
@@ -398,10 +422,9 @@ class ClusterNode implements HearsayNode {
     this.#delays?.close()
     for (const ring of this.#rings.all()) await ring.close()
     await this.kv.close()
-    await this.#storeFile?.close()
     this.#messages.messaging.close()
     await this.#memberlist.close()
-    await this.#dataDir?.release()
+    await this.#dataDir?.close()
     this.#listeners.close()
     diagnostics['hearsay:close'].publish({ node: this })
   }

@@ -75,6 +75,3 @@ export function throwIfInvalid(problems: readonly OptionProblem[]): void {
   const list = problems.map(({ path, message }) => `${path}: ${message}`).join('; ')
   throw new NodeError('CONFIG_INVALID', `invalid options: ${list}`, { problems })
 }
-
-/** What an error says, for a log line or another message. */
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

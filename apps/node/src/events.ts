@@ -3,18 +3,12 @@ import { channel } from 'node:diagnostics_channel'
 import type { KvChange } from '@hearsay/kv'
 import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
 import { demandListener } from '@hearsay/membership/internal'
+import type { NodeMessage } from '@hearsay/messaging/internal'
 import { EventStream, Fifo } from '@hearsay/runtime'
 import { NodeError } from './errors.ts'
 import type { HearsayNode, SeedStatus } from './node.ts'
 
-/** A message of another member. */
-export interface NodeMessage extends Message {
-  /**
-   * The bytes or the plain data that the member sent. Bytes may be a part of a larger buffer, as those of Node's sockets are; those of `payload`
-   * are not, and take longer to make.
-   */
-  readonly data: unknown
-}
+export type { NodeMessage }
 
 /** The events of a node, by name. */
 export interface NodeEvents {

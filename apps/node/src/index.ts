@@ -1,3 +1,5 @@
+export { type JoinRetry, MAX_PROVIDED_SEEDS, type SeedProvider, type SeedSource } from '@hearsay/discovery'
+export type { NameLookupMetrics } from '@hearsay/discovery/internal'
 export {
   type AnyValueType,
   type CasOptions,
@@ -91,6 +93,7 @@ export {
   TenantShard,
   type TokenGenerator,
 } from '@hearsay/ring'
+export type { DelayMetrics, DelayTrackerOptions } from '@hearsay/ring/internal'
 export type { OptionProblem as ConfigProblem } from '@hearsay/runtime'
 export {
   decodeTags,
@@ -101,6 +104,7 @@ export {
   type Tags,
   type UserEvent,
 } from '@hearsay/serf'
+export type { SerfListeners, SerfNode } from '@hearsay/serf/internal'
 export {
   ipProblem,
   type MemoryNetwork,
@@ -116,10 +120,8 @@ export {
 } from '@hearsay/transport'
 export { cidrProblem, KEY_LENGTHS_BYTES, Keyring, KeyringError, keyFingerprint, MAX_KEYS } from '@hearsay/wire'
 export { createNode } from './create-node.ts'
-export type { DelayMetrics, DelayTrackerOptions } from './delay-tracker.ts'
 export { NodeError, type NodeErrorCode } from './errors.ts'
 export { type Diagnostics, MAX_WAITING_MESSAGES, type NodeEvents, type NodeMessage } from './events.ts'
-export type { JoinOptions, JoinRetry } from './joining.ts'
 export type {
   BroadcastResult,
   HearsayNode,
@@ -133,14 +135,14 @@ export type {
   SeedStatus,
 } from './node.ts'
 export { Observation, type ObserveOptions, observe } from './observe.ts'
-export { type NodeOptions, type Profile, profiles, type TransportSource, type TuningOverrides } from './options.ts'
 export {
-  MAX_PROVIDED_SEEDS,
-  type NameLookupMetrics,
-  type SeedFileOptions,
-  type SeedProvider,
-  type SeedSource,
-  seedFile,
-} from './seeds.ts'
-export type { SerfListeners, SerfNode } from './serf.ts'
+  type HostSystem,
+  type JoinOptions,
+  type NodeOptions,
+  type Profile,
+  profiles,
+  type TransportSource,
+  type TuningOverrides,
+} from './options.ts'
+export { type SeedFileOptions, seedFile } from './seed-file.ts'
 export { tlsOptionProblems } from './transport.ts'

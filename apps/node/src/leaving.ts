@@ -1,16 +1,16 @@
 /** Leaving a cluster: the rings, then what was not sent or answered yet, then the cluster. Each has a time limit, and all have one. */
+import { isAlone } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
+import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
 import { type Ring, RingError } from '@hearsay/ring'
-import { nodeClock, OptionProblems } from '@hearsay/runtime'
-import { abortSignal, type Checks, checkOptions, must, pause, withTimeout } from '@hearsay/runtime/internal'
+import { OptionProblems } from '@hearsay/runtime'
+import { abortSignal, type Checks, checkOptions, must, TimeLimit, withTimeout } from '@hearsay/runtime/internal'
+import type { SerfMember } from '@hearsay/serf/internal'
 import { throwIfInvalid } from './errors.ts'
-import { isAlone } from './joining.ts'
 import type { LeaveOptions } from './node.ts'
 import type { Settings } from './options.ts'
-import type { PublishedState } from './published-state.ts'
-import type { SerfMember } from './serf.ts'
 
 /** How long a Serf agent announces that it leaves, before the memberlist does. */
 const SERF_LEAVE_TIMEOUT_MS = 5000
@@ -52,34 +52,24 @@ export async function leaveCluster(
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
   const flushMs = limit.atMost(flushTimeoutMs || Number.POSITIVE_INFINITY)
+  const others = (): string[] =>
+    memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
   const finish = (signal: AbortSignal): Promise<unknown> =>
-    Promise.all([sendChanges(store, memberlist, signal), messaging.idle(signal)])
-  await limit.allows(whileOthersListen(memberlist, flushMs, finish))
+    Promise.all([flushBeforeLeaving(store, others, limit.timers, signal), messaging.idle(signal)])
+  await limit.allows(whileOthersListen(memberlist, new TimeLimit(limit.timers, flushMs), finish))
   const failure = failures.find((each) => each !== undefined)
   if (isNameInUse) return failure
   // To an agent, a member that leaves without announcing it has failed.
   if (serf)
-    await limit.allows(whileOthersListen(memberlist, limit.atMost(SERF_LEAVE_TIMEOUT_MS), () => serf.announceLeave()))
+    await limit.allows(
+      whileOthersListen(memberlist, new TimeLimit(limit.timers, limit.atMost(SERF_LEAVE_TIMEOUT_MS)), () =>
+        serf.announceLeave(),
+      ),
+    )
   const timeoutMs = limit.atMost(goodbyeTimeoutMs)
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
   return failure
-}
-
-/** How long gossip alone may take to send the last changes. In a second these are some hundreds. */
-const GOSSIP_ONLY_MS = 1000
-
-/**
- * Sends local changes that were not sent yet. When they are many, or one is too large for gossip, some members get the whole store, and pass
- * it on.
- */
-async function sendChanges(store: KvStore, memberlist: Memberlist, signal: AbortSignal): Promise<void> {
-  if (await withTimeout(nodeClock, GOSSIP_ONLY_MS, signal, (gossipOnly) => store.flushed(gossipOnly))) return
-  const others = memberlist.members().filter(({ isSelf, status }) => !isSelf && status === 'alive')
-  const names = others.map(({ name }) => name)
-  const sent = store.sendTo(names, signal)
-  // A member that does not answer holds up nobody when gossip was enough.
-  await Promise.race([sent, store.flushed(signal).then((isComplete) => (isComplete ? undefined : sent))])
 }
 
 /** The share of the time for what an application does before it gives up its keys. The rest is for telling the others. */
@@ -88,7 +78,7 @@ const SHARE_FOR_HOOKS = 0.75
 async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | undefined> {
   try {
     const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
-    if (await limit.allows(withTimeout(nodeClock, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
+    if (await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
       return undefined
     return new RingError('LEAVE_FAILED', `there was no time to take ${ring.instance.id} out of ${ring.key}`)
   } catch (error) {
@@ -99,7 +89,7 @@ async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | unde
 /** Waits until the work is done, no other member is left, the memberlist closes, or the time is over. */
 async function whileOthersListen(
   memberlist: Memberlist,
-  timeoutMs: number,
+  limit: TimeLimit,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
   const stop = new AbortController()
@@ -111,38 +101,9 @@ async function whileOthersListen(
   memberlist.on('member', checkMembers)
   try {
     checkMembers()
-    await new TimeLimit(timeoutMs).allows(Promise.race([work(stop.signal), stopped]))
+    await limit.allows(Promise.race([work(stop.signal), stopped]))
   } finally {
     memberlist.off('member', checkMembers)
     stop.abort()
-  }
-}
-
-/** A time limit for several steps, one after the other. */
-export class TimeLimit {
-  readonly #until: number
-  readonly signal: AbortSignal
-
-  /** Begins now. `Infinity` is no limit. When `signal` aborts, the time is over. */
-  constructor(timeoutMs: number, signal: AbortSignal = new AbortController().signal) {
-    this.#until = performance.now() + timeoutMs
-    this.signal = signal
-  }
-
-  /** The time for a step that has a limit of its own. */
-  atMost(timeoutMs: number): number {
-    return this.signal.aborted ? 0 : Math.min(timeoutMs, Math.max(0, this.#until - performance.now()))
-  }
-
-  /** Waits for a step while there is time. False: it was not done by then. Rejects when the step does. */
-  allows(step: Promise<unknown>): Promise<boolean> {
-    const stopTimer = new AbortController()
-    const timeIsOver = pause(
-      nodeClock,
-      this.atMost(Number.POSITIVE_INFINITY),
-      AbortSignal.any([stopTimer.signal, this.signal]),
-    )
-    const outcomes = [step.then(() => true), timeIsOver.then(() => false)]
-    return Promise.race(outcomes).finally(() => stopTimer.abort())
   }
 }

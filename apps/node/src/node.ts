@@ -1,4 +1,7 @@
 /** The node that `createNode` returns. */
+
+import type { SeedStatus } from '@hearsay/discovery'
+import type { NameLookupMetrics } from '@hearsay/discovery/internal'
 import type { KvMetrics, KvStore, PlainValue } from '@hearsay/kv'
 import type {
   JoinResult,
@@ -10,26 +13,22 @@ import type {
   ZoneRoutingMetrics,
 } from '@hearsay/membership'
 import type { MessagingMetrics } from '@hearsay/messaging'
+import type {
+  Abortable,
+  BroadcastResult,
+  RequestContext,
+  RequestHandler,
+  RequestOptions,
+} from '@hearsay/messaging/internal'
 import type { RingOptions as FullRingOptions, PartitionRing, Ring } from '@hearsay/ring'
+import type { DelayMetrics } from '@hearsay/ring/internal'
+import type { SerfNode } from '@hearsay/serf/internal'
 import type { TransportStats } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
-import type { DelayMetrics } from './delay-tracker.ts'
 import type { NodeEvents, NodeMessage } from './events.ts'
-import type { NameLookupMetrics } from './seeds.ts'
-import type { SerfNode } from './serf.ts'
 
 export type { RingInstanceOptions } from '@hearsay/ring'
-
-/** The last outcome of joining a seed. */
-export interface SeedStatus {
-  readonly seed: string
-  /** `pending` until it was tried once. */
-  readonly outcome: 'pending' | 'joined' | 'failed'
-  /** Why it failed, in one sentence. */
-  readonly reason?: string
-  /** `NAME_IN_USE`: another living member has this node's name. */
-  readonly code?: 'NAME_IN_USE'
-}
+export type { Abortable, BroadcastResult, RequestContext, RequestHandler, RequestOptions, SeedStatus }
 
 /** Counters of every layer. */
 export interface NodeMetrics {
@@ -71,34 +70,6 @@ export interface LeaveOptions {
   readonly timeoutMs?: number | undefined
   /** When it aborts, unfinished steps are given up, and the node leaves and closes at once. */
   readonly signal?: AbortSignal | undefined
-}
-
-export interface Abortable {
-  /** Ends the call when it aborts. */
-  readonly signal?: AbortSignal | undefined
-}
-
-/** Who got a message for all members. */
-export interface BroadcastResult {
-  readonly reached: readonly string[]
-  /** Members that did not confirm it. They may have it all the same. */
-  readonly missed: readonly string[]
-}
-
-/** What a handler learns beside the body of a request. */
-export interface RequestContext {
-  /** The member that asks. */
-  readonly from: string
-  /** Aborts when the answer is no longer wanted: the request was called off or timed out, or its member is gone. */
-  readonly signal: AbortSignal
-}
-
-/** Answers requests. What it throws comes back to the caller as an error. */
-export type RequestHandler<Asked = unknown> = (body: Asked, context: RequestContext) => unknown
-
-export interface RequestOptions extends Abortable {
-  /** How long to wait for the answer. Default 30 s; `Infinity` waits as long as the member lives. */
-  readonly timeoutMs?: number | undefined
 }
 
 /** A member of a cluster, with its view of the other members, its store and its rings. */

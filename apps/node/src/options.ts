@@ -1,7 +1,8 @@
 /** The options of `createNode`: their defaults, the profiles, what is wrong with them, and what the memberlist of a node gets of them. */
-import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
-import type { AnyValueType, KvStoreOptions } from '@hearsay/kv'
+import type { SeedOptions } from '@hearsay/discovery'
+import { seedChecks, seedDefaults } from '@hearsay/discovery/internal'
+import type { AnyValueType, KvStoreOptions, KvSystem } from '@hearsay/kv'
 import { valueTypeProblems } from '@hearsay/kv/internal'
 import {
   encodeZoneMeta,
@@ -13,11 +14,15 @@ import {
   MemberlistConfigError,
   type MemberlistOptions,
   mimir,
+  type NodeSystem,
+  nodeSystem,
   type Tuning,
   wan,
   ZoneRole,
   ZoneRouting,
 } from '@hearsay/membership'
+import type { PersistenceSystem } from '@hearsay/persistence'
+import { type DelayTrackerOptions, delayTrackerChecks } from '@hearsay/ring/internal'
 import {
   type Given,
   given,
@@ -36,6 +41,7 @@ import {
   count,
   flag,
   group,
+  hexDigits,
   must,
   number,
   pick,
@@ -51,10 +57,7 @@ import {
   type Transport,
 } from '@hearsay/transport'
 import { type Encryption, KEY_LENGTHS_BYTES, Keyring, MAX_KEYS } from '@hearsay/wire'
-import { IncarnationFile } from './data-files.ts'
-import { type DelayTrackerOptions, delayTrackerChecks } from './delay-tracker.ts'
-import { throwIfInvalid } from './errors.ts'
-import { type JoinOptions, joinChecks } from './joining.ts'
+import { type NodeError, throwIfInvalid } from './errors.ts'
 import { tlsOptionProblems } from './transport.ts'
 
 /** A preset: the transport, and all numbers that no option sets. */
@@ -67,6 +70,18 @@ export interface TransportSource {
 
 /** Single numbers that replace those of the profile. Times in milliseconds. */
 export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
+
+/** Options of `createNode` about joining. */
+export interface JoinOptions extends SeedOptions {
+  /**
+   * Called once when `joinRetry.maxRetries` rounds have joined no seed, with a `NodeError` `JOIN_FAILED`. The node keeps running and keeps
+   * trying every `rejoinIntervalMs`. Default: only the log has it.
+   */
+  readonly onJoinFailed?: ((error: NodeError) => void) | undefined
+}
+
+/** The clock, timers, random numbers and name resolution of a node, and the disk and processes for its `dataDir`. */
+export type HostSystem = NodeSystem & Partial<Pick<PersistenceSystem, 'disk' | 'processes'>>
 
 /** Options of {@link createNode}. */
 export interface NodeOptions
@@ -154,6 +169,8 @@ export interface NodeOptions
   readonly flushTimeoutMs?: number | undefined
   /** How long `leave` waits until others know that this member leaves, in milliseconds. Default 20 000. */
   readonly goodbyeTimeoutMs?: number | undefined
+  /** Clock, timers, random numbers, name resolution and disk, as `@hearsay/simulator` provides them. Default: those of Node.js. */
+  readonly system?: HostSystem | undefined
 }
 
 /** What a profile sets unless an option says otherwise. */
@@ -214,17 +231,19 @@ export const profiles: Readonly<Record<Profile, ProfileSettings>> = {
 
 /** Defaults that are the same under every profile. */
 const defaults = {
-  join: [],
-  joinTimeoutMs: 10_000,
-  joinMinNodes: 1,
-  rejoinIntervalMs: 10_000,
-  rejoinEveryMs: 0,
+  ...seedDefaults,
   gossipVerifyIncoming: true,
   gossipVerifyOutgoing: true,
   snapshotIntervalMs: 5000,
   flushTimeoutMs: 10_000,
   goodbyeTimeoutMs: 20_000,
 } satisfies NodeOptions
+
+/** The option `system` as the store and rings take it: they give wall-clock time a type of its own. */
+export const withUnixTime = ({
+  system,
+}: Pick<NodeOptions, 'system'>): (Omit<HostSystem, 'wallNow'> & KvSystem) | undefined =>
+  system as (Omit<HostSystem, 'wallNow'> & KvSystem) | undefined
 
 /** The options of a node with the defaults filled in. `kvTraffic` is false where the profile does not allow it. */
 export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemLogger } & Required<
@@ -263,11 +282,15 @@ const ipAddress: Check = (problems, value, path) => {
   const problem = value === '' ? undefined : ipProblem(String(value))
   problems.require(problem === undefined, path, problem ?? '')
 }
+const isSystem = (value: unknown): value is HostSystem =>
+  ['now', 'wallNow', 'random', 'arm', 'afterIo'].every((name) => typeof Object(value)[name] === 'function')
 const milliseconds = number(0)
 const port = count(0, 65_535)
 
 const checks: Checks<NodeOptions> = {
-  ...joinChecks,
+  ...seedChecks,
+  onJoinFailed: (problems, value, path) => problems.callable(value, path, 'a function'),
+  system: must('a system of @hearsay/simulator, or one like it', isSystem),
   name: checkedLater,
   signal: abortSignal,
   profile: (problems, value, path) => problems.choice(value, path, Object.keys(profiles)),
@@ -342,7 +365,7 @@ export function resolveOptions(options: NodeOptions): Settings {
     ...defaults,
     ...usual,
     // As dskit names its members.
-    name: `${namePrefix}${hostname()}-${randomBytes(4).toString('hex')}`,
+    name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
     profile,
     logger: loggerOf(given.logger),
@@ -383,7 +406,7 @@ const BRIDGE_PUSH_PULL_NODES = 2
 
 /** Options for the `Memberlist` of a node. */
 export function memberlistOptions(settings: Settings, transport: Transport, routing?: ZoneRouting): MemberlistOptions {
-  const { dataDir, logger, tuning, zoneAwareRouting } = settings
+  const { tuning, zoneAwareRouting } = settings
   const isBridge = zoneAwareRouting?.role === 'bridge'
   const meta = otherProgram(settings) === 'serf' ? encodeTags(settings.tags ?? {}) : withZone(settings, settings.meta)
   return {
@@ -410,7 +433,6 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
     // A free port that the system chose is not that of the others.
     ...(typeof settings.transport === 'string' && settings.bindPort === 0 && { seedPort: defaultPort }),
     ...(routing && { routing }),
-    ...(dataDir !== undefined && { incarnationStore: new IncarnationFile(dataDir, logger) }),
   }
 }
 

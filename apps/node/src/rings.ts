@@ -1,12 +1,12 @@
 /** The hash rings of a node. */
-import { createHash } from 'node:crypto'
-import { join } from 'node:path'
-import type { Member, Memberlist } from '@hearsay/membership'
-import { type DeathWatch, type RingOptions as FullRingOptions, type InstanceView, Ring } from '@hearsay/ring'
+import type { Memberlist } from '@hearsay/membership'
+import type { DataDir } from '@hearsay/persistence'
+import { TokensFile } from '@hearsay/persistence/internal'
+import { type DeathWatch, type RingOptions as FullRingOptions, Ring } from '@hearsay/ring'
+import { memberOfInstance } from '@hearsay/ring/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
-import { TokensFile } from './data-files.ts'
 import type { HearsayNode, RingOptions } from './node.ts'
-import type { Settings } from './options.ts'
+import { type Settings, withUnixTime } from './options.ts'
 
 /** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
 const FORGET_AFTER_TIMEOUTS = 10
@@ -17,6 +17,7 @@ export class Rings {
   readonly #memberlist: Pick<Memberlist, 'member' | 'members'>
   readonly #settings: Settings
   readonly #deadMembers: DeathWatch
+  readonly #dataDir: DataDir | undefined
   /** By key and options. */
   readonly #rings = new Map<string, Ring>()
   /** The newest ring of each key. */
@@ -27,7 +28,9 @@ export class Rings {
     memberlist: Pick<Memberlist, 'member' | 'members'>,
     settings: Settings,
     deadMembers: DeathWatch,
+    dataDir: DataDir | undefined,
   ) {
+    this.#dataDir = dataDir
     this.#node = node
     this.#memberlist = memberlist
     this.#settings = settings
@@ -52,16 +55,6 @@ export class Rings {
     return [...this.#rings.values()]
   }
 
-  /** Instances have the name of their member, unless they were given another one. Then the address tells, or the host if it has one member. */
-  #memberOf({ id, address }: InstanceView): string {
-    if (isLive(this.#memberlist.member(id))) return id
-    const live = this.#memberlist.members().filter(isLive)
-    const onHost = live.filter((member) => hostOf(member.address) === hostOf(address))
-    return (
-      (live.find((member) => member.address === address) ?? (onHost.length === 1 ? onHost[0] : undefined))?.name ?? id
-    )
-  }
-
   #usual(key: string): Ring | undefined {
     const latest = this.#latest.get(key)
     if (latest === undefined || latest.isJoined) return latest
@@ -70,7 +63,7 @@ export class Rings {
 
   #fullOptions(key: string, options: RingOptions): FullRingOptions {
     const { name, address: nodeAddress, kv } = this.#node
-    const { logger, dataDir, profile } = this.#settings
+    const { logger, system, profile } = this.#settings
     const { instanceId = name, address = nodeAddress, zone = '', tokensFile, ...rest } = options
     // Clients would connect to their own host.
     if (isWildcard(parseAddress(address)?.ip ?? address))
@@ -83,7 +76,10 @@ export class Rings {
           code: 'HEARSAY_RING_ADDRESS_WILDCARD',
         },
       )
-    const path = tokensFile ?? (dataDir && join(dataDir, 'tokens', fileName(key), `${fileName(instanceId)}.json`))
+    const tokenStore =
+      tokensFile === undefined
+        ? this.#dataDir?.tokenStore(key, instanceId)
+        : new TokensFile(tokensFile, instanceId, logger, system?.disk)
     const { heartbeatTimeoutMs = 60_000 } = options
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     return {
@@ -92,24 +88,12 @@ export class Rings {
       key,
       store: kv,
       deaths: this.#deadMembers,
-      ask: (instance, request, body, time) => this.#node.request(this.#memberOf(instance), request, body, time),
+      ask: (instance, request, body, time) =>
+        this.#node.request(memberOfInstance(instance, this.#memberlist), request, body, time),
       instance: { id: instanceId, address, zone },
-      ...(path !== undefined && { tokenStore: new TokensFile(path, instanceId, logger) }),
+      ...(tokenStore && { tokenStore }),
+      system: withUnixTime(this.#settings),
       ...(logger && { logger }),
     }
   }
-}
-
-const isLive = (member: Member | undefined): boolean => member?.status === 'alive' || member?.status === 'suspect'
-const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
-
-/** Characters that some systems do not allow in a name: dots at either end, and the star, which URIs keep. */
-const FORBIDDEN = /^\.+|\.+$|\*/g
-const percentEncode = (text: string): string =>
-  text.replace(/./g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
-
-/** A string as the name of a file: readable where that is possible, a hash where it would be too long. */
-function fileName(text: string): string {
-  const name = encodeURIComponent(Buffer.from(text).toString()).replace(FORBIDDEN, percentEncode)
-  return name.length <= 150 ? name : createHash('sha256').update(text).digest('hex')
 }

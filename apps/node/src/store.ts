@@ -1,14 +1,14 @@
 /** The key-value store of a node. */
 import { type KvDelegate, type KvPeers, KvStore } from '@hearsay/kv'
-import { decodePair } from '@hearsay/kv/internal'
+import { isStorePair } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
 import type { Messaging } from '@hearsay/messaging'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
-import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import { nodeClock, ThrottledLogger } from '@hearsay/runtime'
 import { pick } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
-import type { Settings } from './options.ts'
+import { type Settings, withUnixTime } from './options.ts'
 
 /** Left for the members in an encrypted state, of which each has about 150 bytes. */
 const MEMBERS_BYTES = 1024 * 1024
@@ -32,6 +32,7 @@ export function createStore(
     // A counter counts by writer, so that a restarted node needs another one.
     writer: `${name}/${bootId}`,
     maySend,
+    system: withUnixTime(settings),
     logger,
     // So each round of gossip is full, and a new change waits for no other.
     maxGossipedBytes: Math.max(packetBytes, MAX_BURST_BYTES),
@@ -48,8 +49,8 @@ export function createStore(
 }
 
 /** The connections of messaging, as the store uses them. The store itself selects its peers. */
-export function storePeers(memberlist: Memberlist, messaging: Messaging, logger: ProblemLogger | undefined): KvPeers {
-  const log = new ThrottledLogger(nodeClock, logger)
+export function storePeers(memberlist: Memberlist, messaging: Messaging, { logger, system }: Settings): KvPeers {
+  const log = new ThrottledLogger(system ?? nodeClock, logger)
   return {
     names: () =>
       memberlist
@@ -79,15 +80,4 @@ export function storeDelegate(delegate: Required<KvDelegate>, peers: KvPeers, is
       if (!isShared || isStorePair(payload)) delegate.onMessage(payload, source)
     },
   }
-}
-
-/** Where the codec begins in a pair. A longer form of the same number begins with the highest bit set, too. */
-const CODEC_TAG = 0x1a
-
-/** Whether a message is a complete, well-formed pair of the store. It then belongs to the store and not to the application. */
-export function isStorePair(payload: Uint8Array): boolean {
-  // Nearly all messages of applications are found out here, and need not be decoded.
-  if (!payload.includes(CODEC_TAG) && !payload.includes(CODEC_TAG | 0x80)) return false
-  const pair = decodePair(payload)
-  return pair !== undefined && pair.key !== '' && pair.codecId !== ''
 }

@@ -4,9 +4,9 @@ import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promi
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { register } from '@hearsay/kv'
+import { isSurelyDead, ownProcess, SILENCE_MS } from '@hearsay/persistence/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { isSurelyDead, ownProcess, SILENCE_MS } from '../src/data-dir-lock.ts'
 import type { NodeOptions } from '../src/options.ts'
 import { failure, soon, start } from './nodes.ts'
 

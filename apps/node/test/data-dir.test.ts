@@ -3,9 +3,9 @@
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { IncarnationFile } from '@hearsay/persistence/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, describe, expect, it } from 'vitest'
-import { IncarnationFile } from '../src/data-files.ts'
 import type { NodeError } from '../src/errors.ts'
 import { failure, start, statuses } from './nodes.ts'
 

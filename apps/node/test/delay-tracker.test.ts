@@ -1,10 +1,12 @@
 // Goal: members measure the delay of each beacon once, and never of their own.
 // Method: three nodes with a short interval, and a tracker with a store of its own.
 import { asUnixMs, DEFAULT_BUCKETS_S, KvStore } from '@hearsay/kv'
+import { Histogram } from '@hearsay/kv/internal'
+import { nodeSystem } from '@hearsay/membership'
 import { beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '@hearsay/ring'
+import { DelayTracker } from '@hearsay/ring/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { DelayTracker } from '../src/delay-tracker.ts'
 import type { NodeOptions } from '../src/options.ts'
 import { failure, soon, start } from './nodes.ts'
 
@@ -48,7 +50,10 @@ describe('the propagation delay tracker', () => {
     }
     let now = 1_700_000_000_000
     const options = { beaconIntervalMs: 1e9, logLongerThanMs: 2000 }
-    const tracker = new DelayTracker({ kv: store, name: 'me' }, options, logger as never, () => now)
+    const tracker = new DelayTracker({ kv: store, name: 'me', delays: new Histogram() }, options, logger as never, {
+      ...nodeSystem(),
+      wallNow: () => now,
+    })
     tracker.start()
     const hear = async (id: string, ageMs: number) => {
       const state = new Map([[id, beacon(asUnixMs(now - ageMs), 'other')]])

@@ -1,9 +1,11 @@
 // Goal: joining goes on after the first round as the options say.
 // Method: nodes on a memory network.
+
+import { SeedJoiner } from '@hearsay/discovery'
+import { backoff } from '@hearsay/runtime/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import type { NodeError } from '../src/errors.ts'
-import { backoff, SeedJoiner } from '../src/joining.ts'
 import { resolveOptions } from '../src/options.ts'
 import { failure, soon, start, statuses } from './nodes.ts'
 
@@ -178,13 +180,9 @@ it('knows the IP addresses of all seeds before the first round, whatever names t
     'no port:x',
     () => Promise.reject(new Error('no')),
   ]
-  const joiner = new SeedJoiner(resolveOptions({ join }), {} as never, () => {})
+  const joiner = new SeedJoiner({} as never, { join })
   expect([...(await joiner.ips())].sort()).toEqual(['10.0.0.1', '10.0.0.2', 'fd00::1'])
   // One that never answers does not hold up the start.
-  const slow = new SeedJoiner(
-    resolveOptions({ join: [() => new Promise(() => {})], joinTimeoutMs: 10 }),
-    {} as never,
-    () => {},
-  )
+  const slow = new SeedJoiner({} as never, { join: [() => new Promise(() => {})], joinTimeoutMs: 10 })
   expect(await slow.ips()).toEqual([])
 })

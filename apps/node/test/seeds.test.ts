@@ -3,9 +3,10 @@
 import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { CountingResolver } from '@hearsay/discovery/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, describe, expect, it } from 'vitest'
-import { CountingResolver, type SeedProvider, seedFile } from '../src/seeds.ts'
+import { type SeedProvider, seedFile } from '../src/index.ts'
 import { failure, soon, start, statuses } from './nodes.ts'
 
 const seed = (host: number) => `10.0.0.${host}:7946`

@@ -1,10 +1,10 @@
 // Goal: under the profiles serf and alertmanager, a node sends only what their members understand.
 // Method: nodes on a memory network. The interop tests have real agents and Alertmanagers.
 import { orSet } from '@hearsay/kv'
+import { changeKeys } from '@hearsay/serf/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { expect, it } from 'vitest'
-import { changeKeys } from '../src/serf.ts'
 import { soon, start, statuses } from './nodes.ts'
 
 const hello = new TextEncoder().encode('hello')

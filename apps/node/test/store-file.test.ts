@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { KvStore, lastWriterMap } from '@hearsay/kv'
+import { nodeSystem as host, replaceFile } from '@hearsay/persistence/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import ts from 'typescript'
 import { afterEach, describe, expect, it } from 'vitest'
-import { replaceFile } from '../src/data-dir.ts'
 import { failure, start } from './nodes.ts'
 
 const made: string[] = []
@@ -164,7 +164,7 @@ describe('a file that is replaced', () => {
     await writeFile(path, 'old')
     // Every write to this device fails as on a full disk. Where there is none, opening it fails.
     await symlink('/dev/full', `${path}.new`)
-    await expect(replaceFile(path, 'new')).rejects.toThrow(/^E/)
+    await expect(replaceFile(host.disk, path, 'new')).rejects.toThrow(/^E/)
     expect(await readFile(path, 'utf8')).toBe('old')
     if (process.platform === 'linux') expect(await readdir(join(path, '..'))).toEqual(['file'])
   })
@@ -172,7 +172,7 @@ describe('a file that is replaced', () => {
   it('is the old or the new one, complete, whenever its writer is killed', async () => {
     const folder = await directory()
     const path = join(folder, 'file')
-    await replaceFile(path, `0 ${'0'.repeat(300_000)}`)
+    await replaceFile(host.disk, path, `0 ${'0'.repeat(300_000)}`)
     const script = await program(folder, path)
     for (let round = 0; round < 8; round++) {
       const writer = spawn(process.execPath, ['--input-type=module', '-e', script], {
@@ -190,15 +190,16 @@ describe('a file that is replaced', () => {
 
 /** Replaces a file again and again, by the very code of a node. */
 async function program(folder: string, path: string): Promise<string> {
-  const source = await readFile(join(import.meta.dirname, '../src/data-dir.ts'), 'utf8')
+  const source = await readFile(join(import.meta.dirname, '../../../packages/persistence/src/atomic-files.ts'), 'utf8')
   const { outputText } = ts.transpileModule(source, {
     compilerOptions: { module: ts.ModuleKind.ESNext, target: ts.ScriptTarget.ES2022 },
   })
   await writeFile(join(folder, 'data-dir.mjs'), outputText)
   return `
 import { replaceFile } from ${JSON.stringify(pathToFileURL(join(folder, 'data-dir.mjs')).href)}
+import * as disk from 'node:fs/promises'
 console.log('ready')
-for (let n = 1; ; n++) await replaceFile(${JSON.stringify(path)}, n + ' ' + String(n % 10).repeat(300000))`
+for (let n = 1; ; n++) await replaceFile(disk, ${JSON.stringify(path)}, n + ' ' + String(n % 10).repeat(300000))`
 }
 
 /** A system whose clock is a day behind. */

@@ -1,10 +1,9 @@
 // Goal: a malformed value of a peer is counted and logged once, and the rest of the message is merged. A faulty listener of the application does
 // not stop the store.
 import { KvStore, lastWriterMap, register, type ValueType } from '@hearsay/kv'
-import { decodePair, encodeFullState, encodePair } from '@hearsay/kv/internal'
+import { decodePair, encodeFullState, encodePair, isStorePair } from '@hearsay/kv/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
-import { isStorePair } from '../src/store.ts'
 import { soon, start } from './nodes.ts'
 
 /** A type whose merge throws when it is told to. */

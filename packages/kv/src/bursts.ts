@@ -16,7 +16,7 @@ const PAUSE_MS_PER_BYTE = 2000 / 1024 / 1024
 
 /** What {@link Bursts} needs of its store. */
 export interface BurstsOptions {
-  readonly system: Pick<KvSystem, 'arm' | 'now'>
+  readonly system: Pick<KvSystem, 'arm' | 'now' | 'random'>
   /** The state of the store is not larger. */
   readonly stateBytes: () => number
   readonly sent: Pick<SentChanges, 'host' | 'lateBytes' | 'sentState'>
@@ -57,7 +57,10 @@ export class Bursts {
     if (this.#members.length === 0) {
       const { lateBytes } = sent
       if (lateBytes === 0 || lateBytes < MIN_SHARE_OF_STATE * stateBytes()) return
-      this.#members = stateReceivers((sent.host?.memberNames?.() ?? []).filter((name) => !isReached?.(name)))
+      this.#members = stateReceivers(
+        (sent.host?.memberNames?.() ?? []).filter((name) => !isReached?.(name)),
+        system.random,
+      )
       this.#notBeforeMs = system.now() + PAUSE_MS_PER_BYTE * stateBytes() * this.#members.length
       sent.sentState()
     }

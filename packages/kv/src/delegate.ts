@@ -81,8 +81,8 @@ export interface KvDelegate {
 export const MAX_STATE_RECEIVERS = 8
 
 /** At most {@link MAX_STATE_RECEIVERS} of the members, beginning with a random one. */
-export function stateReceivers(members: readonly string[]): string[] {
-  const first = randomBelow(members.length)
+export function stateReceivers(members: readonly string[], random?: () => number): string[] {
+  const first = randomBelow(members.length, random)
   return [...members.slice(first), ...members.slice(0, first)].slice(0, MAX_STATE_RECEIVERS)
 }
 
@@ -210,11 +210,15 @@ export class SentChanges {
    * Exchanges full states with some of the members, and resolves when all of these have answered, or the signal aborts. The answer of a member whose store was empty is
    * not reported, so that it is asked again.
    */
-  async exchange(members: readonly string[], signal: AbortSignal, { arm }: Pick<KvSystem, 'arm'>): Promise<void> {
+  async exchange(
+    members: readonly string[],
+    signal: AbortSignal,
+    { arm, random }: Pick<KvSystem, 'arm' | 'random'>,
+  ): Promise<void> {
     if (members.length === 0 || signal.aborted) return
     await new Promise<void>((resolve) => {
       const exchange = {
-        members: new Set(stateReceivers(members)),
+        members: new Set(stateReceivers(members, random)),
         done: () => {
           this.#exchanges.delete(exchange)
           stopListening()

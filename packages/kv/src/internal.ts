@@ -1,9 +1,11 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
 export { type ChangeNote, rejectionOf } from './events.ts'
+export { flushBeforeLeaving } from './final-flush.ts'
 export { Histogram } from './metrics.ts'
 export { valueTypeProblems } from './options.ts'
 export { PROOF_ROUND_MS } from './propagation.ts'
+export { PublishedState } from './published-state.ts'
 export {
   type DecodedFullState,
   decodeFullState,
@@ -26,4 +28,5 @@ export type {
 } from './replication/inputs-effects.ts'
 export { KvMachine } from './replication/machine.ts'
 export { Reading } from './replication/reading.ts'
+export { isStorePair } from './shared-channel.ts'
 export { encodeValueAt } from './values/msgpack.ts'

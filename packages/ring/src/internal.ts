@@ -1,5 +1,8 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
+export { DeadMembers } from './dead-members.ts'
+export { type DelayMetrics, DelayTracker, type DelayTrackerOptions, delayTrackerChecks } from './delay-tracker.ts'
+export { memberOfInstance } from './instance-member.ts'
 export { decodeRing, MAX_RING_BYTES, MAX_RING_INSTANCES } from './instances/decode.ts'
 export { bytesOf, encodeRing, encodeRingMessage } from './instances/encode.ts'
 export { tokenList } from './instances/instance-desc.ts'

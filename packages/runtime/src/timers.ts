@@ -10,6 +10,14 @@ export interface Timers {
   arm(delayMs: number, run: () => void, hold?: boolean): () => void
 }
 
+/** {@link Timers} with the wall clock and a source of random numbers. */
+export interface Clock extends Timers {
+  /** Milliseconds since 1970. */
+  wallNow(): number
+  /** Uniform in [0, 1). */
+  random(): number
+}
+
 /** Resolves after `delayMs` or when `signal` aborts. With `hold` false, the timer does not keep the process alive. */
 export function pause(timers: Timers, delayMs: number, signal?: AbortSignal, hold = true): Promise<void> {
   return new Promise((resolve) => {
@@ -52,3 +60,48 @@ const MAX_DELAY_MS = 2 ** 31 - 1
 
 const armFinite = (timers: Timers, delayMs: number, run: () => void, hold: boolean): (() => void) =>
   timers.arm(Math.min(delayMs, MAX_DELAY_MS), run, hold)
+
+/** Returns the next pause at each call: random between a bound and its double. Both double until the upper one is `maxMs`. */
+export function backoff(minMs: number, maxMs: number, random: () => number): () => number {
+  let low = minMs
+  let high = Math.min(2 * minMs, maxMs)
+  return () => {
+    const pauseMs = low + (high - low) * random()
+    if (high < maxMs) {
+      low = Math.min(2 * low, maxMs)
+      high = Math.min(2 * high, maxMs)
+    }
+    return pauseMs
+  }
+}
+
+/** A time limit for several steps, one after the other. */
+export class TimeLimit {
+  readonly timers: Timers
+  readonly #until: number
+  readonly signal: AbortSignal
+
+  /** Begins now. `Infinity` is no limit. When `signal` aborts, the time is over. */
+  constructor(timers: Timers, timeoutMs: number, signal: AbortSignal = new AbortController().signal) {
+    this.timers = timers
+    this.#until = this.timers.now() + timeoutMs
+    this.signal = signal
+  }
+
+  /** The time for a step that has a limit of its own. */
+  atMost(timeoutMs: number): number {
+    return this.signal.aborted ? 0 : Math.min(timeoutMs, Math.max(0, this.#until - this.timers.now()))
+  }
+
+  /** Waits for a step while there is time. False: it was not done by then. Rejects when the step does. */
+  allows(step: Promise<unknown>): Promise<boolean> {
+    const stopTimer = new AbortController()
+    const timeIsOver = pause(
+      this.timers,
+      this.atMost(Number.POSITIVE_INFINITY),
+      AbortSignal.any([stopTimer.signal, this.signal]),
+    )
+    const outcomes = [step.then(() => true), timeIsOver.then(() => false)]
+    return Promise.race(outcomes).finally(() => stopTimer.abort())
+  }
+}

@@ -2,14 +2,18 @@
  * Measures how long changes take to reach this member, as dskit does: members put beacons with the time into the store, and look how old the
  * beacons of others are when they arrive. This is as exact as the clocks of the members agree.
  */
-import { randomBytes } from 'node:crypto'
-import { asUnixMs, type HistogramCounts } from '@hearsay/kv'
-import { Histogram } from '@hearsay/kv/internal'
-import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from '@hearsay/ring'
+import type { HistogramCounts, KvStore, UnixMs } from '@hearsay/kv'
 import type { Given, ProblemLogger } from '@hearsay/runtime'
-import { nodeClock } from '@hearsay/runtime'
-import { type Checks, number, pause } from '@hearsay/runtime/internal'
-import type { HearsayNode } from './node.ts'
+import { type Checks, type Clock, hexDigits, number, pause } from '@hearsay/runtime/internal'
+import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from './other-dskit-values.ts'
+
+/** The member that measures. */
+interface TrackerHost {
+  readonly name: string
+  readonly kv: KvStore
+  /** Receives the delays, in seconds. */
+  readonly delays: { observe(seconds: number): void; readonly counts: HistogramCounts }
+}
 
 /** How a member measures. */
 export interface DelayTrackerOptions {
@@ -35,14 +39,13 @@ export interface DelayMetrics extends HistogramCounts {
 
 /** Publishes and measures, from `start` to `close`. */
 export class DelayTracker {
-  readonly #node: Pick<HearsayNode, 'name' | 'kv'>
+  readonly #node: TrackerHost
   readonly #logger: ProblemLogger | undefined
   readonly #options: Required<Given<DelayTrackerOptions>>
-  readonly #wallNowMs: () => number
+  readonly #clock: Clock
   readonly #closing = new AbortController()
   /** Ids of beacons that are not measured any more: our own, and those that were measured. */
   readonly #seen = new Set<string>()
-  readonly #delays = new Histogram()
   /** Our beacon on its way into the store: it must not be forgotten because it is not there yet. */
   #publishing: string | undefined
   #startedAtMs = 0
@@ -50,26 +53,26 @@ export class DelayTracker {
   #received = 0
 
   constructor(
-    node: Pick<HearsayNode, 'name' | 'kv'>,
+    node: TrackerHost,
     { beaconIntervalMs = 60_000, beaconLifetimeMs = 600_000, logLongerThanMs = 0 }: DelayTrackerOptions,
     logger: ProblemLogger | undefined,
-    wallNowMs = Date.now,
+    clock: Clock,
   ) {
     this.#node = node
     this.#options = { beaconIntervalMs, beaconLifetimeMs, logLongerThanMs }
     this.#logger = logger
-    this.#wallNowMs = wallNowMs
+    this.#clock = clock
   }
 
   /** Begins, once the first round of joining is over. */
   start(): void {
-    this.#startedAtMs = this.#wallNowMs()
+    this.#startedAtMs = this.#clock.wallNow()
     void this.#measureAll()
     void this.#publishAll()
   }
 
   get metrics(): DelayMetrics {
-    return { beaconsPublished: this.#published, beaconsReceived: this.#received, ...this.#delays.counts }
+    return { beaconsPublished: this.#published, beaconsReceived: this.#received, ...this.#node.delays.counts }
   }
 
   close(): void {
@@ -79,7 +82,7 @@ export class DelayTracker {
   async #publishAll(): Promise<void> {
     const { signal } = this.#closing
     const { beaconIntervalMs } = this.#options
-    await pause(nodeClock, Math.random() * beaconIntervalMs, signal, false)
+    await pause(this.#clock, this.#clock.random() * beaconIntervalMs, signal, false)
     while (!signal.aborted) {
       await this.#publish().catch((error: unknown) => {
         if (!signal.aborted)
@@ -88,7 +91,7 @@ export class DelayTracker {
             code: 'HEARSAY_BEACON_UNPUBLISHED',
           })
       })
-      await pause(nodeClock, beaconIntervalMs, signal, false)
+      await pause(this.#clock, beaconIntervalMs, signal, false)
     }
   }
 
@@ -96,16 +99,16 @@ export class DelayTracker {
   async #publish(): Promise<void> {
     const { kv, name } = this.#node
     const { beaconIntervalMs, beaconLifetimeMs } = this.#options
-    const now = this.#wallNowMs()
+    const now = this.#clock.wallNow()
     const live = kv.get(DELAY_TRACKER_KEY, propagationDelayTracker) ?? propagationDelayTracker.empty()
     const isRecent = [...live.values()].some(({ publishedAt }) => now - Number(publishedAt) < beaconIntervalMs)
     // dskit's ids are not 0 either.
-    const id = isRecent ? undefined : String(randomBytes(8).readBigUInt64BE() || 1n)
+    const id = isRecent ? undefined : String(BigInt(`0x${hexDigits(this.#clock, 16)}`) || 1n)
     if (id !== undefined) this.#seen.add(id)
     this.#publishing = id
     const { changed } = await kv.update(DELAY_TRACKER_KEY, propagationDelayTracker, (beacons) => {
       const young = [...beacons].filter(([, { publishedAt }]) => now - Number(publishedAt) < beaconLifetimeMs)
-      return new Map(id === undefined ? young : [...young, [id, beacon(asUnixMs(now), name)]])
+      return new Map(id === undefined ? young : [...young, [id, beacon(now as UnixMs, name)]])
     })
     this.#publishing = undefined
     if (id !== undefined && changed) this.#published++
@@ -126,9 +129,9 @@ export class DelayTracker {
     // An older beacon came with the state of a member that we joined. Its age says nothing about gossip.
     if (publishedAtMs < this.#startedAtMs) return
     this.#received++
-    const delayMs = this.#wallNowMs() - publishedAtMs
+    const delayMs = this.#clock.wallNow() - publishedAtMs
     if (delayMs < 0) return
-    this.#delays.observe(delayMs / 1000)
+    this.#node.delays.observe(delayMs / 1000)
     const { logLongerThanMs } = this.#options
     if (logLongerThanMs > 0 && delayMs >= logLongerThanMs)
       this.#logger?.warn('a beacon took long to get here', {

@@ -2,20 +2,7 @@
  * The messages and requests of a node. They go over one connection for each member, which stays open. Members that know only memberlist's
  * protocol get bytes on a stream for each message.
  */
-import { decodeValue, KvError, type PlainValue } from '@hearsay/kv'
-import { encodeValueAt } from '@hearsay/kv/internal'
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
-import {
-  type Body,
-  type Call,
-  type RequestHandler as EncodedHandler,
-  Format,
-  type HandlerFailure,
-  Messaging,
-  MessagingError,
-  type MessagingErrorCode,
-  type ReceivedMessages,
-} from '@hearsay/messaging'
 import {
   droppableFailure,
   droppableIf,
@@ -26,8 +13,19 @@ import {
   ThrottledLogger,
 } from '@hearsay/runtime'
 import { abortSignal, type Checks, checkOptions, flag, must } from '@hearsay/runtime/internal'
-import type { NodeMessage } from './events.ts'
-import type { Abortable, BroadcastResult, RequestHandler, RequestOptions } from './node.ts'
+import {
+  type Body,
+  type Call,
+  type RequestHandler as EncodedHandler,
+  Format,
+  type HandlerFailure,
+  Messaging,
+  MessagingError,
+  type MessagingErrorCode,
+  type ReceivedMessages,
+} from './index.ts'
+import type { Abortable, BroadcastResult, NodeMessage, RequestHandler, RequestOptions } from './member-calls.ts'
+import type { MessagingSystem } from './system.ts'
 
 /** Members that are sent a message for all at the same time. The others follow, so that not all connections are opened at once. */
 const MAX_RECEIVERS_AT_ONCE = 64
@@ -62,26 +60,39 @@ interface MessagesOptions {
   /** What the store of another member says. Lent for the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
   readonly logger: ProblemLogger | undefined
+  readonly codec: DataCodec
+  readonly system: MessagingSystem | undefined
+}
+
+/** Encodes bodies that are not bytes. */
+export interface DataCodec {
+  /** Throws a `MessagingError` for what is not plain data. `what` names the value in that error. */
+  encode(value: unknown, what: string): Uint8Array
+  /** The result may refer to the bytes. */
+  decode(bytes: Uint8Array): unknown
 }
 
 export class Messages {
   readonly messaging: Messaging
   readonly #memberlist: Memberlist
   readonly #payloadError: (payload: Uint8Array) => Error | undefined
+  readonly #codec: DataCodec
   readonly #log: ThrottledLogger
   /** Members since the start, living or not. */
   readonly #names = new Set<string>()
 
-  constructor(memberlist: Memberlist, { payloadError, onStore, logger }: MessagesOptions) {
+  constructor(memberlist: Memberlist, { payloadError, onStore, logger, codec, system }: MessagesOptions) {
+    this.#codec = codec
     this.#memberlist = memberlist
     this.#payloadError = payloadError
-    this.#log = new ThrottledLogger(nodeClock, logger)
+    this.#log = new ThrottledLogger(system ?? nodeClock, logger)
     this.messaging = new Messaging(memberlist, {
       onMessages: (messages) => {
         const { count, sizeBytes } = messages
         memberlist.deliver(count, sizeBytes, () => this.#next(messages))
       },
       onStore,
+      system,
       onHandlerFailed: (failure) => this.#handlerFailed(failure),
     })
     memberlist.on('member', ({ type, member: { name } }) => {
@@ -127,9 +138,9 @@ export class Messages {
 
   request<Answer>(to: string, name: string, body: unknown, options?: RequestOptions): Promise<Answer> {
     return this.#call(to, options, requestChecks, async () => {
-      const answer = await this.messaging.request(to, name, encode(body, 'body'), options)
+      const answer = await this.messaging.request(to, name, encode(this.#codec, body, 'body'), options)
       try {
-        return decode(answer) as Answer
+        return decode(this.#codec, answer) as Answer
       } catch (cause) {
         throw new MessagingError('ANSWER_INVALID', `the answer of ${to} cannot be read`, { cause })
       }
@@ -138,13 +149,13 @@ export class Messages {
 
   notify(to: string, name: string, body: unknown, options?: Abortable): Promise<void> {
     return this.#call(to, options, notifyChecks, () =>
-      this.messaging.notify(to, name, encode(body, 'body'), options?.signal),
+      this.messaging.notify(to, name, encode(this.#codec, body, 'body'), options?.signal),
     )
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
     const answer: EncodedHandler = async (body, context) => {
-      const asked = decode(body) as Asked
+      const asked = decode(this.#codec, body) as Asked
       // Messages that came before it are on their way to the listeners.
       const answered = new Promise((resolve, reject) =>
         this.#memberlist.inTurn(() => {
@@ -155,7 +166,7 @@ export class Messages {
           }
         }),
       )
-      return encode(await answered, 'answer')
+      return encode(this.#codec, await answered, 'answer')
     }
     return this.messaging.handle(name, typeof handler === 'function' ? answer : handler)
   }
@@ -195,7 +206,13 @@ export class Messages {
     const joined = signal ? undefined : this.messaging.join(to, encoded)
     if (joined) return joined
     if (to === this.#memberlist.name && !this.messaging.isClosed) {
-      const message = new ReceivedMessage(new Uint8Array(encoded.bytes), encoded.format, to, this.#memberlist.address)
+      const message = new ReceivedMessage(
+        this.#codec,
+        new Uint8Array(encoded.bytes),
+        encoded.format,
+        to,
+        this.#memberlist.address,
+      )
       this.#memberlist.deliver(1, encoded.bytes.length, () => message)
       return Promise.resolve()
     }
@@ -218,7 +235,7 @@ export class Messages {
   #next(messages: ReceivedMessages): NodeMessage | undefined {
     const bytes = messages.next()!
     try {
-      return new ReceivedMessage(bytes, messages.format, messages.member, messages.from)
+      return new ReceivedMessage(this.#codec, bytes, messages.format, messages.member, messages.from)
     } catch {
       this.messaging.refuse('message-unreadable')
       return undefined
@@ -236,7 +253,7 @@ export class Messages {
         body.length === 0 ? new MemberlistError('EMPTY', 'an empty message is not delivered') : this.#payloadError(body)
       if (problem) throw problem
     }
-    return { body, encoded: encode(body, 'body') }
+    return { body, encoded: encode(this.#codec, body, 'body') }
   }
 }
 
@@ -252,8 +269,8 @@ class ReceivedMessage implements NodeMessage {
   #payload: Uint8Array | undefined
 
   /** `bytes` belong to it. */
-  constructor(bytes: Uint8Array, format: number, member: string, from: string) {
-    this.data = format === Format.bytes ? bytes : decode({ format, bytes })
+  constructor(codec: DataCodec, bytes: Uint8Array, format: number, member: string, from: string) {
+    this.data = format === Format.bytes ? bytes : decode(codec, { format, bytes })
     this.from = from
     this.member = member
     this.#bytes = bytes
@@ -343,22 +360,18 @@ function bytesOnly(to: string, body: unknown): Uint8Array {
 }
 
 /** Bytes travel as they are, everything else as MessagePack. `what`: what an error calls it. */
-function encode(body: unknown, what: 'body' | 'answer'): Body {
+function encode(codec: DataCodec, body: unknown, what: 'body' | 'answer'): Body {
   if (body instanceof Uint8Array) return { format: Format.bytes, bytes: body }
   if (body === undefined) return nothing
-  try {
-    return { format: Format.data, bytes: encodeValueAt(body as PlainValue, what) }
-  } catch (cause) {
-    throw cause instanceof KvError ? new MessagingError('INVALID_ARGUMENT', cause.message, { cause }) : cause
-  }
+  return { format: Format.data, bytes: codec.encode(body, what) }
 }
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
 
 /** The result may refer to the bytes. */
-function decode({ format, bytes }: Body): PlainValue | undefined {
+function decode(codec: DataCodec, { format, bytes }: Body): unknown {
   if (format === Format.nothing) return undefined
   if (format === Format.bytes) return bytes
-  if (format === Format.data) return decodeValue(bytes)
+  if (format === Format.data) return codec.decode(bytes)
   throw new MessagingError('ANSWER_INVALID', `a body of the unknown format ${format}; the other member is newer`)
 }

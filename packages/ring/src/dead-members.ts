@@ -1,7 +1,11 @@
 /** The members that are dead, for the rings whose instances run in their processes. */
-import type { MemberEvent } from '@hearsay/membership'
-import { startedAtMs } from '@hearsay/membership/internal'
-import type { DeathWatch } from '@hearsay/ring'
+import type { DeathWatch } from './index.ts'
+
+/** The part of a membership event that matters here. */
+interface MemberEvent {
+  readonly type: string
+  readonly member: { readonly name: string; readonly address: string; readonly incarnation: number }
+}
 
 /** Dead members that are remembered. The heartbeats of the oldest have ended long ago. */
 const MAX_DEAD_MEMBERS = 10_000
@@ -27,7 +31,13 @@ export class DeadMembers implements DeathWatch {
   readonly #members = new Map<string, Known>()
   readonly #byHost = new Map<string, Set<Known>>()
   readonly #watchers = new Set<() => void>()
+  readonly #runsHearsay: (incarnation: number) => boolean
   #deadCount = 0
+
+  /** `runsHearsay` tells members of hearsay from Go programs by their incarnation. */
+  constructor(runsHearsay: (incarnation: number) => boolean) {
+    this.#runsHearsay = runsHearsay
+  }
 
   /** For every change of a member. */
   memberChanged({ type, member: { name, address, incarnation } }: MemberEvent): void {
@@ -35,7 +45,7 @@ export class DeadMembers implements DeathWatch {
     if (!isDead && type !== 'join' && type !== 'alive') return
     const former = this.#members.get(name)
     this.#forget(former)
-    const known: Known = { name, address, isDead, isOurs: startedAtMs(incarnation) !== undefined }
+    const known: Known = { name, address, isDead, isOurs: this.#runsHearsay(incarnation) }
     const host = hostOf(address)
     const neighbours = this.#byHost.get(host) ?? new Set()
     const mayMatter = isDead || former?.isDead || Array.from(neighbours).some((each) => each.isDead)
@@ -74,4 +84,4 @@ export class DeadMembers implements DeathWatch {
   }
 }
 
-const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
+export const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))

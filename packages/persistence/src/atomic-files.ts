@@ -1,17 +1,17 @@
-/** Directories and files that outlive a restart. */
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises'
+/** File operations that a crash cannot leave half done. */
 import { dirname, join } from 'node:path'
+import type { Disk } from './host.ts'
 
 /** Makes a directory and its parents. Node's `recursive` never ends where the system does not allow it. */
-export async function makeDirectory(path: string): Promise<void> {
+export async function makeDirectory(disk: Disk, path: string): Promise<void> {
   try {
-    await mkdir(path)
+    await disk.mkdir(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    if (code === 'EEXIST' && (await stat(path)).isDirectory()) return
+    if (code === 'EEXIST' && (await disk.stat(path)).isDirectory()) return
     if (code !== 'ENOENT' || dirname(path) === path) throw error
-    await makeDirectory(dirname(path))
-    await mkdir(path)
+    await makeDirectory(disk, dirname(path))
+    await disk.mkdir(path)
   }
 }
 
@@ -22,9 +22,9 @@ const DRAFT = '.new'
  * Replaces a file in one step: after a crash, the old or the new one is there, complete. Rejects with the file system's own error; the old
  * file is then still there, and nothing of the new one, which would fill a disk that is full.
  */
-export async function replaceFile(path: string, content: string | Uint8Array): Promise<void> {
+export async function replaceFile(disk: Disk, path: string, content: string | Uint8Array): Promise<void> {
   const draft = `${path}${DRAFT}`
-  const file = await open(draft, 'w')
+  const file = await disk.open(draft, 'w')
   try {
     try {
       await file.writeFile(content)
@@ -33,15 +33,18 @@ export async function replaceFile(path: string, content: string | Uint8Array): P
     } finally {
       await file.close()
     }
-    await rename(draft, path)
+    await disk.rename(draft, path)
   } catch (error) {
-    await rm(draft, { force: true }).catch(() => {})
+    await disk.rm(draft, { force: true }).catch(() => {})
     throw error
   }
 }
 
 /** Removes what {@link replaceFile} has left in a directory when its process was killed. Nobody may write there meanwhile. */
-export async function removeDrafts(directory: string): Promise<void> {
-  for (const name of await readdir(directory))
-    if (name.endsWith(DRAFT)) await rm(join(directory, name), { force: true }).catch(() => {})
+export async function removeDrafts(disk: Disk, directory: string): Promise<void> {
+  for (const name of await disk.readdir(directory))
+    if (name.endsWith(DRAFT)) await disk.rm(join(directory, name), { force: true }).catch(() => {})
 }
+
+/** The content of a text file. A byte order mark is kept. */
+export const textOf = (content: Uint8Array): string => Buffer.from(content).toString()

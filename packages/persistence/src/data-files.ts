@@ -1,16 +1,20 @@
 /** The files of `dataDir`: the store, the tokens of instances in rings, and the incarnation. */
-import { readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { KvError, type KvStore } from '@hearsay/kv'
 import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
-import { nodeClock } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
-import { makeDirectory, replaceFile } from './data-dir.ts'
-import { messageOf } from './errors.ts'
-import type { Settings } from './options.ts'
+import { messageOf, pause } from '@hearsay/runtime/internal'
+import { makeDirectory, replaceFile, textOf } from './atomic-files.ts'
+import type { Disk, PersistenceSystem } from './host.ts'
+import { nodeSystem } from './system.ts'
+
+interface StoreSettings {
+  readonly snapshotIntervalMs: number
+  readonly logger: ProblemLogger | undefined
+  readonly system: PersistenceSystem
+}
 
 /** The largest file of a store that is read. The largest state that is accepted from a peer is smaller. */
 const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
@@ -22,17 +26,19 @@ const MAX_INCARNATION_FILE_BYTES = 4096
  * and one that cannot be read is an error of the start. An error while writing is logged, once until it is gone.
  */
 export class StoreFile {
+  readonly #disk: Disk
   readonly #path: string
   readonly #store: KvStore
-  readonly #settings: Pick<Settings, 'snapshotIntervalMs' | 'logger'>
+  readonly #settings: StoreSettings
   readonly #closing = new AbortController()
   /** The revision that is in the file. `undefined`: the file was not read yet, and must not be replaced. */
   #written: number | undefined
   #isFailing = false
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(directory: string, store: KvStore, settings: Pick<Settings, 'snapshotIntervalMs' | 'logger'>) {
+  constructor(directory: string, store: KvStore, settings: StoreSettings) {
     this.#path = join(directory, 'store.snapshot')
+    this.#disk = settings.system.disk
     this.#store = store
     this.#settings = settings
   }
@@ -59,22 +65,22 @@ export class StoreFile {
   async #keep(): Promise<void> {
     const { signal } = this.#closing
     while (!signal.aborted) {
-      await pause(nodeClock, this.#settings.snapshotIntervalMs, signal, false)
+      await pause(this.#settings.system, this.#settings.snapshotIntervalMs, signal, false)
       if (!signal.aborted) await this.#save()
     }
   }
 
   async #load(): Promise<void> {
     const { logger } = this.#settings
-    await makeDirectory(dirname(this.#path))
+    await makeDirectory(this.#disk, dirname(this.#path))
     try {
-      const snapshot = await readWithin(this.#path, MAX_STORE_FILE_BYTES)
+      const snapshot = await readWithin(this.#disk, this.#path, MAX_STORE_FILE_BYTES)
       if (!snapshot) return
       this.#store.restore(snapshot)
     } catch (error) {
       if (!(error instanceof TooLargeError || (error instanceof KvError && error.code === 'SNAPSHOT_DAMAGED')))
         throw error
-      const file = await setAside(this.#path)
+      const file = await setAside(this.#disk, this.#path)
       const what = 'the saved store was damaged, and is set aside; only other members can have its values now'
       return logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
     }
@@ -92,7 +98,7 @@ export class StoreFile {
       const { revision } = this.#store
       if (this.#written === undefined || revision === this.#written) return
       try {
-        await replaceFile(this.#path, this.#store.snapshot())
+        await replaceFile(this.#disk, this.#path, this.#store.snapshot())
         this.#written = revision
         this.#isFailing = false
       } catch (error) {
@@ -114,6 +120,7 @@ export class StoreFile {
  * and is renamed, never overwritten. The file of another instance is refused and stays as it is. Errors of the file system are thrown.
  */
 export class TokensFile implements TokenStore {
+  readonly #disk: Disk
   readonly #path: string
   readonly #instanceId: string
   readonly #logger: ProblemLogger | undefined
@@ -121,7 +128,8 @@ export class TokensFile implements TokenStore {
   #saving: Promise<void> = Promise.resolve()
 
   /** `instanceId` is the id in the ring. */
-  constructor(path: string, instanceId: string, logger: ProblemLogger | undefined) {
+  constructor(path: string, instanceId: string, logger: ProblemLogger | undefined, disk: Disk = nodeSystem.disk) {
+    this.#disk = disk
     this.#path = path
     this.#instanceId = instanceId
     this.#logger = logger
@@ -131,13 +139,13 @@ export class TokensFile implements TokenStore {
   async load(): Promise<Uint32Array | undefined> {
     const path = this.#path
     try {
-      const content = await readWithin(path, MAX_TOKENS_FILE_BYTES)
-      return content && parseTokensFile(this.#instanceId, content.toString())
+      const content = await readWithin(this.#disk, path, MAX_TOKENS_FILE_BYTES)
+      return content && parseTokensFile(this.#instanceId, textOf(content))
     } catch (error) {
       if (!(error instanceof RingError || error instanceof TooLargeError)) throw error
       if (error.code === 'TOKENS_FILE_FOREIGN')
         throw new RingError(error.code, `${path}: ${error.message}`, { cause: error })
-      const file = await setAside(path)
+      const file = await setAside(this.#disk, path)
       const fields = {
         instance: this.#instanceId,
         why: error.message,
@@ -157,12 +165,12 @@ export class TokensFile implements TokenStore {
 
   async remove(): Promise<void> {
     await this.#saving
-    await rm(this.#path, { force: true })
+    await this.#disk.rm(this.#path, { force: true })
   }
 
   async #write(tokens: Uint32Array): Promise<void> {
-    await makeDirectory(dirname(this.#path))
-    await replaceFile(this.#path, formatTokensFile(this.#instanceId, tokens))
+    await makeDirectory(this.#disk, dirname(this.#path))
+    await replaceFile(this.#disk, this.#path, formatTokensFile(this.#instanceId, tokens))
   }
 }
 
@@ -171,26 +179,28 @@ export class TokensFile implements TokenStore {
  * file system are thrown.
  */
 export class IncarnationFile implements IncarnationStore {
+  readonly #disk: Disk
   readonly #path: string
   readonly #logger: ProblemLogger | undefined
 
-  constructor(directory: string, logger: ProblemLogger | undefined) {
+  constructor(directory: string, logger: ProblemLogger | undefined, disk: Disk = nodeSystem.disk) {
+    this.#disk = disk
     this.#path = join(directory, 'incarnation.json')
     this.#logger = logger
   }
 
   async load(): Promise<number | undefined> {
-    await makeDirectory(dirname(this.#path))
+    await makeDirectory(this.#disk, dirname(this.#path))
     try {
-      const content = await readWithin(this.#path, MAX_INCARNATION_FILE_BYTES)
+      const content = await readWithin(this.#disk, this.#path, MAX_INCARNATION_FILE_BYTES)
       if (!content) return undefined
-      const { incarnation } = JSON.parse(content.toString()) as { incarnation?: unknown }
+      const { incarnation } = JSON.parse(textOf(content)) as { incarnation?: unknown }
       if (Number.isSafeInteger(incarnation) && (incarnation as number) >= 0) return incarnation as number
     } catch (error) {
       // What is no JSON object, too.
       if (!(error instanceof SyntaxError || error instanceof TypeError || error instanceof TooLargeError)) throw error
     }
-    const file = await setAside(this.#path)
+    const file = await setAside(this.#disk, this.#path)
     this.#logger?.warn('the saved incarnation cannot be understood, and is set aside; the clock decides', {
       file,
       code: 'HEARSAY_INCARNATION_DAMAGED',
@@ -199,7 +209,7 @@ export class IncarnationFile implements IncarnationStore {
   }
 
   async save(incarnation: number): Promise<void> {
-    await replaceFile(this.#path, `${JSON.stringify({ incarnation })}\n`)
+    await replaceFile(this.#disk, this.#path, `${JSON.stringify({ incarnation })}\n`)
   }
 }
 
@@ -208,26 +218,26 @@ class TooLargeError extends Error {
 }
 
 /** The content of a file; `undefined` when there is none. */
-async function readWithin(path: string, maxBytes: number): Promise<Buffer | undefined> {
-  const size = await sizeOf(path)
+async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | undefined> {
+  const size = await sizeOf(disk, path)
   if (size === undefined) return undefined
   if (size > maxBytes) throw new TooLargeError(`${size} bytes are too many`)
-  return readFile(path)
+  return disk.readFile(path)
 }
 
 /** Renames a damaged file to the first of `.damaged`, `.damaged-2` … that no file has. Returns the name. */
-async function setAside(path: string): Promise<string> {
+async function setAside(disk: Disk, path: string): Promise<string> {
   for (let number = 1; ; number++) {
     const name = number === 1 ? `${path}.damaged` : `${path}.damaged-${number}`
-    if ((await sizeOf(name)) !== undefined) continue
-    await rename(path, name)
+    if ((await sizeOf(disk, name)) !== undefined) continue
+    await disk.rename(path, name)
     return name
   }
 }
 
-async function sizeOf(path: string): Promise<number | undefined> {
+async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
   try {
-    return (await stat(path)).size
+    return (await disk.stat(path)).size
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
     throw error

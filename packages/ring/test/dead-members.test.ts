@@ -1,16 +1,15 @@
 // Goal: the instances of a ring follow the members in whose processes they run. Method: events of members, and instances as daemons and Go
 // programs register them.
-import type { MemberEvent } from '@hearsay/membership'
 import { expect, it } from 'vitest'
 import { DeadMembers } from '../src/dead-members.ts'
 
 const OURS = 220_000_000
 function membership() {
-  const members = new DeadMembers()
+  const members = new DeadMembers((incarnation) => incarnation === OURS)
   return {
     isDead: (id: string, address: string) => members.isDead({ id, address }),
-    tell: (type: MemberEvent['type'], name: string, address: string, incarnation = OURS) =>
-      members.memberChanged({ type, member: { name, address, incarnation } } as MemberEvent),
+    tell: (type: string, name: string, address: string, incarnation = OURS) =>
+      members.memberChanged({ type, member: { name, address, incarnation } }),
     members,
   }
 }

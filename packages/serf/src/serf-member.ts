@@ -2,6 +2,8 @@
 import type { Member, Memberlist, SpreadResult } from '@hearsay/membership'
 import { demandListener } from '@hearsay/membership/internal'
 import { ListenerList, type ProblemLogger } from '@hearsay/runtime'
+import { messageOf } from '@hearsay/runtime/internal'
+import { type Keyring, KeyringError, keyFingerprint } from '@hearsay/wire'
 import {
   decodeTags,
   encodeTags,
@@ -11,10 +13,14 @@ import {
   Serf,
   type Tags,
   type UserEvent,
-} from '@hearsay/serf'
-import { type Keyring, KeyringError, keyFingerprint } from '@hearsay/wire'
-import { messageOf } from './errors.ts'
-import type { Settings } from './options.ts'
+} from './index.ts'
+
+interface Settings {
+  readonly tags?: Tags | undefined
+  /** Whether received messages have to be encrypted. */
+  readonly gossipVerifyIncoming: boolean
+  readonly logger: ProblemLogger | undefined
+}
 
 /** What agents send. */
 export interface SerfListeners {
@@ -49,10 +55,12 @@ export class SerfMember implements SerfNode {
   readonly #memberlist: Memberlist
   readonly #logger: ProblemLogger | undefined
   readonly #listeners = { event: new ListenerList<UserEvent>(), query: new ListenerList<HeardQuery>() }
+  readonly #random: () => number
   #tags: Tags
 
   /** To be made before the memberlist starts. */
-  constructor(memberlist: Memberlist, { tags = {}, gossipVerifyIncoming, logger }: Settings) {
+  constructor(memberlist: Memberlist, { tags = {}, gossipVerifyIncoming, logger }: Settings, random: () => number) {
+    this.#random = random
     this.#memberlist = memberlist
     this.#tags = tags
     this.#logger = logger
@@ -113,7 +121,7 @@ export class SerfMember implements SerfNode {
       )
       .map(({ name }) => name)
     if (able.length < count) return []
-    return Array.from({ length: count }, () => able.splice(Math.floor(Math.random() * able.length), 1)[0]!)
+    return Array.from({ length: count }, () => able.splice(Math.floor(this.#random() * able.length), 1)[0]!)
   }
 
   /** An answer that gets lost is only logged: the member that asked may ask again. */

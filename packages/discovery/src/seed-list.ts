@@ -1,12 +1,17 @@
 /** The members to join, and where their addresses come from: a string, a function, a file, or a provider of the application. */
-import { unwatchFile, watchFile } from 'node:fs'
-import { readFile } from 'node:fs/promises'
-import { resolve } from 'node:path'
-import type { Resolver } from '@hearsay/membership'
-import { OptionProblems, type ProblemLogger, shown, unlessAborted, whenAborted } from '@hearsay/runtime'
-import { checkOptions, number } from '@hearsay/runtime/internal'
-import { messageOf, throwIfInvalid } from './errors.ts'
-import type { SeedStatus } from './node.ts'
+import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
+import { messageOf } from '@hearsay/runtime/internal'
+
+/** The last outcome of joining a seed. */
+export interface SeedStatus {
+  readonly seed: string
+  /** `pending` until it was tried once. */
+  readonly outcome: 'pending' | 'joined' | 'failed'
+  /** Why it failed, in one sentence. */
+  readonly reason?: string
+  /** `NAME_IN_USE`: another living member has this node's name. */
+  readonly code?: 'NAME_IN_USE'
+}
 
 /** Names seeds. It is asked before every round over the seeds, so that its answer may change while the node runs. */
 export interface SeedProvider {
@@ -27,42 +32,6 @@ export interface SeedProvider {
  * Mimir write it). A function is a provider without a name.
  */
 export type SeedSource = string | SeedProvider | SeedProvider['seeds']
-
-/** Options of {@link seedFile}. */
-export interface SeedFileOptions {
-  /** How often the file is checked for changes, in milliseconds. Default 2000. */
-  readonly pollMs?: number | undefined
-}
-
-/**
- * Seeds from a file, separated by line ends, spaces or commas; a `#` begins a comment. The file may be replaced at any time, also through a
- * symbolic link, as Kubernetes does with mounted files. New seeds are tried at once. Throws CONFIG_INVALID.
- */
-export function seedFile(path: string, options: SeedFileOptions = {}): SeedProvider {
-  const problems = new OptionProblems()
-  problems.require(typeof path === 'string' && path !== '', 'path', `must be that of a file, not ${shown(path)}`)
-  checkOptions<SeedFileOptions>(problems, options, { pollMs: number(1) }, 'options')
-  throwIfInvalid(problems.all)
-  const { pollMs = 2000 } = options
-  const file = resolve(path)
-  return {
-    name: `file ${path}`,
-    seeds: async ({ signal }) => seedsIn(await readFile(file, { encoding: 'utf8', signal })),
-    // Polling works on every file system and through symbolic links.
-    watch: (changed, { signal }) => {
-      if (signal.aborted) return
-      const listener = (): void => changed()
-      watchFile(file, { interval: pollMs, persistent: false }, listener)
-      whenAborted(signal, () => unwatchFile(file, listener))
-    },
-  }
-}
-
-const seedsIn = (text: string): string[] =>
-  text
-    .replace(/#.*/g, '')
-    .split(/[\s,]+/)
-    .filter(Boolean)
 
 /** Whether something can be an entry of `join`. */
 export const isSeedSource = (source: unknown): source is SeedSource => {
@@ -154,63 +123,5 @@ export class SeedList {
 
   #seeds(): readonly string[] {
     return [...new Set(this.#sources.flatMap(({ seeds }) => seeds))]
-  }
-}
-
-/** Lookups of names so far. */
-export interface NameLookupMetrics {
-  readonly lookups: number
-  readonly failures: number
-  /** How many addresses, or services, the last answer had, for each seed with a name in it. */
-  readonly results: ReadonlyMap<string, number>
-}
-
-/** Answers of name servers that know nothing of a name. For dskit that is an answer without addresses. */
-const notFound: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
-
-/** A resolver that counts the lookups of another one, as dskit does: those of seeds that begin with a kind of record, such as `dns+`. */
-export class CountingResolver implements Resolver {
-  readonly #resolver: Resolver
-  readonly #seedOf: (name: string) => string | undefined
-  readonly #results = new Map<string, number>()
-  #lookups = 0
-  #failures = 0
-
-  /** `seedOf` returns the seed that contains a name. There is none for the targets of a service. */
-  constructor(resolver: Resolver, seedOf: (name: string) => string | undefined) {
-    this.#resolver = resolver
-    this.#seedOf = seedOf
-  }
-
-  get metrics(): NameLookupMetrics {
-    return { lookups: this.#lookups, failures: this.#failures, results: new Map(this.#results) }
-  }
-
-  addresses(host: string): Promise<readonly string[]> {
-    return this.#counted(host, this.#resolver.addresses(host))
-  }
-
-  services(name: string): ReturnType<Resolver['services']> {
-    return this.#counted(name, this.#resolver.services(name))
-  }
-
-  cancel(): void {
-    this.#resolver.cancel?.()
-  }
-
-  async #counted<Found extends readonly unknown[]>(name: string, lookup: Promise<Found>): Promise<Found> {
-    const seed = this.#seedOf(name)
-    const isCounted = seed?.includes('+') === true
-    if (isCounted) this.#lookups++
-    try {
-      const found = await lookup
-      if (seed !== undefined) this.#results.set(seed, found.length)
-      return found
-    } catch (error) {
-      if (notFound.has((error as { readonly code?: unknown } | undefined)?.code)) {
-        if (seed !== undefined) this.#results.set(seed, 0)
-      } else if (isCounted) this.#failures++
-      throw error
-    }
   }
 }

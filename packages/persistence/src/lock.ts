@@ -4,16 +4,18 @@
  * directory at once. Of one in another container or on another machine we cannot know, and wait for the next write. So a killed process never
  * keeps the next one from starting, even if another process has its number now.
  */
-import { randomUUID } from 'node:crypto'
-import { readFileSync, readlinkSync } from 'node:fs'
-import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises'
-import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { nodeClock } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
-import { makeDirectory, removeDrafts } from './data-dir.ts'
-import { NodeError } from './errors.ts'
-import type { Settings } from './options.ts'
+import type { ProblemLogger } from '@hearsay/runtime'
+import { pause, uuid } from '@hearsay/runtime/internal'
+import { makeDirectory, removeDrafts, textOf } from './atomic-files.ts'
+import type { OpenFile, PersistenceSystem, ProcessIdentity } from './host.ts'
+
+interface LockSettings {
+  /** The name of the node, for the error of another one. */
+  readonly name: string
+  readonly logger: ProblemLogger | undefined
+  readonly system: PersistenceSystem
+}
 
 /** How often the file is written again. */
 const WRITE_INTERVAL_MS = 1000
@@ -22,16 +24,6 @@ export const SILENCE_MS = 3000
 /** Of two processes that replace a dead one at the same moment, the last one stays. Each looks again after so long. */
 const SETTLING_MS = 50
 const READ_INTERVAL_MS = 100
-
-/** Identifies a process, also to other processes. */
-interface ProcessIdentity {
-  readonly pid: number
-  readonly host: string
-  /** Where `pid` means this process: a container has numbers of its own. */
-  readonly place: string
-  /** When the process began, as the system says it, if it does. The next process with that number began later. */
-  readonly began: string | undefined
-}
 
 /** The content of the file. */
 interface Holder extends ProcessIdentity {
@@ -50,24 +42,27 @@ interface LockFile {
 /** The right to use a directory. */
 export class DataDirLock {
   readonly #directory: string
-  readonly #settings: Pick<Settings, 'name' | 'logger'>
+  readonly #settings: LockSettings
   readonly #onLost: () => void
   readonly #path: string
-  readonly #id = randomUUID()
+  readonly #system: PersistenceSystem
+  readonly #id: string
   readonly #ending = new AbortController()
-  #taking: Promise<void> | undefined
+  #taking: Promise<string | undefined> | undefined
   #keeping: Promise<void> | undefined
 
   /** `onLost` is called when another process has taken the directory because this one did not write for too long. */
-  constructor(directory: string, settings: Pick<Settings, 'name' | 'logger'>, onLost: () => void) {
+  constructor(directory: string, settings: LockSettings, onLost: () => void) {
     this.#directory = directory
     this.#settings = settings
+    this.#system = settings.system
+    this.#id = uuid(settings.system)
     this.#onLost = onLost
     this.#path = join(directory, 'in-use.json')
   }
 
-  /** Rejects with DATA_DIR_IN_USE, which names the other process, or with the file system's error. */
-  take(): Promise<void> {
+  /** Resolves with a description of the other process if one has the directory. Rejects with the file system's error. */
+  take(): Promise<string | undefined> {
     this.#taking ??= this.#take()
     return this.#taking
   }
@@ -78,41 +73,42 @@ export class DataDirLock {
     await this.#taking?.catch(() => {})
     await this.#keeping
     if (this.#keeping && (await this.#isOurs().catch(() => false)))
-      await rm(this.#path, { force: true }).catch(() => {})
+      await this.#system.disk.rm(this.#path, { force: true }).catch(() => {})
   }
 
-  async #take(): Promise<void> {
+  async #take(): Promise<string | undefined> {
     const { signal } = this.#ending
-    await makeDirectory(this.#directory)
-    const text = `${JSON.stringify({ node: this.#settings.name, ...ownProcess(), since: new Date().toISOString(), id: this.#id })}\n`
+    await makeDirectory(this.#system.disk, this.#directory)
+    const text = `${JSON.stringify({ node: this.#settings.name, ...this.#system.processes.self(), since: new Date(this.#system.wallNow()).toISOString(), id: this.#id })}\n`
     while (!signal.aborted) {
       const found = await this.#read()
-      if (found && (await this.#isAlive(found))) throw this.#inUse((await this.#read()) ?? found)
+      if (found && (await this.#isAlive(found))) return describeHolder((await this.#read()) ?? found)
       if (signal.aborted || !(await this.#write(text, found))) continue
       this.#keeping = this.#keep()
-      return removeDrafts(this.#directory)
+      await removeDrafts(this.#system.disk, this.#directory)
+      return undefined
     }
-    throw new NodeError('CLOSED', 'the node was closed')
+    throw signal.reason
   }
 
   /** Replaces the file that was found by ours. False: another process was faster. */
   async #write(text: string, found: LockFile | undefined): Promise<boolean> {
     if (!found) return this.#create(text)
     const draft = `${this.#path}.${this.#id}`
-    await this.#fill(await open(draft, 'w'), draft, text)
+    await this.#fill(await this.#system.disk.open(draft, 'w'), draft, text)
     if ((await this.#read())?.text !== found.text) {
-      await rm(draft, { force: true })
+      await this.#system.disk.rm(draft, { force: true })
       return false
     }
-    await rename(draft, this.#path)
-    await pause(nodeClock, SETTLING_MS, this.#ending.signal)
+    await this.#system.disk.rename(draft, this.#path)
+    await pause(this.#system, SETTLING_MS, this.#ending.signal)
     return this.#isOurs()
   }
 
   async #create(text: string): Promise<boolean> {
-    let file: FileHandle
+    let file: OpenFile
     try {
-      file = await open(this.#path, 'wx')
+      file = await this.#system.disk.open(this.#path, 'wx')
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false
       throw error
@@ -122,14 +118,14 @@ export class DataDirLock {
   }
 
   /** Writes a new file and closes it, or removes it. If the disk is full, it may be so because of a draft that nobody needs. */
-  async #fill(file: FileHandle, path: string, text: string): Promise<void> {
+  async #fill(file: OpenFile, path: string, text: string): Promise<void> {
     try {
       await file.write(text, 0).catch(async () => {
-        await removeDrafts(this.#directory)
+        await removeDrafts(this.#system.disk, this.#directory)
         await file.write(text, 0)
       })
     } catch (error) {
-      await rm(path, { force: true }).catch(() => {})
+      await this.#system.disk.rm(path, { force: true }).catch(() => {})
       throw error
     } finally {
       await file.close()
@@ -138,10 +134,10 @@ export class DataDirLock {
 
   async #isAlive(found: LockFile): Promise<boolean> {
     const holder = holderOf(found)
-    if (holder && isSurelyDead(holder)) return false
-    const until = performance.now() + SILENCE_MS
-    while (performance.now() < until && !this.#ending.signal.aborted) {
-      await pause(nodeClock, READ_INTERVAL_MS, this.#ending.signal)
+    if (holder && this.#system.processes.isSurelyDead(holder)) return false
+    const until = this.#system.now() + SILENCE_MS
+    while (this.#system.now() < until && !this.#ending.signal.aborted) {
+      await pause(this.#system, READ_INTERVAL_MS, this.#ending.signal)
       const now = await this.#read()
       if (!now) return false
       if (now.text !== found.text || now.writtenAtMs !== found.writtenAtMs) return true
@@ -152,7 +148,7 @@ export class DataDirLock {
   async #keep(): Promise<void> {
     const { signal } = this.#ending
     while (!signal.aborted) {
-      await pause(nodeClock, WRITE_INTERVAL_MS, signal, false)
+      await pause(this.#system, WRITE_INTERVAL_MS, signal, false)
       if (signal.aborted) return
       try {
         if (await this.#writeAgain()) continue
@@ -173,9 +169,9 @@ export class DataDirLock {
    */
   async #writeAgain(): Promise<boolean> {
     // One handle for both steps: if another process replaces the file in between, we write into the old one.
-    const file = await open(this.#path, 'r+')
+    const file = await this.#system.disk.open(this.#path, 'r+')
     try {
-      const text = await file.readFile('utf8')
+      const text = textOf(await file.readFile())
       if (!text.includes(this.#id)) return false
       await file.write(text, 0)
       return true
@@ -185,29 +181,21 @@ export class DataDirLock {
   }
 
   async #isOurs(): Promise<boolean> {
-    return (await readFile(this.#path, 'utf8')).includes(this.#id)
+    return textOf(await this.#system.disk.readFile(this.#path)).includes(this.#id)
   }
 
   /** Opens the file each time: on a network volume, what is known of a file may be old otherwise. */
   async #read(): Promise<LockFile | undefined> {
-    const file = await open(this.#path, 'r').catch((error: NodeJS.ErrnoException) => {
+    const file = await this.#system.disk.open(this.#path, 'r').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined
       throw error
     })
     if (!file) return undefined
     try {
-      return { text: await file.readFile('utf8'), writtenAtMs: (await file.stat()).mtimeMs }
+      return { text: textOf(await file.readFile()), writtenAtMs: (await file.stat()).mtimeMs }
     } finally {
       await file.close()
     }
-  }
-
-  #inUse(found: LockFile): NodeError {
-    const holder = holderOf(found)
-    const user = holder
-      ? `node ${JSON.stringify(holder.node)}, process ${holder.pid} on ${holder.host}, since ${holder.since}`
-      : 'another process'
-    return new NodeError('DATA_DIR_IN_USE', `dataDir ${this.#directory} is used by ${user}; give each node its own`)
   }
 }
 
@@ -220,40 +208,9 @@ function holderOf({ text }: LockFile): Holder | undefined {
   }
 }
 
-export const ownProcess = (): ProcessIdentity => ({
-  pid: process.pid,
-  host: hostname(),
-  place: ownPlace(),
-  began: beginningOf(process.pid),
-})
-
-/** Whether a process has certainly ended. Of one in another place nothing is known. */
-export function isSurelyDead({ pid, place, began }: ProcessIdentity): boolean {
-  if (place !== ownPlace()) return false
-  try {
-    process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'ESRCH'
-  }
-  const now = beginningOf(pid)
-  return began !== undefined && now !== undefined && now !== began
-}
-
-/** On Linux, the boot of the machine and the namespace of process numbers; elsewhere the machine. */
-function ownPlace(): string {
-  try {
-    return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`
-  } catch {
-    return hostname()
-  }
-}
-
-/** The clock ticks at which a process began: field 22 of `proc_pid_stat(5)`. The name before it may contain anything. */
-function beginningOf(pid: number): string | undefined {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19]
-  } catch {
-    return undefined
-  }
+function describeHolder(found: LockFile): string {
+  const holder = holderOf(found)
+  return holder
+    ? `node ${JSON.stringify(holder.node)}, process ${holder.pid} on ${holder.host}, since ${holder.since}`
+    : 'another process'
 }

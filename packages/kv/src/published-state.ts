@@ -3,14 +3,29 @@
  * entry for each member. Reading leaves out the members that are dead, so that one that was declared dead by mistake has its state back with
  * its next sign of life.
  */
-import { type KvChange, type KvClient, type LastWriterMap, lastWriterMap, type PlainValue, prefixed } from '@hearsay/kv'
-import { droppable, EventStream, nodeClock } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
-import { NodeError } from './errors.ts'
-import type { HearsayNode } from './node.ts'
+import { droppable, EventStream } from '@hearsay/runtime'
+import { pause, type Timers } from '@hearsay/runtime/internal'
+import {
+  type KvChange,
+  type KvClient,
+  type KvStore,
+  type LastWriterMap,
+  lastWriterMap,
+  type PlainValue,
+  prefixed,
+} from './index.ts'
+
+/** The member that publishes. */
+interface Publisher {
+  readonly name: string
+  /** Differs after each start. */
+  readonly bootId: string
+  readonly kv: KvStore
+  members(): readonly { readonly name: string; readonly status: string }[]
+}
 
 /** The keys of the store that hold published state begin with it. */
-export const PUBLISHED_PREFIX = 'hearsay/published/'
+const PUBLISHED_PREFIX = 'hearsay/published/'
 /** State that its member does not renew for so long is removed from the store. */
 const TTL_MS = 15 * 60_000
 
@@ -24,8 +39,8 @@ const type = lastWriterMap<Publication>()
 
 /** Publishes state of this member, and reads that of others. */
 export class PublishedState {
-  readonly #node: Pick<HearsayNode, 'name' | 'bootId' | 'members'>
-  readonly #maySend: boolean
+  readonly #node: Publisher
+  readonly #timers: Timers
   /** The store with the published keys only. */
   readonly #store: KvClient
   readonly #own = new Map<string, PlainValue>()
@@ -35,14 +50,13 @@ export class PublishedState {
   readonly #closing = new AbortController()
   #isRenewing = false
 
-  /** `maySend`: values that dskit does not know are sent. */
-  constructor(node: Pick<HearsayNode, 'name' | 'bootId' | 'members' | 'kv'>, maySend: boolean) {
+  constructor(node: Publisher, timers: Timers) {
     this.#node = node
-    this.#maySend = maySend
+    this.#timers = timers
     this.#store = prefixed(node.kv, PUBLISHED_PREFIX)
   }
 
-  /** Readable here at once, and elsewhere when gossip gets there. Rejects with `CODEC_NOT_SENT` and with what the store rejects with. */
+  /** Readable here at once, and elsewhere when gossip gets there. Rejects with what the store rejects with. */
   publish(key: string, value: PlainValue): Promise<void> {
     return this.#unlessClosed(this.#publish(key, value))
   }
@@ -58,8 +72,6 @@ export class PublishedState {
   }
 
   async #publish(key: string, value: PlainValue): Promise<void> {
-    if (!this.#maySend)
-      throw new NodeError('CODEC_NOT_SENT', 'this profile sends dskit’s values only, unless allowForeignCodecs is set')
     await this.#write(key, value)
     this.#own.set(key, value)
     if (!this.#isRenewing) void this.#renew()
@@ -125,8 +137,9 @@ export class PublishedState {
     })
   }
 
-  /** For every change of a key with {@link PUBLISHED_PREFIX}. */
+  /** For every change of the store. */
   storeChanged({ key: fullKey, value }: KvChange): void {
+    if (!fullKey.startsWith(PUBLISHED_PREFIX)) return
     const key = fullKey.slice(PUBLISHED_PREFIX.length)
     for (const [stream, watched] of this.#streams) if (watched === key) stream.push()
     void this.#replaceFormer(key, value as LastWriterMap<Publication>)
@@ -147,7 +160,7 @@ export class PublishedState {
     const { signal } = this.#closing
     this.#isRenewing = true
     while (!signal.aborted) {
-      await pause(nodeClock, TTL_MS / 3, signal, false)
+      await pause(this.#timers, TTL_MS / 3, signal, false)
       if (signal.aborted) return
       for (const [key, value] of this.#own) await this.#write(key, value).catch(() => {})
     }

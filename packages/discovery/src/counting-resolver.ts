@@ -1,0 +1,60 @@
+/** Metrics of the name lookups for seeds. */
+import type { Resolver } from '@hearsay/membership'
+
+/** Lookups of names so far. */
+export interface NameLookupMetrics {
+  readonly lookups: number
+  readonly failures: number
+  /** How many addresses, or services, the last answer had, for each seed with a name in it. */
+  readonly results: ReadonlyMap<string, number>
+}
+
+/** Answers of name servers that know nothing of a name. For dskit that is an answer without addresses. */
+const notFound: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
+
+/** A resolver that counts the lookups of another one, as dskit does: those of seeds that begin with a kind of record, such as `dns+`. */
+export class CountingResolver implements Resolver {
+  readonly #resolver: Resolver
+  readonly #seedOf: (name: string) => string | undefined
+  readonly #results = new Map<string, number>()
+  #lookups = 0
+  #failures = 0
+
+  /** `seedOf` returns the seed that contains a name. There is none for the targets of a service. */
+  constructor(resolver: Resolver, seedOf: (name: string) => string | undefined) {
+    this.#resolver = resolver
+    this.#seedOf = seedOf
+  }
+
+  get metrics(): NameLookupMetrics {
+    return { lookups: this.#lookups, failures: this.#failures, results: new Map(this.#results) }
+  }
+
+  addresses(host: string): Promise<readonly string[]> {
+    return this.#counted(host, this.#resolver.addresses(host))
+  }
+
+  services(name: string): ReturnType<Resolver['services']> {
+    return this.#counted(name, this.#resolver.services(name))
+  }
+
+  cancel(): void {
+    this.#resolver.cancel?.()
+  }
+
+  async #counted<Found extends readonly unknown[]>(name: string, lookup: Promise<Found>): Promise<Found> {
+    const seed = this.#seedOf(name)
+    const isCounted = seed?.includes('+') === true
+    if (isCounted) this.#lookups++
+    try {
+      const found = await lookup
+      if (seed !== undefined) this.#results.set(seed, found.length)
+      return found
+    } catch (error) {
+      if (notFound.has((error as { readonly code?: unknown } | undefined)?.code)) {
+        if (seed !== undefined) this.#results.set(seed, 0)
+      } else if (isCounted) this.#failures++
+      throw error
+    }
+  }
+}

@@ -1,0 +1,197 @@
+/** Asks a seed for the state of its cluster, without joining it. */
+import { nodeSystem, resolveSeed } from '@hearsay/membership'
+import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { withTimeout } from '@hearsay/runtime/internal'
+import {
+  defaultPort,
+  type TlsOptions,
+  type Transport,
+  TransportError,
+  tcpTransport,
+  udpTcpTransport,
+} from '@hearsay/transport'
+import {
+  type Drop,
+  type Encryption,
+  encodePacket,
+  encodeStreamMessage,
+  labelHeader,
+  Part,
+  type PushPull,
+  StreamReader,
+  type StreamResult,
+  sealPacket,
+} from '@hearsay/wire'
+import { answersUdp } from './system.ts'
+
+/** `udp`: packets by UDP and streams by TCP, as memberlist. `tcp`: everything by TCP, as dskit. */
+export type Framing = 'udp' | 'tcp'
+
+interface TransportSource {
+  transport(): Transport
+}
+
+/** What the members have to agree on with us, so that they answer. */
+export interface FetchOptions {
+  readonly label?: string | undefined
+  readonly encryption: Encryption
+  /** Default: detected by a ping. */
+  readonly transport?: Framing | TransportSource | undefined
+  readonly tls?: TlsOptions | undefined
+  /** For each address of the seed. Default 5000. */
+  readonly timeoutMs?: number | undefined
+}
+
+/** The state of a member, and where it came from. */
+export interface FetchedState {
+  readonly address: string
+  readonly transport: Framing | 'other'
+  readonly state: PushPull
+}
+
+/** Tries each address of a seed. Returns the reason of the last failure when none answers. */
+export async function fetchState(
+  seed: string,
+  options: FetchOptions,
+  signal: AbortSignal,
+): Promise<FetchedState | string> {
+  const { resolver } = nodeSystem()
+  const forget = whenAborted(signal, () => resolver.cancel?.())
+  const { addresses, reason = '' } = await resolveSeed(seed, defaultPort, resolver).finally(forget)
+  let failure = reason
+  for (const address of addresses) {
+    if (signal.aborted) break
+    const answer = await withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) =>
+      askAddress(address, options, timeout),
+    )
+    if (answer.ok) return { address, transport: answer.transport, state: answer.state }
+    failure = `${address} ${answer.reason}`
+  }
+  return failure
+}
+
+/** What a member answers. */
+type Answer =
+  | { readonly ok: true; readonly transport: FetchedState['transport']; readonly state: PushPull }
+  /** The reason is a sentence without its subject. `isSilent`: the member hung up, as those do that cannot read our question. */
+  | { readonly ok: false; readonly reason: string; readonly isSilent: boolean }
+
+const failed = (reason: string, isSilent = false): Answer => ({ ok: false, reason, isSilent })
+
+/** What is sent to an address, and how. */
+interface Question {
+  readonly address: string
+  readonly label: string
+  readonly encryption: Encryption
+  /** Aborts when the time is over. */
+  readonly signal: AbortSignal
+}
+
+/** Tries each transport that the member may have. */
+async function askAddress(address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> {
+  const { label = '', transport, tls } = options
+  // Answers that are not encrypted are read as well: a cluster may be on its way to encryption.
+  const question = { address, label, encryption: { ...options.encryption, verifyIncoming: false }, signal }
+  const transports = transport ? [transport] : tls ? ['tcp' as const] : await detectFramings(question)
+  let result = failed('')
+  for (const each of transports) {
+    const answer = await askOver(each, tls, question)
+    if (answer.ok) return answer
+    // A reason from the member itself is better than that it hung up.
+    if (result.ok || result.reason === '' || !answer.isSilent) result = answer
+  }
+  return result
+}
+
+async function askOver(
+  source: Framing | TransportSource,
+  tls: TlsOptions | undefined,
+  question: Question,
+): Promise<Answer> {
+  // A transport has to listen before it dials. On loopback no other host can reach it.
+  const hidden = { bindAddress: '127.0.0.1', bindPort: 0 }
+  const onSockets = () =>
+    source === 'udp' ? udpTcpTransport(hidden) : tcpTransport({ ...hidden, ...(tls && { tls }) })
+  const transport = typeof source === 'object' ? source.transport() : onSockets()
+  try {
+    await transport.listen({ onPacket: () => {}, onStream: (stream) => stream.destroy(), onDrop: () => {} })
+    const result = await requestState(transport, question)
+    return answerOf(result, question, typeof source === 'string' ? source : 'other')
+  } catch (error) {
+    if (question.signal.aborted) return failed('did not answer in time')
+    if (error instanceof TransportError) return failed(error.message.replace(`${question.address} `, ''))
+    throw error
+  } finally {
+    await transport.close()
+  }
+}
+
+/** A day. The signal ends the dial before that. */
+const DIAL_TIMEOUT_MS = 86_400_000
+
+/** A push/pull in which we name no member: the other side answers with its state, and has nothing to remember of us. */
+async function requestState(transport: Transport, question: Question): Promise<StreamResult> {
+  const { address, label, encryption, signal } = question
+  const stream = await transport.dial(address, { timeoutMs: DIAL_TIMEOUT_MS, signal })
+  const reader = new StreamReader({ role: 'initiator', label, labelMode: 'strict', encryption })
+  const request: PushPull = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) }
+  const answer = (): Promise<StreamResult> =>
+    new Promise((resolve) => {
+      const read = (): void => {
+        const result = reader.next()
+        if (result.kind !== 'need-more') resolve(result)
+      }
+      const onData = (chunk: Uint8Array): void => {
+        reader.push(chunk)
+        read()
+      }
+      const onEnd = (): void => {
+        reader.end()
+        read()
+      }
+      stream.receive({ onData, onEnd, onClose: onEnd })
+      stream.write(labelHeader(label))
+      stream.write(encodeStreamMessage(request, { compression: 'none', label, encryption }))
+    })
+  return unlessAborted(answer(), signal).finally(() => stream.destroy())
+}
+
+function answerOf(result: StreamResult, { encryption }: Question, transport: FetchedState['transport']): Answer {
+  if (result.kind === 'failed')
+    return failed(refusals[result.drop.reason] ?? unknownAnswer, result.drop.reason === 'empty')
+  if (result.kind !== 'message') return failed(unknownAnswer)
+  const { message } = result
+  if (message.type === 'push-pull') return { ok: true, transport, state: message }
+  if (message.type !== 'error') return failed(unknownAnswer)
+  if (encryption.keyring.size > 0 && /encrypt/i.test(message.error))
+    return failed('does not encrypt: leave the key out')
+  return failed(`refuses: ${message.error}`)
+}
+
+const unknownAnswer = 'answers as no member of memberlist does: is something else listening there?'
+
+/** What an unreadable answer means. */
+const refusals: Partial<Readonly<Record<Drop['reason'], string>>> = {
+  empty: 'hung up without an answer, as members of another cluster label do',
+  encrypted: 'encrypts, and no key was given',
+  'decrypt-failed': 'has another encryption key, or another cluster label',
+  truncated: 'hung up in the middle of its answer',
+  'too-large': 'has a larger state than is read here',
+}
+
+/** Long enough for the other side of the world. */
+const PING_TIMEOUT_MS = 1000
+
+/**
+ * Pings by UDP. A member that answers speaks UDP; where the system says that the port is closed, it speaks TCP. When neither happens, the more
+ * likely one comes first: a firewall may drop UDP, or the member ignores our label.
+ */
+async function detectFramings({ address, label, encryption, signal }: Question): Promise<Framing[]> {
+  // Without a name and an address, any member answers, and to where the ping came from.
+  const ping = new Part({ type: 'ping', seqNo: 1, node: '', sourceAddress: null, sourcePort: 0, sourceNode: '' })
+  const packet = sealPacket(encodePacket([ping], { compression: 'none', checksum: false }), { label, encryption })
+  return withTimeout(nodeClock, PING_TIMEOUT_MS, signal, (timeout) => answersUdp(address, packet, timeout)).then(
+    (isAnswered): Framing[] => [isAnswered ? 'udp' : 'tcp'],
+    (): Framing[] => ['tcp', 'udp'],
+  )
+}

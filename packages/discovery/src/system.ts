@@ -1,0 +1,31 @@
+/** The files and sockets of this package. */
+import { createSocket } from 'node:dgram'
+import { unwatchFile, watchFile } from 'node:fs'
+import { readFile } from 'node:fs/promises'
+import { isIPv6 } from 'node:net'
+import { unlessAborted, whenAborted } from '@hearsay/runtime'
+
+export const readText = (file: string, signal: AbortSignal): Promise<string> =>
+  readFile(file, { encoding: 'utf8', signal })
+
+/** Calls back when a file changes, until `signal` aborts. Polling works on every file system and through symbolic links. */
+export function pollFile(file: string, intervalMs: number, changed: () => void, signal: AbortSignal): void {
+  if (signal.aborted) return
+  const listener = (): void => changed()
+  watchFile(file, { interval: intervalMs, persistent: false }, listener)
+  whenAborted(signal, () => unwatchFile(file, listener))
+}
+
+/** Sends a UDP packet. Resolves with true on any answer, and with false if the port is closed. Rejects when `signal` aborts. */
+export function answersUdp(address: string, packet: Uint8Array, signal: AbortSignal): Promise<boolean> {
+  const colon = address.lastIndexOf(':')
+  const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
+  const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4')
+  const answer = new Promise<boolean>((resolve) => {
+    socket.once('message', () => resolve(true))
+    socket.on('error', () => resolve(false))
+    // Only a connected socket learns that a port is closed.
+    if (!signal.aborted) socket.connect(Number(address.slice(colon + 1)), host, () => socket.send(packet))
+  })
+  return unlessAborted(answer, signal).finally(() => socket.close())
+}

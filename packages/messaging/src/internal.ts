@@ -1,0 +1,11 @@
+/** Internals for the other packages of hearsay, and for tests. They may change with every release. */
+
+export type {
+  Abortable,
+  BroadcastResult,
+  NodeMessage,
+  RequestContext,
+  RequestHandler,
+  RequestOptions,
+} from './member-calls.ts'
+export { type DataCodec, Messages, nameOf } from './member-messages.ts'

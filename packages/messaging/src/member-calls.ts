@@ -1,0 +1,39 @@
+/** The arguments and results of calls between members, as applications see them. */
+import type { Message } from '@hearsay/membership'
+
+/** A message of another member. */
+export interface NodeMessage extends Message {
+  /**
+   * The bytes or the plain data that the member sent. Bytes may be a part of a larger buffer, as those of Node's sockets are; those of `payload`
+   * are not, and take longer to make.
+   */
+  readonly data: unknown
+}
+
+export interface Abortable {
+  /** Ends the call when it aborts. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Who got a message for all members. */
+export interface BroadcastResult {
+  readonly reached: readonly string[]
+  /** Members that did not confirm it. They may have it all the same. */
+  readonly missed: readonly string[]
+}
+
+/** What a handler learns beside the body of a request. */
+export interface RequestContext {
+  /** The member that asks. */
+  readonly from: string
+  /** Aborts when the answer is no longer wanted: the request was called off or timed out, or its member is gone. */
+  readonly signal: AbortSignal
+}
+
+/** Answers requests. What it throws comes back to the caller as an error. */
+export type RequestHandler<Asked = unknown> = (body: Asked, context: RequestContext) => unknown
+
+export interface RequestOptions extends Abortable {
+  /** How long to wait for the answer. Default 30 s; `Infinity` waits as long as the member lives. */
+  readonly timeoutMs?: number | undefined
+}

@@ -1,0 +1,82 @@
+/** The directory in which a member keeps its store, its tokens and its incarnation. */
+import { createHash } from 'node:crypto'
+import { join } from 'node:path'
+import type { KvStore } from '@hearsay/kv'
+import type { IncarnationStore } from '@hearsay/membership'
+import type { TokenStore } from '@hearsay/ring'
+import { type Logger, loggerOf, type ProblemLogger } from '@hearsay/runtime'
+import { IncarnationFile, StoreFile, TokensFile } from './data-files.ts'
+import type { Disk, PersistenceSystem } from './host.ts'
+import { DataDirLock } from './lock.ts'
+import { nodeSystem } from './system.ts'
+
+/** Options of {@link DataDir}. */
+export interface DataDirOptions {
+  /** The directory. It is created if it does not exist. */
+  readonly path: string
+  /** The name of the member, which another process reports when it finds the directory in use. */
+  readonly name: string
+  /** The store that is restored and saved. */
+  readonly store: KvStore
+  /** How often a changed store is saved. Default 5000. */
+  readonly snapshotIntervalMs?: number | undefined
+  /** Default: warnings become warnings of the process. `false`: silence. */
+  readonly logger?: Logger | false | undefined
+  /** Clock, disk and processes. Default: those of Node.js. */
+  readonly system?: PersistenceSystem | undefined
+}
+
+/** A directory that one member has to itself from {@link open} to {@link close}. */
+export class DataDir {
+  /** For the option `incarnationStore` of a `Memberlist`. */
+  readonly incarnationStore: IncarnationStore
+  readonly #path: string
+  readonly #logger: ProblemLogger
+  readonly #disk: Disk
+  readonly #storeFile: StoreFile
+  readonly #lock: DataDirLock
+
+  constructor({ path, name, store, snapshotIntervalMs = 5000, system = nodeSystem, ...options }: DataDirOptions) {
+    const logger = loggerOf(options.logger)
+    this.incarnationStore = new IncarnationFile(path, logger, system.disk)
+    this.#path = path
+    this.#logger = logger
+    this.#disk = system.disk
+    this.#storeFile = new StoreFile(path, store, { snapshotIntervalMs, logger, system })
+    this.#lock = new DataDirLock(path, { name, logger, system }, () => this.#storeFile.abandon())
+  }
+
+  /**
+   * Locks the directory, restores the store and starts saving it. If another process has the directory, nothing is read, and `holder`
+   * describes that process. Rejects with the error of the file system.
+   */
+  async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
+    const holder = await this.#lock.take()
+    if (holder !== undefined) return { ok: false, holder }
+    await this.#storeFile.open()
+    return { ok: true }
+  }
+
+  /** For the option `tokenStore` of a `Ring`. */
+  tokenStore(ringKey: string, instanceId: string): TokenStore {
+    const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
+    return new TokensFile(path, instanceId, this.#logger, this.#disk)
+  }
+
+  /** Saves the last changes of the store and releases the lock. Close the memberlist first, since it writes its incarnation here. */
+  async close(): Promise<void> {
+    await this.#storeFile.close()
+    await this.#lock.release()
+  }
+}
+
+/** Characters that some systems do not allow in a name: dots at either end, and the star, which URIs keep. */
+const FORBIDDEN = /^\.+|\.+$|\*/g
+const percentEncode = (text: string): string =>
+  text.replace(/./g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
+
+/** A string as the name of a file: readable where that is possible, a hash where it would be too long. */
+function fileName(text: string): string {
+  const name = encodeURIComponent(Buffer.from(text).toString()).replace(FORBIDDEN, percentEncode)
+  return name.length <= 150 ? name : createHash('sha256').update(text).digest('hex')
+}

@@ -1,0 +1,2 @@
+export { DataDir, type DataDirOptions } from './data-dir.ts'
+export type { Disk, OpenFile, PersistenceSystem, Processes, ProcessIdentity } from './host.ts'
