@@ -442,6 +442,9 @@ importers:
 
   packages/encoding:
     devDependencies:
+      msgpackr:
+        specifier: 'catalog:'
+        version: 2.1.3
       snappyjs:
         specifier: 'catalog:'
         version: 0.7.0

@@ -1,5 +1,5 @@
 // The layering rules of docs/architecture.md, as a check: imports point only where they may, no package reads clock,
-// chance or network outside its system and socket files, and every index.ts is a list of re-exports.
+// chance or network outside its system and socket files, every index.ts is a list of re-exports, and the apps stay thin.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -53,13 +53,29 @@ const touchesProcess = (file) =>
   file === 'packages/runtime/src/driver.ts' ||
   /\/system\.ts$/.test(file) ||
   /^packages\/transport\/src\/node\//.test(file) ||
-  file.startsWith('apps/')
+  file.startsWith('apps/demo/')
 const ambient = /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|setTimeout|setInterval|setImmediate)\b/
 /** Functions of node:net that only read addresses. */
 const readsAddresses = /^(isIP|isIPv4|isIPv6|SocketAddress)$/
 const ambientModules = /^node:(net|dgram|dns|tls|http|https|os|timers|fs|child_process|perf_hooks)(\/|$)/
 
+/** Apps only compose: the lines that each may have in `src`. */
+const maxLines = { 'apps/node': 2000 }
+/** What an app would need for a timer, a retry or a random choice of its own. */
+const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
+
 const problems = []
+for (const [place, limit] of Object.entries(maxLines)) {
+  let count = 0
+  for (const path of sources(join(root, place, 'src'))) {
+    const text = readFileSync(path, 'utf8')
+    count += text.split('\n').length - 1
+    const found = ownTiming.exec(withoutComments(text))
+    if (found) problems.push(`${relative(root, path)}: ${found[0]}) belongs in a package, where the simulator runs it`)
+  }
+  if (count > limit)
+    problems.push(`${place}/src has ${count} lines, and the limit is ${limit}: move logic to a package`)
+}
 for (const [place, allowed] of Object.entries(layers))
   for (const file of sources(join(root, place, 'src'))) check(place, allowed, file)
 
@@ -84,7 +100,9 @@ function check(place, allowed, path) {
     if (/^\.\.?\//.test(module) && !join(path, '..', module).startsWith(join(root, place)))
       problems.push(`${file}: reaches out of its package: ${module}`)
     const isPure = module === 'node:net' && names?.every((name) => readsAddresses.test(name))
-    if (ambientModules.test(module) && !touchesProcess(file) && !typeOnly && !isPure)
+    // An app may read its environment, such as the host name or a configuration file.
+    const isEnvironment = place.startsWith('apps/') && /^node:(os|fs)(\/|$)/.test(module)
+    if (ambientModules.test(module) && !touchesProcess(file) && !typeOnly && !isPure && !isEnvironment)
       problems.push(`${file}: ${module} belongs in a system or socket file`)
   }
   if (!touchesProcess(file)) {

@@ -1,12 +1,4 @@
-import { readFileSync } from 'node:fs'
 import { defineConfig } from 'tsup'
 import { library } from '../../tsup.shared.ts'
 
-// msgpackr is built in. As a dependency it would install a native addon, which we do not use and which package managers ask to approve.
-const license = readFileSync(new URL('node_modules/msgpackr/LICENSE', import.meta.url), 'utf8')
-
-export default defineConfig({
-  ...library(['src/index.ts', 'src/contract.ts', 'src/internal.ts', 'src/laws.ts']),
-  noExternal: ['msgpackr'],
-  banner: { js: `/*! With msgpackr:\n\n${license}*/` },
-})
+export default defineConfig(library(['src/index.ts', 'src/contract.ts', 'src/internal.ts', 'src/laws.ts']))

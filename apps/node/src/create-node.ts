@@ -26,7 +26,6 @@ import { messageOf, pick, TimeLimit, uuid } from '@hearsay/runtime/internal'
 import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
-import { dataCodec } from './data-codec.ts'
 import { NodeError } from './errors.ts'
 import { diagnostics, type NodeEvents, NodeListeners, type NodeMessage } from './events.ts'
 import { checkLeaveOptions, leaveCluster } from './leaving.ts'
@@ -156,7 +155,6 @@ class ClusterNode implements HearsayNode {
       payloadError: (payload) => this.#payloadError(payload),
       onStore: store.onPeerMessage,
       logger,
-      codec: dataCodec,
       system: settings.system,
     })
     if (settings.kvTraffic) {

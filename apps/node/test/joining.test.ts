@@ -6,7 +6,6 @@ import { backoff } from '@hearsay/runtime/internal'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import type { NodeError } from '../src/errors.ts'
-import { resolveOptions } from '../src/options.ts'
 import { failure, soon, start, statuses } from './nodes.ts'
 
 const network = () => {

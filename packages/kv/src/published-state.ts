@@ -5,15 +5,11 @@
  */
 import { droppable, EventStream } from '@hearsay/runtime'
 import { pause, type Timers } from '@hearsay/runtime/internal'
-import {
-  type KvChange,
-  type KvClient,
-  type KvStore,
-  type LastWriterMap,
-  lastWriterMap,
-  type PlainValue,
-  prefixed,
-} from './index.ts'
+import { type KvClient, prefixed } from './clients.ts'
+import type { KvChange } from './events.ts'
+import type { KvStore } from './kv-store.ts'
+import { type LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
+import type { PlainValue } from './values/msgpack.ts'
 
 /** The member that publishes. */
 interface Publisher {

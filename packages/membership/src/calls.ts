@@ -80,16 +80,6 @@ export class Calls {
   }
 }
 
-/** Waits for a promise until `signal` aborts. */
-export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  if (!signal) return promise
-  return new Promise<T>((resolve, reject) => {
-    if (signal.aborted) reject(aborted())
-    const forget = whenAborted(signal, () => reject(aborted()))
-    promise.then(resolve, reject).finally(forget)
-  })
-}
-
 /* Checks of arguments, for callers without types. Each throws `INVALID_ARGUMENT`. */
 
 const invalid = (wanted: string, value: unknown): MemberlistError =>

@@ -1,6 +1,7 @@
 /** Seeds: which members to join, as a user writes it, and the addresses that this stands for. */
+
+import { unlessAborted } from '@hearsay/runtime'
 import { formatAddress, parseAddress } from '@hearsay/wire'
-import { unlessAborted } from './calls.ts'
 import { MemberlistError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
@@ -233,7 +234,11 @@ export async function joinSeeds(
   const contacts = new Contacts(host, signal)
   // A seed that is slow to look up does not delay the others.
   const trySeed = async (it: FoundSeed): Promise<void> => {
-    const lookup = await unlessCalledOff(unlessAborted(resolveSeed(it.seed, host.defaultPort, host.resolver), signal))
+    const resolving = resolveSeed(it.seed, host.defaultPort, host.resolver)
+    const lookup = await (signal ? unlessAborted(resolving, signal) : resolving).catch((error: unknown) => {
+      if (signal?.aborted) return undefined
+      throw error
+    })
     if (lookup) {
       host.resolved(it.seed, lookup.addresses)
       it.reason = lookup.reason

@@ -1,3 +1,4 @@
+export { decodeBody, encodeBody } from './bodies.ts'
 export * from './errors.ts'
 export { Format, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from './frames.ts'
 export { Messaging } from './messaging.ts'

@@ -8,4 +8,4 @@ export type {
   RequestHandler,
   RequestOptions,
 } from './member-calls.ts'
-export { type DataCodec, Messages, nameOf } from './member-messages.ts'
+export { Messages, nameOf } from './member-messages.ts'

@@ -13,18 +13,14 @@ import {
   ThrottledLogger,
 } from '@hearsay/runtime'
 import { abortSignal, type Checks, checkOptions, flag, must } from '@hearsay/runtime/internal'
-import {
-  type Body,
-  type Call,
-  type RequestHandler as EncodedHandler,
-  Format,
-  type HandlerFailure,
-  Messaging,
-  MessagingError,
-  type MessagingErrorCode,
-  type ReceivedMessages,
-} from './index.ts'
+import { decodeBody, encodeBody } from './bodies.ts'
+import { MessagingError, type MessagingErrorCode } from './errors.ts'
+import { Format } from './frames.ts'
 import type { Abortable, BroadcastResult, NodeMessage, RequestHandler, RequestOptions } from './member-calls.ts'
+import { Messaging } from './messaging.ts'
+import type { Call } from './options.ts'
+import type { ReceivedMessages } from './received-messages.ts'
+import type { Body, RequestHandler as EncodedHandler, HandlerFailure } from './requests.ts'
 import type { MessagingSystem } from './system.ts'
 
 /** Members that are sent a message for all at the same time. The others follow, so that not all connections are opened at once. */
@@ -60,29 +56,18 @@ interface MessagesOptions {
   /** What the store of another member says. Lent for the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
   readonly logger: ProblemLogger | undefined
-  readonly codec: DataCodec
   readonly system: MessagingSystem | undefined
-}
-
-/** Encodes bodies that are not bytes. */
-export interface DataCodec {
-  /** Throws a `MessagingError` for what is not plain data. `what` names the value in that error. */
-  encode(value: unknown, what: string): Uint8Array
-  /** The result may refer to the bytes. */
-  decode(bytes: Uint8Array): unknown
 }
 
 export class Messages {
   readonly messaging: Messaging
   readonly #memberlist: Memberlist
   readonly #payloadError: (payload: Uint8Array) => Error | undefined
-  readonly #codec: DataCodec
   readonly #log: ThrottledLogger
   /** Members since the start, living or not. */
   readonly #names = new Set<string>()
 
-  constructor(memberlist: Memberlist, { payloadError, onStore, logger, codec, system }: MessagesOptions) {
-    this.#codec = codec
+  constructor(memberlist: Memberlist, { payloadError, onStore, logger, system }: MessagesOptions) {
     this.#memberlist = memberlist
     this.#payloadError = payloadError
     this.#log = new ThrottledLogger(system ?? nodeClock, logger)
@@ -138,9 +123,9 @@ export class Messages {
 
   request<Answer>(to: string, name: string, body: unknown, options?: RequestOptions): Promise<Answer> {
     return this.#call(to, options, requestChecks, async () => {
-      const answer = await this.messaging.request(to, name, encode(this.#codec, body, 'body'), options)
+      const answer = await this.messaging.request(to, name, encodeBody(body), options)
       try {
-        return decode(this.#codec, answer) as Answer
+        return decodeBody(answer) as Answer
       } catch (cause) {
         throw new MessagingError('ANSWER_INVALID', `the answer of ${to} cannot be read`, { cause })
       }
@@ -149,13 +134,13 @@ export class Messages {
 
   notify(to: string, name: string, body: unknown, options?: Abortable): Promise<void> {
     return this.#call(to, options, notifyChecks, () =>
-      this.messaging.notify(to, name, encode(this.#codec, body, 'body'), options?.signal),
+      this.messaging.notify(to, name, encodeBody(body), options?.signal),
     )
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
     const answer: EncodedHandler = async (body, context) => {
-      const asked = decode(this.#codec, body) as Asked
+      const asked = decodeBody(body) as Asked
       // Messages that came before it are on their way to the listeners.
       const answered = new Promise((resolve, reject) =>
         this.#memberlist.inTurn(() => {
@@ -166,7 +151,7 @@ export class Messages {
           }
         }),
       )
-      return encode(this.#codec, await answered, 'answer')
+      return encodeBody(await answered, 'answer')
     }
     return this.messaging.handle(name, typeof handler === 'function' ? answer : handler)
   }
@@ -206,13 +191,7 @@ export class Messages {
     const joined = signal ? undefined : this.messaging.join(to, encoded)
     if (joined) return joined
     if (to === this.#memberlist.name && !this.messaging.isClosed) {
-      const message = new ReceivedMessage(
-        this.#codec,
-        new Uint8Array(encoded.bytes),
-        encoded.format,
-        to,
-        this.#memberlist.address,
-      )
+      const message = new ReceivedMessage(new Uint8Array(encoded.bytes), encoded.format, to, this.#memberlist.address)
       this.#memberlist.deliver(1, encoded.bytes.length, () => message)
       return Promise.resolve()
     }
@@ -235,7 +214,7 @@ export class Messages {
   #next(messages: ReceivedMessages): NodeMessage | undefined {
     const bytes = messages.next()!
     try {
-      return new ReceivedMessage(this.#codec, bytes, messages.format, messages.member, messages.from)
+      return new ReceivedMessage(bytes, messages.format, messages.member, messages.from)
     } catch {
       this.messaging.refuse('message-unreadable')
       return undefined
@@ -253,7 +232,7 @@ export class Messages {
         body.length === 0 ? new MemberlistError('EMPTY', 'an empty message is not delivered') : this.#payloadError(body)
       if (problem) throw problem
     }
-    return { body, encoded: encode(this.#codec, body, 'body') }
+    return { body, encoded: encodeBody(body) }
   }
 }
 
@@ -269,8 +248,8 @@ class ReceivedMessage implements NodeMessage {
   #payload: Uint8Array | undefined
 
   /** `bytes` belong to it. */
-  constructor(codec: DataCodec, bytes: Uint8Array, format: number, member: string, from: string) {
-    this.data = format === Format.bytes ? bytes : decode(codec, { format, bytes })
+  constructor(bytes: Uint8Array, format: number, member: string, from: string) {
+    this.data = format === Format.bytes ? bytes : decodeBody({ format, bytes })
     this.from = from
     this.member = member
     this.#bytes = bytes
@@ -357,21 +336,4 @@ function bytesOnly(to: string, body: unknown): Uint8Array {
     'NOT_SUPPORTED',
     `only bytes can be sent to ${to} this way: it is a Go program or an older release, or \`reliable\` is false`,
   )
-}
-
-/** Bytes travel as they are, everything else as MessagePack. `what`: what an error calls it. */
-function encode(codec: DataCodec, body: unknown, what: 'body' | 'answer'): Body {
-  if (body instanceof Uint8Array) return { format: Format.bytes, bytes: body }
-  if (body === undefined) return nothing
-  return { format: Format.data, bytes: codec.encode(body, what) }
-}
-
-const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
-
-/** The result may refer to the bytes. */
-function decode(codec: DataCodec, { format, bytes }: Body): unknown {
-  if (format === Format.nothing) return undefined
-  if (format === Format.bytes) return bytes
-  if (format === Format.data) return codec.decode(bytes)
-  throw new MessagingError('ANSWER_INVALID', `a body of the unknown format ${format}; the other member is newer`)
 }

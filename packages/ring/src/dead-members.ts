@@ -1,5 +1,5 @@
 /** The members that are dead, for the rings whose instances run in their processes. */
-import type { DeathWatch } from './index.ts'
+import type { DeathWatch } from './ring-changes.ts'
 
 /** The part of a membership event that matters here. */
 interface MemberEvent {

@@ -1,5 +1,4 @@
 /** Delays, timeouts and backoff on an injected clock. */
-import { setMaxListeners } from 'node:events'
 import { whenAborted } from './cancellation.ts'
 
 /** The monotonic clock and the timers of a process, real or simulated. */
@@ -46,7 +45,8 @@ export async function withTimeout<T>(
   if (signal.aborted) limit.abort(signal.reason)
   const stopListening = whenAborted(signal, () => limit.abort(signal.reason))
   // Each of many concurrent operations may listen to it. That is no leak, and Node should not warn of one.
-  setMaxListeners(0, limit.signal)
+  // It is not imported, so that this package also loads outside Node.
+  globalThis.process?.getBuiltinModule?.('node:events').setMaxListeners(0, limit.signal)
   try {
     return await work(limit.signal)
   } finally {

@@ -4,16 +4,10 @@ import { demandListener } from '@hearsay/membership/internal'
 import { ListenerList, type ProblemLogger } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
 import { type Keyring, KeyringError, keyFingerprint } from '@hearsay/wire'
-import {
-  decodeTags,
-  encodeTags,
-  type HeardQuery,
-  type KeyAnswer,
-  type KeyRequest,
-  Serf,
-  type Tags,
-  type UserEvent,
-} from './index.ts'
+import type { UserEvent } from './messages.ts'
+import type { KeyAnswer, KeyRequest } from './queries.ts'
+import { type HeardQuery, Serf } from './serf.ts'
+import { decodeTags, encodeTags, type Tags } from './tags.ts'
 
 interface Settings {
   readonly tags?: Tags | undefined

@@ -116,9 +116,9 @@ export function checkGroup<Options extends object>(
   const all = problems.group(options, path || 'options')
   if (!all) return
   const within = path && `${path}.`
-  const known = `no such option; there are ${Object.keys(checks).join(', ')}`
+  problems.names(all, checks, within)
   for (const [name, value] of Object.entries(all))
-    if (problems.require(Object.hasOwn(checks, name), `${within}${name}`, known) && value !== undefined)
+    if (Object.hasOwn(checks, name) && value !== undefined)
       checks[name as keyof Options](value, `${within}${name}`, problems)
 }
 

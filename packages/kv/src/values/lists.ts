@@ -1,5 +1,6 @@
 /** Long MessagePack lists, joined from parts and taken apart again, so that neither takes long at a time. */
-import { refused, Scan } from './msgpack.ts'
+import { Scan } from '@hearsay/encoding/plain-data'
+import { invalidValue } from './msgpack.ts'
 
 const SHORT = 0x90
 const SHORT_LENGTH = 16
@@ -23,7 +24,7 @@ export function joinLists(lists: readonly Uint8Array[]): Uint8Array {
 /** Takes a list apart into lists of at most `count` items, one after the other. Throws VALUE_INVALID for what is no list. */
 export function* splitList(bytes: Uint8Array, count: number): Generator<Uint8Array, void> {
   const { length, start } = headerOf(bytes)
-  const scan = new Scan(bytes, start)
+  const scan = new Scan(bytes, start, invalidValue)
   for (let left = length; left > 0; ) {
     const begin = scan.offset
     const taken = Math.min(left, count)
@@ -38,7 +39,8 @@ function headerOf(list: Uint8Array): { readonly length: number; readonly start: 
   const [token = 0] = list
   if (token >= SHORT && token < SHORT + SHORT_LENGTH) return { length: token - SHORT, start: 1 }
   const start = token === LENGTH_IN_2 ? 3 : 5
-  if ((token !== LENGTH_IN_2 && token !== LENGTH_IN_4) || list.length < start) throw refused(0, 'not a list')
+  if ((token !== LENGTH_IN_2 && token !== LENGTH_IN_4) || list.length < start)
+    throw invalidValue('not an acceptable MessagePack value: not a list (at byte 0)')
   const view = new DataView(list.buffer, list.byteOffset)
   return { length: token === LENGTH_IN_2 ? view.getUint16(1) : view.getUint32(1), start }
 }

@@ -1,5 +1,6 @@
 /** One value with its time and its writer, of which the last writer wins: the content of `register`, and a part of `lastWriterMap`. */
 import { compareBytes } from '@hearsay/encoding'
+import { scanMsgpack } from '@hearsay/encoding/plain-data'
 import { KvError } from '../errors.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import {
@@ -12,7 +13,15 @@ import {
   timeAfter,
   type WriteOptions,
 } from './common.ts'
-import { decodeValue, encodeJsonAt, encodeValue, freeze, type PlainValue, scanMsgpack, toJsonValue } from './msgpack.ts'
+import {
+  decodeValue,
+  encodeJsonAt,
+  encodeValue,
+  freeze,
+  invalidValue,
+  type PlainValue,
+  toJsonValue,
+} from './msgpack.ts'
 import type { Part } from './part-map.ts'
 
 /** The time of an edit until the store stamps it. */
@@ -156,7 +165,7 @@ export class Written<T> implements Part<Written<T>> {
       (bytes === null || bytes instanceof Uint8Array)
     if (!isValid) throw new KvError('VALUE_INVALID', 'malformed value with a time and a writer')
     // Checked here, so that a damaged value is neither stored nor forwarded. It is decoded when it is first read.
-    if (bytes) scanMsgpack(bytes)
+    if (bytes) scanMsgpack(bytes, invalidValue)
     return new Written<T>(asUnixMs(timestampMs), writer, bytes ?? undefined, expiresAtMs as UnixMs | undefined)
   }
 

@@ -1,9 +1,11 @@
 /**
  * Streams that two hearsay members keep open. Each begins as memberlist's `ping` on a stream, with one field that Go members ignore.
  */
+
+import { unlessAborted } from '@hearsay/runtime'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { formatAddress, labelHeader, MAX_HELLO_BYTES, type Ping, parseAddress } from '@hearsay/wire'
-import { bytes, unlessAborted } from '../calls.ts'
+import { bytes } from '../calls.ts'
 import { aborted, closed, MemberlistError } from '../errors.ts'
 import type { EventListeners } from '../events.ts'
 import type { Member } from '../protocol/members.ts'
@@ -88,13 +90,13 @@ export class Connections {
     if (signal?.aborted) throw aborted()
     if (this.#isOff) return undefined
     const asked = this.#dial(member, to, hello)
-    return unlessAborted(asked, signal).catch((error: unknown) => {
+    return (signal ? unlessAborted(asked, signal) : asked).catch((error: unknown) => {
       // The handshake goes on, since Go members warn of a stream that ends before it says anything.
       asked.then(
         (late) => late?.stream.destroy(),
         () => {},
       )
-      throw error
+      throw signal?.aborted ? aborted() : error
     })
   }
 

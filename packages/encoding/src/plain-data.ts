@@ -1,0 +1,314 @@
+/// <reference path="./msgpackr-no-eval.d.ts" />
+
+import { isUtf8 } from 'node:buffer'
+import { Packr, Unpackr } from 'msgpackr/index-no-eval'
+
+/** Makes the error for a value that is not plain data, so that each package throws its own class. */
+export type InvalidData = (message: string) => Error
+
+/** The deepest nesting of arrays and maps. */
+export const MAX_VALUE_DEPTH = 64
+
+/** The most values in one message, keys included. */
+export const MAX_VALUE_ITEMS = 1_048_576
+
+/** The timestamp extension of the MessagePack specification, -1, and the only one accepted. */
+const TIMESTAMP_TYPE = 0xff
+/** The last second a Date can hold. */
+const MAX_DATE_SECONDS = 8_640_000_000_000n
+
+/**
+ * Throws unless `bytes` are exactly one value made of nil, booleans, numbers, strings in UTF-8, bytes, timestamps, arrays, and
+ * maps with strings as keys. It runs before the decoder, which would also build records, regular expressions, errors and sets from
+ * extensions in the data.
+ */
+export function scanMsgpack(bytes: Uint8Array, invalid: InvalidData): void {
+  const scan = new Scan(bytes, 0, invalid)
+  scan.value(0)
+  scan.end()
+}
+
+/** Finds out where values end, and throws for what {@link scanMsgpack} does not accept. */
+export class Scan {
+  offset: number
+  readonly #bytes: Uint8Array
+  readonly #invalid: InvalidData
+  #itemsLeft = MAX_VALUE_ITEMS
+
+  constructor(bytes: Uint8Array, offset: number, invalid: InvalidData) {
+    this.#invalid = invalid
+    this.offset = offset
+    this.#bytes = bytes
+  }
+
+  /** Throws unless everything has been read. */
+  end(): void {
+    if (this.offset !== this.#bytes.length) throw this.#refused(this.offset, 'bytes follow the value')
+  }
+
+  /** One value of any kind. The cases are in the order of the MessagePack specification. */
+  value(depth: number) {
+    const at = this.offset
+    if (--this.#itemsLeft < 0) throw this.#refused(at, `more than ${MAX_VALUE_ITEMS} items`)
+    const token = this.#uint(1)
+    if (token <= 0x7f || token >= 0xe0) return
+    if (token <= 0x8f) return this.#map(token & 0x0f, depth)
+    if (token <= 0x9f) return this.#array(token & 0x0f, depth)
+    if (token <= 0xbf) return this.#text(token & 0x1f)
+    switch (token) {
+      case 0xc0: // nil
+      case 0xc2: // false
+      case 0xc3: // true
+        return
+      case 0xc4:
+      case 0xc5:
+      case 0xc6:
+        return this.#skip(this.#uint(1 << (token - 0xc4))) // bytes
+      case 0xc7:
+        return this.#extension(this.#uint(1))
+      case 0xca:
+      case 0xcb:
+        return this.#skip(token === 0xca ? 4 : 8) // floats
+      case 0xcc:
+      case 0xcd:
+      case 0xce:
+      case 0xcf:
+        return this.#skip(1 << (token - 0xcc)) // unsigned
+      case 0xd0:
+      case 0xd1:
+      case 0xd2:
+      case 0xd3:
+        return this.#skip(1 << (token - 0xd0)) // signed
+      case 0xd6:
+        return this.#extension(4)
+      case 0xd7:
+        return this.#extension(8)
+      case 0xd9:
+      case 0xda:
+      case 0xdb:
+        return this.#text(this.#uint(1 << (token - 0xd9)))
+      case 0xdc:
+      case 0xdd:
+        return this.#array(this.#uint(token === 0xdc ? 2 : 4), depth)
+      case 0xde:
+      case 0xdf:
+        return this.#map(this.#uint(token === 0xde ? 2 : 4), depth)
+      default:
+        throw this.#refused(at, `token 0x${token.toString(16)} is not plain data`)
+    }
+  }
+
+  #array(length: number, depth: number): void {
+    this.#enter(depth, length)
+    for (let i = 0; i < length; i++) this.value(depth + 1)
+  }
+
+  #map(length: number, depth: number): void {
+    this.#enter(depth, 2 * length)
+    for (let i = 0; i < length; i++) {
+      this.#key()
+      this.value(depth + 1)
+    }
+  }
+
+  #enter(depth: number, itemCount: number): void {
+    if (depth >= MAX_VALUE_DEPTH) throw this.#refused(this.offset, `nested deeper than ${MAX_VALUE_DEPTH}`)
+    // Each item takes at least one byte, so a greater count is wrong, and nothing is allocated for it.
+    if (itemCount > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'ends too early')
+  }
+
+  #key(): void {
+    const at = this.offset
+    if (--this.#itemsLeft < 0) throw this.#refused(at, `more than ${MAX_VALUE_ITEMS} items`)
+    const token = this.#uint(1)
+    const isShort = token >= 0xa0 && token <= 0xbf
+    if (!isShort && !(token >= 0xd9 && token <= 0xdb)) throw this.#refused(at, 'a map key is not a string')
+    const length = isShort ? token & 0x1f : this.#uint(1 << (token - 0xd9))
+    const start = this.offset
+    this.#text(length)
+    // The decoder would rename it.
+    if (length === PROTO.length && PROTO.every((byte, i) => this.#bytes[start + i] === byte))
+      throw this.#refused(at, '__proto__ is not allowed as a key')
+  }
+
+  #text(length: number): void {
+    const start = this.offset
+    this.#skip(length)
+    if (!isShortAscii(this.#bytes, start, this.offset) && !isUtf8(this.#bytes.subarray(start, this.offset)))
+      throw this.#refused(start, 'a string is not UTF-8')
+  }
+
+  #extension(length: number): void {
+    const at = this.offset
+    const type = this.#uint(1)
+    if (type !== TIMESTAMP_TYPE || (length !== 4 && length !== 8 && length !== 12))
+      throw this.#refused(at, `extension ${type} of ${length} bytes is not accepted`)
+    const start = this.offset
+    this.#skip(length)
+    if (length === 12) {
+      const seconds = new DataView(this.#bytes.buffer, this.#bytes.byteOffset).getBigInt64(start + 4)
+      if (seconds > MAX_DATE_SECONDS || seconds < -MAX_DATE_SECONDS) throw this.#refused(at, 'timestamp out of range')
+    }
+  }
+
+  #uint(width: number): number {
+    const at = this.offset
+    this.#skip(width)
+    let value = 0
+    for (let index = at; index < this.offset; index++) value = value * 256 + this.#bytes[index]!
+    return value
+  }
+
+  #skip(length: number): void {
+    if (length > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'ends too early')
+    this.offset += length
+  }
+
+  #refused(offset: number, why: string): Error {
+    return this.#invalid(`not an acceptable MessagePack value: ${why} (at byte ${offset})`)
+  }
+}
+
+const PROTO = Array.from('__proto__', (character) => character.charCodeAt(0))
+
+/** Up to this length a loop is faster than a call of `isUtf8`. */
+const SHORT_TEXT_BYTES = 96
+
+function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {
+  if (end - start > SHORT_TEXT_BYTES) return false
+  for (let at = start; at < end; at++) if (bytes[at]! >= 0x80) return false
+  return true
+}
+
+/**
+ * Plain data, as it can be stored and sent. Whole numbers beyond 2^53 are `bigint`, up to 64 bits.
+ * Properties that are `undefined` are left out.
+ */
+export type PlainValue =
+  | null
+  | boolean
+  | number
+  | bigint
+  | string
+  | Uint8Array
+  | Date
+  | readonly PlainValue[]
+  | { readonly [name: string]: PlainValue | undefined }
+
+// With `useToJSON` a property called toJSON would be called.
+const packr = new Packr({ useRecords: false, variableMapSize: true, useToJSON: false })
+const unpackr = new Unpackr({
+  useRecords: false,
+  mapsAsObjects: true,
+  copyBuffers: true,
+  int64AsType: 'auto' as 'number',
+})
+
+/** Small values are decoded from here: the decoder makes a DataView of each new array, which costs more than the copy. */
+const scratch = new Uint8Array(1024)
+
+/** Encodes plain data as standard MessagePack. The error for anything else names the place in the value, from `path` on. */
+export function encodeData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
+  // A copy, since the encoder returns a part of a large buffer that it uses again.
+  const bytes = new Uint8Array(packr.pack(prepare(value, path, 0, invalid)))
+  // Each item has at least one byte, so that only a long value can have too many to be read.
+  if (bytes.length > MAX_VALUE_ITEMS) scanMsgpack(bytes, invalid)
+  return bytes
+}
+
+/**
+ * Decodes one MessagePack value. The result does not refer to `bytes`. Throws for everything but exactly one plain value, so it
+ * is safe with bytes from any source.
+ */
+export function decodeData(bytes: Uint8Array, invalid: InvalidData): PlainValue {
+  scanMsgpack(bytes, invalid)
+  if (bytes.length <= scratch.length) {
+    scratch.set(bytes)
+    return unpackr.unpack(scratch, bytes.length) as PlainValue
+  }
+  // A new view, since the decoder adds a property to the array, and returns Buffers for a Buffer.
+  return unpackr.unpack(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as PlainValue
+}
+
+/** Checks that a value is plain, and replaces numbers that need 64 bits by `bigint`. Returns the same object when nothing differs. */
+function prepare(value: unknown, path: string, depth: number, invalid: InvalidData): unknown {
+  switch (typeof value) {
+    case 'boolean':
+      return value
+    case 'number':
+      return needs64Bits(value) ? BigInt(value) : value
+    case 'bigint':
+      if (BigInt.asIntN(64, value) !== value && BigInt.asUintN(64, value) !== value)
+        throw unfit(invalid, path, 'an integer beyond 64 bits')
+      return value
+    case 'string':
+      if (/\p{Surrogate}/u.test(value)) throw unfit(invalid, path, 'a string with half a surrogate pair')
+      return value
+    case 'object':
+      break
+    default:
+      throw unfit(invalid, path, value === undefined ? 'undefined' : `a ${typeof value}`)
+  }
+  if (value === null) return null
+  if (value instanceof Uint8Array) return value
+  if (value instanceof Date) {
+    if (Number.isNaN(value.getTime())) throw unfit(invalid, path, 'an invalid Date')
+    return value
+  }
+  if (depth >= MAX_VALUE_DEPTH)
+    throw unfit(invalid, path, `a value nested deeper than ${MAX_VALUE_DEPTH} (does it contain itself?)`)
+  if (Array.isArray(value)) return prepareArray(value, path, depth, invalid)
+  const prototype = Object.getPrototypeOf(value)
+  if (prototype !== Object.prototype && prototype !== null)
+    throw unfit(invalid, path, `an instance of ${(value as object).constructor?.name || 'a class'}`)
+  return prepareObject(value as Record<string, unknown>, path, depth, invalid)
+}
+
+function prepareArray(
+  array: readonly unknown[],
+  path: string,
+  depth: number,
+  invalid: InvalidData,
+): readonly unknown[] {
+  let prepared: unknown[] | undefined
+  for (let index = 0; index < array.length; index++) {
+    const item = array[index]
+    // A number is never refused, so it needs no path.
+    const next = prepare(item, typeof item === 'number' ? path : `${path}[${index}]`, depth + 1, invalid)
+    if (next === item) continue
+    prepared ??= Array.from(array)
+    prepared[index] = next
+  }
+  return prepared ?? array
+}
+
+function prepareObject(
+  object: Record<string, unknown>,
+  path: string,
+  depth: number,
+  invalid: InvalidData,
+): Record<string, unknown> {
+  const prepared: Record<string, unknown> = {}
+  let differs = false
+  for (const name of Object.keys(object)) {
+    const item = object[name]
+    if (name === '__proto__') throw unfit(invalid, path, 'a property called __proto__')
+    if (/\p{Surrogate}/u.test(name)) throw unfit(invalid, path, 'a property name with half a surrogate pair')
+    if (item !== undefined) prepared[name] = prepare(item, `${path}.${name}`, depth + 1, invalid)
+    if (item === undefined || prepared[name] !== item) differs = true
+  }
+  return differs ? prepared : object
+}
+
+/** Whole, safe, and beyond the 32 bits in which the encoder writes integers. */
+const needs64Bits = (value: number): boolean =>
+  Number.isSafeInteger(value) && (value > 0xffff_ffff || value < -0x8000_0000)
+
+function unfit(invalid: InvalidData, path: string, what: string): Error {
+  const place = path.length > MAX_SHOWN_PATH_LENGTH ? `${path.slice(0, MAX_SHOWN_PATH_LENGTH)}…` : path
+  const allowed = 'null, booleans, numbers, strings, dates, bytes, lists and plain objects'
+  return invalid(`${place}: ${what} cannot be stored or sent; a value is made of ${allowed}`)
+}
+
+/** Characters of a path that an error shows. */
+const MAX_SHOWN_PATH_LENGTH = 80
