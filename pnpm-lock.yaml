@@ -193,21 +193,18 @@ importers:
       '@hearsay/admin':
         specifier: workspace:^
         version: link:../../packages/admin
+      '@hearsay/cli':
+        specifier: workspace:^
+        version: link:../../packages/cli
+      '@hearsay/config':
+        specifier: workspace:^
+        version: link:../../packages/config
       '@hearsay/node':
         specifier: workspace:^
         version: link:../node
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../../packages/runtime
-      '@hearsay/wire':
-        specifier: workspace:^
-        version: link:../../packages/wire
-      commander:
-        specifier: 'catalog:'
-        version: 14.0.3
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
 
   apps/demo:
     dependencies:
@@ -259,6 +256,12 @@ importers:
       '@hearsay/admin':
         specifier: workspace:^
         version: link:../packages/admin
+      '@hearsay/cli':
+        specifier: workspace:^
+        version: link:../packages/cli
+      '@hearsay/config':
+        specifier: workspace:^
+        version: link:../packages/config
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../packages/encoding
@@ -424,6 +427,36 @@ importers:
       playwright-core:
         specifier: 'catalog:'
         version: 1.65.1
+
+  packages/cli:
+    dependencies:
+      '@hearsay/admin':
+        specifier: workspace:^
+        version: link:../admin
+      '@hearsay/config':
+        specifier: workspace:^
+        version: link:../config
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@hearsay/wire':
+        specifier: workspace:^
+        version: link:../wire
+      commander:
+        specifier: 'catalog:'
+        version: 14.0.3
+
+  packages/config:
+    dependencies:
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   packages/discovery:
     dependencies:

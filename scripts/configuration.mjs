@@ -14,7 +14,7 @@ const introduction = `# Settings of hearsayd
 \`node scripts/configuration.mjs\`.`
 
 const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await importSource(
-  'apps/daemon/src/flags',
+  'packages/config/src/flags',
   'flag.ts',
   'flags.ts',
 )

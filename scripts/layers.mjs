@@ -30,6 +30,8 @@ const layers = {
     admin: 'any',
   },
   'packages/socket.io-adapter': { node: 'type' },
+  'packages/config': { node: 'any' },
+  'packages/cli': { node: 'any', admin: 'any', config: 'any', wire: 'any' },
   'apps/node': {
     wire: 'any',
     transport: 'any',
@@ -41,7 +43,7 @@ const layers = {
     discovery: 'any',
     persistence: 'any',
   },
-  'apps/daemon': { node: 'any', admin: 'any', wire: 'any' },
+  'apps/daemon': { node: 'any', admin: 'any', cli: 'any', config: 'any' },
   'apps/demo': { node: 'any', admin: 'any', transport: 'any' },
 }
 
@@ -49,6 +51,7 @@ const layers = {
  * requests to Kubernetes, whose client offers no watch without an import. */
 const touchesProcess = (file) =>
   file === 'packages/admin/src/node.ts' ||
+  file === 'packages/admin/src/http-server.ts' ||
   file === 'packages/lease/src/stores/kubernetes-api.ts' ||
   file === 'packages/runtime/src/driver.ts' ||
   /\/system\.ts$/.test(file) ||

@@ -1,6 +1,10 @@
 /** The daemon: a node, its HTTP API, and its own instance in a hash ring. */
+
 import { isIPv6 } from 'node:net'
 import { type Admin, createAdmin } from '@hearsay/admin'
+import { type HttpServer, serveHttp } from '@hearsay/admin/internal'
+import { type Config, nodeOptions, problemLines } from '@hearsay/config'
+import { effectiveConfig, flagProblem, hostName, profileHint, watchKeys } from '@hearsay/config/internal'
 import {
   createNode,
   type HearsayNode,
@@ -11,13 +15,10 @@ import {
   type Ring,
   spreadMinimizingTokens,
 } from '@hearsay/node'
-import { droppable } from '@hearsay/runtime'
-import { type Config, effectiveConfig, flagProblem, nodeOptions, problemLines, profileHint } from './config.ts'
-import { StartError } from './errors.ts'
-import { type HttpServer, serveHttp } from './http-server.ts'
+import { droppable, nodeClock } from '@hearsay/runtime'
+import { listenError, StartError } from './errors.ts'
 import { createLogger } from './log.ts'
-import { hostName, monotonicMs, type Notify } from './process.ts'
-import { watchKeys } from './secrets.ts'
+import type { Notify } from './process.ts'
 
 /** The line of JSON on stdout that says that the daemon is ready. */
 export interface ReadyLine {
@@ -76,7 +77,10 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
     config: () => effectiveConfig(config),
     logger: log,
   })
-  const http = await serveHttp(values['server.http-listen-address'], values['server.http-listen-port'], admin)
+  const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values
+  const http = await serveHttp(host, port, admin).catch((error: NodeJS.ErrnoException) => {
+    throw listenError(error, host, port)
+  })
   try {
     node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), onJoinFailed })
     // `node.ring(key)` without options, as the API calls it, uses the last ones.
@@ -198,7 +202,7 @@ function joinRing(node: HearsayNode, { values }: Config, log: Logger): RingInsta
   })
   return {
     failed: droppable(failed),
-    whyNotReady: () => readiness.whyNot(ring.view({ followsMembership: true }), id, monotonicMs()),
+    whyNotReady: () => readiness.whyNot(ring.view({ followsMembership: true }), id, nodeClock.now()),
   }
 }
 

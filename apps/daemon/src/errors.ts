@@ -1,4 +1,5 @@
-/** Errors that end `hearsayd` or `hearsay` with one sentence on stderr. */
+/** Errors that end `hearsayd` or `hearsay run` with one sentence on stderr. */
+import { isIPv6 } from 'node:net'
 
 /** Stable codes of {@link StartError}. */
 export type StartErrorCode =
@@ -34,26 +35,23 @@ export class StartError extends Error {
   }
 }
 
-/** Exit statuses of `hearsay`. */
-export const exitCodes = {
-  ok: 0,
-  /** The daemon cannot be reached, or refused. */
-  failed: 1,
-  /** Wrong arguments. */
-  usage: 2,
-  /** The key or ring does not exist. */
-  notFound: 3,
-  /** A conditional write lost: the value has changed. */
-  conflict: 4,
-} as const
+/** Errors of `listen` by the code of the system. */
+const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sentence: string]>> = {
+  EADDRINUSE: [
+    'HTTP_ADDRESS_IN_USE',
+    'the port is in use; choose another one with -server.http-listen-port (0 picks a free one)',
+  ],
+  EACCES: ['HTTP_PERMISSION_DENIED', 'not permitted; choose a port above 1023 with -server.http-listen-port'],
+  EADDRNOTAVAIL: [
+    'HTTP_ADDRESS_NOT_AVAILABLE',
+    'this machine has no such address; choose another one with -server.http-listen-address',
+  ],
+}
 
-/** A failure of `hearsay`. */
-export class CommandError extends Error {
-  readonly exitCode: number
-
-  constructor(message: string, exitCode: number = exitCodes.failed, options?: ErrorOptions) {
-    super(message, options)
-    this.name = 'CommandError'
-    this.exitCode = exitCode
-  }
+/** A failure to serve HTTP as one sentence that names the flag to change. */
+export function listenError(cause: NodeJS.ErrnoException, host: string, port: number): StartError {
+  const where = `${host === '' ? 'all addresses' : isIPv6(host) ? `[${host}]` : host}, port ${port}`
+  const errno = cause.code === 'EAFNOSUPPORT' ? 'EADDRNOTAVAIL' : String(cause.code)
+  const [code, sentence] = listenErrors[errno] ?? ['HTTP_FAILED', cause.message]
+  return new StartError(code, `cannot serve HTTP on ${where}: ${sentence}`, { cause })
 }

@@ -1,8 +1,15 @@
-export { command } from './command/program.ts'
-export { type Config, parseConfig, problemLines, type Request } from './config.ts'
+export {
+  type Config,
+  type Environment,
+  type FlagProblem,
+  type Given,
+  parseConfig,
+  problemLines,
+  type Request,
+} from '@hearsay/config'
+export { command } from './command.ts'
 export { type Daemon, type DaemonIo, joinFailure, type ReadyLine, runDaemon, warnIgnored } from './daemon.ts'
 export { StartError, type StartErrorCode } from './errors.ts'
-export type { Environment, FlagProblem, Given } from './flags/flag.ts'
 export { createLogger, type LogFormat, type LogLevel, type LogOptions } from './log.ts'
 export { type MainIo, main } from './main.ts'
 export type { SignalSource } from './process.ts'

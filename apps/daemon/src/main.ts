@@ -1,8 +1,8 @@
 /** `hearsayd` from its arguments to its exit status. */
-import { type Config, configNotes, configYaml, parseConfig, problemLines } from './config.ts'
+import { type Config, type Environment, parseConfig, problemLines } from '@hearsay/config'
+import { configNotes, configYaml } from '@hearsay/config/internal'
 import { type Daemon, type DaemonIo, runDaemon } from './daemon.ts'
 import { StartError } from './errors.ts'
-import type { Environment } from './flags/flag.ts'
 import { onSignals, type SignalSource, versionLine } from './process.ts'
 
 /** What the program needs of its process. */

@@ -1,10 +1,8 @@
-/** This process and its host: streams, signals, files, clock, version, and the service manager. */
+/** This process: streams, signals, version, and the service manager. */
 import { spawn } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
-import { closeSync, openSync, readSync } from 'node:fs'
-import { hostname } from 'node:os'
+import { nodeClock } from '@hearsay/runtime'
 import manifest from '../package.json' with { type: 'json' }
-import type { CommandIo } from './command/program.ts'
+import type { CommandIo } from './command.ts'
 
 /** Version of this package. */
 export const version: string = manifest.version
@@ -13,36 +11,8 @@ export const version: string = manifest.version
 export const versionLine = (program: string): string =>
   `${program} ${version} (node ${process.version}, ${process.platform}/${process.arch})`
 
-export const hostName = (): string => hostname()
-
-/** Eight hex digits, which dskit also adds to names. */
-export const randomSuffix = (): string => randomBytes(4).toString('hex')
-
 /** Now, in ISO 8601 with milliseconds. */
-export const timestamp = (): string => new Date().toISOString()
-
-export const monotonicMs = (): number => performance.now()
-
-/**
- * Reads a file, or standard input for 0. Throws a `RangeError` when there is more than `maxBytes`. The size that the system reports is not used, since
- * a device has none.
- */
-export function readAtMost(source: string | 0, maxBytes: number): Buffer {
-  const descriptor = source === 0 ? 0 : openSync(source, 'r')
-  try {
-    const chunks: Buffer[] = []
-    for (let sizeBytes = 0; ; ) {
-      const chunk = Buffer.alloc(Math.min(64 * 1024, maxBytes - sizeBytes + 1))
-      const readBytes = readSync(descriptor, chunk, 0, chunk.length, null)
-      if (readBytes === 0) return Buffer.concat(chunks)
-      sizeBytes += readBytes
-      if (sizeBytes > maxBytes) throw new RangeError(`is larger than ${maxBytes} bytes`)
-      chunks.push(chunk.subarray(0, readBytes))
-    }
-  } finally {
-    if (source !== 0) closeSync(descriptor)
-  }
-}
+export const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString()
 
 /** How programs differ. */
 export interface ProcessIoOptions {
@@ -121,7 +91,7 @@ export interface SignalActions {
 
 /** Listens until the returned function is called. */
 export function onSignals(source: SignalSource, actions: SignalActions): () => void {
-  const nowMs = actions.nowMs ?? monotonicMs
+  const nowMs = actions.nowMs ?? nodeClock.now
   let firstAtMs: number | undefined
   const onEnd = () => {
     if (firstAtMs === undefined) {

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { command } from '../src/command/program.ts'
+import { command } from '../src/command.ts'
 import { FakeIo } from './fake-io.ts'
 
 interface Answer {

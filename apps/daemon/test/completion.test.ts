@@ -3,7 +3,7 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { command } from '../src/command/program.ts'
+import { command } from '../src/command.ts'
 import { FakeIo } from './fake-io.ts'
 
 let server: Server

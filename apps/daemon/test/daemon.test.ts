@@ -3,7 +3,7 @@
 import { connect, createServer } from 'node:net'
 import { createNode } from '@hearsay/node'
 import { afterEach, describe, expect, it } from 'vitest'
-import { command } from '../src/command/program.ts'
+import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { main } from '../src/main.ts'
 import { onSignals } from '../src/process.ts'

@@ -1,6 +1,6 @@
 // The world around a program, recorded.
 import { EventEmitter } from 'node:events'
-import type { CommandIo } from '../src/command/program.ts'
+import type { CommandIo } from '../src/command.ts'
 
 export class FakeIo implements CommandIo {
   out = ''

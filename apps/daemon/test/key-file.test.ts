@@ -6,11 +6,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Keyring } from '@hearsay/node'
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest'
-import { command } from '../src/command/program.ts'
+import { KeyFile } from '../../../packages/config/src/secrets.ts'
+import { command } from '../src/command.ts'
 import type { ReadyLine } from '../src/daemon.ts'
 import { createLogger } from '../src/log.ts'
 import { main } from '../src/main.ts'
-import { KeyFile } from '../src/secrets.ts'
 import { FakeIo } from './fake-io.ts'
 
 const keyOf = (name: string) => createHash('sha256').update(name).digest()

@@ -3,8 +3,8 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parseConfig } from '@hearsay/config'
 import { afterAll, describe, expect, it } from 'vitest'
-import { parseConfig } from '../src/config.ts'
 import { main } from '../src/main.ts'
 import { FakeIo } from './fake-io.ts'
 

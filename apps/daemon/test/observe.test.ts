@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createNode, type HearsayNode, lastWriterMap, partitionRingDesc } from '@hearsay/node'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { authority } from '../../../packages/transport/test/certificates.ts'
-import { command } from '../src/command/program.ts'
+import { command } from '../src/command.ts'
 import { FakeIo } from './fake-io.ts'
 
 const secret = Buffer.alloc(16, 3)

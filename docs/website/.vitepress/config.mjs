@@ -42,6 +42,8 @@ const packages = [
   ['packages', 'lease'],
   ['packages', 'admin'],
   ['apps', 'daemon'],
+  ['packages', 'config'],
+  ['packages', 'cli'],
   ['packages', 'membership'],
   ['packages', 'kv'],
   ['packages', 'ring'],

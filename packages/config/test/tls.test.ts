@@ -4,16 +4,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createNode, memoryNetwork } from '@hearsay/node'
 import { afterAll, describe, expect, it } from 'vitest'
-import { authority } from '../../../packages/transport/test/certificates.ts'
+import { authority } from '../../transport/test/certificates.ts'
 import { nodeOptions, parseConfig, problemLines, readArguments, resolveFlags } from '../src/config.ts'
 import { flags } from '../src/flags/flags.ts'
-import { createLogger } from '../src/log.ts'
 import { configuredKeys } from '../src/secrets.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-tls-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
-const logger = createLogger({ format: 'logfmt', level: 'error', write: () => {} })
+const logger = { debug() {}, info() {}, warn() {}, error() {} }
 const options = (...argv: string[]) => {
   const request = parseConfig(argv.map((flag) => `-memberlist.${flag}`))
   if (request.kind !== 'run')

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { parseConfig } from '../src/config.ts'
+import { parseConfig } from '../src/index.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsayd-rings-'))
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))

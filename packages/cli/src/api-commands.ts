@@ -1,4 +1,5 @@
 /** Commands that ask a daemon: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its output. */
+
 import {
   type KeyJson,
   type KeysJson,
@@ -10,10 +11,10 @@ import {
   type TimelineJson,
   type WriteJson,
 } from '@hearsay/admin'
+import { keyProblem } from '@hearsay/config/internal'
 import { decodeTags } from '@hearsay/node'
-import { CommandError, exitCodes } from '../errors.ts'
-import { keyProblem } from '../secrets.ts'
 import type { Client } from './client.ts'
+import { CommandError, exitCodes } from './errors.ts'
 import {
   type Colour,
   colourOfState,

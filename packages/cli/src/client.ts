@@ -1,5 +1,5 @@
 /** The client of a daemon's HTTP API. */
-import { CommandError, exitCodes } from '../errors.ts'
+import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 
 /** The largest event of a stream. */

@@ -5,12 +5,11 @@ import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Config, flagProblem, nodeOptions, parseConfig, problemLines } from '../src/config.ts'
-import { createLogger } from '../src/log.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsayd-'))
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))
 
-const logger = createLogger({ format: 'logfmt', level: 'error', write: () => {} })
+const logger = { debug() {}, info() {}, warn() {}, error() {} }
 const config = (...argv: string[]): Config => {
   const request = parseConfig(argv)
   if (request.kind !== 'run') throw new Error(JSON.stringify(request))

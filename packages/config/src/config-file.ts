@@ -4,7 +4,7 @@ import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, par
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
 import { isFileOfMimir, keysOfMimir } from './mimir.ts'
-import { readAtMost } from './process.ts'
+import { readAtMost } from './system.ts'
 
 /** The largest configuration file that is read: a larger one is most likely the wrong file. */
 export const MAX_CONFIG_FILE_BYTES = 4 * 1024 * 1024

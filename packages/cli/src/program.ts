@@ -1,12 +1,8 @@
 /** `hearsay`: its commands and options, from the arguments to the exit status. */
-import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
+
+import type { Environment } from '@hearsay/config'
+import { profileNames, readToken } from '@hearsay/config/internal'
 import { Argument, Command, CommanderError, Option } from 'commander'
-import { CommandError, exitCodes } from '../errors.ts'
-import { profileNames } from '../flags/flags.ts'
-import type { MainIo } from '../main.ts'
-import { onSignals, versionLine } from '../process.ts'
-import { readToken } from '../secrets.ts'
 import {
   followEvents,
   keyActions,
@@ -27,20 +23,31 @@ import {
 import { Client } from './client.ts'
 import { complete, completionScript, shells } from './completion.ts'
 import { type DecodeFlags, decode } from './decode.ts'
+import { CommandError, exitCodes } from './errors.ts'
 import { type ObserveFlags, observeCommand } from './observe.ts'
 import { jsonLine, type View } from './output.ts'
-import { run } from './run.ts'
+import { randomKey, readStdin } from './system.ts'
 
-/** What the program needs besides streams and signals. */
-export interface CommandIo extends MainIo {
+/** What the commands need of the program that runs them. */
+export interface CliIo {
+  readonly stdout: (text: string) => void
+  readonly stderr: (text: string) => void
   /** Everything on standard input. Default: the process's. */
-  readonly stdin?: () => string
+  readonly stdin?: (() => string) | undefined
   /** Colours on stdout. Default false. */
-  readonly stdoutColour?: boolean
+  readonly stdoutColour?: boolean | undefined
+  /** Environment variables, which may have settings. Default: none. */
+  readonly environment?: Environment | undefined
+  /** The line that `--version` prints. */
+  readonly version: string
+  /** Runs a command that has no end of its own, such as `kv watch`, and aborts the signal to stop it. */
+  readonly untilStopped: (work: (signal: AbortSignal) => Promise<void>) => Promise<void>
+  /** Runs the member of `hearsay run` with the flags of hearsayd. Resolves with the exit status. */
+  readonly runMember: (flags: readonly string[], asJson: boolean) => Promise<number>
 }
 
 /** Runs one command. Resolves with the exit status; failures are one sentence on stderr. */
-export async function command(argv: readonly string[], io: CommandIo): Promise<number> {
+export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {
   let status: number = exitCodes.ok
   const program = build(io, (code) => {
     status = code
@@ -67,10 +74,10 @@ interface GlobalOptions {
 /** A command that asks a daemon. It gets its arguments and its own options, and resolves with its output. */
 type ApiCommand = (client: Client, view: View, args: readonly (string | undefined)[], own: object) => Promise<string>
 
-function build(io: CommandIo, end: (status: number) => void): Command {
+function build(io: CliIo, end: (status: number) => void): Command {
   const program = new Command('hearsay')
     .description('Look at and talk to a hearsay daemon, or run a member in the foreground.')
-    .version(versionLine('hearsay'), '--version', 'print the version')
+    .version(io.version, '--version', 'print the version')
     .helpOption('-h, --help', 'print this help')
     .exitOverride()
     .configureOutput({ writeOut: io.stdout, writeErr: (text) => io.stderr(text.replace(/^error: /, 'hearsay: ')) })
@@ -111,7 +118,7 @@ function build(io: CommandIo, end: (status: number) => void): Command {
       const client = clientOf(options, io)
       const query = { member, view: viewOf(options), write: io.stdout }
       const lastId = await pastEvents(client, query)
-      if (follow) await untilStopped(io, (signal) => followEvents(client, query, signal, lastId))
+      if (follow) await io.untilStopped((signal) => followEvents(client, query, signal, lastId))
     })
   addKv(program, io, api)
   program
@@ -143,7 +150,7 @@ function build(io: CommandIo, end: (status: number) => void): Command {
     .allowUnknownOption()
     .allowExcessArguments()
     .action(async (_: object, self: Command) =>
-      end(await run(self.args, self.optsWithGlobals<GlobalOptions>().json ?? false, io)),
+      end(await io.runMember(self.args, self.optsWithGlobals<GlobalOptions>().json ?? false)),
     )
   program
     .command('observe [seed...]')
@@ -183,7 +190,7 @@ function build(io: CommandIo, end: (status: number) => void): Command {
     .addOption(new Option('--bytes <size>', 'size').choices(['16', '24', '32']).default('32'))
     .action((_: object, self: Command) => {
       const { bytes, json } = self.optsWithGlobals<GlobalOptions & { readonly bytes: string }>()
-      const key = randomBytes(Number(bytes)).toString('base64')
+      const key = randomKey(Number(bytes))
       io.stdout(json ? jsonLine({ key }) : `${key}\n`)
     })
   addCompletion(program, io)
@@ -193,7 +200,7 @@ function build(io: CommandIo, end: (status: number) => void): Command {
   return program
 }
 
-function addKv(program: Command, io: CommandIo, api: (command: ApiCommand) => (...given: unknown[]) => Promise<void>) {
+function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...given: unknown[]) => Promise<void>) {
   const kv = program.command('kv').description('the key-value store; without a command, its keys')
   const list = api((client, view) => kvList(client, view))
   kv.helpCommand(true)
@@ -225,7 +232,7 @@ function addKv(program: Command, io: CommandIo, api: (command: ApiCommand) => (.
     .description('each change, as one JSON object a line')
     .action(async (key: string, _: object, self: Command) => {
       const client = clientOf(self.optsWithGlobals(), io)
-      await untilStopped(io, (signal) => kvWatch(client, key, io.stdout, signal))
+      await io.untilStopped((signal) => kvWatch(client, key, io.stdout, signal))
     })
 }
 
@@ -237,7 +244,7 @@ announce a name. The seed may count a connection, and note it in its debug log.
 A wrong label or key is an error there. Where a ping by UDP is not answered, finding
 out how members communicate may be one, too; --transport avoids that.`
 
-function addCompletion(program: Command, io: CommandIo): void {
+function addCompletion(program: Command, io: CliIo): void {
   program
     .command('completion')
     .description('print a script that completes hearsay and hearsayd in a shell')
@@ -264,17 +271,8 @@ function keyAction(): Argument {
 
 const collect = (value: string, before: readonly string[] = []): string[] => [...before, value]
 
-/** Runs until a signal stops it. */
-async function untilStopped(io: CommandIo, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
-  const stopped = new AbortController()
-  const ignore = onSignals(io.signals, { leave: () => stopped.abort(), insist: () => io.exit(130) })
-  await work(stopped.signal).finally(ignore)
-}
-
-function clientOf({ http, tokenFile }: GlobalOptions, { environment }: CommandIo): Client {
+function clientOf({ http, tokenFile }: GlobalOptions, { environment }: CliIo): Client {
   const { value: token, problems } = readToken(tokenFile ?? environment?.HEARSAY_TOKEN_FILE ?? '')
   for (const { message } of problems) throw new CommandError(`--token-file: ${message}`, exitCodes.usage)
   return new Client({ baseUrl: http, token })
 }
-
-const readStdin = () => readFileSync(0, 'utf8')

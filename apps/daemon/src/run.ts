@@ -1,12 +1,12 @@
 /** `hearsay run`: one member in the foreground, without HTTP; its events go to stdout. */
+
+import { exitCodes, printable } from '@hearsay/cli'
+import { nodeOptions, parseConfig, problemLines } from '@hearsay/config'
+import { watchKeys } from '@hearsay/config/internal'
 import { createNode, type HearsayNode, type MemberEvent, type UserEvent } from '@hearsay/node'
-import { nodeOptions, parseConfig, problemLines } from '../config.ts'
-import { joinFailure, loggerOf, startError } from '../daemon.ts'
-import { exitCodes } from '../errors.ts'
-import { check, type MainIo, untilSignalled } from '../main.ts'
-import { timestamp } from '../process.ts'
-import { watchKeys } from '../secrets.ts'
-import { printable } from './output.ts'
+import { joinFailure, loggerOf, startError } from './daemon.ts'
+import { check, type MainIo, untilSignalled } from './main.ts'
+import { timestamp } from './process.ts'
 
 /** Runs a member until a signal ends it. `flags` are those of hearsayd. Resolves with the exit status. */
 export async function run(flags: readonly string[], asJson: boolean, io: MainIo): Promise<number> {

@@ -1,8 +1,9 @@
 /** Secrets that come in flags and files: the encryption keys, which may change while the daemon runs, and the API's bearer token. */
-import { statSync, unwatchFile, watchFile } from 'node:fs'
+
 import { type HearsayNode, KEY_LENGTHS_BYTES, type Keyring, keyFingerprint, type Logger, MAX_KEYS } from '@hearsay/node'
+import { nodeClock } from '@hearsay/runtime'
 import type { FlagProblem } from './flags/flag.ts'
-import { readAtMost } from './process.ts'
+import { isRegularFile, pollFile, readAtMost } from './system.ts'
 
 /** The largest file of keys that is read: a larger one is most likely the wrong file. */
 export const MAX_KEY_FILE_BYTES = 64 * 1024
@@ -69,7 +70,7 @@ export function readKeyFile(file: string): KeyFileReading {
   const keys: Uint8Array[] = []
   try {
     // Opening a pipe would block until another process writes to it.
-    if (!statSync(file).isFile()) return { keys, problems: [`${file} is not a regular file`] }
+    if (!isRegularFile(file)) return { keys, problems: [`${file} is not a regular file`] }
     for (const [index, line] of readAtMost(file, MAX_KEY_FILE_BYTES).toString('utf8').split('\n').entries()) {
       const text = line.replace(/#.*/, '').trim()
       const problem = text === '' ? undefined : keyProblem(text)
@@ -147,7 +148,8 @@ export interface KeyFileOptions {
  */
 export class KeyFile {
   readonly #options: KeyFileOptions
-  readonly #secondCheck: NodeJS.Timeout
+  readonly #stopPolling: () => void
+  readonly #cancelSecondCheck: () => void
   /** Fingerprints of the file's keys that were applied last. */
   #applied: string
   /** The problem of the last check, which is logged once. */
@@ -159,10 +161,10 @@ export class KeyFile {
     this.#options = options
     this.#applied = fingerprints(fileKeys)
     const { file, pollMs = POLL_MS } = options
-    watchFile(file, { interval: pollMs, persistent: false }, this.#check)
+    this.#stopPolling = pollFile(file, pollMs, this.#check)
     // The file may have changed since the start, and may change before the watch reads its dates for the first time.
     this.#check()
-    this.#secondCheck = setTimeout(this.#check, pollMs).unref()
+    this.#cancelSecondCheck = nodeClock.arm(pollMs, this.#check, false)
   }
 
   /** Reads the file now, and applies its keys even when they have not changed. */
@@ -172,8 +174,8 @@ export class KeyFile {
 
   /** Stops watching. */
   stop(): void {
-    clearTimeout(this.#secondCheck)
-    unwatchFile(this.#options.file, this.#check)
+    this.#cancelSecondCheck()
+    this.#stopPolling()
   }
 
   #read(isReload: boolean): void {

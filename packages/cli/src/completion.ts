@@ -1,7 +1,6 @@
 /** Completion in shells: `hearsay complete` finds the candidates, and a script for each shell calls it. */
+import { type Flag, type FlagTable, flags } from '@hearsay/config/internal'
 import type { Command, Option } from 'commander'
-import type { Flag, FlagTable } from '../flags/flag.ts'
-import { flags } from '../flags/flags.ts'
 import type { Client } from './client.ts'
 import { printable } from './output.ts'
 

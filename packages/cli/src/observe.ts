@@ -1,13 +1,18 @@
 /** `hearsay observe SEED…`: what one member of any cluster knows, without becoming one. */
 
 import { keysJson, membersJson, ringViewJson } from '@hearsay/admin'
-import { type NodeError, type Observation, type ObserveOptions, observe, partitionRingDesc } from '@hearsay/node'
-import { type Config, nodeOptions, parseConfig } from '../config.ts'
-import { CommandError, exitCodes } from '../errors.ts'
-import type { Environment } from '../flags/flag.ts'
-import { parseDuration } from '../flags/kinds.ts'
-import { createLogger } from '../log.ts'
+import { type Config, type Environment, nodeOptions, parseConfig } from '@hearsay/config'
+import { parseDuration } from '@hearsay/config/internal'
+import {
+  type Logger,
+  type NodeError,
+  type Observation,
+  type ObserveOptions,
+  observe,
+  partitionRingDesc,
+} from '@hearsay/node'
 import { membersTable, ringTable } from './api-commands.ts'
+import { CommandError, exitCodes } from './errors.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
 
 /** Members, keys and rings in the API's own forms; keys with their values. */
@@ -119,7 +124,7 @@ const sameAs = {
   config: 'config.file',
 } as const
 
-const silent = createLogger({ format: 'json', level: 'error', write: () => {}, colour: false })
+const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 /** Asks the seeds, or those of the configuration, in turn. Rejects with a {@link CommandError}. */
 export async function observeCommand(

@@ -1,12 +1,11 @@
 /** `hearsay decode`: a packet or a stream as an annotated dump. */
-import { existsSync } from 'node:fs'
+import { decodeKey, keyProblems, mergeKeys, readAtMost, readKeyFile } from '@hearsay/config/internal'
 import { MAX_LABEL_BYTES } from '@hearsay/wire'
 import { type Dump, type DumpOptions, dumpPacket, dumpStream, formatDump, formatProblem } from '@hearsay/wire/dump'
-import { exitCodes } from '../errors.ts'
-import { readAtMost } from '../process.ts'
-import { decodeKey, keyProblems, mergeKeys, readKeyFile } from '../secrets.ts'
+import { exitCodes } from './errors.ts'
 import { printable } from './output.ts'
-import type { CommandIo } from './program.ts'
+import type { CliIo } from './program.ts'
+import { fileExists } from './system.ts'
 
 /** Bytes of one entry that the JSON shows. */
 const MAX_JSON_BYTES = 4096
@@ -29,7 +28,7 @@ export interface DecodeFlags {
  * Prints the dump on stdout and problems on stderr. Returns the exit status: 0 when a member would accept all of it, 1 when
  * not, 2 for wrong arguments, which are reported all at once.
  */
-export function decode(given: readonly string[], options: DecodeFlags, io: CommandIo): number {
+export function decode(given: readonly string[], options: DecodeFlags, io: CliIo): number {
   const [hex, flags] = withFile(given, options)
   const wrong: string[] = [...contradictions(hex, flags)]
   const keys = allKeys(flags, wrong)
@@ -52,7 +51,7 @@ export function decode(given: readonly string[], options: DecodeFlags, io: Comma
 /** A single argument that is not hex and names a file means the file. */
 function withFile(hex: readonly string[], flags: DecodeFlags): [hex: readonly string[], flags: DecodeFlags] {
   const [file = ''] = hex
-  const isFile = hex.length === 1 && flags.file === undefined && !parseHex(file).ok && existsSync(file)
+  const isFile = hex.length === 1 && flags.file === undefined && !parseHex(file).ok && fileExists(file)
   return isFile ? [[], { ...flags, file }] : [hex, flags]
 }
 
@@ -68,7 +67,7 @@ function* contradictions(hex: readonly string[], flags: DecodeFlags): Generator<
 
 const isStdin = (hex: readonly string[]): boolean => hex.length === 1 && hex[0] === '-'
 
-function input(hex: readonly string[], flags: DecodeFlags, io: CommandIo, wrong: string[]): Uint8Array | undefined {
+function input(hex: readonly string[], flags: DecodeFlags, io: CliIo, wrong: string[]): Uint8Array | undefined {
   const detect = (read: Input) => (read.ok && !flags.raw ? detectHex(read.bytes) : read)
   let named = 'the hex'
   let found: Input

@@ -1,9 +1,9 @@
-/** The HTTP server of the daemon. */
+/** A server of `node:http` for the handler alone, with limits on what clients can make it hold. */
 import { createServer, type IncomingMessage, type RequestListener, type Server, STATUS_CODES } from 'node:http'
 import { type AddressInfo, isIPv6, type Socket } from 'node:net'
-import type { Admin } from '@hearsay/admin'
-import { type NodeListener, requestListener } from '@hearsay/admin/node'
-import { StartError, type StartErrorCode } from './errors.ts'
+import { nodeClock } from '@hearsay/runtime'
+import type { Admin } from './admin.ts'
+import { type NodeListener, requestListener } from './node.ts'
 
 /** Connections that are open at once. A further one replaces the one whose client has been silent the longest. */
 const MAX_CONNECTIONS = 512
@@ -21,7 +21,7 @@ export interface HttpServer {
   close(): Promise<void>
 }
 
-/** Listens on `host:port`; port 0 picks a free one. Rejects with a {@link StartError} that says what to do. */
+/** Listens on `host:port`; port 0 picks a free one. Rejects with the error of the system. */
 export async function serveHttp(host: string, port: number, admin: Pick<Admin, 'fetch'>): Promise<HttpServer> {
   const timeouts = {
     requestTimeout: 30_000,
@@ -99,13 +99,13 @@ function refuse({ code = '', message }: NodeJS.ErrnoException, socket: Socket): 
   const head = [`HTTP/1.1 ${status} ${title}`, 'Content-Type: application/problem+json', 'Connection: close']
   socket.end(`${head.join('\r\n')}\r\n\r\n${JSON.stringify(problem)}`)
   // The client may never close its side.
-  const destroying = setTimeout(() => socket.destroy(), REFUSAL_GRACE_MS)
-  socket.once('close', () => clearTimeout(destroying))
+  const cancelGrace = nodeClock.arm(REFUSAL_GRACE_MS, () => socket.destroy())
+  socket.once('close', cancelGrace)
 }
 
 function listen(server: Server, host: string, port: number): Promise<AddressInfo> {
   return new Promise((resolve, reject) => {
-    server.once('error', (error: NodeJS.ErrnoException) => reject(listenError(error, host, port)))
+    server.once('error', reject)
     server.listen(host === '' ? { port } : { host, port }, () => {
       server.removeAllListeners('error')
       server.on('error', () => {})
@@ -116,30 +116,10 @@ function listen(server: Server, host: string, port: number): Promise<AddressInfo
 
 function close(server: Server): Promise<void> {
   return new Promise((resolve) => {
-    const grace = setTimeout(() => server.closeAllConnections(), CLOSING_GRACE_MS)
+    const cancelGrace = nodeClock.arm(CLOSING_GRACE_MS, () => server.closeAllConnections())
     server.close(() => {
-      clearTimeout(grace)
+      cancelGrace()
       resolve()
     })
   })
-}
-
-/** Errors of `listen` by the code of the system. */
-const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sentence: string]>> = {
-  EADDRINUSE: [
-    'HTTP_ADDRESS_IN_USE',
-    'the port is in use; choose another one with -server.http-listen-port (0 picks a free one)',
-  ],
-  EACCES: ['HTTP_PERMISSION_DENIED', 'not permitted; choose a port above 1023 with -server.http-listen-port'],
-  EADDRNOTAVAIL: [
-    'HTTP_ADDRESS_NOT_AVAILABLE',
-    'this machine has no such address; choose another one with -server.http-listen-address',
-  ],
-}
-
-function listenError(cause: NodeJS.ErrnoException, host: string, port: number): StartError {
-  const where = `${host === '' ? 'all addresses' : isIPv6(host) ? `[${host}]` : host}, port ${port}`
-  const errno = cause.code === 'EAFNOSUPPORT' ? 'EADDRNOTAVAIL' : String(cause.code)
-  const [code, sentence] = listenErrors[errno] ?? ['HTTP_FAILED', cause.message]
-  return new StartError(code, `cannot serve HTTP on ${where}: ${sentence}`, { cause })
 }

@@ -22,8 +22,8 @@ import {
 import { flags, profileNames, type Values } from './flags/flags.ts'
 import { tlsVersions } from './flags/memberlist.ts'
 import { type ComponentRing, componentRings, isFlagOfMimir, otherNames } from './mimir.ts'
-import { hostName, randomSuffix } from './process.ts'
 import { type ConfiguredKeys, configuredKeys, readToken, withoutKey } from './secrets.ts'
+import { hostName, randomSuffix } from './system.ts'
 
 /** The configuration of the daemon, with defaults. */
 export interface Config {

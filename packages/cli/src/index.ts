@@ -1,0 +1,3 @@
+export { exitCodes } from './errors.ts'
+export { printable } from './output.ts'
+export { type CliIo, runCli } from './program.ts'

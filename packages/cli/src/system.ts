@@ -1,0 +1,10 @@
+/** What the commands take from the host: standard input, files and random numbers. */
+import { randomBytes } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+
+export const readStdin = (): string => readFileSync(0, 'utf8')
+
+export const fileExists = (path: string): boolean => existsSync(path)
+
+/** A new encryption key in base64. */
+export const randomKey = (sizeBytes: number): string => randomBytes(sizeBytes).toString('base64')

@@ -1,0 +1,30 @@
+// Goal: the commands take the version, the member and their end from the caller. Method: `runCli` with functions that record their calls.
+// The tests of `@hearsay/daemon` run each command against a daemon.
+import { expect, it, vi } from 'vitest'
+import { type CliIo, exitCodes, runCli } from '../src/index.ts'
+
+const recordingIo = () => ({
+  stdout: vi.fn<CliIo['stdout']>(),
+  stderr: vi.fn<CliIo['stderr']>(),
+  version: 'my-tool 1.0.0',
+  untilStopped: vi.fn<CliIo['untilStopped']>(async () => {}),
+  runMember: vi.fn<CliIo['runMember']>(async () => 130),
+})
+
+it('prints the version of the caller', async () => {
+  const io = recordingIo()
+  expect(await runCli(['--version'], io)).toBe(exitCodes.ok)
+  expect(io.stdout.mock.calls).toEqual([['my-tool 1.0.0\n']])
+})
+
+it('passes the flags of run to the caller, and ends with its status', async () => {
+  const io = recordingIo()
+  expect(await runCli(['run', '--json', '-memberlist.nodename=a'], io)).toBe(130)
+  expect(io.runMember.mock.calls).toEqual([[['-memberlist.nodename=a'], true]])
+})
+
+it('leaves it to the caller to run and stop a watch', async () => {
+  const io = recordingIo()
+  expect(await runCli(['kv', 'watch', 'key'], io)).toBe(exitCodes.ok)
+  expect(io.untilStopped).toHaveBeenCalledOnce()
+})

@@ -1,0 +1,39 @@
+/** What the configuration takes from the host: its name, random numbers and files. */
+import { randomBytes } from 'node:crypto'
+import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
+import { hostname } from 'node:os'
+
+export const hostName = (): string => hostname()
+
+/** Eight hex digits, which dskit also adds to names. */
+export const randomSuffix = (): string => randomBytes(4).toString('hex')
+
+/**
+ * Reads a file, or standard input for 0. Throws a `RangeError` when there is more than `maxBytes`. The size that the system reports is not used, since
+ * a device has none.
+ */
+export function readAtMost(source: string | 0, maxBytes: number): Buffer {
+  const descriptor = source === 0 ? 0 : openSync(source, 'r')
+  try {
+    const chunks: Buffer[] = []
+    for (let sizeBytes = 0; ; ) {
+      const chunk = Buffer.alloc(Math.min(64 * 1024, maxBytes - sizeBytes + 1))
+      const readBytes = readSync(descriptor, chunk, 0, chunk.length, null)
+      if (readBytes === 0) return Buffer.concat(chunks)
+      sizeBytes += readBytes
+      if (sizeBytes > maxBytes) throw new RangeError(`is larger than ${maxBytes} bytes`)
+      chunks.push(chunk.subarray(0, readBytes))
+    }
+  } finally {
+    if (source !== 0) closeSync(descriptor)
+  }
+}
+
+/** Throws when there is nothing at the path. */
+export const isRegularFile = (path: string): boolean => statSync(path).isFile()
+
+/** Calls back when the dates of a file change, without keeping the process alive. Returns a function that stops polling. */
+export function pollFile(file: string, intervalMs: number, onChange: () => void): () => void {
+  watchFile(file, { interval: intervalMs, persistent: false }, onChange)
+  return () => unwatchFile(file, onChange)
+}
