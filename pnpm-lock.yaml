@@ -262,6 +262,9 @@ importers:
       '@hearsay/config':
         specifier: workspace:^
         version: link:../packages/config
+      '@hearsay/discovery':
+        specifier: workspace:^
+        version: link:../packages/discovery
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../packages/encoding
@@ -280,6 +283,9 @@ importers:
       '@hearsay/node':
         specifier: workspace:^
         version: link:../apps/node
+      '@hearsay/persistence':
+        specifier: workspace:^
+        version: link:../packages/persistence
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../packages/ring

@@ -63,7 +63,7 @@ const readsAddresses = /^(isIP|isIPv4|isIPv6|SocketAddress)$/
 const ambientModules = /^node:(net|dgram|dns|tls|http|https|os|timers|fs|child_process|perf_hooks)(\/|$)/
 
 /** Apps only compose: the lines that each may have in `src`. */
-const maxLines = { 'apps/node': 2000 }
+const maxLines = { 'apps/node': 2000, 'apps/daemon': 1200 }
 /** What an app would need for a timer, a retry or a random choice of its own. */
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
@@ -73,7 +73,7 @@ for (const [place, limit] of Object.entries(maxLines)) {
   for (const path of sources(join(root, place, 'src'))) {
     const text = readFileSync(path, 'utf8')
     count += text.split('\n').length - 1
-    const found = ownTiming.exec(withoutComments(text))
+    const found = ownTiming.exec(withoutComments(text).replace(/(['"])(?:(?!\1).)*\1/g, ''))
     if (found) problems.push(`${relative(root, path)}: ${found[0]}) belongs in a package, where the simulator runs it`)
   }
   if (count > limit)
@@ -103,8 +103,8 @@ function check(place, allowed, path) {
     if (/^\.\.?\//.test(module) && !join(path, '..', module).startsWith(join(root, place)))
       problems.push(`${file}: reaches out of its package: ${module}`)
     const isPure = module === 'node:net' && names?.every((name) => readsAddresses.test(name))
-    // An app may read its environment, such as the host name or a configuration file.
-    const isEnvironment = place.startsWith('apps/') && /^node:(os|fs)(\/|$)/.test(module)
+    // An app may use its environment: the host name, a configuration file, the service manager.
+    const isEnvironment = place.startsWith('apps/') && /^node:(os|fs|child_process)(\/|$)/.test(module)
     if (ambientModules.test(module) && !touchesProcess(file) && !typeOnly && !isPure && !isEnvironment)
       problems.push(`${file}: ${module} belongs in a system or socket file`)
   }

@@ -48,6 +48,8 @@ const packages = [
   ['packages', 'kv'],
   ['packages', 'ring'],
   ['packages', 'messaging'],
+  ['packages', 'discovery'],
+  ['packages', 'persistence'],
   ['packages', 'serf'],
   ['packages', 'transport'],
   ['packages', 'wire'],
