@@ -13,10 +13,10 @@ import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from './lock.mjs'
 import { commitFolder } from './packages/branch.mjs'
+import { published } from './packages/published.mjs'
 import { linkToRepository } from './packages/readme.mjs'
 import { run } from './packages/run.mjs'
 import { CODE, unpackedPackages, writeStandalone } from './packages/standalone.mjs'
-import { published } from './packages/tarballs.mjs'
 
 const { values } = parseArgs({
   options: {

@@ -4,9 +4,9 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from './lock.mjs'
+import { published } from './packages/published.mjs'
 import { linkToRepository } from './packages/readme.mjs'
 import { run } from './packages/run.mjs'
-import { published } from './packages/tarballs.mjs'
 
 const isRehearsal = process.argv.includes('--dry-run')
 const { GITHUB_REPOSITORY: repository } = process.env

@@ -27,4 +27,4 @@ jobs:
       - uses: actions/setup-node@v5
         with: { node-version: 24, package-manager-cache: false }
       - run: npx --yes $(node -p "require('./package.json').packageManager") install --frozen-lockfile
-      - run: node scripts/packages.mjs --node 20.19.0,22,24,26
+      - run: node tests/packages/main.mjs --node 20.19.0,22,24,26

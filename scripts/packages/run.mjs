@@ -1,4 +1,4 @@
-// Commands and checks of the suites about packages.
+// Runs commands with the tools of this checkout on the PATH.
 
 import { spawnSync } from 'node:child_process'
 import { delimiter, join } from 'node:path'
@@ -22,27 +22,4 @@ export function run(file, args, cwd, more = {}) {
   if (error) throw error
   if (status !== 0) throw new Error(`${file} ${args.join(' ')} ended with ${status}\n${stdout}${stderr}`)
   return stdout
-}
-
-let passed = 0
-let failed = 0
-
-/** Does something that must not throw, and says how it went. */
-export async function check(name, work) {
-  const started = Date.now()
-  try {
-    await work()
-    passed++
-    const seconds = (Date.now() - started) / 1000
-    console.log(`ok   ${name}${seconds >= 5 ? ` (${seconds.toFixed(0)} s)` : ''}`)
-  } catch (error) {
-    failed++
-    console.log(`FAIL ${name}\n${error.message}`)
-  }
-}
-
-/** The last line, and the end. */
-export function finish() {
-  console.log(`${passed} passed, ${failed} failed`)
-  process.exit(failed === 0 ? 0 : 1)
 }

@@ -1,4 +1,4 @@
-// What needs a Chromium, apart from `npm test`: run by scripts/page.mjs.
+// What needs a Chromium, apart from `npm test`: run by tests/browser/main.mjs.
 import { defineConfig } from 'vitest/config'
 import { shared } from '../../../vitest.shared.ts'
 

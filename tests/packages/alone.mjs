@@ -3,8 +3,9 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import ts from 'typescript'
-import { root } from '../lock.mjs'
-import { check, run } from './run.mjs'
+import { root } from '../../scripts/lock.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { check } from './check.mjs'
 
 const manifest = (folder) => JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
 

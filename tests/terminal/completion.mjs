@@ -7,7 +7,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import { root } from './lock.mjs'
+import { root } from '../../scripts/lock.mjs'
 
 const run = join(root, 'scripts', 'run.mjs')
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-completion-'))

@@ -7,10 +7,11 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { freePort } from './free-port.mjs'
-import { root } from './lock.mjs'
-import { check, finish, run } from './packages/run.mjs'
-import { fetchNode } from './packages/stranger.mjs'
+import { freePort } from '../../scripts/free-port.mjs'
+import { root } from '../../scripts/lock.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { check, finish } from './check.mjs'
+import { fetchNode } from './stranger.mjs'
 
 /** Two members on loopback that find, ask and tell each other. */
 const cluster = `import { createNode, orSet } from '@hearsay/node'

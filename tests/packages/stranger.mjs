@@ -2,8 +2,9 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from '../lock.mjs'
-import { check, run } from './run.mjs'
+import { root } from '../../scripts/lock.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { check } from './check.mjs'
 
 /** Writes every ```ts block of each package's README as a program of its own, once `correct` has seen it. Returns their names. */
 export function writeReadmePrograms(folder, packages, prefix = 'readme', correct = (code) => code) {

@@ -1,19 +1,8 @@
-// The published packages of a checkout, as tarballs.
+// Packs packages as a release does, and installs the tarballs.
 
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { run } from './run.mjs'
-
-/** The packages of a checkout that are published, with their folders. */
-export function published(root) {
-  return ['packages', 'apps'].flatMap((parent) =>
-    readdirSync(join(root, parent))
-      .map((name) => join(root, parent, name))
-      .filter((folder) => existsSync(join(folder, 'package.json')))
-      .map((folder) => ({ folder, ...JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) }))
-      .filter((each) => !each.private),
-  )
-}
+import { run } from '../../scripts/packages/run.mjs'
 
 /** Packs one that was built; returns the path of the tarball. */
 export function pack({ name, version, folder }, into) {

@@ -4,7 +4,7 @@
 import { execFileSync, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
-import { root } from './lock.mjs'
+import { root } from '../../scripts/lock.mjs'
 
 const bundle = join(root, 'apps', 'demo', 'bundle')
 const PATIENCE_MS = 120_000

@@ -2,20 +2,22 @@
 // folder, and used there: by import, by require, by TypeScript, and as their READMEs say. Each is also checked alone, with its declared
 // dependencies only. Ends with "N passed, N failed".
 //
-//   node scripts/packages.mjs                              with this Node: what the gate runs
-//   node scripts/packages.mjs --node 20.19.0,22,24,26      with each of these as well; their binaries come from the registry
+//   node tests/packages/main.mjs                              with this Node: what the gate runs
+//   node tests/packages/main.mjs --node 20.19.0,22,24,26      with each of these as well; their binaries come from the registry
 
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { root } from './lock.mjs'
-import { checkAlone } from './packages/alone.mjs'
-import { followGettingStarted } from './packages/getting-started.mjs'
-import { check, finish, run } from './packages/run.mjs'
-import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './packages/stranger.mjs'
-import { install, pack, published } from './packages/tarballs.mjs'
-import { checkStored, checkTogether, installEarlier } from './packages/together.mjs'
+import { root } from '../../scripts/lock.mjs'
+import { published } from '../../scripts/packages/published.mjs'
+import { run } from '../../scripts/packages/run.mjs'
+import { checkAlone } from './alone.mjs'
+import { check, finish } from './check.mjs'
+import { followGettingStarted } from './getting-started.mjs'
+import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
+import { install, pack } from './tarballs.mjs'
+import { checkStored, checkTogether, installEarlier } from './together.mjs'
 
 /** A PUT that makes a new key is answered with 201 (RFC 9110, 9.3.4). It was 200. */
 const correctResults = (code) =>

@@ -4,7 +4,7 @@
 
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import { root } from './lock.mjs'
+import { root } from '../../scripts/lock.mjs'
 
 const HEARSAY_CHROMIUM = process.env.HEARSAY_CHROMIUM ?? find() ?? install()
 if (HEARSAY_CHROMIUM === undefined) {
