@@ -23,10 +23,7 @@ const unitTests = { name: 'npm test', run: 'npm test', shown: 30 }
 const check = [
   { name: 'lint', run: 'npm run -s lint', lane: 'building' },
   { name: 'types', run: 'npm run -s typecheck', lane: 'building' },
-  { name: 'limits', run: 'node scripts/limits.mjs --check', lane: 'building' },
-  { name: 'page assets', run: 'node scripts/page-assets.mjs --check', lane: 'building' },
-  { name: 'configuration reference', run: 'node scripts/configuration.mjs --check', lane: 'building' },
-  { name: 'HTTP reference', run: 'node scripts/http-api.mjs --check', lane: 'building' },
+  { name: 'generated files', run: 'npm run -s generate -- --check', lane: 'building' },
 ]
 
 const interop = [

@@ -2,8 +2,8 @@
 
 import { relative } from 'node:path'
 import ts from 'typescript'
-import { root } from '../lock.mjs'
-import { declared, isOwn } from '../public-api.mjs'
+import { root } from '../../lock.mjs'
+import { declared, isOwn } from '../../public-api.mjs'
 import { importSource } from '../source.mjs'
 import { aligned } from '../table.mjs'
 
@@ -27,7 +27,7 @@ export function optionsPage({ checker, exports }, problems) {
     '# Options',
     '',
     'Every option of the functions and classes that programs call. Times are in milliseconds. This page is made from the source by',
-    '`node scripts/reference.mjs`.',
+    '`npm run generate`.',
   ]
   const others = [...exports.keys()].filter((entry) => !firstEntries.includes(entry) && !left.test(entry))
   for (const entry of [...firstEntries, ...others]) {

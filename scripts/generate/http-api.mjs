@@ -1,9 +1,9 @@
-// Makes docs/reference/http-api.md from the OpenAPI description of the admin API. `node scripts/http-api.mjs` writes it; with `--check` it fails
+// Makes docs/reference/http-api.md from the OpenAPI description of the admin API. `npm run generate` writes it; with `--check` it fails
 // when it is not what the source says.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from './lock.mjs'
+import { root } from '../lock.mjs'
 import { importSource } from './source.mjs'
 import { aligned } from './table.mjs'
 
@@ -22,7 +22,7 @@ const common = [
 const text = `# HTTP API
 
 The routes of a member, as \`hearsayd\` and \`@hearsay/admin\` serve them. Each member has this description in OpenAPI 3.1, with all types, at
-\`/api/v1/openapi.json\`. This page is made from it by \`node scripts/http-api.mjs\`.
+\`/api/v1/openapi.json\`. This page is made from it by \`npm run generate\`.
 
 Keys in paths are percent-encoded, slashes as \`%2F\`. [Who may do what](../deployment.md#the-http-api). Every refusal is \`application/problem+json\`, and
 its \`type\` is \`urn:hearsay:problem:\` and one of the names in the last column or of these: ${common.map((name) => `\`${name}\``).join(', ')}.
@@ -33,7 +33,7 @@ Pages for people are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`
 `
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {
-  console.error('docs/reference/http-api.md is not what the source says: run node scripts/http-api.mjs')
+  console.error('docs/reference/http-api.md is not what the source says: run npm run generate')
   process.exit(1)
 } else console.log('docs/reference/http-api.md is what the source says')
 

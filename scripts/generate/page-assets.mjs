@@ -4,20 +4,20 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { root } from './lock.mjs'
+import { root } from '../lock.mjs'
 
 const folder = join(root, 'packages/admin')
 const made = join(folder, 'src/page/generated/assets.ts')
 const script = await bundled('page/main.ts')
 const style = await bundled('page/style.css')
-const text = `/** Made by scripts/page-assets.mjs of what lies in packages/admin/page. */
+const text = `/** Generated from packages/admin/page by "npm run generate". */
 export const pageScript = ${JSON.stringify(script)}
 export const pageStyle = ${JSON.stringify(style)}
 `
 
 if (!process.argv.includes('--check')) writeFileSync(made, text)
 else if (readFileSync(made, 'utf8') !== text) {
-  console.error("the page's script or style is not what its source says: run node scripts/page-assets.mjs")
+  console.error("the page's script or style is not what its source says: run npm run generate")
   process.exit(1)
 } else console.log("the page's script and style are what their sources say")
 

@@ -1,9 +1,9 @@
 // Makes docs/reference/configuration.md from the daemon's table of flags: each setting with its three names, its defaults
-// and its meaning. `node scripts/configuration.mjs` writes it; with `--check` it fails when it is not what the source says.
+// and its meaning. `npm run generate` writes it; with `--check` it fails when it is not what the source says.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from './lock.mjs'
+import { root } from '../lock.mjs'
 import { importSource } from './source.mjs'
 import { aligned } from './table.mjs'
 
@@ -11,7 +11,7 @@ const page = join(root, 'docs', 'reference', 'configuration.md')
 const introduction = `# Settings of hearsayd
 
 [Configuration](../configuration.md) says how flags, variables and files work together. This page is made from the source by
-\`node scripts/configuration.mjs\`.`
+\`npm run generate\`.`
 
 const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await importSource(
   'packages/config/src/flags',
@@ -21,7 +21,7 @@ const { flags, profileNames, defaultsOf, environmentName, yamlPath } = await imp
 const text = `${introduction}\n\n${tables()}`
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {
-  console.error('docs/reference/configuration.md is not what the source says: run node scripts/configuration.mjs')
+  console.error('docs/reference/configuration.md is not what the source says: run npm run generate')
   process.exit(1)
 } else console.log('docs/reference/configuration.md is what the source says')
 

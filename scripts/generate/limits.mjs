@@ -1,9 +1,9 @@
 // Makes docs/reference/limits.md from the constants in the source: every named bound, what it bounds, and where it is.
-// `node scripts/limits.mjs` writes the table; with `--check` it fails when the table is not what the source says.
+// `npm run generate` writes the table; with `--check` it fails when the table is not what the source says.
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
-import { root } from './lock.mjs'
+import { root } from '../lock.mjs'
 import { aligned } from './table.mjs'
 
 const page = join(root, 'docs', 'reference', 'limits.md')
@@ -13,7 +13,7 @@ const isBound = (name) => /MAX_|LIMIT|CEILING|CONCURRENCY|_PER_/.test(name)
 const table = render()
 if (!process.argv.includes('--check')) writeFileSync(page, table)
 else if (readFileSync(page, 'utf8') !== table) {
-  console.error('docs/reference/limits.md is not what the source says: run node scripts/limits.mjs')
+  console.error('docs/reference/limits.md is not what the source says: run npm run generate')
   process.exit(1)
 } else console.log('docs/reference/limits.md is what the source says')
 
@@ -25,7 +25,7 @@ function render() {
     '# Limits',
     '',
     'Every length, table and queue that others can fill has a bound with a name. What exceeds it is refused or dropped, and',
-    'counted by reason. This page is made from the source by `node scripts/limits.mjs`.',
+    'counted by reason. This page is made from the source by `npm run generate`.',
   ]
   for (const { name, bounds } of sections.filter(({ bounds }) => bounds.length > 0)) {
     const rows = bounds.map((each) => [`\`${each.name}\``, each.value, each.meaning, `\`${each.file}\``])

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { root } from './lock.mjs'
+import { root } from '../lock.mjs'
 
 /** What these files, relative to a folder of the checkout, export together. */
 export async function importSource(folder, ...files) {

@@ -1,10 +1,10 @@
-// Makes the pages of options and of errors in docs/reference from the source. `node scripts/reference.mjs` writes them; with `--check` it
+// Makes the pages of options and of errors in docs/reference from the source. `npm run generate` writes them; with `--check` it
 // fails when they are not what the source says.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { root } from './lock.mjs'
-import { publicApi } from './public-api.mjs'
+import { root } from '../lock.mjs'
+import { publicApi } from '../public-api.mjs'
 import { errorsPage } from './reference/errors.mjs'
 import { optionsPage } from './reference/options.mjs'
 
@@ -18,7 +18,7 @@ for (const [name, lines] of [
   const text = `${lines.join('\n')}\n`
   if (!process.argv.includes('--check')) writeFileSync(page, text)
   else if (readFileSync(page, 'utf8') !== text)
-    problems.push(`docs/reference/${name} is not what the source says: run node scripts/reference.mjs`)
+    problems.push(`docs/reference/${name} is not what the source says: run npm run generate`)
 }
 for (const problem of new Set(problems)) console.error(problem)
 console.log(`options and errors: ${problems.length === 0 ? 'the pages are complete' : `${problems.length} problems`}`)

@@ -3,8 +3,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import ts from 'typescript'
-import { root } from '../lock.mjs'
-import { declared } from '../public-api.mjs'
+import { root } from '../../lock.mjs'
+import { declared } from '../../public-api.mjs'
 import { aligned } from '../table.mjs'
 
 /** Classes that most programs meet come first. */
@@ -23,7 +23,7 @@ export function errorsPage({ checker, exports }, problems) {
     '# Errors and warnings',
     '',
     'Codes do not change, so that programs can branch on them, and alerts can name them. This page is made from the source by',
-    '`node scripts/reference.mjs`.',
+    '`npm run generate`.',
     '',
     '## Warnings',
     '',
