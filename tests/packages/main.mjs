@@ -1,6 +1,6 @@
 // What a user of the published packages gets: each is built, packed and linted, all are installed from their tarballs into an empty
 // folder, and used there: by import, by require, by TypeScript, and as their READMEs say. Each is also checked alone, with its declared
-// dependencies only. Ends with "N passed, N failed".
+// dependencies only, and all are published to a local registry and installed from it. Ends with "N passed, N failed".
 //
 //   node tests/packages/main.mjs                              with this Node: what the gate runs
 //   node tests/packages/main.mjs --node 20.19.0,22,24,26      with each of these as well; their binaries come from the registry
@@ -15,6 +15,7 @@ import { run } from '../../scripts/packages/run.mjs'
 import { checkAlone } from './alone.mjs'
 import { check, finish } from './check.mjs'
 import { followGettingStarted } from './getting-started.mjs'
+import { checkRegistry } from './registry.mjs'
 import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
 import { checkStored, checkTogether, installEarlier } from './together.mjs'
@@ -39,6 +40,7 @@ try {
   }
   const folder = join(work, 'user')
   await check('install from tarballs', () => install(folder, tarballs))
+  await checkRegistry(join(work, 'release'), tarballs)
   const programs = writeReadmePrograms(folder, packages)
   const earlier = join(work, 'earlier-user')
   let release
