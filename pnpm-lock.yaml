@@ -656,6 +656,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../encoding
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
     devDependencies:
       '@msgpack/msgpack':
         specifier: 'catalog:'

@@ -1,5 +1,7 @@
 /** The errors of a node. */
+
 import type { OptionProblem } from '@hearsay/runtime'
+import { brandError } from '@hearsay/runtime/internal'
 import type { SeedStatus } from './node.ts'
 
 /** Stable codes of {@link NodeError}. */
@@ -48,6 +50,10 @@ export type NodeErrorCode =
 
 /** A local failure, with a stable code. */
 export class NodeError extends Error {
+  static {
+    brandError(NodeError, 'NodeError')
+  }
+
   readonly code: NodeErrorCode
   readonly problems: readonly OptionProblem[]
   readonly seeds: readonly SeedStatus[]

@@ -1,5 +1,7 @@
 /** The HTTP API, metrics and pages of a node as one fetch handler, for any server. */
+
 import { loggerOf, OptionProblems, unknownOptions } from '@hearsay/runtime'
+import { brandError } from '@hearsay/runtime/internal'
 import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
@@ -123,6 +125,10 @@ async function answer(
 
 /** Options are invalid; the message has all problems. Fix: correct each. */
 export class AdminOptionsError extends Error {
+  static {
+    brandError(AdminOptionsError, 'AdminOptionsError')
+  }
+
   override readonly name = 'AdminOptionsError'
   readonly code = 'OPTION_INVALID'
 }

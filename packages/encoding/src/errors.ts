@@ -1,3 +1,25 @@
+/**
+ * Makes `instanceof` recognize the errors of a class from every copy of this package in the process. Subclasses keep the ordinary rule. The
+ * other packages take this from `@hearsay/runtime`; this one has no dependencies.
+ */
+function brandError(target: { readonly prototype: object }, name: string): void {
+  const key = Symbol.for(`hearsay.error.${name}`)
+  Object.defineProperty(target.prototype, key, { value: true })
+  Object.defineProperty(target, Symbol.hasInstance, {
+    configurable: true,
+    value(this: unknown, candidate: unknown): boolean {
+      if (Function.prototype[Symbol.hasInstance].call(this, candidate)) return true
+      return (
+        this === target &&
+        typeof candidate === 'object' &&
+        candidate !== null &&
+        key in candidate &&
+        !Object.hasOwn(candidate, key)
+      )
+    },
+  })
+}
+
 /** Why bytes could not be decoded. */
 export type DecodeReason =
   | 'truncated' // shorter than their own lengths say
@@ -7,6 +29,10 @@ export type DecodeReason =
 
 /** Bytes from outside could not be decoded. It has no stack, so that invalid input costs little. */
 export class DecodeError extends Error {
+  static {
+    brandError(DecodeError, 'DecodeError')
+  }
+
   readonly reason: DecodeReason
   /** Offset in the bytes given to the decoder. */
   readonly offset: number
@@ -31,6 +57,10 @@ export type EncodingErrorCode =
 
 /** The caller passed a value that cannot be encoded, or a string that is not hex. */
 export class EncodingError extends Error {
+  static {
+    brandError(EncodingError, 'EncodingError')
+  }
+
   readonly code: EncodingErrorCode
 
   constructor(code: EncodingErrorCode, message: string) {

@@ -1,6 +1,7 @@
 /** Local edits, by compare-and-set: read the value, let the application change it, and write it unless it was written in between. */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import type { AnyValueType, ValueType } from './contract.ts'
+import { demandCompatibleState, demandCompatibleType } from './copies.ts'
 import { KvError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { Entry } from './replication/entries.ts'
@@ -187,6 +188,7 @@ export class Edits {
   /** The last effect of a local edit says what it did. */
   #settle(input: Extract<KvInput, { readonly kind: 'write' | 'delete' }>): Settled {
     this.#store.closing.throwIfAborted()
+    if (input.kind === 'write') demandCompatibleState(this.#store.machine.type(input.codecId), input.state)
     return this.#store.handle(input).at(-1) as Settled
   }
 
@@ -198,7 +200,9 @@ export class Edits {
     const codecId: unknown = (type as AnyValueType | undefined)?.codecId
     if (typeof codecId !== 'string')
       throw new KvError('CODEC_UNKNOWN', `${quote(key)}: the second argument must be a value type, such as orSet`)
-    if (machine.type(codecId) === undefined) throw writeError(key, codecId, 'unknown-codec', undefined)
+    const declared = machine.type(codecId)
+    if (declared === undefined) throw writeError(key, codecId, 'unknown-codec', undefined)
+    demandCompatibleType(declared, type)
     handle({ kind: 'use-hints', key })
   }
 }
@@ -209,13 +213,15 @@ function resultOf({ key, outcome, version, cause, change }: Settled, codecId: st
   throw writeError(key, codecId, outcome, cause)
 }
 
-/** Throws CODEC_MISMATCH when an entry has another type. */
-export function demandType(key: string, entry: Entry | undefined, type: { readonly codecId: string }): void {
-  if (entry !== undefined && !entry.isGone && entry.type.codecId !== type.codecId)
+/** Throws CODEC_MISMATCH when an entry has another type, and COPY_INCOMPATIBLE when it has that of another version. */
+export function demandType(key: string, entry: Entry | undefined, type: AnyValueType): void {
+  if (entry === undefined || entry.type === type || entry.isGone) return
+  if (entry.type.codecId !== type.codecId)
     throw new KvError(
       'CODEC_MISMATCH',
       `${quote(key)}: holds a ${entry.type.codecId}, not a ${type.codecId}; use one type for a key`,
     )
+  demandCompatibleType(entry.type, type)
 }
 
 /** Throws KEY_DELETED when a write would be purged with its key, and the type refuses that. */

@@ -1,3 +1,4 @@
+import { brandError } from '@hearsay/runtime/internal'
 import type { Propagation } from './propagation.ts'
 
 /** The codes of {@link KvError}. They do not change, so programs can branch on them. */
@@ -22,6 +23,11 @@ export type KvErrorCode =
    * The key holds a value of another type than the one given. Fix: use the type of the stored value, or another key.
    */
   | 'CODEC_MISMATCH'
+  /**
+   * A value or its type is from another version of hearsay in the same process, and the two cannot be mixed. Fix: install one version of all
+   * `@hearsay` packages; `npm ls` shows who brings the other one.
+   */
+  | 'COPY_INCOMPATIBLE'
   /** A value cannot be merged, encoded or decoded; see `cause`. Fix: correct the value. */
   | 'VALUE_INVALID'
   /** The stored version is not the expected one. Fix: read the value again, and decide again. */
@@ -60,6 +66,10 @@ export interface KvErrorOptions extends ErrorOptions {
 
 /** Local misuse, or a write that could not be done. Never thrown because of bytes from the network. */
 export class KvError extends Error {
+  static {
+    brandError(KvError, 'KvError')
+  }
+
   /** Stable reason, for programs. */
   readonly code: KvErrorCode
   /** Of NOT_PROPAGATED: how far it got. */

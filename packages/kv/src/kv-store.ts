@@ -1,6 +1,7 @@
 import { Driver, droppable, loggerOf } from '@hearsay/runtime'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
+import { demandCompatibleType } from './copies.ts'
 import { type KvDelegate, type KvHost, type KvPeers, SentChanges } from './delegate.ts'
 import { type CasOptions, type Decide, demandType, Edits, type UpdateResult, WriteTurns } from './edits.ts'
 import { EncodeAhead } from './encode-ahead.ts'
@@ -124,12 +125,13 @@ export class KvStore {
 
   /**
    * Declares a value type. Of several with one codec id the first stands. Pairs that came before were dropped, so the host is asked for
-   * push/pulls with two peers. Throws OPTION_INVALID for what is not a value type.
+   * push/pulls with two peers. Throws OPTION_INVALID for what is not a value type, and COPY_INCOMPATIBLE for one of another version.
    */
   declare(type: AnyValueType): void {
     this.closing.throwIfAborted()
     const problems = valueTypeProblems(type)
     if (problems.length > 0) throw new KvError('OPTION_INVALID', `not a value type: ${problems.join(', ')}`)
+    demandCompatibleType(this.#machine.type(type.codecId), type)
     const effects = this.#driver.handle({ kind: 'declare', type })
     if (effects.length > 0) this.#sent.host?.requestPushPull?.(DECLARE_PUSH_PULL_PEERS)
   }

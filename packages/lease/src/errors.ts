@@ -1,4 +1,5 @@
 import { type OptionProblems, unknownOptions } from '@hearsay/runtime'
+import { brandError } from '@hearsay/runtime/internal'
 
 /** The codes of {@link LeaseError}. They do not change, so programs can branch on them. */
 export type LeaseErrorCode =
@@ -32,6 +33,10 @@ export type LeaseErrorCode =
 
 /** A lease could not be had or kept. */
 export class LeaseError extends Error {
+  static {
+    brandError(LeaseError, 'LeaseError')
+  }
+
   readonly code: LeaseErrorCode
 
   constructor(code: LeaseErrorCode, message: string, options?: ErrorOptions) {

@@ -1,3 +1,5 @@
+import { brandError } from '@hearsay/runtime/internal'
+
 /** Stable codes of {@link MemberlistError}. */
 export type MemberlistErrorCode =
   /** The member was not started. Fix: await `start()` first. */
@@ -47,6 +49,10 @@ export type MemberlistErrorCode =
 
 /** A local failure of a `Memberlist`. */
 export class MemberlistError extends Error {
+  static {
+    brandError(MemberlistError, 'MemberlistError')
+  }
+
   readonly code: MemberlistErrorCode
 
   constructor(code: MemberlistErrorCode, message: string, options?: { readonly cause?: unknown | undefined }) {

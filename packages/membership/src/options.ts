@@ -1,5 +1,7 @@
 /** Options of a `Memberlist`, checked all at once. */
+
 import { given, type Logger, loggerOf, type OptionProblem, OptionProblems, type Some } from '@hearsay/runtime'
+import { brandError } from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
 import { CidrList, cidrProblem, type Encryption, Keyring, MAX_LABEL_BYTES } from '@hearsay/wire'
 import type { IncarnationStore } from './incarnation.ts'
@@ -74,6 +76,10 @@ export interface MemberlistOptions {
 
 /** Options are invalid; `problems` has all of them. Fix: correct each. */
 export class MemberlistConfigError extends Error {
+  static {
+    brandError(MemberlistConfigError, 'MemberlistConfigError')
+  }
+
   readonly code = 'CONFIG_INVALID'
   readonly problems: readonly OptionProblem[]
 

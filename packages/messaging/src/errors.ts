@@ -1,3 +1,5 @@
+import { brandError } from '@hearsay/runtime/internal'
+
 /** The codes of {@link MessagingError}. They do not change, so programs can branch on them. */
 export type MessagingErrorCode =
   /** No live member has this name. Nothing was sent. Fix: take a name from `members()`. */
@@ -56,6 +58,10 @@ export type MessagingErrorCode =
 
 /** A message was not confirmed, or a request was not answered. */
 export class MessagingError extends Error {
+  static {
+    brandError(MessagingError, 'MessagingError')
+  }
+
   readonly code: MessagingErrorCode
 
   constructor(code: MessagingErrorCode, message: string, options?: ErrorOptions) {

@@ -1,4 +1,5 @@
 import type { OptionProblems } from '@hearsay/runtime'
+import { areIncompatible, brandError, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
 
 /** What {@link RingError.code} may say. Stable: programs may branch on it. */
 export type RingErrorCode =
@@ -39,6 +40,11 @@ export type RingErrorCode =
   | 'CLOSED'
   /** Options are wrong; the message names each. Fix: correct them. */
   | 'OPTION_INVALID'
+  /**
+   * A ring is from another version of hearsay in the same process, and the two cannot be mixed. Fix: install one version of all
+   * `@hearsay` packages; `npm ls` shows who brings the other one.
+   */
+  | 'COPY_INCOMPATIBLE'
   /** The JSON of a ring is invalid. The message begins with the path of the first problem. Fix: correct the JSON. */
   | 'JSON_INVALID'
   /**
@@ -70,6 +76,10 @@ export type RingErrorCode =
 
 /** Wrong use of this package, or a lookup without a result. Never thrown because of bytes from the network. */
 export class RingError extends Error {
+  static {
+    brandError(RingError, 'RingError')
+  }
+
   /** Stable reason, for programs. */
   readonly code: RingErrorCode
 
@@ -84,4 +94,10 @@ export class RingError extends Error {
 export function throwProblems({ all }: OptionProblems, where = ''): void {
   if (all.length > 0)
     throw new RingError('OPTION_INVALID', all.map(({ path, message }) => `${path}: ${message}`).join('; ') + where)
+}
+
+/** Throws {@link RingError} COPY_INCOMPATIBLE when a ring is from a version whose rings cannot be mixed with `ours`. */
+export function demandCompatible(ring: unknown, ours: object): void {
+  if (areIncompatible(ring, ours))
+    throw new RingError('COPY_INCOMPATIBLE', `the ring cannot be read: ${INCOMPATIBLE_COPY}`)
 }

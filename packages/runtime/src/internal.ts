@@ -1,5 +1,6 @@
 /** Shared by the packages of hearsay. Not a public interface: it may change in any version. */
 
+export * from './copies.ts'
 export * from './identifiers.ts'
 export { messageOf } from './logger.ts'
 export * from './option-checks.ts'

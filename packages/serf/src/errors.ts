@@ -1,3 +1,5 @@
+import { brandError } from '@hearsay/runtime/internal'
+
 /** Stable codes of {@link SerfError}. */
 export type SerfErrorCode =
   /** A tag is not a string, or all tags together have more than 512 bytes. Fix: correct or shorten the tags. */
@@ -11,6 +13,10 @@ export type SerfErrorCode =
 
 /** The caller passed something wrong. Never thrown because of received bytes. */
 export class SerfError extends Error {
+  static {
+    brandError(SerfError, 'SerfError')
+  }
+
   readonly code: SerfErrorCode
 
   constructor(code: SerfErrorCode, message: string) {

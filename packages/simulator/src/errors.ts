@@ -1,4 +1,5 @@
 /** Misuse of the simulator. */
+import { brandError } from '@hearsay/runtime/internal'
 
 /** What went wrong, for programs. */
 export type SimulatorErrorCode =
@@ -18,6 +19,10 @@ export type SimulatorErrorCode =
 
 /** Thrown for misuse only: whatever members do to each other is no exception. */
 export class SimulatorError extends Error {
+  static {
+    brandError(SimulatorError, 'SimulatorError')
+  }
+
   override readonly name = 'SimulatorError'
   readonly code: SimulatorErrorCode
 

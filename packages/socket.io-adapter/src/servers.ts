@@ -2,8 +2,10 @@
  * The Socket.IO servers of a cluster that share a key. Each publishes that it is there, which vanishes with its member, and handles what the
  * others send.
  */
+
 import type { HearsayNode, RequestContext } from '@hearsay/node'
 import { type Logger, loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
+import { processWide } from '@hearsay/runtime/internal'
 import { BodyWriter, decode, type EncodedPacket, encode, type Message, type Target } from './codec.ts'
 
 /** Socket.IO servers that one member may have. Further ones are not seen. */
@@ -43,7 +45,7 @@ export interface Receiver {
 }
 
 /** The numbers of the servers in this process, by node and key. An application may have one for HTTP and another one for HTTPS. */
-const numbersInUse = new WeakMap<object, Map<string, Set<number>>>()
+const numbersInUse = processWide('socket.io-adapter.numbers', () => new WeakMap<object, Map<string, Set<number>>>())
 
 /** A Socket.IO server of this process among the others. It takes part as long as it has a namespace. */
 export class Servers {

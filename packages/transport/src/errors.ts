@@ -1,3 +1,4 @@
+import { brandError } from '@hearsay/runtime/internal'
 import type { Address } from './transport.ts'
 
 /** Stable codes of {@link TransportError}. */
@@ -39,6 +40,10 @@ export type TransportErrorCode =
 
 /** A transport could not do what it was asked. The message is one sentence that names the address. */
 export class TransportError extends Error {
+  static {
+    brandError(TransportError, 'TransportError')
+  }
+
   readonly code: TransportErrorCode
   readonly address: Address | undefined
 

@@ -2,8 +2,10 @@
  * Encryption with AES in Galois/counter mode: how a member encrypts, its keys, and the encrypted bodies of packets and streams.
  * A body is version, nonce, ciphertext and tag.
  */
+
 import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import { concatBytes, equalBytes } from '@hearsay/encoding'
+import { brandError, brandValue } from '@hearsay/runtime/internal'
 import { labelBytes } from './label.ts'
 import { MAX_FRAME_BYTES, MAX_KEYS } from './limits.ts'
 import { MessageType, plainBytes } from './messages.ts'
@@ -67,6 +69,10 @@ export type KeyringErrorCode =
 
 /** Misuse of a keyring. */
 export class KeyringError extends Error {
+  static {
+    brandError(KeyringError, 'KeyringError')
+  }
+
   readonly code: KeyringErrorCode
 
   constructor(code: KeyringErrorCode, message: string) {
@@ -82,6 +88,10 @@ export class KeyringError extends Error {
  * To replace a key in a running cluster, `add` the new one at every member, then `use` it everywhere, then `remove` the old one.
  */
 export class Keyring {
+  static {
+    brandValue(Keyring, 'Keyring')
+  }
+
   #keys: readonly Uint8Array[] = []
 
   /** The first key is the primary key. Throws {@link KeyringError} `KEY_LENGTH` or `TOO_MANY_KEYS`. */

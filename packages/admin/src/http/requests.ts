@@ -1,4 +1,5 @@
 /** Requests and refusals: routes by method, keys in paths, bodies, entity tags, and problems in JSON. */
+import { brandError } from '@hearsay/runtime/internal'
 import type { Context, Hono } from 'hono'
 import { changedNumber } from './json-numbers.ts'
 
@@ -145,6 +146,10 @@ export type ProblemDetails = Readonly<Record<string, unknown>>
 
 /** Thrown for a request that is refused; the router answers with it. */
 export class ProblemError extends Error {
+  static {
+    brandError(ProblemError, 'ProblemError')
+  }
+
   readonly kind: ProblemKind
   readonly details: ProblemDetails
   readonly headers: Readonly<Record<string, string>>

@@ -44,8 +44,9 @@ export class ChunkedMap<V extends object> {
 
   /** The entries that another version does not have, or has with another value. What both share is skipped, a chunk at a time. */
   *entriesUnlike(other: ChunkedMap<V>): IterableIterator<[string, V]> {
-    if (this.#index !== other.#index) {
-      for (const entry of this.entries()) if (other.get(entry[0]) !== entry[1]) yield entry
+    // A map from another copy of this package has other private members.
+    if (!(#index in other) || this.#index !== other.#index) {
+      for (const entry of this.entries()) if ((other as ChunkedMap<V>).get(entry[0]) !== entry[1]) yield entry
       return
     }
     for (const [at, chunk] of this.#chunks.entries()) {

@@ -1,3 +1,4 @@
+import { brandValue } from '@hearsay/runtime/internal'
 import type { Merged, Trimmed, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
@@ -95,6 +96,10 @@ const noCounts: Counts = new Map()
 
 /** A number that every store adds to and subtracts from, without losing anything. Immutable: `add` returns another counter. */
 export class Counter {
+  static {
+    brandValue(Counter, 'Counter')
+  }
+
   /** What each writer has counted, also what was reset. */
   readonly counts: Counts
   /** Edits that the store has not stamped yet. */

@@ -1,3 +1,4 @@
+import { brandValue } from '@hearsay/runtime/internal'
 import type { ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { isPlausible } from '../system.ts'
@@ -9,6 +10,10 @@ import { Written, type WrittenJson } from './written.ts'
 
 /** Named values; of each the last writer wins. Immutable: `set` and `delete` return another map, which shares the rest. */
 export class LastWriterMap<T> extends PartMap<Written<T>> {
+  static {
+    brandValue(LastWriterMap, 'LastWriterMap')
+  }
+
   /** Every name with its value, time and writer, tombstones included. */
   get written(): ChunkedMap<Written<T>> {
     return this.parts

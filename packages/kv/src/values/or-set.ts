@@ -1,3 +1,4 @@
+import { brandValue } from '@hearsay/runtime/internal'
 import type { ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import type { UnixMs } from '../system.ts'
@@ -195,6 +196,10 @@ const nameOf = (value: unknown, bytes?: Uint8Array): string =>
  * Immutable: `add` and `delete` return another set, which shares the rest.
  */
 export class OrSet<T> extends PartMap<Element> {
+  static {
+    brandValue(OrSet, 'OrSet')
+  }
+
   /** Every element by its name, removed ones included. */
   get elements(): ChunkedMap<Element> {
     return this.parts

@@ -1,3 +1,4 @@
+import { brandValue } from '@hearsay/runtime/internal'
 import type { Merged, Trimmed, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
@@ -10,6 +11,10 @@ const NAME = 'value'
 
 /** One value, of which the last writer wins. Immutable: `set` and `clear` return another register. */
 export class Register<T> {
+  static {
+    brandValue(Register, 'Register')
+  }
+
   /** The value with its time and writer; a tombstone if it was cleared; `undefined` if it was never set. */
   readonly written: Written<T> | undefined
 

@@ -1,6 +1,8 @@
 /** One value with its time and its writer, of which the last writer wins: the content of `register`, and a part of `lastWriterMap`. */
+
 import { compareBytes } from '@hearsay/encoding'
 import { scanMsgpack } from '@hearsay/encoding/plain-data'
+import { brandValue } from '@hearsay/runtime/internal'
 import { KvError } from '../errors.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import {
@@ -29,6 +31,10 @@ const UNSTAMPED = asUnixMs(0)
 
 /** Immutable. The value is forwarded as the bytes that were received, and decoded only when it is read. */
 export class Written<T> implements Part<Written<T>> {
+  static {
+    brandValue(Written, 'Written')
+  }
+
   /** Wall clock of the writer; 0 until the store has stamped it. */
   readonly timestampMs: UnixMs
   readonly writer: string

@@ -1,5 +1,7 @@
 /** One instance's entry in a ring: its fields, and the bytes in which it was received. */
+
 import { type BytePages, equalWindows, TextCache } from '@hearsay/encoding'
+import { brandValue } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 
 /** A signed 64-bit integer: a number within ±2^53, a `bigint` beyond. Both compare with `<` and `>`; for arithmetic use `Number()`. */
@@ -44,6 +46,10 @@ const noBytes = new Uint8Array(0)
 
 /** One instance's entry in a ring. Immutable. Its tokens ascend without duplicates; a LEFT entry has none. */
 export class InstanceDesc implements InstanceFields {
+  static {
+    brandValue(InstanceDesc, 'InstanceDesc')
+  }
+
   readonly addr: string
   readonly timestamp: Int64
   readonly state: number
@@ -268,7 +274,8 @@ export class ReceivedEntry implements Places {
 
   /** Whether the tokens of both are the same bytes. */
   hasTokensOf(other: ReceivedEntry): boolean {
-    return this.hasTokensIn(other.#source, other.#start + other.tokensStart, other.#start + other.tokensEnd)
+    // The other one may be from another copy of this package, so only its methods are used.
+    return other.hasTokensIn(this.#source, this.#start + this.tokensStart, this.#start + this.tokensEnd)
   }
 
   /** Whether the tokens are the same bytes as a field from `start` to `end`, with its header. */

@@ -1,5 +1,7 @@
 /** A ring as the store holds it: an immutable list of entries, cut into chunks that successive versions share. */
+
 import { compareText } from '@hearsay/encoding'
+import { brandValue } from '@hearsay/runtime/internal'
 import type { InstanceDesc } from './instance-desc.ts'
 
 /** Entries in one chunk, which is what a write copies: 0.08 µs, while a copy of a Map with 1000 entries takes 48 µs. */
@@ -144,6 +146,10 @@ export type RingEdit = readonly [name: string, entry: InstanceDesc | undefined]
 
 /** A ring as the store holds it: entries by name, with tombstones. Immutable. It never holds an entry that stores reject (`InstanceDesc.isVoid`). */
 export class RingDesc implements Census {
+  static {
+    brandValue(RingDesc, 'RingDesc')
+  }
+
   /** The ring with nothing in it. */
   static readonly empty = new RingDesc(new NameIndex([]), [])
 
@@ -188,7 +194,7 @@ export class RingDesc implements Census {
     entries: readonly InstanceDesc[],
     like: RingDesc = RingDesc.empty,
   ): RingDesc {
-    const known = like.#index.names.length
+    const known = RingDesc.#isOfThisCopy(like) ? like.#index.names.length : 0
     if (known > 0 && 2 * names.length >= known)
       return like.#emptied().with(names.map((name, at) => [name, entries[at]!] as const))
     if (isAscending(names) && !entries.some(({ isVoid }) => isVoid)) return RingDesc.#ofSorted(names, entries)
@@ -230,6 +236,13 @@ export class RingDesc implements Census {
     other: RingDesc,
     visit: (name: string, entry: InstanceDesc, others: InstanceDesc | undefined) => void,
   ): void {
+    if (!RingDesc.#isOfThisCopy(other)) {
+      this.forEach((name, entry) => {
+        const others = other.get(name)
+        if (entry !== others) visit(name, entry, others)
+      })
+      return
+    }
     const { names } = this.#index
     const isAlike = this.#index === other.#index
     let last = -1
@@ -331,6 +344,11 @@ export class RingDesc implements Census {
       this.#index,
       this.#chunks.map(() => empty),
     )
+  }
+
+  /** A ring from another copy of this package has other private members. */
+  static #isOfThisCopy(ring: RingDesc): boolean {
+    return #index in ring
   }
 
   static #ofSorted(names: readonly string[], entries: readonly InstanceDesc[]): RingDesc {

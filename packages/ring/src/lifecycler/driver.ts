@@ -118,7 +118,7 @@ const storeClosed = (key: string, cause: unknown): RingError =>
   new RingError('CLOSED', `the store of the ring ${key} was closed`, { cause })
 
 /** Errors of a store whose key can never hold the ring. */
-const finalCodes: readonly unknown[] = ['CODEC_MISMATCH', 'KEY_EMPTY', 'KEY_INVALID']
+const finalCodes: readonly unknown[] = ['CODEC_MISMATCH', 'COPY_INCOMPATIBLE', 'KEY_EMPTY', 'KEY_INVALID']
 
 /** Whether another attempt cannot help. Stores wrap what an edit throws. */
 const isFinal = (error: unknown): boolean =>

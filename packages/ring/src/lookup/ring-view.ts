@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { type Given, OptionProblems } from '@hearsay/runtime'
-import { RingError, throwProblems } from '../errors.ts'
+import { demandCompatible, RingError, throwProblems } from '../errors.ts'
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
 import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
@@ -63,10 +63,13 @@ export class RingView {
   constructor(ring: RingDesc | Contents, wallNow: UnixMs, options: ViewOptions = {}, previous?: RingView) {
     this.wallNow = wallNow
     this.#rules = viewRules(options)
-    let contents = ring instanceof RingDesc ? this.#contentsOf(ring, previous) : ring
+    const isDesc = ring instanceof RingDesc
+    if (!isDesc) demandCompatible(ring, RingDesc.empty)
+    // A view from another copy of this package has other private members.
+    const earlier = previous !== undefined && #whole in previous ? previous : undefined
+    let contents = isDesc ? this.#contentsOf(ring, earlier) : ring
     this.#whole = contents.topology
-    if (ring instanceof RingDesc && this.#rules.excludedZones.length > 0)
-      contents = this.#withoutExcluded(contents, previous)
+    if (isDesc && this.#rules.excludedZones.length > 0) contents = this.#withoutExcluded(contents, earlier)
     this.#topology = contents.topology
     this.#roster = contents.roster
     this.#lookup = new ReplicaLookup(this.#topology, this.#roster, this.#rules)

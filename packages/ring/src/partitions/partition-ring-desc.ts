@@ -1,5 +1,6 @@
 import { ByteWriter, compressSnappy, DecodeError, FieldReader, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
+import { brandValue } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { demandEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
 import { MapField } from '../instances/encode.ts'
@@ -111,6 +112,10 @@ const isVoidOwner = (each: OwnerDesc): boolean =>
 
 /** A partition ring as the store holds it, tombstones included. Immutable. It never holds an owner that stores reject. */
 export class PartitionRingDesc {
+  static {
+    brandValue(PartitionRingDesc, 'PartitionRingDesc')
+  }
+
   /** The ring with nothing in it. */
   static readonly empty = new PartitionRingDesc(new Map(), new Map())
 

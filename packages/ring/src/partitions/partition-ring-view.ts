@@ -1,7 +1,7 @@
 /** A partition ring at one moment, for reading: which partition takes a key, the shard of a tenant, who serves a partition. */
 import { compareText } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
-import { RingError } from '../errors.ts'
+import { demandCompatible, RingError } from '../errors.ts'
 import { rangesOfTokens, type TokenRanges } from '../lookup/key-ranges.ts'
 import type { Operation, ReplicationSet } from '../lookup/replicas.ts'
 import { type InstanceView, type RingView, tokenOf } from '../lookup/ring-view.ts'
@@ -57,10 +57,14 @@ export class PartitionRingView {
 
   /** `previous`, an earlier view of the same ring, saves work when the partitions are the same. */
   constructor(ring: PartitionRingDesc | readonly PartitionView[], previous?: PartitionRingView) {
-    this.#owners = ring instanceof PartitionRingDesc ? ownersByPartition(ring) : undefined
-    this.partitions = ring instanceof PartitionRingDesc ? livePartitions(ring, this.#owners!) : ring
+    const isDesc = ring instanceof PartitionRingDesc
+    if (!isDesc) demandCompatible(ring, PartitionRingDesc.empty)
+    this.#owners = isDesc ? ownersByPartition(ring) : undefined
+    this.partitions = isDesc ? livePartitions(ring, this.#owners!) : ring
     this.activeCount = this.partitions.reduce((count, { isActive }) => count + Number(isActive), 0)
-    if (previous !== undefined && haveSameTokens(this.partitions, previous.partitions)) this.#tokens = previous.#tokens
+    // A view from another copy of this package has other private members.
+    if (previous !== undefined && #tokens in previous && haveSameTokens(this.partitions, previous.partitions))
+      this.#tokens = previous.#tokens
   }
 
   /** The partition with this id. */

@@ -1,4 +1,5 @@
 /** Carries out plans of faults on a cluster. */
+import { processWide } from '@hearsay/runtime/internal'
 import type { PacketMessage } from '@hearsay/wire'
 import type { Cluster } from '../cluster.ts'
 import { isUp } from '../laws/checker.ts'
@@ -190,7 +191,7 @@ function numberBytes(value: number): Uint8Array {
 type LinkFault = Exclude<LastingFault, { readonly kind: 'clock' }>
 
 /** Of each cluster: one plan must know the faults of the others, since the end of one must not end another. */
-const byCluster = new WeakMap<Cluster, LastingFaults>()
+const byCluster = processWide('simulator.lasting-faults', () => new WeakMap<Cluster, LastingFaults>())
 
 function lastingFaultsOf(cluster: Cluster): LastingFaults {
   const known = byCluster.get(cluster) ?? new LastingFaults(cluster)
