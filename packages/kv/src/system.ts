@@ -1,5 +1,5 @@
 /** Clocks and timers, and the times that they show. */
-import { nodeClock, whenAborted } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, whenAborted } from '@hearsay/runtime'
 
 /** Wall-clock time: milliseconds since 1970-01-01 UTC. Monotonic time has another type, so that the two are not mixed up. */
 export type UnixMs = number & { readonly '~clock': 'unix' }
@@ -11,7 +11,7 @@ export const asUnixMs = (value: number): UnixMs => value as UnixMs
  * How far ahead of the local clock a time is believed. A value with a later time is refused, so that one wrong clock cannot
  * make it win until that time has come.
  */
-export const MAX_CLOCK_SKEW_MS = 3_600_000
+export const MAX_CLOCK_SKEW_MS = MAX_CLOCK_DIFFERENCE_MS
 
 /** Whether a time is at most {@link MAX_CLOCK_SKEW_MS} ahead. */
 export const isPlausible = (timestampMs: number, wallNow: UnixMs): boolean => timestampMs <= wallNow + MAX_CLOCK_SKEW_MS

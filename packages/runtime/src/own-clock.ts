@@ -1,7 +1,7 @@
 /** Tells of a wrong clock on this machine, which its peers show. */
 import { type ProblemLogger, ThrottledLogger } from './logger.ts'
 
-/** Clocks that differ by less are taken for right. Stores believe times that are so far ahead. */
+/** How far clocks may differ. Stores, rings and the HTTP API refuse a time that is further ahead, so that one wrong clock cannot make a value win. */
 export const MAX_CLOCK_DIFFERENCE_MS = 3_600_000
 
 /** Peers whose clocks are compared. The one that was not heard for the longest time is forgotten first. */

@@ -1,5 +1,7 @@
 /** `/api/v1/kv`: the keys of the store, and their values. */
+
 import type { AnyValueType, ForeignPair, KvChange, KvEntry, KvEntryInfo } from '@hearsay/kv'
+import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import type { AdminNode } from '../admin-node.ts'
 import type { ServerEvent } from '../http/event-stream.ts'
 import { etagOf, knowsEtag, namesEtag, ProblemError, type ProblemKind } from '../http/requests.ts'
@@ -196,8 +198,6 @@ function stateOf(type: AnyValueType, body: unknown): unknown {
 
 /** Their times are Unix seconds. */
 const ringCodecs: ReadonlySet<string> = new Set(['ringDesc', 'partitionRingDesc'])
-/** How far ahead a time may be, as in the store. */
-const MAX_AHEAD_MS = 3_600_000
 /** Later than the year 5000 in seconds: these are milliseconds. */
 const LEAST_MILLISECONDS = 1e11
 
@@ -206,7 +206,7 @@ function demandPastTimes(ring: unknown, nowMs: number): void {
   for (const [part, entries] of Object.entries(Object(ring)))
     for (const [name, entry] of Object.entries(Object(entries)))
       for (const [field, time] of Object.entries(Object(entry))) {
-        if (!/timestamp$/i.test(field) || !(Number(time) * 1000 > nowMs + MAX_AHEAD_MS)) continue
+        if (!/timestamp$/i.test(field) || !(Number(time) * 1000 > nowMs + MAX_CLOCK_DIFFERENCE_MS)) continue
         const path = `$.${part}[${JSON.stringify(name)}].${field}`
         const hint = Number(time) > LEAST_MILLISECONDS ? '; it has to be in seconds, not in milliseconds' : ''
         throw new ProblemError('value-invalid', `${path}: is more than an hour ahead of the clock${hint}`, { path })

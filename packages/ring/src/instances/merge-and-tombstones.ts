@@ -3,8 +3,10 @@
  * entries. Each entry is a last-writer register. Tokens that two entries claim stay in both: readers work out who holds them
  * (`lookup/topology.ts`). So the merge is idempotent, commutative and associative for any input.
  */
+
 import { compareBytes, equalBytes } from '@hearsay/encoding'
 import type { ImplausibleEntry, Merged, Trimmed, UnixMs, ValueType } from '@hearsay/kv/contract'
+import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import { decodeRing, decodeRingInSteps } from './decode.ts'
 import { encodeInstance, encodeRing } from './encode.ts'
 import { type InstanceDesc, InstanceState, type Int64 } from './instance-desc.ts'
@@ -95,7 +97,7 @@ function applied(state: RingDesc, changes: readonly (readonly [string, InstanceD
 }
 
 /** How far ahead of our clock a timestamp may be. An entry further ahead is not taken from others, and serves nothing. */
-export const MAX_SKEW_MS = 3_600_000
+export const MAX_SKEW_MS = MAX_CLOCK_DIFFERENCE_MS
 
 /** Whether a timestamp, in Unix seconds, is at most {@link MAX_SKEW_MS} ahead of our clock. */
 export const isPlausible = (timestamp: Int64, wallNow: UnixMs): boolean =>
