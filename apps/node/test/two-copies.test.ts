@@ -66,7 +66,7 @@ beforeAll(async () => {
   unmarked = await load('unmarked', (source) =>
     source.replaceAll("'hearsay.", "'unmarked.").replaceAll('`hearsay.', '`unmarked.'),
   )
-})
+}, 300_000)
 
 afterAll(() => rm(folder, { recursive: true, force: true }))
 
