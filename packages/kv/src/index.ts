@@ -8,6 +8,7 @@ export {
 } from './clients.ts'
 export type { AnyValueType, ImplausibleEntry, Merged, Trimmed, ValueType } from './contract.ts'
 export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './delegate.ts'
+export * from './deprecated.ts'
 export {
   type CasOptions,
   DEFAULT_CAS_ATTEMPTS,
@@ -27,32 +28,6 @@ export {
   type KvTypeFailure,
   type WatchOptions,
 } from './events.ts'
-/** @deprecated Import these from `@hearsay/kv/internal`. */
-export {
-  type ChangeNote,
-  type Content,
-  type DecodedFullState,
-  decodeFullState,
-  decodePair,
-  decodeSnapshot,
-  Entry,
-  encodeFullState,
-  encodePair,
-  encodeSnapshot,
-  Histogram,
-  type KvBroadcast,
-  type KvDeadline,
-  type KvDeadlineReason,
-  type KvEffect,
-  type KvInput,
-  KvMachine,
-  type KvPair,
-  PROOF_ROUND_MS,
-  Reading,
-  rejectionOf,
-  type Snapshot,
-  valueTypeProblems,
-} from './internal.ts'
 export { KvStore } from './kv-store.ts'
 export { type KvMessage, type KvMessages, MessageHistory } from './message-history.ts'
 export {
@@ -74,11 +49,7 @@ export {
   DEFAULT_HINT_GRACE_MS,
   type KvHint,
   MAX_UNDECLARED_BYTES,
-  /** @deprecated Use {@link MAX_UNDECLARED_BYTES}. */
-  MAX_UNDECLARED_BYTES as MAX_FOREIGN_BYTES,
   type UndeclaredPair,
-  /** @deprecated Use {@link UndeclaredPair}. */
-  type UndeclaredPair as ForeignPair,
 } from './replication/unmerged-pairs.ts'
 export { asUnixMs, type Disarm, type KvSystem, MAX_CLOCK_SKEW_MS, nodeSystem, type UnixMs } from './system.ts'
 export type { WriteOptions } from './values/common.ts'

@@ -1,26 +1,13 @@
-export {
-  type Logger,
-  type OptionProblem,
-  /** @deprecated For the checks of hearsay's own options. */
-  OptionProblems as Problems,
+export type {
+  Logger,
+  OptionProblem,
 } from '@hearsay/runtime'
 export type { SpreadResult } from './calls.ts'
 export type { Delegate, DelegateHost, MergeRequest, MessageSource } from './delegates.ts'
+export * from './deprecated.ts'
 export { MemberlistError, type MemberlistErrorCode } from './errors.ts'
 export type { Message } from './events.ts'
 export type { IncarnationStore } from './incarnation.ts'
-/** @deprecated Import these from `@hearsay/membership/internal`. */
-export * from './internal.ts'
-/** @deprecated Former names of what `@hearsay/membership/internal` has. */
-export {
-  type DrivenMachine as Driven,
-  type DriverOptions as TurnOptions,
-  isAlivePeer as isUndoubtedPeer,
-  MembershipDriver as Turn,
-  type MembershipHost as Rim,
-  MergeDecisions as MergeDesk,
-  type MergeDecisionsOptions as MergeDeskOptions,
-} from './internal.ts'
 export type { PacketCarrier, PacketEndpoint } from './io/carried-packets.ts'
 export type { ConnectionHandler, MemberConnection } from './io/connections.ts'
 export type { System } from './io/driver.ts'
@@ -49,8 +36,6 @@ export {
   type MemberEvent,
   type MemberStatus,
   NO_PEER,
-  /** @deprecated Use `NO_PEER`. */
-  NO_PEER as NOBODY,
   type PeerIndex,
   type PeerRecord,
   type PeerTable,

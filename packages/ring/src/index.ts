@@ -1,4 +1,7 @@
 /** A ring in an application: join, look up, follow changes. */
+
+/** Former names. */
+export * from './deprecated.ts'
 export { RingError, type RingErrorCode } from './errors.ts'
 /** The value in the store. */
 export {
@@ -14,8 +17,6 @@ export {
 export type { InstanceJson, RingDescJson } from './instances/json.ts'
 export { ringDesc } from './instances/merge-and-tombstones.ts'
 export { RingDesc, type RingEdit } from './instances/ring-desc.ts'
-/** @deprecated Internals: import them from `@hearsay/ring/internal`. */
-export * from './internal.ts'
 /** Lifecyclers without a store, and where tokens come from. */
 export * from './lifecycler/classic-lifecycler.ts'
 export {
@@ -38,10 +39,8 @@ export {
   type Repair,
   tokensPersistency,
 } from './lifecycler/own-entry.ts'
-/** @deprecated The name of `LifecyclerMetrics` before. */
 export type {
   LifecyclerMetrics,
-  LifecyclerMetrics as ParticipationMetrics,
   ShutdownStep,
 } from './lifecycler/registration.ts'
 /** A ring at one moment. */

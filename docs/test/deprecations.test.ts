@@ -1,0 +1,71 @@
+// Goal: an editor shows each deprecation. It reads the built declarations, from which the build drops the comments of re-exports.
+import { execFile } from 'node:child_process'
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join, relative } from 'node:path'
+import { promisify } from 'node:util'
+import ts from 'typescript'
+import { expect, it, onTestFinished } from 'vitest'
+
+const root = join(import.meta.dirname, '..', '..')
+
+/** The export lists of a module that have a `@deprecated` tag before them or in them. */
+function taggedExportLists(text: string): string[] {
+  if (!text.includes('@deprecated')) return []
+  const { statements } = ts.createSourceFile('module.ts', text, ts.ScriptTarget.Latest)
+  return statements
+    .filter(ts.isExportDeclaration)
+    .map(({ pos, end }) => text.slice(pos, end))
+    .filter((list) => list.includes('@deprecated'))
+}
+
+it('finds a tag before an export list and in it, and not on a declaration', () => {
+  expect(taggedExportLists("/** @deprecated */\nexport * from './a.ts'")).toHaveLength(1)
+  expect(taggedExportLists("export { /** @deprecated */ a as b } from './a.ts'")).toHaveLength(1)
+  expect(taggedExportLists("/** @deprecated */\nexport const b = 1\nexport * from './a.ts'")).toEqual([])
+})
+
+it('no export list has a @deprecated tag', () => {
+  const files = ['packages', 'apps']
+    .flatMap((parent) => readdirSync(join(root, parent)).map((name) => join(root, parent, name, 'src')))
+    .flatMap((folder) => ts.sys.readDirectory(folder, ['.ts']))
+  expect(files.length).toBeGreaterThan(100)
+  const tagged = files.filter((file) => taggedExportLists(readFileSync(file, 'utf8')).length > 0)
+  expect(tagged.map((file) => relative(root, file))).toEqual([])
+})
+
+it('the built declarations have the tags, and only for the former names', async () => {
+  const outDir = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
+  onTestFinished(() => rmSync(outDir, { recursive: true, force: true }))
+  // The types of other packages come from their sources, so that none of them has to be built.
+  const options = {
+    config: false,
+    entry: ['src/index.ts', 'src/internal.ts'],
+    format: ['esm'],
+    outDir,
+    dts: { only: true, compilerOptions: { ignoreDeprecations: '6.0' } },
+  }
+  const tsup = createRequire(join(root, 'package.json')).resolve('tsup')
+  const script = `require(${JSON.stringify(tsup)}).build(${JSON.stringify(options)})`
+  await promisify(execFile)(process.execPath, ['-e', script], { cwd: join(root, 'packages', 'kv') })
+
+  const [index, internal] = [join(outDir, 'index.d.ts'), join(outDir, 'internal.d.ts')]
+  const program = ts.createProgram([index, internal], { noLib: true, types: [] })
+  const checker = program.getTypeChecker()
+  const deprecatedIn = (file: string): string[] =>
+    checker
+      .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!)
+      .filter((symbol) =>
+        checker
+          .getAliasedSymbol(symbol)
+          .getJsDocTags()
+          .some(({ name }) => name === 'deprecated'),
+      )
+      .map(({ name }) => name)
+  expect(deprecatedIn(index)).toEqual(
+    expect.arrayContaining(['KvMachine', 'KvPair', 'MAX_FOREIGN_BYTES', 'ForeignPair']),
+  )
+  expect(deprecatedIn(index)).not.toContain('MAX_UNDECLARED_BYTES')
+  expect(deprecatedIn(internal)).toEqual([])
+}, 300_000)
