@@ -61,7 +61,10 @@ describe('an invalid key', () => {
           client.mergeIn(key as never, lastWriterMap, lastWriterMap.empty().set('x', 1)),
           client.delete(key as never),
         ]
-        for (const write of writes) await expect(write).rejects.toMatchObject({ name: 'KvError', code: 'KEY_EMPTY' })
+        // All at once: the store may hold one result back, and the others would be unhandled until then.
+        await Promise.all(
+          writes.map((write) => expect(write).rejects.toMatchObject({ name: 'KvError', code: 'KEY_EMPTY' })),
+        )
         expect(client.get(key as never)).toBeUndefined()
         if (key !== '')
           for (const options of [{}, { prefix: true }])
