@@ -1,15 +1,15 @@
 // Packs what is in this checkout. Each package holds what it needs of ours, so that it installs before a release, too.
 //
 //   npm run pack                         all packages, as tarballs in the folder `packed`
-//   npm run pack -- --branch packed      @hearsay/node with both commands, as a branch that is installed from a git URL;
-//                                        with --repository DIR in another repository
+//   npm run pack -- --branch packed      branches that are installed from a git URL: `packed` is @hearsay/node with both commands,
+//                                        and `packed-lease` and so on are the others; with --repository DIR in another repository
 //   node scripts/pack.mjs --here         the same in place of this checkout: scripts/prepare.mjs
 //
 // `npm pack` in the folder of a package calls this before and after its work, with --before and --after.
 
 import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { basename, join, relative, sep } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from './lock.mjs'
 import { commitFolder } from './packages/branch.mjs'
@@ -38,7 +38,7 @@ if (values.after) {
 } else if (values.before) {
   if (isNpm) replace()
 } else if (values.here) packHere()
-else if (values.branch) writeBranch(values.branch, values.repository)
+else if (values.branch) writeBranches(values.branch, values.repository)
 else packAll()
 
 function packAll() {
@@ -75,14 +75,22 @@ function packHere() {
   })
 }
 
-function writeBranch(branch, repository) {
-  withPackages(['@hearsay/daemon'], (packages, work) => {
-    const folder = join(work, 'branch')
-    writeStandalone(packages, '@hearsay/node', folder, '@hearsay/daemon')
-    linkToRepository(join(folder, 'README.md'), 'apps/node')
-    const commit = commitFolder(folder, repository, branch, root)
-    console.log(`The branch ${branch} is at ${commit}. To publish it: git push origin ${branch}`)
-  })
+function writeBranches(branch, repository) {
+  const all = published(root)
+  withPackages(
+    all.map(({ name }) => name),
+    (packages, work) => {
+      for (const { name, folder: source } of all) {
+        const isNode = name === '@hearsay/node'
+        const target = isNode ? branch : `${branch}-${basename(name)}`
+        const folder = join(work, target, 'branch')
+        writeStandalone(packages, name, folder, isNode ? '@hearsay/daemon' : name)
+        linkToRepository(join(folder, 'README.md'), relative(root, source).replaceAll(sep, '/'))
+        console.log(`The branch ${target} is at ${commitFolder(folder, repository, target, root)}.`)
+      }
+      console.log(`To publish them: git push origin 'refs/heads/${branch}*:refs/heads/${branch}*'`)
+    },
+  )
 }
 
 function replace() {

@@ -23,7 +23,7 @@ jobs:
       - run: npm install --global npm@11 $(node -p "require('./package.json').packageManager")
       - run: pnpm install --frozen-lockfile
       # What a git URL with #packed installs: docs/install.md.
-      - run: pnpm run pack --branch packed && git push origin packed
+      - run: pnpm run pack --branch packed && git push origin 'refs/heads/packed*:refs/heads/packed*'
       - uses: changesets/action@v1
         with:
           version: pnpm changeset version

@@ -3,12 +3,13 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
+import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from './check.mjs'
 import { fetchNode } from './stranger.mjs'
@@ -82,6 +83,16 @@ try {
       works(folder)
       for (const command of ['hearsay', 'hearsayd'])
         run(join(folder, 'node_modules', '.bin', command), ['--version'], folder)
+    })
+
+  for (const { name, version } of published(root).filter((each) => each.name !== '@hearsay/node'))
+    await check(`${name} installs alone from its branch`, () => {
+      const shortName = name.split('/')[1]
+      const folder = project(`branch-${shortName}`)
+      npmInstall(folder, [`${url}-${shortName}`])
+      const installed = JSON.parse(readFileSync(join(folder, 'node_modules', name, 'package.json'), 'utf8'))
+      if (installed.version !== version) throw new Error(`its version is ${installed.version}, not ${version}`)
+      run(process.execPath, ['--input-type=module', '--eval', `import '${name}'`], folder)
     })
 
   await check('Yarn 4 installs from a git URL', () =>
