@@ -12,6 +12,7 @@ import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from './check.mjs'
+import { checkNext } from './next.mjs'
 import { fetchNode } from './stranger.mjs'
 
 /** Two members on loopback that find, ask and tell each other. */
@@ -121,6 +122,14 @@ try {
     works(user)
     run(join(user, 'node_modules', '.bin', 'hearsayd'), ['-version'], user)
   })
+  await check('a Next.js production build shares a node between its bundles', () =>
+    checkNext(
+      project('next'),
+      readdirSync(packed)
+        .filter((name) => /hearsay-(kv|node)-/.test(name))
+        .map((name) => join(packed, name)),
+    ),
+  )
   await check('npm pack in the folder of a package', () => {
     // Of another checkout: it changes the manifest for a moment, which others may read here.
     const checkout = join(work, 'checkout')

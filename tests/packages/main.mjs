@@ -15,6 +15,7 @@ import { run } from '../../scripts/packages/run.mjs'
 import { checkAlone } from './alone.mjs'
 import { check, finish } from './check.mjs'
 import { followGettingStarted } from './getting-started.mjs'
+import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRegistry } from './registry.mjs'
 import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
@@ -52,6 +53,7 @@ try {
   await checkTypes(folder)
   const installInto = await checkAlone(join(work, 'alone'), folder, packages)
   await checkNames(join(work, 'names'), installInto)
+  await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
   await checkUse(folder, packages, programs)
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
   if (release) {

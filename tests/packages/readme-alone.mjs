@@ -1,0 +1,25 @@
+// The examples of each README, with only the packages that the same README says to install.
+
+import { copyFileSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { run } from '../../scripts/packages/run.mjs'
+import { check } from './check.mjs'
+
+/** `user` has the compiled `programs`. `installInto` installs a package without making its dependencies importable. */
+export async function checkReadmesAlone(folder, user, packages, programs, installInto) {
+  for (const { name, folder: source } of packages) {
+    const shortName = name.split('/')[1]
+    const own = programs.filter((program) => program.replace(/-\d+$/, '') === `readme-${shortName}`)
+    if (own.length === 0) continue
+    await check(`${name}: the README's examples run with what it says to install`, () => {
+      const command = /^npm install ([^#\n]+)/m.exec(readFileSync(join(source, 'README.md'), 'utf8'))
+      if (!command) throw new Error('the README has no npm install command')
+      const home = join(folder, shortName)
+      for (const word of command[1].trim().split(' ')) if (!word.startsWith('-')) installInto(home, word)
+      for (const program of own) {
+        copyFileSync(join(user, `${program}.mjs`), join(home, `${program}.mjs`))
+        run(process.execPath, [`${program}.mjs`], home)
+      }
+    })
+  }
+}
