@@ -6,6 +6,8 @@ export * from './faults/forecast.ts'
 export { apply, tellSeeds } from './faults/injection.ts'
 export * from './faults/plan.ts'
 export * from './faults/shrink.ts'
+export type { OpenFlags, SimDisk, SimFile, SimStats } from './hosts/disk.ts'
+export { Host, type HostProcess, type HostSystem, type ProcessResources, type SimIdentity } from './hosts/host.ts'
 export * from './laws/all.ts'
 export { agrees, Beliefs, type Setting, sameRecord, type Touched, type View } from './laws/beliefs.ts'
 export {

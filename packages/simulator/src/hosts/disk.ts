@@ -1,0 +1,174 @@
+/** A disk in memory, and the access of one process to it. */
+import type { EventLoop } from './event-loop.ts'
+
+/** How long each operation takes. */
+const LATENCY_MS = 0.125
+
+/** The part of `node:fs/promises` that a node uses. Errors have the same `code`. */
+export interface SimDisk {
+  mkdir(path: string): Promise<void>
+  readdir(path: string): Promise<string[]>
+  rename(from: string, to: string): Promise<void>
+  rm(path: string, options: { readonly force: true }): Promise<void>
+  stat(path: string): Promise<SimStats>
+  readFile(path: string): Promise<Uint8Array>
+  open(path: string, flags: OpenFlags): Promise<SimFile>
+}
+
+export type OpenFlags = 'r' | 'r+' | 'w' | 'wx'
+
+export interface SimStats {
+  readonly size: number
+  readonly mtimeMs: number
+  isDirectory(): boolean
+}
+
+/** An open file. It stays the same file when its name is given to another one. */
+export interface SimFile {
+  readFile(): Promise<Uint8Array>
+  writeFile(content: string | Uint8Array): Promise<void>
+  write(text: string, position: number): Promise<void>
+  stat(): Promise<SimStats>
+  sync(): Promise<void>
+  close(): Promise<void>
+}
+
+interface Inode {
+  /** Of a directory. */
+  readonly entries?: Map<string, Inode>
+  bytes: Uint8Array
+  mtimeMs: number
+}
+
+const failure = (code: string, path: string): Error => Object.assign(new Error(`${code}: '${path}'`), { code, path })
+const namesOf = (path: string): string[] => path.split(/[\\/]/).filter((name) => name !== '' && name !== '.')
+const statsOf = ({ entries, bytes, mtimeMs }: Inode): SimStats => ({
+  size: bytes.length,
+  mtimeMs,
+  isDirectory: () => entries !== undefined,
+})
+
+/** The files of a host. They outlive its processes. Relative paths begin at the root. */
+export class FileSystem {
+  readonly #root: Inode = { entries: new Map(), bytes: new Uint8Array(), mtimeMs: 0 }
+  readonly #wallNow: () => number
+
+  constructor(wallNow: () => number) {
+    this.#wallNow = wallNow
+  }
+
+  /** Each operation takes effect when it completes, so never after a crash. `openFiles` has the files that were not closed. */
+  mount(loop: EventLoop, openFiles: Set<SimFile>): SimDisk {
+    const io = <T>(operation: () => T): Promise<T> =>
+      new Promise<void>((resolve) => loop.deliverAfter(LATENCY_MS, resolve)).then(operation)
+    const open = (path: string, flags: OpenFlags): SimFile => {
+      const inode = this.#open(path, flags)
+      const use = <T>(isAllowed: boolean, operation: () => T): Promise<T> =>
+        io(() => {
+          if (!isAllowed || !openFiles.has(file)) throw failure('EBADF', path)
+          return operation()
+        })
+      let offset = 0
+      const file: SimFile = {
+        readFile: () =>
+          use(flags.startsWith('r'), () => {
+            const bytes = inode.bytes.slice(offset)
+            offset += bytes.length
+            return bytes
+          }),
+        writeFile: (content) =>
+          use(flags !== 'r', () => {
+            offset += this.#write(inode, content, offset)
+          }),
+        write: (text, position) => use(flags !== 'r', () => void this.#write(inode, text, position)),
+        stat: () => use(true, () => statsOf(inode)),
+        sync: () => use(true, () => {}),
+        close: () => io(() => void openFiles.delete(file)),
+      }
+      openFiles.add(file)
+      return file
+    }
+    return {
+      mkdir: (path) => io(() => void this.#create(path, { entries: new Map() })),
+      readdir: (path) => io(() => [...this.#directory(namesOf(path), path).keys()].sort()),
+      rename: (from, to) => io(() => this.#rename(from, to)),
+      rm: (path) => io(() => this.#remove(path)),
+      stat: (path) => io(() => statsOf(this.#find(namesOf(path), path))),
+      readFile: (path) => io(() => this.#open(path, 'r').bytes.slice()),
+      open: (path, flags) => io(() => open(path, flags)),
+    }
+  }
+
+  #find(names: readonly string[], path: string): Inode {
+    let inode = this.#root
+    for (const name of names) {
+      if (!inode.entries) throw failure('ENOTDIR', path)
+      const next = inode.entries.get(name)
+      if (!next) throw failure('ENOENT', path)
+      inode = next
+    }
+    return inode
+  }
+
+  #directory(names: readonly string[], path: string): Map<string, Inode> {
+    const { entries } = this.#find(names, path)
+    if (!entries) throw failure('ENOTDIR', path)
+    return entries
+  }
+
+  /** The directory that holds a path, and the name in it. */
+  #locate(path: string): [Map<string, Inode>, string] {
+    const names = namesOf(path)
+    const name = names.pop()
+    if (name === undefined) throw failure('EEXIST', path)
+    return [this.#directory(names, path), name]
+  }
+
+  #create(path: string, kind: Pick<Inode, 'entries'>): Inode {
+    const [parent, name] = this.#locate(path)
+    if (parent.has(name)) throw failure('EEXIST', path)
+    const inode: Inode = { ...kind, bytes: new Uint8Array(), mtimeMs: this.#wallNow() }
+    parent.set(name, inode)
+    return inode
+  }
+
+  #open(path: string, flags: OpenFlags): Inode {
+    const [parent, name] = this.#locate(path)
+    if (flags === 'wx' || (flags === 'w' && !parent.has(name))) return this.#create(path, {})
+    const inode = this.#find(namesOf(path), path)
+    if (inode.entries) throw failure('EISDIR', path)
+    if (flags === 'w') Object.assign(inode, { bytes: new Uint8Array(), mtimeMs: this.#wallNow() })
+    return inode
+  }
+
+  /** Returns the number of bytes. */
+  #write(inode: Inode, content: string | Uint8Array, position: number): number {
+    const written = typeof content === 'string' ? new TextEncoder().encode(content) : content
+    const bytes = new Uint8Array(Math.max(inode.bytes.length, position + written.length))
+    bytes.set(inode.bytes)
+    bytes.set(written, position)
+    inode.bytes = bytes
+    inode.mtimeMs = this.#wallNow()
+    return written.length
+  }
+
+  #rename(from: string, to: string): void {
+    const inode = this.#find(namesOf(from), from)
+    const [source, oldName] = this.#locate(from)
+    const [target, newName] = this.#locate(to)
+    if (target.get(newName)?.entries) throw failure('EISDIR', to)
+    source.delete(oldName)
+    target.set(newName, inode)
+  }
+
+  #remove(path: string): void {
+    try {
+      if (this.#find(namesOf(path), path).entries) throw failure('ERR_FS_EISDIR', path)
+    } catch (error) {
+      if ((error as { code?: string }).code === 'ENOENT') return
+      throw error
+    }
+    const [parent, name] = this.#locate(path)
+    parent.delete(name)
+  }
+}

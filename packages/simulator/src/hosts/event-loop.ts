@@ -1,0 +1,103 @@
+/** The event loop of a simulated process. Every callback of the process passes through it, so it can be paused and stopped. */
+import { Fifo } from '@hearsay/runtime'
+import type { World } from '../world.ts'
+
+export class EventLoop {
+  readonly #world: World
+  /** Cancels each timer that has not fired. */
+  readonly #timers = new Set<() => void>()
+  /** What became due during a pause. As in Node.js, timers run first, then I/O, then immediates. */
+  readonly #deferred = {
+    timers: new Fifo<() => void>(),
+    io: new Fifo<() => void>(),
+    immediates: new Fifo<() => void>(),
+  }
+  #pausedUntil = 0
+  /** Paused, or still running what was deferred. */
+  #isBehind = false
+  #isStopped = false
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped
+  }
+
+  get isPaused(): boolean {
+    return this.#isBehind && !this.#isStopped
+  }
+
+  get timerCount(): number {
+    return this.#timers.size
+  }
+
+  arm(delayMs: number, run: () => void): () => void {
+    if (this.#isStopped) return () => {}
+    const fire = (): void => {
+      if (this.#timers.delete(cancel)) run()
+    }
+    const unschedule = this.#world.schedule(delayMs, () => this.#enter(this.#deferred.timers, fire))
+    const cancel = (): void => {
+      this.#timers.delete(cancel)
+      unschedule()
+    }
+    this.#timers.add(cancel)
+    return cancel
+  }
+
+  afterIo(run: () => void): void {
+    this.#world.afterIo(() => this.#enter(this.#deferred.immediates, run))
+  }
+
+  /** Runs the callback of an I/O event now, or after the pause. */
+  deliver(run: () => void): void {
+    this.#enter(this.#deferred.io, run)
+  }
+
+  /** Runs it as an event of its own. */
+  deliverAfter(delayMs: number, run: () => void): void {
+    this.#world.post(delayMs, () => this.deliver(run))
+  }
+
+  /** Settles as `promise` does, but not during a pause, and never after a stop. */
+  relay<T>(promise: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      promise.then(
+        (value) => this.deliver(() => resolve(value)),
+        (error: unknown) => this.deliver(() => reject(error)),
+      )
+    })
+  }
+
+  pause(durationMs: number): void {
+    this.#pausedUntil = Math.max(this.#pausedUntil, this.#world.due(durationMs))
+    if (this.#isBehind) return
+    this.#isBehind = true
+    this.#world.postAt(this.#pausedUntil, this.#catchUp)
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    for (const cancel of this.#timers) cancel()
+  }
+
+  #enter(queue: Fifo<() => void>, run: () => void): void {
+    if (this.#isStopped) return
+    if (this.#isBehind) queue.push(run)
+    else run()
+  }
+
+  /** One callback for each event of the world, so that promises settle in between. */
+  readonly #catchUp = (): void => {
+    if (this.#isStopped) return
+    if (this.#world.now < this.#pausedUntil) return this.#world.postAt(this.#pausedUntil, this.#catchUp)
+    const { timers, io, immediates } = this.#deferred
+    const run = timers.shift() ?? io.shift() ?? immediates.shift()
+    this.#isBehind = run !== undefined
+    if (run === undefined) return
+    this.#world.post(0, this.#catchUp)
+    run()
+  }
+}

@@ -1,0 +1,158 @@
+/** The transport of a simulated process: one of a memory network, behind the event loop of the process. */
+import type {
+  Address,
+  DialOptions,
+  Lane,
+  Listening,
+  StreamHandler,
+  Transport,
+  TransportHandler,
+  TransportStats,
+  TransportStream,
+} from '@hearsay/transport'
+import { TransportError } from '@hearsay/transport'
+import type { EventLoop } from './event-loop.ts'
+
+export class ProcessTransport implements Transport {
+  readonly packetBudgetBytes: number
+  readonly #inner: Transport
+  readonly #loop: EventLoop
+  readonly #streams = new Set<ProcessStream>()
+
+  constructor(inner: Transport, loop: EventLoop) {
+    this.packetBudgetBytes = inner.packetBudgetBytes
+    this.#inner = inner
+    this.#loop = loop
+  }
+
+  get connectionCount(): number {
+    return this.#streams.size
+  }
+
+  listen(handler: TransportHandler): Promise<Listening> {
+    const loop = this.#loop
+    return loop.relay(
+      this.#inner.listen({
+        onPacket: (from, bytes) => loop.deliver(() => handler.onPacket(from, bytes)),
+        onDrop: (reason, peer, detail) => loop.deliver(() => handler.onDrop(reason, peer, detail)),
+        onStream: (inner) => {
+          // The operating system accepts connections for a paused process, too.
+          const stream = this.#wrap(inner)
+          loop.deliver(() => {
+            handler.onStream(stream)
+            if (!stream.isTaken) stream.destroy()
+          })
+        },
+      }),
+    )
+  }
+
+  send(to: Address, packet: Uint8Array, lane: Lane): void {
+    if (!this.#loop.isStopped) this.#inner.send(to, packet, lane)
+  }
+
+  dial(to: Address, options: DialOptions): Promise<TransportStream> {
+    return this.#loop.relay(this.#inner.dial(to, options).then((inner) => this.#wrap(inner)))
+  }
+
+  stats(): TransportStats {
+    return this.#inner.stats()
+  }
+
+  activity(): number {
+    return this.#inner.activity?.() ?? 0
+  }
+
+  close(): Promise<void> {
+    for (const stream of this.#streams) stream.destroy()
+    return this.#loop.relay(this.#inner.close())
+  }
+
+  dropConnections(): void {
+    for (const stream of this.#streams) stream.drop()
+  }
+
+  #wrap(inner: TransportStream): ProcessStream {
+    const stream = new ProcessStream(inner, this.#loop, () => this.#streams.delete(stream))
+    this.#streams.add(stream)
+    return stream
+  }
+}
+
+type StreamEvent = (handler: StreamHandler) => void
+
+class ProcessStream implements TransportStream {
+  readonly remote: Address
+  readonly #inner: TransportStream
+  readonly #loop: EventLoop
+  readonly #onClosed: () => void
+  #handler: StreamHandler | undefined
+  /** What arrived before the handler could get it. `undefined` from then on. */
+  #unread: StreamEvent[] | undefined = []
+  #isDropped = false
+  #isDestroyed = false
+  #isClosed = false
+
+  constructor(inner: TransportStream, loop: EventLoop, onClosed: () => void) {
+    this.remote = inner.remote
+    this.#inner = inner
+    this.#loop = loop
+    this.#onClosed = onClosed
+    const arrive = (event: StreamEvent): void => {
+      if (!this.#isDropped) loop.deliver(() => this.#emit(event))
+    }
+    inner.receive({
+      onData: (chunk) => arrive((handler) => this.#isDestroyed || handler.onData(chunk)),
+      onEnd: () => arrive((handler) => this.#isDestroyed || handler.onEnd()),
+      onClose: (error) => {
+        if (!this.#isDropped) this.#close(error)
+      },
+    })
+  }
+
+  get isTaken(): boolean {
+    return this.#handler !== undefined
+  }
+
+  receive(handler: StreamHandler): void {
+    if (this.#handler) throw new TransportError('ALREADY_STARTED', 'receive was already called.', this.remote)
+    this.#handler = handler
+    this.#loop.deliverAfter(0, () => {
+      const unread = this.#unread ?? []
+      this.#unread = undefined
+      for (const event of unread) event(handler)
+    })
+  }
+
+  write(bytes: Uint8Array): void {
+    if (!this.#isDropped) this.#inner.write(bytes)
+  }
+
+  end(): void {
+    if (!this.#isDropped) this.#inner.end()
+  }
+
+  destroy(): void {
+    this.#isDestroyed = true
+    if (this.#isDropped) this.#close(new TransportError('CLOSED', 'The stream was destroyed.', this.remote))
+    else this.#inner.destroy()
+  }
+
+  /** From now on nothing passes in either direction, not even a reset. */
+  drop(): void {
+    this.#isDropped = true
+    if (this.#isDestroyed) this.destroy()
+  }
+
+  #emit(event: StreamEvent): void {
+    if (this.#unread) this.#unread.push(event)
+    else if (this.#handler) event(this.#handler)
+  }
+
+  #close(error: Error | undefined): void {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#onClosed()
+    this.#loop.deliverAfter(0, () => this.#emit((handler) => handler.onClose(error)))
+  }
+}

@@ -1,0 +1,132 @@
+import type { TransportStream } from '@hearsay/transport'
+import { describe, expect, it } from 'vitest'
+import { Host, type HostProcess, World } from '../src/index.ts'
+
+/** Notes what arrives on a stream. */
+function read(stream: TransportStream, log: string[]): void {
+  stream.receive({
+    onData: (chunk) => log.push(`data ${chunk}`),
+    onEnd: () => log.push('end'),
+    onClose: (error) => log.push(error ? 'reset' : 'closed'),
+  })
+}
+
+async function listen(world: World, process: HostProcess): Promise<string[]> {
+  const log: string[] = []
+  await world.finish(
+    process.options.transport.listen({
+      onPacket: (_, bytes) => log.push(`packet ${bytes}`),
+      onStream: (stream) => read(stream, log),
+      onDrop: (reason) => log.push(reason),
+    }),
+  )
+  return log
+}
+
+async function pair() {
+  const world = new World()
+  const network = world.network({ delayMs: 1 })
+  const host = new Host(world, network, '10.0.0.1:7946')
+  const [server, client] = [host.spawn(), new Host(world, network, '10.0.0.2:7946').spawn()]
+  const [serverLog, clientLog] = [await listen(world, server), await listen(world, client)]
+  const dial = async (): Promise<TransportStream> => {
+    const stream = await world.finish(client.options.transport.dial(host.address, { timeoutMs: 100 }))
+    read(stream, clientLog)
+    return stream
+  }
+  return { world, host, server, client, serverLog, clientLog, dial }
+}
+
+describe('a process on a host', () => {
+  it('runs nothing during a pause, and then timers before what has arrived', async () => {
+    const { world, host, server, client, serverLog, dial } = await pair()
+    const { system } = server.options
+    server.pause(1000)
+    server.pause(5000)
+    const stream = await dial()
+    stream.write(Uint8Array.of(1))
+    stream.write(Uint8Array.of(2))
+    client.options.transport.send(host.address, Uint8Array.of(3), 'gossip')
+    system.afterIo(() => serverLog.push('immediate'))
+    system.arm(100, () => serverLog.push(`timer at ${system.now()}`))
+    const cancel = system.arm(200, () => serverLog.push('cancelled'))
+    await world.advance(4000)
+    cancel()
+    expect([server.state, serverLog]).toEqual(['paused', []])
+    await world.advance(1000)
+    expect(serverLog.filter((line) => line !== 'packet 3')).toEqual(['timer at 5000', 'data 1', 'data 2', 'immediate'])
+    expect(serverLog).toContain('packet 3')
+    expect(server.state).toBe('running')
+  })
+
+  it('does nothing after a crash, and frees its address', async () => {
+    const { world, host, server, serverLog, clientLog, dial } = await pair()
+    const { system, transport } = server.options
+    await dial()
+    system.arm(10, () => serverLog.push('timer'))
+    void system.disk.mkdir('/late').finally(() => serverLog.push('disk'))
+    expect(server.resources()).toEqual({ timers: 1, connections: 1, files: 0 })
+    server.crash()
+    transport.send('10.0.0.2:7946', Uint8Array.of(1), 'gossip')
+    await world.advance(100)
+    expect([server.state, serverLog, clientLog]).toEqual(['crashed', [], ['reset']])
+    expect(server.resources()).toEqual({ timers: 0, connections: 0, files: 0 })
+
+    const next = host.spawn()
+    const { disk, processes } = next.options.system
+    await listen(world, next)
+    expect(await world.finish(disk.readdir('/'))).toEqual([])
+    expect(processes.isSurelyDead(system.processes.self())).toBe(true)
+    expect(processes.isSurelyDead(processes.self())).toBe(false)
+    expect(processes.isSurelyDead({ ...system.processes.self(), place: 'elsewhere' })).toBe(false)
+  })
+
+  it('tells neither end of a dropped connection, and accepts new ones', async () => {
+    const { world, server, client, serverLog, clientLog, dial } = await pair()
+    const stream = await dial()
+    server.dropConnections()
+    stream.write(Uint8Array.of(1))
+    await world.advance(1000)
+    expect([serverLog, clientLog]).toEqual([[], []])
+    stream.destroy()
+    ;(await dial()).write(Uint8Array.of(2))
+    await world.advance(1000)
+    expect(serverLog).toEqual(['data 2'])
+    expect([server.resources().connections, client.resources().connections]).toEqual([2, 1])
+  })
+
+  it('has the wall clock of its host, whose jumps leave the monotonic clock alone', async () => {
+    const { host, server, client } = await pair()
+    host.jumpClock(-3000)
+    expect(client.options.system.wallNow() - server.options.system.wallNow()).toBe(3000)
+    expect(server.options.system.now()).toBe(client.options.system.now())
+    expect(host.spawn().options.system.wallNow()).toBe(server.options.system.wallNow())
+    expect(() => host.jumpClock(Number.NaN)).toThrow(expect.objectContaining({ code: 'BAD_TIME' }))
+  })
+
+  it('finds the files of the process before it, with the errors of a file system', async () => {
+    const { world, host, server } = await pair()
+    const write = async ({ disk } = server.options.system): Promise<void> => {
+      await disk.mkdir('/data')
+      const file = await disk.open('/data/draft', 'wx')
+      await file.writeFile('hello')
+      await disk.rename('/data/draft', '/data/final')
+      await file.write('J', 0)
+    }
+    await world.finish(write())
+    expect(server.resources().files).toBe(1)
+    server.crash()
+    const { disk } = host.spawn().options.system
+    expect(new TextDecoder().decode(await world.finish(disk.readFile('/data/final')))).toBe('Jello')
+    await expect(world.finish(disk.open('/data/final', 'wx'))).rejects.toMatchObject({ code: 'EEXIST' })
+    await expect(world.finish(disk.open('/data/draft', 'r+'))).rejects.toMatchObject({ code: 'ENOENT' })
+    await expect(world.finish(disk.mkdir('/missing/child'))).rejects.toMatchObject({ code: 'ENOENT' })
+    for (const name of ['final', 'draft']) await world.finish(disk.rm(`/data/${name}`, { force: true }))
+    expect(await world.finish(disk.readdir('/data'))).toEqual([])
+  })
+
+  it('needs an address with a port', () => {
+    const world = new World()
+    expect(() => new Host(world, world.network(), 'web')).toThrow(expect.objectContaining({ code: 'BAD_OPTION' }))
+  })
+})
