@@ -715,6 +715,9 @@ importers:
       '@hearsay/messaging':
         specifier: workspace:^
         version: link:../../packages/messaging
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../packages/ring

@@ -14,6 +14,7 @@ const summaries: Readonly<Record<string, string>> = {
   dissemination: 'how soon the last member has a change of the store, with faults, beside gossip alone',
   messaging: 'members that send and ask over connections that stay open',
   leases: 'processes that want one lease, which a store gives to one at a time',
+  nodes: 'whole nodes through deploys, crashes, pauses and jumps of the clock',
   replay: 'one run of the swarm again, from what it printed',
   mutants: 'machines, or stores, broken on purpose, each of which the checkers must catch',
   e0: 'rate of the simulator, determinism, scale',

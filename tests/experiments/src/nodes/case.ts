@@ -1,0 +1,80 @@
+/** What a seed decides: the size and kind of a deployment, and what happens to it. */
+import { randomFrom, seedOf } from '../statistics/random.ts'
+
+/** How long after the end of each operation the laws must hold again. All are well below the heartbeat timeout of a ring. */
+export const settleMs = {
+  /** A node that found no seed tries again within 10 s. */
+  'simultaneous-start': 20_000,
+  'rolling-deploy': 5000,
+  /** The time to detect a crash, with a suspicion that nobody confirms. */
+  crash: 35_000,
+  /** Follows each `crash`, once the laws were checked. */
+  replacement: 5000,
+  'restart-same-name': 35_000,
+  'restart-new-name': 35_000,
+  pause: 15_000,
+  'clock-step': 5000,
+  'clock-jump': 5000,
+  'dropped-connections': 15_000,
+  'scale-to-zero': 20_000,
+  'long-absence': 65_000,
+  'expiring-keys': 5000,
+} as const
+
+export type Operation = keyof typeof settleMs
+
+export interface Step {
+  readonly operation: Operation
+  /** Index of the replica that it affects, if it affects one. */
+  readonly replica: number
+  /** From 0 to below 1. It scales the duration or the amount. */
+  readonly share: number
+}
+
+export interface NodesCase {
+  readonly seed: number
+  readonly size: number
+  readonly hasDataDir: boolean
+  /** As in a StatefulSet. Otherwise each process has a new name, and a deploy moves it to a new host. */
+  readonly hasFixedNames: boolean
+  readonly maxDelayMs: number
+  readonly steps: readonly Step[]
+  /** Whether the cluster idles at the end until it must have forgotten everything. That takes most of the time of a run. */
+  readonly idlesAtEnd: boolean
+}
+
+export const MIN_NODES = 3
+export const MAX_NODES = 6
+const STEPS = 4
+
+export function drawNodesCase(seed: number, maxNodes = MAX_NODES): NodesCase {
+  const random = randomFrom(seedOf('nodes', seed))
+  const below = (count: number): number => Math.floor(random() * count)
+  const size = MIN_NODES + below(Math.max(MIN_NODES, maxNodes) - MIN_NODES + 1)
+  const hasDataDir = random() < 0.5
+  const hasFixedNames = random() < 0.5
+  const operations: readonly Operation[] = [
+    'rolling-deploy',
+    'crash',
+    hasFixedNames ? 'restart-same-name' : 'restart-new-name',
+    'pause',
+    'clock-step',
+    'clock-jump',
+    'dropped-connections',
+    'expiring-keys',
+    ...(hasDataDir ? (['scale-to-zero', 'long-absence'] as const) : []),
+  ]
+  const step = (operation: Operation): Step => ({ operation, replica: below(size), share: random() })
+  const later = Array.from({ length: STEPS }, () => step(operations[below(operations.length)]!)).flatMap(
+    (each): Step[] => (each.operation === 'crash' ? [each, { ...each, operation: 'replacement' }] : [each]),
+  )
+  return {
+    seed,
+    size,
+    hasDataDir,
+    hasFixedNames,
+    maxDelayMs: 1 + below(10),
+    steps: [step('simultaneous-start'), ...later],
+    idlesAtEnd: seed % 4 === 3,
+  }
+}

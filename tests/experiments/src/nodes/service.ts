@@ -1,0 +1,96 @@
+/** The application that every process runs: it takes part in a ring, publishes state, writes keys and sends messages. */
+import { createNode, type HearsayNode, type NodeOptions, type Ring, register } from '@hearsay/node'
+import type { HostProcess } from '@hearsay/simulator'
+import type { Ledger, Letter } from './ledger.ts'
+
+/** Every process publishes the first. Only every other one publishes the second, so a restart has to withdraw it. */
+export const PUBLISHED_KEYS = ['worker', 'canary'] as const
+export const ITEM_PREFIX = 'item/'
+export const EXPIRING_PREFIX = 'expiring/'
+
+const TICK_MS = 500
+const TICKS_PER_WRITE = 8
+const MESSAGES_PER_TICK = 2
+const text = register<string>()
+const silent = { debug() {}, info() {}, warn() {}, error() {} }
+
+export class Service {
+  /** Unique in a run. */
+  readonly id: number
+  readonly process: HostProcess
+  readonly node: HearsayNode
+  readonly ring: Ring
+  readonly publishedKeys: readonly string[]
+  readonly #ledger: Ledger
+  #ticks = 0
+  #sentCount = 0
+  #stopTicking: (() => void) | undefined
+
+  static async start(id: number, process: HostProcess, options: NodeOptions, ledger: Ledger): Promise<Service> {
+    const node = await createNode({ ...options, ...process.options, logger: silent })
+    const service = new Service(id, process, node, ledger)
+    await service.ring.join({ tokens: 32 })
+    for (const key of service.publishedKeys) await node.publish(key, id)
+    service.work()
+    return service
+  }
+
+  private constructor(id: number, process: HostProcess, node: HearsayNode, ledger: Ledger) {
+    this.id = id
+    this.process = process
+    this.node = node
+    this.ring = node.ring('workers')
+    this.publishedKeys = PUBLISHED_KEYS.slice(0, 1 + (id % 2))
+    this.#ledger = ledger
+    node.handle('echo', (body) => body)
+    node.on('message', ({ data }) => ledger.received(data as Letter, id, node.name))
+    node.on('member', ({ type, member }) => ledger.trace(`${node.name} ${type} ${member.name}`))
+    node.kv.on('change', ({ key }) => ledger.trace(`${node.name} ${key}`))
+  }
+
+  read(key: string): string | undefined {
+    return this.node.kv.get(key, text)?.value
+  }
+
+  async writeExpiring(key: string, ttlMs: number): Promise<void> {
+    await this.node.kv.update(`${EXPIRING_PREFIX}${key}`, text, (state) => state.set(key, { ttlMs }))
+  }
+
+  /** Sends and writes until {@link rest}. */
+  work(): void {
+    this.rest()
+    this.#stopTicking = this.process.options.system.arm(TICK_MS, () => {
+      this.work()
+      for (let count = 0; count < MESSAGES_PER_TICK; count++) this.#send()
+      if (++this.#ticks % TICKS_PER_WRITE === 0) void this.#write(`${ITEM_PREFIX}${this.id}/${this.#ticks}`)
+    })
+  }
+
+  rest(): void {
+    this.#stopTicking?.()
+  }
+
+  async #write(key: string): Promise<void> {
+    await this.node.kv.update(key, text, (state) => state.set(key))
+    this.#ledger.wrote(this.id, key)
+  }
+
+  /** A send may fail. The laws are about those that do not, and about what arrives. */
+  #send(): void {
+    const { random } = this.process.options.system
+    const peers = this.node.members().filter(({ isSelf, status }) => !isSelf && status === 'alive')
+    const peer = peers[Math.floor(random() * peers.length)]
+    if (peer === undefined) return
+    const letter: Letter = { from: this.id, number: ++this.#sentCount }
+    const sending =
+      random() < 0.1
+        ? this.node.broadcast(letter, { to: 'all' }).then(({ reached }) => reached)
+        : this.node.send(peer.name, letter).then(() => [peer.name])
+    sending.then(
+      (names) => {
+        for (const name of names) this.#ledger.acknowledged(letter, name)
+      },
+      () => this.#ledger.trace(`message ${letter.number} of process ${letter.from} failed`),
+    )
+  }
+}

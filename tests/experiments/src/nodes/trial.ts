@@ -1,0 +1,231 @@
+/** One run: each operation of a case, the laws after each, and at the end the resources. */
+import { World } from '@hearsay/simulator'
+import { type NodesCase, type Step, settleMs } from './case.ts'
+import { Deployment } from './deployment.ts'
+import { type Law, type NodesViolation, settledLaws, type Trigger } from './laws.ts'
+import { Ledger } from './ledger.ts'
+import { EXPIRING_PREFIX, ITEM_PREFIX, PUBLISHED_KEYS, type Service } from './service.ts'
+import { advance, finish } from './time.ts'
+
+const MINUTE_MS = 60_000
+/** Once settled, the laws are checked so often, a second apart. */
+const CHECKS = 5
+const ANSWER_MS = 2000
+/** After a broken law the run waits so long, so that the next operation is not blamed for it. */
+const RECOVERY_MS = MINUTE_MS
+/** A jump of the clock can take effect late, until all that has a time to live was renewed. The laws are watched so long. */
+const AFTERMATH_MS = 5 * MINUTE_MS
+/** Longer than dead members, silent instances of a ring and deleted keys are remembered. */
+const FORGETTING_MS = 17 * MINUTE_MS
+
+export interface NodesResult {
+  /** The first of each law after each kind of operation. */
+  readonly violations: readonly NodesViolation[]
+  /** Of all member events, store changes and messages, with their times. */
+  readonly digest: string
+  readonly counts: Readonly<Record<string, number>>
+}
+
+export const nodesTrial = (each: NodesCase): Promise<NodesResult> => new Trial(each).run()
+
+class Trial {
+  readonly #case: NodesCase
+  readonly #world: World
+  readonly #ledger: Ledger
+  readonly #deployment: Deployment
+  readonly #violations: NodesViolation[] = []
+  readonly #counts: Record<string, number> = {}
+  #after: Trigger = 'simultaneous-start'
+  #breakCount = 0
+  /** The most timers that a process had in the newly formed cluster. */
+  #baselineTimers = 0
+
+  constructor(each: NodesCase) {
+    this.#case = each
+    this.#world = new World({ seed: each.seed })
+    this.#ledger = new Ledger(this.#world)
+    this.#deployment = new Deployment(this.#world, each, this.#ledger, (what) => this.#note('released', what))
+  }
+
+  async run(): Promise<NodesResult> {
+    try {
+      for (const step of this.#case.steps) await this.#step(step)
+      await this.#shutDown()
+    } catch (error) {
+      this.#note('no-exception', String(error))
+    }
+    const counts = {
+      ...this.#counts,
+      'acknowledged messages': this.#ledger.acknowledgedCount,
+      'store writes': this.#ledger.writeCount,
+      'virtual minutes': Math.round(this.#world.now / MINUTE_MS),
+      events: this.#world.eventCount,
+    }
+    return { violations: this.#violations, digest: this.#ledger.digest(), counts }
+  }
+
+  async #step(step: Step): Promise<void> {
+    const breaksBefore = this.#breakCount
+    this.#after = step.operation
+    this.#counts[step.operation] = (this.#counts[step.operation] ?? 0) + 1
+    await this.#perform(step)
+    await this.#check(settleMs[step.operation])
+    if (step.operation === 'clock-jump') await this.#watch(AFTERMATH_MS)
+    if (step.operation === 'simultaneous-start')
+      this.#baselineTimers = Math.max(...this.#deployment.running.map(({ process }) => process.resources().timers))
+    if (this.#breakCount > breaksBefore) await this.#recover()
+  }
+
+  async #perform({ operation, replica, share }: Step): Promise<void> {
+    const world = this.#world
+    const deployment = this.#deployment
+    const replicas = [...deployment.hosts.keys()]
+    const dnsLagMs = Math.max(0, share - 0.5) * 20_000
+    if (operation === 'simultaneous-start') return deployment.startAll(dnsLagMs)
+    if (operation === 'long-absence') await deployment.stop(replica)
+    await this.#delete(this.#ledger.dueWrites())
+    switch (operation) {
+      case 'rolling-deploy':
+        for (const each of replicas) {
+          await deployment.replace(each)
+          await advance(world, share * 3000)
+        }
+        return
+      case 'crash':
+        return deployment.crash(replica)
+      case 'replacement':
+        // A fixed name keeps its host, as a StatefulSet keeps its volume.
+        if (!this.#case.hasFixedNames) deployment.move(replica)
+        return deployment.start(replica)
+      case 'restart-same-name':
+      case 'restart-new-name':
+        deployment.crash(replica)
+        await advance(world, share * 5000)
+        return deployment.start(replica)
+      case 'pause': {
+        const durationMs = 12_000 + share * 33_000
+        deployment.service(replica).process.pause(durationMs)
+        return advance(world, durationMs)
+      }
+      case 'clock-step':
+        return deployment.hosts[replica]!.jumpClock(Math.round((share - 0.5) * 4000))
+      case 'clock-jump':
+        return deployment.jumpClocks(60 * MINUTE_MS)
+      case 'dropped-connections':
+        return deployment.service(replica).process.dropConnections()
+      case 'scale-to-zero':
+        await deployment.stop(...replicas)
+        await advance(world, share * 10 * MINUTE_MS)
+        return deployment.startAll(dnsLagMs)
+      case 'long-absence':
+        await this.#idle(7 * MINUTE_MS)
+        return deployment.start(replica)
+      case 'expiring-keys':
+        for (let index = 0; index < 10; index++)
+          await finish(world, 'a write', deployment.service(replica).writeExpiring(`${index}`, 2000))
+    }
+  }
+
+  async #check(afterMs: number): Promise<void> {
+    const services = this.#deployment.running
+    await advance(this.#world, afterMs)
+    for (let count = 0; count < CHECKS; count++) {
+      this.#checkOnce()
+      await advance(this.#world, 1000)
+    }
+    const requests = services.flatMap(({ node }) =>
+      services.map(({ node: { name } }) =>
+        node
+          .request(name, 'echo', name, { timeoutMs: ANSWER_MS })
+          .catch((error: { code?: string }) => error.code)
+          .then((answer) => (answer === name ? undefined : `${node.name} asked ${name}, and got ${answer}`)),
+      ),
+    )
+    for (const problem of await finish(this.#world, 'a request', Promise.all(requests)))
+      this.#note('reachable', problem)
+  }
+
+  #checkOnce(): void {
+    const { running } = this.#deployment
+    for (const [law, check] of Object.entries(settledLaws)) this.#note(law as Law, check(running, this.#ledger))
+  }
+
+  async #watch(durationMs: number): Promise<void> {
+    const intervalMs = 20_000
+    for (let watchedMs = 0; watchedMs < durationMs; watchedMs += intervalMs) {
+      // Mostly without traffic, which is cheaper.
+      await advance(this.#world, 2000)
+      await this.#idle(intervalMs - 2000)
+      this.#checkOnce()
+    }
+  }
+
+  /** Deletes again what came back, as an operator would. Everything else must heal by itself. */
+  async #recover(): Promise<void> {
+    this.#after = 'recovery'
+    for (const service of this.#deployment.running) {
+      const returned = [...this.#ledger.deleted].filter((key) => service.read(key) !== undefined)
+      if (returned.length > 0) await this.#delete(returned, service)
+    }
+    await this.#idle(RECOVERY_MS)
+    await this.#check(0)
+  }
+
+  async #shutDown(): Promise<void> {
+    const { running, hosts } = this.#deployment
+    this.#after = 'shutdown'
+    for (const service of running) service.rest()
+    await this.#check(settleMs['rolling-deploy'])
+    if (this.#case.idlesAtEnd) await this.#idleUntilForgotten()
+    await this.#deployment.stop(...hosts.keys())
+  }
+
+  async #idleUntilForgotten(): Promise<void> {
+    const items = this.#deployment.running[0]!.node.kv.entries().filter(({ key }) => key.startsWith(ITEM_PREFIX))
+    await this.#delete(items.map(({ key }) => key))
+    await advance(this.#world, FORGETTING_MS)
+    this.#checkBounds()
+    await this.#check(0)
+  }
+
+  #checkBounds(): void {
+    const { running } = this.#deployment
+    for (const { node, ring, process } of running) {
+      const { timers, connections } = process.resources()
+      const expired = node.kv.entries().filter(({ key }) => key.startsWith(EXPIRING_PREFIX)).length
+      const limits: readonly (readonly [what: string, count: number, limit: number])[] = [
+        ['members', node.members().length, running.length],
+        ['ring instances', ring.instances().length, running.length],
+        ['keys', node.metrics().kv.storeCount - expired, 1 + PUBLISHED_KEYS.length],
+        // One that stays open to each peer, and one for an exchange of states.
+        ['connections', connections, 2 * (running.length - 1)],
+        // A probe or an exchange of states may be under way.
+        ['timers', timers, this.#baselineTimers + 4],
+      ]
+      for (const [what, count, limit] of limits)
+        if (count > limit) this.#note('bounded', `${node.name} has ${count} ${what}, more than ${limit}`)
+      if (expired > 0) this.#note('bounded', `${node.name} still has ${expired} expired keys`, 'expiring-keys')
+    }
+  }
+
+  async #delete(keys: readonly string[], service: Service = this.#deployment.running[0]!): Promise<void> {
+    const { kv } = service.node
+    await finish(this.#world, 'a deletion', Promise.all(keys.map((key) => kv.delete(key))))
+    for (const key of keys) this.#ledger.removed(key)
+    await advance(this.#world, 1000)
+  }
+
+  /** Lets time pass without the traffic of the application. */
+  async #idle(durationMs: number): Promise<void> {
+    for (const service of this.#deployment.running) service.rest()
+    await advance(this.#world, durationMs)
+    for (const service of this.#deployment.running) service.work()
+  }
+
+  #note(law: Law, what: string | undefined, after = this.#after): void {
+    if (what === undefined) return
+    this.#breakCount++
+    if (this.#violations.some((known) => known.checker === law && known.after === after)) return
+    this.#violations.push({ checker: law, after, atMs: this.#world.now, node: undefined, what })
+  }
+}
