@@ -81,6 +81,13 @@ const nightly = [
     shown: 40,
     lane: 'computing',
   },
+  {
+    name: 'simulated nodes',
+    run: 'npm run -s simulate -- nodes --seeds 500',
+    smoke: 'npm run -s simulate -- nodes --seeds 12',
+    shown: 40,
+    lane: 'computing',
+  },
   { name: 'mutants of membership', run: 'npm run -s simulate -- mutants', shown: 30, lane: 'computing' },
   {
     name: 'mutants of the store',
@@ -97,6 +104,12 @@ const nightly = [
   {
     name: 'mutants of messaging',
     run: 'npm run -s simulate -- mutants --of messaging --seeds 200 --nodes 4',
+    shown: 30,
+    lane: 'computing',
+  },
+  {
+    name: 'mutants of nodes',
+    run: 'npm run -s simulate -- mutants --of nodes --seeds 12 --nodes 3',
     shown: 30,
     lane: 'computing',
   },

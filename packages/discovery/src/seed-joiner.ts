@@ -125,6 +125,7 @@ export class SeedJoiner {
   start(): void {
     const { rejoinIntervalMs, rejoinEveryMs } = this.#settings
     this.#seeds.watch(() => void this.#round(), this.#stopped.signal)
+    // mutant: joined-later
     if (!this.#seeds.isEmpty && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
     if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#regularly()
   }

@@ -70,6 +70,7 @@ export class PublishedState {
   async #publish(key: string, value: PlainValue): Promise<void> {
     await this.#write(key, value)
     this.#own.set(key, value)
+    // mutant: published-renewed
     if (!this.#isRenewing) void this.#renew()
   }
 
@@ -88,6 +89,7 @@ export class PublishedState {
     const found = new Map<string, T>()
     if (map === undefined || map.size === 0) return found
     for (const { name, status } of this.#node.members()) {
+      // mutant: published-by-live
       const publication = status === 'alive' || status === 'suspect' ? map.get(name) : undefined
       if (publication !== undefined) found.set(name, publication.value as T)
     }
@@ -138,11 +140,13 @@ export class PublishedState {
     if (!fullKey.startsWith(PUBLISHED_PREFIX)) return
     const key = fullKey.slice(PUBLISHED_PREFIX.length)
     for (const [stream, watched] of this.#streams) if (watched === key) stream.push()
+    // mutant: published-by-former
     void this.#replaceFormer(key, value as LastWriterMap<Publication>)
   }
 
   /** Stops renewing, and ends all streams. */
   close(): void {
+    // mutant: published-closed
     this.#closing.abort()
     for (const stream of [...this.#streams.keys()]) stream.end()
   }

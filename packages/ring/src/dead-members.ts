@@ -41,6 +41,7 @@ export class DeadMembers implements DeathWatch {
 
   /** For every change of a member. */
   memberChanged({ type, member: { name, address, incarnation } }: MemberEvent): void {
+    // mutant: death-noted
     const isDead = type === 'fail' || type === 'leave'
     if (!isDead && type !== 'join' && type !== 'alive') return
     const former = this.#members.get(name)

@@ -7,12 +7,15 @@ import { leaseMutants } from '../src/leases/mutants.ts'
 import { messagingMutants } from '../src/messaging/mutants.ts'
 import { markedFiles, mutate } from '../src/mutants/mutant.ts'
 import { mutants } from '../src/mutants/mutants.ts'
+import { joiningMutants, publishingMutants, ringMutants } from '../src/nodes/mutants.ts'
 
 const packages = join(import.meta.dirname, '../../../packages')
 
 describe.each([
   ['member', 'membership', mutants],
-  ['store', 'kv', [...storeMutants, ...disseminationMutants]],
+  ['store', 'kv', [...storeMutants, ...disseminationMutants, ...publishingMutants]],
+  ['ring', 'ring', ringMutants],
+  ['seed joiner', 'discovery', joiningMutants],
   ['messaging', 'messaging', messagingMutants],
   ['contender for a lease', 'lease', leaseMutants],
 ] as const)('the mutants of the %s', (_, name, list) => {

@@ -11,12 +11,13 @@ import { disseminationMutants } from '../dissemination/mutants.ts'
 import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
+import { nodeMutants } from '../nodes/mutants.ts'
 import { type Mutant, type MutatedFile, markedFiles, mutate } from './mutant.ts'
 import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, dissemination, messaging or leases (machine)
+  --of WHAT     machine, store, dissemination, messaging, leases or nodes (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -28,26 +29,31 @@ const PATIENCE_MS = 600_000
 
 interface Target {
   readonly mutants: readonly Mutant[]
-  /** Folder of the sources, from the root of the checkout. */
-  readonly sources: string
+  /** Folders of the sources, from the root of the checkout. */
+  readonly sources: readonly string[]
   /** The program that searches, from the sources of the experiments. */
   readonly search: string
 }
 
 const targets = {
-  machine: { mutants, sources: 'packages/membership/src', search: 'mutants/member-search.ts' },
-  store: { mutants: storeMutants, sources: 'packages/kv/src', search: 'kv/mutant-search.ts' },
+  machine: { mutants, sources: ['packages/membership/src'], search: 'mutants/member-search.ts' },
+  store: { mutants: storeMutants, sources: ['packages/kv/src'], search: 'kv/mutant-search.ts' },
   dissemination: {
     mutants: disseminationMutants,
-    sources: 'packages/kv/src',
+    sources: ['packages/kv/src'],
     search: 'dissemination/mutant-search.ts',
   },
   messaging: {
     mutants: messagingMutants,
-    sources: 'packages/messaging/src',
+    sources: ['packages/messaging/src'],
     search: 'messaging/mutant-search.ts',
   },
-  leases: { mutants: leaseMutants, sources: 'packages/lease/src', search: 'leases/mutant-search.ts' },
+  leases: { mutants: leaseMutants, sources: ['packages/lease/src'], search: 'leases/mutant-search.ts' },
+  nodes: {
+    mutants: nodeMutants,
+    sources: ['packages/kv/src', 'packages/ring/src', 'packages/discovery/src'],
+    search: 'nodes/mutant-search.ts',
+  },
 } as const satisfies Readonly<Record<string, Target>>
 
 /** Programs built so far. */
@@ -88,7 +94,9 @@ export async function run(args: readonly string[]): Promise<number> {
   // What is not broken must get through what they are caught by.
   const queue: (Mutant | undefined)[] = [undefined, ...wanted]
   // This is bundled into a folder of the experiments.
-  const files = markedFiles(fileURLToPath(new URL(`../../../${target.sources}`, import.meta.url)))
+  const files = target.sources.flatMap((folder) =>
+    markedFiles(fileURLToPath(new URL(`../../../${folder}`, import.meta.url))),
+  )
   const broken = new Map(wanted.map((mutant) => [mutant, mutate(files, mutant)]))
   const rows: Row[] = []
   const work = async (): Promise<void> => {
