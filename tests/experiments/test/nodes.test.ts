@@ -11,6 +11,7 @@ const restart = (seed: number): NodesCase => ({
   size: 3,
   hasDataDir: true,
   hasFixedNames: true,
+  hasSeedProvider: false,
   maxDelayMs: 5,
   steps: [
     { operation: 'simultaneous-start', replica: 0, share: 0 },

@@ -37,6 +37,8 @@ export interface NodesCase {
   readonly hasDataDir: boolean
   /** As in a StatefulSet. Otherwise each process has a new name, and a deploy moves it to a new host. */
   readonly hasFixedNames: boolean
+  /** Seeds come from a function of the application. Otherwise from DNS. */
+  readonly hasSeedProvider: boolean
   readonly maxDelayMs: number
   readonly steps: readonly Step[]
   /** Whether the cluster idles at the end until it must have forgotten everything. That takes most of the time of a run. */
@@ -73,6 +75,7 @@ export function drawNodesCase(seed: number, maxNodes = MAX_NODES): NodesCase {
     size,
     hasDataDir,
     hasFixedNames,
+    hasSeedProvider: seed % 2 === 0,
     maxDelayMs: 1 + below(10),
     steps: [step('simultaneous-start'), ...later],
     idlesAtEnd: seed % 4 === 3,

@@ -43,7 +43,7 @@ export class Deployment {
     return service
   }
 
-  /** Starts all replicas at one instant. Their addresses are in DNS only after `dnsLagMs`. */
+  /** Starts all replicas at one instant. Their addresses can be looked up only after `dnsLagMs`. */
   async startAll(dnsLagMs: number): Promise<void> {
     this.#world.names.delete(DNS_NAME)
     const starting = Promise.all(this.hosts.map((_, replica) => this.#start(replica)))
@@ -93,10 +93,11 @@ export class Deployment {
   }
 
   async #start(replica: number): Promise<void> {
-    const { hasDataDir, hasFixedNames } = this.#case
+    const { hasDataDir, hasFixedNames, hasSeedProvider } = this.#case
+    const provider = (): string[] => (this.#world.names.get(DNS_NAME) ?? []).map((ip) => `${ip}:${PORT}`)
     const id = ++this.#processCount
     const options = {
-      join: [`dns+${DNS_NAME}:${PORT}`],
+      join: [hasSeedProvider ? provider : `dns+${DNS_NAME}:${PORT}`],
       // A default name would contain the name of the real machine.
       name: hasFixedNames ? `worker-${replica}` : `worker-${id.toString(16).padStart(8, '0')}`,
       dataDir: hasDataDir ? '/var/lib/service' : undefined,
