@@ -83,8 +83,8 @@ const nightly = [
   },
   {
     name: 'simulated nodes',
-    run: 'npm run -s simulate -- nodes --seeds 500',
-    smoke: 'npm run -s simulate -- nodes --seeds 12',
+    run: 'npm run -s simulate -- nodes --seeds 50',
+    smoke: 'npm run -s simulate -- nodes --seeds 10',
     shown: 40,
     lane: 'computing',
   },

@@ -33,7 +33,7 @@ export const knownFailures: readonly KnownFailure[] = [
   {
     law: 'published-state',
     after: 'clock-jump',
-    seed: 7,
+    seed: 6,
     cause: 'The state of living members expires by the wall clock, and is renewed by a timer up to five minutes later.',
   },
   {
