@@ -30,6 +30,7 @@ const interop = [
   { name: 'interop', run: 'npm run interop', shown: 40, lane: 'waiting' },
   { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40, lane: 'waiting' },
   { name: 'leases on real servers', run: 'npm run leases', shown: 40, lane: 'waiting' },
+  { name: 'programs of released commits', run: 'npx vitest run --root tests/released', lane: 'waiting' },
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'computing' },
 ]
 

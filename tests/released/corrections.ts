@@ -1,0 +1,54 @@
+/** Corrections to the files of a release, each with its reason. Any other failure of an old program is a compatibility bug. */
+import type { Release } from './sources.ts'
+
+export interface Correction {
+  readonly releases: readonly Release[]
+  readonly file: string
+  /** Must occur exactly once in the file. */
+  readonly before: string
+  readonly after: string
+  readonly reason: string
+}
+
+export const CORRECTIONS: readonly Correction[] = [
+  {
+    releases: ['607bccd'],
+    file: 'packages/admin/README.md',
+    before: "{ method: 'PUT', body })).status, 200)",
+    after: "{ method: 'PUT', body })).status, 201)",
+    reason: 'Intended change: a PUT that creates a key answers 201 (RFC 9110, 9.3.4).',
+  },
+  {
+    releases: ['607bccd'],
+    file: 'packages/kv/README.md',
+    before: '(random, wallNow) => … })',
+    after: '(random, wallNow) => myState })',
+    reason: 'Not a change: the sample has an ellipsis in place of an expression.',
+  },
+  {
+    releases: ['607bccd'],
+    file: 'examples/job-runner/test/job-runner.test.js',
+    before: `  await expect.poll(quietMs, { timeout: 60_000 }).toBeGreaterThan(500)
+  const settled = quietTimes(log()).at(-1)[0]`,
+    after: `  const firstReportOf = (name) => log().find(({ by, event }) => by === name && event === 'ring')
+  await expect.poll(() => firstReportOf('b') && firstReportOf('c'), { timeout: 60_000 }).toBeDefined()
+  const complete = Math.max(firstReportOf('b').at, firstReportOf('c').at)
+  const quiet = () => quietTimes(log()).find(([from, to]) => from > complete && to > from + 500)
+  await expect.poll(quiet, { timeout: 60_000 }).toBeDefined()
+  const settled = quiet()[0]`,
+    reason:
+      'Not a change: when a worker starts slowly, the old test takes the agreement of the others for that of all three. ' +
+      'This is the wait that its next release has.',
+  },
+  {
+    releases: ['607bccd'],
+    file: 'examples/job-runner/test/job-runner.test.js',
+    before: `  const [from, to] = quietTimes(entries)[0]
+  const victim = runsOf(entries).find((run) => run.from > from && run.to < to)`,
+    after: `  const isQuiet = (run) => quietTimes(entries).some(([from, to]) => run.from > from && run.to < to)
+  const victim = runsOf(entries).find(isQuiet)`,
+    reason:
+      'Not a change: after a slow start, the first agreement can be too short to contain a run. ' +
+      'Its next release looks in every agreement, too.',
+  },
+]

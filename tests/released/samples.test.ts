@@ -1,0 +1,142 @@
+// The samples and examples of each release must type-check against the current packages, and each ```ts sample must run and exit
+// with status 0. A ```js sample is a fragment, needs a server or runs until it is stopped, so this file only type-checks it.
+import { execFile } from 'node:child_process'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { build } from 'esbuild'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { bundling } from '../../docs/test/bundling.ts'
+import { folderOf, RELEASES } from './extract.ts'
+import { checkoutRoot, git, RELEASED_COMMITS, type Release } from './sources.ts'
+
+const root = checkoutRoot()
+
+/** Names that fragments take from the text around them. */
+const FRAGMENT_CONTEXT = `
+declare const node: import('@hearsay/node').HearsayNode
+declare const createNode: typeof import('@hearsay/node').createNode
+declare const lastWriterMap: typeof import('@hearsay/node').lastWriterMap
+declare const admin: ReturnType<typeof import('@hearsay/admin').createAdmin>
+declare const requestListener: typeof import('@hearsay/admin').requestListener
+declare const leases: ReturnType<typeof import('@hearsay/lease').createLeases>
+declare const machine: import('@hearsay/membership').Machine
+declare const input: Parameters<typeof machine.handle>[0]
+declare const now: number
+declare const nodeSystem: typeof import('@hearsay/membership').nodeSystem
+declare const tcpTransport: typeof import('@hearsay/transport').tcpTransport
+declare const udpTcpTransport: typeof import('@hearsay/transport').udpTcpTransport
+declare const world: import('@hearsay/simulator').World
+declare const network: ReturnType<typeof import('@hearsay/transport').memoryNetwork>
+declare const TicketOffice: typeof import('../examples/failover/src/ticket-office.js').TicketOffice
+declare const describe: typeof import('node:test').describe
+declare const it: typeof import('node:test').it
+// The reader's own code.
+declare const app: any, doTheJob: any, myState: any, myTransport: any, myType: any
+`
+
+/** Errors that say only that JavaScript has no type annotations. */
+const IMPLICIT_ANY = /: error TS70(05|06|08|19|31|34|53):/
+
+/** Lines of JavaScript that fail a strict check because of the types of Node.js or of a client library, with any version of ours. */
+const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
+  '607bccd': ['flag-service.js(39,', 'flag-service.js(58,', 'flag-service.js(60,'],
+  '46ded5b': [
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    'socket.io-chat/src/server.js(16,',
+    'socket.io-chat/src/server.js(17,',
+    'packages-lease-README.md-4.js(6,',
+    'packages-lease-README.md-6.js(4,',
+  ],
+}
+
+interface Sample {
+  readonly title: string
+  readonly file: string
+  readonly code: string
+}
+
+function samplesOf(release: Release): readonly Sample[] {
+  const pages = String(git('ls-tree', '-r', '--name-only', RELEASED_COMMITS[release]))
+    .split('\n')
+    .filter((file) => /^docs\/.*\.md$|(^|\/)README\.md$/.test(file))
+  return pages.flatMap((page) =>
+    Array.from(
+      readFileSync(join(folderOf(release), page), 'utf8').matchAll(/^```([jt]s)\n([\s\S]*?)^```$/gm),
+      ([, language, code = ''], index) => ({
+        title: `${page}, sample ${index + 1}`,
+        file: `${page.replaceAll('/', '-')}-${index + 1}.${language}`,
+        code,
+      }),
+    ),
+  )
+}
+
+const runNode = (args: readonly string[], cwd: string) =>
+  promisify(execFile)(process.execPath, args, { cwd, timeout: 250_000, killSignal: 'SIGKILL' })
+
+/** Type-checks files of a folder as a strict project of a user does, and returns the first line of each error. */
+async function typeErrors(folder: string, name: string, include: readonly string[], options = {}): Promise<string[]> {
+  const project = join(folder, `tsconfig.${name}.json`)
+  const compilerOptions = { noUncheckedIndexedAccess: false, ...options }
+  writeFileSync(project, JSON.stringify({ extends: join(root, 'tsconfig.base.json'), compilerOptions, include }))
+  try {
+    await runNode([join(root, 'node_modules/typescript7/bin/tsc'), '-p', project, '--pretty', 'false'], folder)
+    return []
+  } catch (error) {
+    const errors = (error as { stdout?: string }).stdout?.match(/^.*error TS\d+:.*$/gm)
+    if (!errors) throw error
+    return errors
+  }
+}
+
+// One sample sends a packet to the default gossip port, where a real member may be listening. It goes to this socket instead.
+const sink = createSocket('udp4')
+beforeAll(async () => {
+  await once(sink.bind(0, '127.0.0.1'), 'listening')
+})
+afterAll(() => void sink.close())
+const sendingToSink = (code: string): string =>
+  code.replace(", 7946, '127.0.0.1')", `, ${sink.address().port}, '127.0.0.1')`)
+
+describe.each(RELEASES)('%s', (release) => {
+  const folder = join(folderOf(release), 'samples')
+  const samples = samplesOf(release)
+  const programs = samples.filter(({ file }) => file.endsWith('.ts'))
+
+  beforeAll(() => {
+    mkdirSync(folder, { recursive: true })
+    for (const { file, code } of samples) writeFileSync(join(folder, file), sendingToSink(code))
+    writeFileSync(join(folder, 'context.d.ts'), FRAGMENT_CONTEXT)
+  })
+
+  it('has TypeScript and JavaScript samples', () => {
+    expect(programs.length).toBeGreaterThan(20)
+    expect(samples.length - programs.length).toBeGreaterThan(10)
+  })
+
+  it.concurrent('the TypeScript samples type-check', async () => {
+    const files = programs.map(({ file }) => file)
+    expect(await typeErrors(folder, 'typescript', files)).toEqual([])
+  })
+
+  it.concurrent('the JavaScript samples and the examples type-check', async () => {
+    const files = ['*.js', 'context.d.ts', '../examples/*/src/*.js']
+    const options = { allowJs: true, checkJs: true, useUnknownInCatchVariables: false }
+    const errors = (await typeErrors(folder, 'javascript', files, options)).filter((line) => !IMPLICIT_ANY.test(line))
+    const unrelated = UNRELATED_ERRORS[release]
+    expect(errors.filter((line) => !unrelated.some((place) => line.includes(place)))).toEqual([])
+    // After a syntax error the compiler checks no types. These errors show that it did.
+    expect(unrelated.filter((place) => !errors.some((line) => line.includes(place)))).toEqual([])
+  })
+
+  it.concurrent.each(programs)('$title runs', async ({ file }) => {
+    const outfile = join(folder, 'bundle', `${file}.mjs`)
+    await build({ ...bundling, entryPoints: [join(folder, file)], outfile })
+    expect(await runNode([outfile], folder).then(() => 'status 0', String)).toBe('status 0')
+  })
+})

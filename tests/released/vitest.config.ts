@@ -1,0 +1,48 @@
+// Runs the programs of each released commit against the current packages: the samples of its documents (samples.test.ts), and its
+// own tests of its examples and guides.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { defineConfig } from 'vitest/config'
+import { shared, usual } from '../../vitest.shared.ts'
+import { extract, folderOf, RELEASES } from './extract.ts'
+import type { Release } from './sources.ts'
+
+/** Old tests that are not run. All others in `docs/test` and `examples/NAME/test` are. */
+const LEFT_OUT: Readonly<Record<string, string>> = {
+  'docs/test/acceptance.test.ts': 'checks the titles of the old tests',
+  'docs/test/differences.test.ts': 'compares a page with the old sources and tests',
+  'docs/test/exports.test.ts': 'checks the old entry points and manifests',
+  'docs/test/launcher.test.ts': 'checks a script of the old repository',
+  'docs/test/links.test.ts': 'checks the links between the old pages',
+  'docs/test/messages.test.ts': 'compares a page with the old sources',
+  'docs/test/readme.test.ts': 'compares figures between pages; samples.test.ts runs its samples',
+  'docs/test/troubleshooting.test.ts': 'compares a page with the old sources',
+}
+
+/** Removes the last block of the monitoring test, which compares a page with the old sources. The gate fails on skipped tests. */
+function removeTableOfReasons(release: Release): void {
+  const path = join(folderOf(release), 'docs/test/monitoring.test.ts')
+  writeFileSync(path, readFileSync(path, 'utf8').replace(/^describe\('the table of reasons'.*?^}\)$/ms, ''))
+}
+
+// Not in a global set-up: Vitest looks for test files before it runs one.
+const oldTests = RELEASES.flatMap((release) => {
+  const files = extract(release)
+  removeTableOfReasons(release)
+  return files
+    .filter((file) => /^(docs|examples\/[^/]+)\/test\/.*\.test\.[jt]s$/.test(file) && !(file in LEFT_OUT))
+    .map((file) => `.build/${release}/${file}`)
+})
+
+export default defineConfig({
+  ...shared,
+  test: {
+    include: ['samples.test.ts', ...oldTests],
+    testTimeout: usual.testTimeout,
+    hookTimeout: usual.testTimeout,
+    expect: usual.expect,
+    // Most of the programs wait for timers.
+    maxWorkers: 3,
+    maxConcurrency: 6,
+  },
+})
