@@ -179,9 +179,9 @@ it('knows the IP addresses of all seeds before the first round, whatever names t
     'no port:x',
     () => Promise.reject(new Error('no')),
   ]
-  const joiner = new SeedJoiner({} as never, { join })
+  const joiner = new SeedJoiner({} as never, { join, logger: false })
   expect([...(await joiner.ips())].sort()).toEqual(['10.0.0.1', '10.0.0.2', 'fd00::1'])
   // One that never answers does not hold up the start.
-  const slow = new SeedJoiner({} as never, { join: [() => new Promise(() => {})], joinTimeoutMs: 10 })
+  const slow = new SeedJoiner({} as never, { join: [() => new Promise(() => {})], joinTimeoutMs: 10, logger: false })
   expect(await slow.ips()).toEqual([])
 })

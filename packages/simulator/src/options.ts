@@ -116,10 +116,9 @@ export function checkGroup<Options extends object>(
   const all = problems.group(options, path || 'options')
   if (!all) return
   const within = path && `${path}.`
-  problems.names(all, checks, within)
   for (const [name, value] of Object.entries(all))
-    if (Object.hasOwn(checks, name) && value !== undefined)
-      checks[name as keyof Options](value, `${within}${name}`, problems)
+    if (!Object.hasOwn(checks, name)) problems.names({ [name]: value }, checks, within)
+    else if (value !== undefined) checks[name as keyof Options](value, `${within}${name}`, problems)
 }
 
 /** Throws {@link SimulatorError} `BAD_OPTION` with everything that is wrong. */
