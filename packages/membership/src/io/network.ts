@@ -109,7 +109,9 @@ export class Network implements TransportHandler {
     this.counters.packetsOut++
     this.counters.packetBytesOut += packet.length
     for (const part of parts) this.counters.messagesOut.add(part.message.type)
-    if (!this.carried?.trySend(to, packet, lane, parts[0]?.message.type === 'ping')) transport.send(to, packet, lane)
+    // A request to relay counts, too: the ack that it brings would be taken for proof of the relay's address.
+    const asksForAck = parts[0] !== undefined && isPing(parts[0].message)
+    if (!this.carried?.trySend(to, packet, lane, asksForAck)) transport.send(to, packet, lane)
   }
 
   openStream(effect: EffectOf<'open-stream'>): void {
