@@ -104,8 +104,8 @@ describe.concurrent('our relay of an indirect ping that gets no answer', () => {
 
 describe('our relay at its limit of indirect pings', () => {
   it('sends no nack, and Go notices nothing else', async () => {
-    // A relay of ours lasts so long that those that are there at first are there to the end.
-    const probe = { intervalMs: 21_000, timeoutMs: 20_000 }
+    // The first relays must outlast the test. Go probes in random order, 2 s apart, so the steps below can take more than 20 s.
+    const probe = { intervalMs: 121_000, timeoutMs: 120_000 }
     const go = { ...packetsOnly, probeIntervalMs: 2000, probeTimeoutMs: 900 }
     await using asker = await MemberlistPeer.start({ name: 'go-1', ...go })
     await using helper = await MemberlistPeer.start({ name: 'go-2', ...packetsOnly })
