@@ -2,19 +2,23 @@
 // the same place, as a value where it was one, with the members it had, and no option has become mandatory.
 //
 //   node scripts/released-api.mjs                 fails for each thing that is missing
-//   node scripts/released-api.mjs --record        writes tests/released/api.json from the sources as they are
+//   node scripts/released-api.mjs --record NAME   writes tests/released/api/NAME.json from the sources as they are
 
-import { readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { parseArgs } from 'node:util'
 import ts from 'typescript'
 import { root } from './lock.mjs'
 import { declared, isOwn, publicApi } from './public-api.mjs'
 
-const file = join(root, 'tests', 'released', 'api.json')
+const folder = join(root, 'tests', 'released', 'api')
+const { record } = parseArgs({ options: { record: { type: 'string' } } }).values
 const api = readApi()
-if (process.argv.includes('--record')) writeFileSync(file, `${JSON.stringify(api, null, 1)}\n`)
+if (record) writeFileSync(join(folder, `${record}.json`), `${JSON.stringify(api, null, 1)}\n`)
 else {
-  const problems = compare(JSON.parse(readFileSync(file, 'utf8')), api)
+  const problems = readdirSync(folder).flatMap((file) =>
+    compare(JSON.parse(readFileSync(join(folder, file), 'utf8')), api).map((problem) => `${file}: ${problem}`),
+  )
   for (const problem of problems) console.error(problem)
   console.log(
     `released API: ${problems.length === 0 ? 'everything is still there' : `${problems.length} things are missing`}`,
