@@ -1,7 +1,7 @@
 /** A node: transport, membership, store and rings, composed. */
 
 import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
-import { CountingResolver } from '@hearsay/discovery/internal'
+import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
 import type { KvStore, PlainValue } from '@hearsay/kv'
 import { Histogram, isStorePair, PublishedState } from '@hearsay/kv/internal'
 import {
@@ -186,7 +186,7 @@ class ClusterNode implements HearsayNode {
         system,
       )
     this.#seeds = new SeedJoiner(this.#memberlist, {
-      ...settings,
+      ...pick(settings, ...seedOptionNames, 'logger', 'system'),
       onOutcome: (status) => diagnostics['hearsay:seed'].publish({ node: this, status }),
       onFailure: (failure) => settings.onJoinFailed?.(joinError(failure)),
     })

@@ -1,7 +1,7 @@
 /** The HTTP API, metrics and pages of a node as one fetch handler, for any server. */
 
-import { loggerOf, OptionProblems, unknownOptions } from '@hearsay/runtime'
-import { brandError } from '@hearsay/runtime/internal'
+import { loggerOf } from '@hearsay/runtime'
+import { assertOptions, brandError, type Checks, hasMethods, mustWithoutValue as must } from '@hearsay/runtime/internal'
 import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
@@ -59,7 +59,7 @@ const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
  * starting: until then `/live` is answered, and everything else with 503. Throws `AdminOptionsError`.
  */
 export function createAdmin(node: AdminNode | (() => AdminNode | undefined), options: AdminOptions = {}): Admin {
-  checkOptions(options)
+  assertOptions(options, checks, (message) => new AdminOptionsError(message))
   const access: AccessOptions = { apiToken: options.apiToken, allowedHosts: options.allowedHosts ?? [] }
   const system = options.system ?? hostSystem
   const currentNode = typeof node === 'function' ? node : () => node
@@ -133,32 +133,18 @@ export class AdminOptionsError extends Error {
   readonly code = 'OPTION_INVALID'
 }
 
-/** Throws {@link AdminOptionsError}. Values are not repeated, since they may be secret. */
-function checkOptions(options: AdminOptions): void {
-  const problems = new OptionProblems()
-  const hasMethods = (value: unknown, ...names: readonly string[]): boolean =>
-    names.every((name) => typeof (value as Readonly<Record<string, unknown>> | null)?.[name] === 'function')
-  const isFunction = (value: unknown) => typeof value === 'function'
-  const rules: {
-    readonly [Name in keyof AdminOptions]-?: readonly [isValid: (value: unknown) => boolean, must: string]
-  } = {
-    apiToken: [(value) => typeof value === 'string' && value !== '', 'a string of at least one character'],
-    allowedHosts: [
-      (value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),
-      'a list of names',
-    ],
-    readyRequiresJoin: [(value) => typeof value === 'boolean', 'true or false'],
-    whyNotReady: [isFunction, 'a function'],
-    config: [isFunction, 'a function'],
-    metricsOf: [(value) => metricsPrograms.some((program) => program === value), metricsPrograms.join(' or ')],
-    maxBodyBytes: [(value) => typeof value === 'number' && value >= 0, 'a number of at least 0'],
-    logger: [(value) => value === false || hasMethods(value, 'error'), 'an object with a function error, or false'],
-    system: [(value) => hasMethods(value, 'wallNowMs', 'every'), 'a clock with timers'],
-  }
-  for (const [name, [isValid, must]] of Object.entries(rules)) {
-    const value = options[name as keyof AdminOptions]
-    problems.require(value === undefined || isValid(value), name, `must be ${must}`)
-  }
-  const all = [...unknownOptions(options, rules), ...problems.all.map(({ path, message }) => `${path}: ${message}`)]
-  if (all.length > 0) throw new AdminOptionsError(all.join('; '))
+/** Values are not repeated in messages, since they may be secret. */
+const checks: Checks<AdminOptions> = {
+  apiToken: must('a string of at least one character', (value) => typeof value === 'string' && value !== ''),
+  allowedHosts: must(
+    'a list of names',
+    (value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),
+  ),
+  readyRequiresJoin: must('true or false', (value) => typeof value === 'boolean'),
+  whyNotReady: must('a function', (value) => typeof value === 'function'),
+  config: must('a function', (value) => typeof value === 'function'),
+  metricsOf: must(metricsPrograms.join(' or '), (value) => metricsPrograms.some((program) => program === value)),
+  maxBodyBytes: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
+  logger: must('an object with a function error, or false', (value) => value === false || hasMethods(value, 'error')),
+  system: must('a clock with timers', (value) => hasMethods(value, 'wallNowMs', 'every')),
 }

@@ -2,5 +2,5 @@
 
 export { CountingResolver, type NameLookupMetrics } from './counting-resolver.ts'
 export { type Framing, fetchState } from './fetch-state.ts'
-export { seedChecks, seedDefaults } from './options.ts'
+export { seedChecks, seedDefaults, seedOptionNames } from './options.ts'
 export { isAlone } from './seed-joiner.ts'

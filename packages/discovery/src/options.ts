@@ -1,6 +1,6 @@
 /** The options of joining, their defaults and their checks. */
 import { shown } from '@hearsay/runtime'
-import { type Check, type Checks, checkOptions, count, flag, must, number } from '@hearsay/runtime/internal'
+import { type Check, type Checks, count, flag, group, must, number } from '@hearsay/runtime/internal'
 import { isSeedSource, type SeedSource } from './seed-list.ts'
 
 /** Further rounds after a first one that joined no seed. The pauses are random, and twice as long each time. */
@@ -60,19 +60,16 @@ export const seedChecks: Checks<SeedOptions> = {
   joinTimeoutMs: number(0),
   requireJoin: flag,
   joinMinNodes: count(1),
-  joinRetry: (problems, value, path) => {
-    checkOptions(problems, value, retryChecks, path)
-    const { minBackoffMs = 0, maxBackoffMs = Number.POSITIVE_INFINITY } = (value ?? {}) as JoinRetry
-    problems.require(
-      !(minBackoffMs > maxBackoffMs && maxBackoffMs > 0),
-      `${path}.minBackoffMs`,
-      `must not be above maxBackoffMs, ${maxBackoffMs}`,
-    )
-  },
+  joinRetry: group(retryChecks, (problems, { minBackoffMs = 0, maxBackoffMs = Number.POSITIVE_INFINITY }, path) => {
+    const wanted = `must not be above maxBackoffMs, ${maxBackoffMs}`
+    problems.require(minBackoffMs <= maxBackoffMs, `${path}.minBackoffMs`, wanted)
+  }),
   rejoinIntervalMs: number(0),
   rejoinEveryMs: number(0),
   rejoinSeeds: seedList,
 }
+
+export const seedOptionNames = Object.keys(seedChecks) as (keyof SeedOptions)[]
 
 export const seedDefaults = {
   join: [],

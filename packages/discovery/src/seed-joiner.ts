@@ -1,10 +1,20 @@
 /** Joining a cluster: a first round over the seeds, and further rounds in the background. */
 import { type JoinResult, type Memberlist, type NodeSystem, nodeSystem, resolveSeed } from '@hearsay/membership'
-import { nameInUse, noAnswer } from '@hearsay/membership/internal'
+import { memberlistChecks, nameInUse, noAnswer } from '@hearsay/membership/internal'
 import { given, type Logger, loggerOf, type ProblemLogger, unlessAborted } from '@hearsay/runtime'
-import { backoff, messageOf, pause, withTimeout } from '@hearsay/runtime/internal'
+import {
+  assertOptions,
+  backoff,
+  type Checks,
+  callable,
+  checkedLater,
+  configError,
+  messageOf,
+  pause,
+  withTimeout,
+} from '@hearsay/runtime/internal'
 import { defaultPort, parseAddress } from '@hearsay/transport'
-import { type SeedOptions, seedDefaults } from './options.ts'
+import { type SeedOptions, seedChecks, seedDefaults } from './options.ts'
 import { SeedList, type SeedStatus } from './seed-list.ts'
 
 /** Why joining has failed. */
@@ -25,6 +35,14 @@ export interface SeedJoinerOptions extends SeedOptions {
   readonly logger?: Logger | false | undefined
   /** Clock, timers, random numbers and name resolution. Default: those of Node.js. */
   readonly system?: NodeSystem | undefined
+}
+
+const checks: Checks<SeedJoinerOptions> = {
+  ...seedChecks,
+  onOutcome: callable,
+  onFailure: callable,
+  logger: memberlistChecks.logger,
+  system: checkedLater,
 }
 
 type Settings = Omit<SeedJoinerOptions, 'logger' | keyof typeof seedDefaults> & {
@@ -52,7 +70,9 @@ export class SeedJoiner {
   /** The node itself is one of the seeds, or an address of one. */
   #isSeed = false
 
+  /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists everything that is wrong with the options. */
   constructor(memberlist: Memberlist, options: SeedJoinerOptions = {}) {
+    assertOptions(options, checks, configError('SeedJoiner'))
     this.#settings = { ...seedDefaults, ...given(options), logger: loggerOf(options.logger) }
     this.#memberlist = memberlist
     this.#system = options.system ?? nodeSystem()

@@ -1,11 +1,12 @@
 /** Other ways to use a store: with a prefix before its keys, or as one of several stores. */
 import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
+import { throwIfAny } from '@hearsay/runtime/internal'
 import type { ValueType } from './contract.ts'
 import type { CasOptions, Decide, UpdateResult } from './edits.ts'
 import { KvError } from './errors.ts'
 import { demandName, type KvChange, type WatchOptions } from './events.ts'
 import type { KvStore } from './kv-store.ts'
-import { demandNone } from './options.ts'
+import { invalidOptions } from './options.ts'
 
 /** The methods of a {@link KvStore} that read, write and watch. {@link prefixed} and {@link MultiClient} have them, too. */
 export type KvClient = Pick<KvStore, 'get' | 'keys' | 'update' | 'cas' | 'mergeIn' | 'delete' | 'watch'>
@@ -98,7 +99,7 @@ export class MultiClient implements KvClient {
     problems.choice(options.primary, 'primary', names)
     problems.number(options.mirrorTimeoutMs ?? 0, 'mirrorTimeoutMs', 0)
     if (options.logger !== undefined) problems.logger(options.logger, 'logger', 'warn')
-    demandNone(problems)
+    throwIfAny(problems, invalidOptions)
     this.#options = options
     this.#logger = loggerOf<'warn'>(options.logger)
     this.#primary = options.primary

@@ -18,7 +18,7 @@ import {
 } from './events.ts'
 import { MessageHistory } from './message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from './metrics.ts'
-import { checkOptions, checkStoreOptions, type KvStoreOptions, valueTypeProblems } from './options.ts'
+import { callChecks, checkCallOptions, checkStoreOptions, type KvStoreOptions, valueTypeProblems } from './options.ts'
 import { DirectReplicator } from './peers/direct-replicator.ts'
 import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
 import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
@@ -191,7 +191,7 @@ export class KvStore {
     options: Pick<CasOptions, 'attempts' | 'signal'> = {},
   ): Promise<UpdateResult> {
     return this.#edit('CAS', () => {
-      checkOptions(options, { attempts: 'any', signal: 'any' })
+      checkCallOptions(options, callChecks.update)
       return this.#edits.update(key, type, fn, options)
     })
   }
@@ -203,7 +203,7 @@ export class KvStore {
    */
   cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions = {}): Promise<UpdateResult> {
     return this.#edit('CAS', () => {
-      checkOptions(options, { attempts: 'any', expectVersion: 'any', noChangeRetryMs: 'any', signal: 'any' })
+      checkCallOptions(options, callChecks.cas)
       return this.#edits.cas(key, type, fn, options)
     })
   }
@@ -234,7 +234,7 @@ export class KvStore {
   watch<State = unknown>(name: string, options: WatchOptions = {}): AsyncIterableIterator<KvChange<State>> {
     this.closing.throwIfAborted()
     demandName(name)
-    checkOptions(options, { signal: 'any', prefix: 'any' })
+    checkCallOptions(options, callChecks.watch)
     const prefix = options.prefix ?? (name === '' || name.endsWith('/'))
     const maxKeys = prefix ? (this.#options.watchPrefixBufferSize ?? DEFAULT_WATCH_PREFIX_BUFFER_SIZE) : 1
     const changes = this.#subscribers.watch(name, prefix, maxKeys, options.signal)
@@ -292,7 +292,7 @@ export class KvStore {
 
   async #whenPropagated(key: string, options: PropagationOptions): Promise<Propagation> {
     this.closing.throwIfAborted()
-    checkOptions(options, { fraction: 'any', change: 'any', exchange: 'any', signal: 'any' })
+    checkCallOptions(options, callChecks.whenPropagated)
     const entry = this.#machine.entry(key)
     if (entry === undefined) throw new KvError('KEY_UNKNOWN', `${JSON.stringify(key)}: no such key is stored`)
     const { type, deleted, deletedAt } = entry

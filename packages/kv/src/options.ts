@@ -1,5 +1,14 @@
 /** The options of a store, and the checks of options and value types. */
-import { type Logger, OptionProblems, unknownOptions } from '@hearsay/runtime'
+import type { Logger } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Checks,
+  checkedLater,
+  type ErrorFactory,
+  each,
+  loggerWith,
+  number,
+} from '@hearsay/runtime/internal'
 import type { AnyValueType } from './contract.ts'
 import { KvError } from './errors.ts'
 import type { KvSystem } from './system.ts'
@@ -53,51 +62,39 @@ export interface KvStoreOptions extends KvMachineOptions {
   readonly system?: KvSystem | undefined
 }
 
-/** Every option, with the least value of those that are numbers. */
-type OptionRules<Options> = { readonly [Name in keyof Options]-?: number | 'any' }
-
-const storeOptions: OptionRules<KvStoreOptions> = {
-  leftIngestersTimeoutMs: 0,
-  obsoleteEntriesTimeoutMs: 0,
-  notifyIntervalMs: 0,
-  maxKeys: 1,
-  maxStateBytes: 1,
-  hintGraceMs: 0,
-  writer: 'any',
-  maySend: 'any',
-  types: 'any',
-  inboxPairsPerKey: 1,
-  watchPrefixBufferSize: 1,
-  mergeSliceMs: 0,
-  messageHistoryBytes: 0,
-  maxGossipedBytes: 1,
-  logger: 'any',
-  system: 'any',
+const storeChecks: Checks<KvStoreOptions> = {
+  leftIngestersTimeoutMs: number(0),
+  obsoleteEntriesTimeoutMs: number(0),
+  notifyIntervalMs: number(0),
+  maxKeys: number(1),
+  maxStateBytes: number(1),
+  hintGraceMs: number(0),
+  inboxPairsPerKey: number(1),
+  watchPrefixBufferSize: number(1),
+  mergeSliceMs: number(0),
+  messageHistoryBytes: number(0),
+  maxGossipedBytes: number(1),
+  logger: loggerWith('warn'),
+  ...each(['writer', 'maySend', 'types', 'system'], checkedLater),
 }
 
-export function checkStoreOptions(options: KvStoreOptions): void {
-  checkOptions(options, storeOptions)
-  const problems = new OptionProblems()
-  if (options.logger !== undefined) problems.logger(options.logger, 'logger', 'warn')
-  demandNone(problems)
-}
+export const invalidOptions: ErrorFactory = (message) => new KvError('OPTION_INVALID', message)
 
 /** Throws OPTION_INVALID, with every problem in its message. */
-export function checkOptions<Options extends object>(options: Options, rules: OptionRules<Options>): void {
-  const given = Object.entries(options)
-  if (given.length === 0) return
-  const problems = new OptionProblems()
-  for (const [name, value] of given) {
-    const least = rules[name as keyof Options]
-    if (typeof least === 'number' && value !== undefined) problems.number(value, name, least)
-  }
-  demandNone(problems, unknownOptions(options, rules))
+export const checkStoreOptions = (options: KvStoreOptions): void => assertOptions(options, storeChecks, invalidOptions)
+
+/** Throws OPTION_INVALID for the options of a call. Most calls have none, and return at once. */
+export function checkCallOptions<Options extends object>(options: Options, checks: Checks<NoInfer<Options>>): void {
+  if (Object.keys(options).length > 0) assertOptions(options, checks, invalidOptions)
 }
 
-/** Throws OPTION_INVALID if there are any problems. */
-export function demandNone(problems: OptionProblems, others: readonly string[] = []): void {
-  const all = [...problems.all.map(({ path, message }) => `${path}: ${message}`), ...others]
-  if (all.length > 0) throw new KvError('OPTION_INVALID', all.join('; '))
+/** The options of each call. Their values are checked where they are used. */
+export const callChecks = {
+  update: each(['attempts', 'signal'], checkedLater),
+  cas: each(['attempts', 'expectVersion', 'noChangeRetryMs', 'signal'], checkedLater),
+  watch: each(['signal', 'prefix'], checkedLater),
+  whenPropagated: each(['fraction', 'change', 'exchange', 'signal'], checkedLater),
+  write: each(['ttlMs'], checkedLater),
 }
 
 const methods = [

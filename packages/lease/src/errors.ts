@@ -1,5 +1,13 @@
-import { type OptionProblems, unknownOptions } from '@hearsay/runtime'
-import { brandError } from '@hearsay/runtime/internal'
+import type { OptionProblems } from '@hearsay/runtime'
+import {
+  asSentences,
+  brandError,
+  type Checks,
+  checkOptions,
+  type ErrorFactory,
+  hasMethods,
+  throwIfAny,
+} from '@hearsay/runtime/internal'
 
 /** The codes of {@link LeaseError}. They do not change, so programs can branch on them. */
 export type LeaseErrorCode =
@@ -54,17 +62,23 @@ export function requireClient(
   methods: readonly string[],
   what: string,
 ): boolean {
-  const known = Object(client) as Readonly<Record<string, unknown>>
-  const isPromise = typeof known.then === 'function'
-  return problems.require(
-    methods.every((name) => typeof known[name] === 'function'),
-    path,
-    isPromise ? 'is a promise: await it first' : `must be ${what}`,
-  )
+  const message = hasMethods(client, 'then') ? 'is a promise: await it first' : `must be ${what}`
+  return problems.require(hasMethods(client, ...methods), path, message)
 }
 
-/** Throws an error that lists everything that is wrong with the options of `caller`. `names` has all options that there are. */
-export function refuseWrongOptions(caller: string, options: object, names: object, problems: OptionProblems): void {
-  const found = [...unknownOptions(options, names), ...problems.all.map(({ path, message }) => `${path} ${message}`)]
-  if (found.length > 0) throw new LeaseError('CONFIG_INVALID', `${caller}: ${found.join('; ')}`)
+/** The error for wrong options. `caller` names the function, where that is not obvious. */
+export const invalidOptions =
+  (caller?: string): ErrorFactory =>
+  (_message, problems) =>
+    new LeaseError('CONFIG_INVALID', `${caller ? `${caller}: ` : ''}${asSentences(problems)}`)
+
+/** Throws an error that lists everything that is wrong with the options of `caller`, and the `problems` of its other arguments. */
+export function refuseWrongOptions<Options>(
+  caller: string,
+  options: Options,
+  checks: Checks<Options>,
+  problems: OptionProblems,
+): void {
+  checkOptions(problems, options, checks)
+  throwIfAny(problems, invalidOptions(caller))
 }

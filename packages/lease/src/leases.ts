@@ -7,11 +7,23 @@ import {
   type ProblemLogger,
   shown,
   ThrottledLogger,
-  unknownOptions,
   whenAborted,
 } from '@hearsay/runtime'
+import {
+  abortSignal,
+  assertOptions,
+  type Checks,
+  callable,
+  checkedLater,
+  hasMethods,
+  loggerWith,
+  must,
+  mustWithoutValue,
+  required,
+  text,
+} from '@hearsay/runtime/internal'
 import { RELIABLE_PART } from './contender.ts'
-import { LeaseError, refuseWrongOptions } from './errors.ts'
+import { invalidOptions, LeaseError } from './errors.ts'
 import { type HeldLease, Hold } from './hold.ts'
 import { Leadership } from './leadership.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
@@ -60,8 +72,27 @@ export const MAX_HOLDER_BYTES = 200
 /** Default of `durationMs`. */
 const DEFAULT_DURATION_MS = 10_000
 
-const optionNames = { store: 0, ring: 0, holder: 0, durationMs: 0, logger: 0, system: 0 }
-const waitOptionNames = { waitMs: 0, signal: 0 }
+const checks: Checks<LeasesOptions> = {
+  store: required(
+    mustWithoutValue(
+      'a store, as `postgresLeases(pool)` returns one, with the methods acquire, renew, release and read',
+      (value) => hasMethods(value, 'acquire', 'renew', 'release', 'read'),
+    ),
+  ),
+  ring: (problems, ring, path) => callable(problems, Object(ring).owner, `${path}.owner`),
+  holder: text(1, MAX_HOLDER_BYTES),
+  durationMs: must(
+    'a whole number of milliseconds from 1000 to 3600000',
+    (value) => Number.isSafeInteger(value) && Number(value) >= 1000 && Number(value) <= 3_600_000,
+  ),
+  logger: loggerWith('warn'),
+  system: checkedLater,
+}
+
+const waitChecks: Checks<WaitOptions> = {
+  waitMs: must('a number from 0 on', (value) => typeof value === 'number' && value >= 0),
+  signal: abortSignal,
+}
 
 /** See {@link createLeases}. */
 export class Leases implements AsyncDisposable {
@@ -76,7 +107,7 @@ export class Leases implements AsyncDisposable {
   readonly #running = new Set<Promise<void>>()
 
   constructor(options: LeasesOptions) {
-    checkOptions(options)
+    assertOptions(options, checks, invalidOptions('leases'))
     this.#options = options
     this.#system = options.system ?? nodeSystem
     this.#durationMs = options.durationMs ?? DEFAULT_DURATION_MS
@@ -189,7 +220,7 @@ export class Leases implements AsyncDisposable {
 
   async #acquire(name: string, options: WaitOptions): Promise<Hold> {
     this.#check(name)
-    checkWaitOptions(options)
+    assertOptions(options, waitChecks, invalidOptions())
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
     const { store, ring, holder = processName() } = this.#options
     const closed = (): LeaseError =>
@@ -258,41 +289,3 @@ export class Leases implements AsyncDisposable {
 
 /** Leases in a store that decides who has them. */
 export const createLeases = (options: LeasesOptions): Leases => new Leases(options)
-
-function checkOptions(options: LeasesOptions): void {
-  const problems = new OptionProblems()
-  const given = problems.group(options, 'options')
-  if (given) {
-    const { store, ring, holder, durationMs, logger } = given
-    const methods = Object(store) as Readonly<Record<string, unknown>>
-    problems.require(
-      ['acquire', 'renew', 'release', 'read'].every((name) => typeof methods[name] === 'function'),
-      'store',
-      'must be a store, as `postgresLeases(pool)` returns one, with the methods acquire, renew, release and read',
-    )
-    if (ring !== undefined) problems.callable((Object(ring) as PreferenceRing).owner, 'ring.owner', 'a function')
-    if (holder !== undefined) problems.text(holder, 'holder', 1, MAX_HOLDER_BYTES)
-    if (durationMs !== undefined) {
-      const ms = Number.isSafeInteger(durationMs) ? Number(durationMs) : 0
-      const allowed = 'a whole number of milliseconds from 1000 to 3600000'
-      problems.require(ms >= 1000 && ms <= 3_600_000, 'durationMs', `must be ${allowed}, not ${shown(durationMs)}`)
-    }
-    if (logger !== undefined) problems.logger(logger, 'logger', 'warn')
-  }
-  refuseWrongOptions('leases', given ?? {}, optionNames, problems)
-}
-
-function checkWaitOptions(options: WaitOptions): void {
-  const problems = new OptionProblems()
-  const given = problems.group(options, 'options')
-  const found = given ? unknownOptions(given, waitOptionNames) : []
-  if (given) {
-    const { waitMs, signal } = given
-    const isTime = waitMs === undefined || (typeof waitMs === 'number' && waitMs >= 0)
-    problems.require(isTime, 'waitMs', `must be a number from 0 on, not ${shown(waitMs)}`)
-    const isSignal = signal === undefined || signal instanceof AbortSignal
-    problems.require(isSignal, 'signal', `must be an AbortSignal, not ${shown(signal)}`)
-  }
-  const all = [...found, ...problems.all.map(({ path, message }) => `${path} ${message}`)]
-  if (all.length > 0) throw new LeaseError('CONFIG_INVALID', all.join('; '))
-}

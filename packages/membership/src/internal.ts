@@ -3,6 +3,7 @@
 export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeDecisionsOptions } from './delegates.ts'
 export { demandListener } from './events.ts'
 export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
+export { checkMemberName, memberlistChecks } from './options.ts'
 export { nameInUse } from './own-problems.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'
 export type { MachineOptions } from './protocol/context.ts'

@@ -1,7 +1,22 @@
 /** Options of a `Memberlist`, checked all at once. */
 
-import { given, type Logger, loggerOf, type OptionProblem, OptionProblems, type Some } from '@hearsay/runtime'
-import { brandError } from '@hearsay/runtime/internal'
+import { given, type Logger, loggerOf, type OptionProblem, type OptionProblems, type Some } from '@hearsay/runtime'
+import {
+  assertOptions,
+  brandError,
+  type Checks,
+  callable,
+  count,
+  each,
+  flag,
+  group,
+  loggerWith,
+  mustWithoutValue,
+  objectWith,
+  oneOf,
+  required,
+  text,
+} from '@hearsay/runtime/internal'
 import type { Transport } from '@hearsay/transport'
 import { CidrList, cidrProblem, type Encryption, Keyring, MAX_LABEL_BYTES } from '@hearsay/wire'
 import type { IncarnationStore } from './incarnation.ts'
@@ -90,49 +105,27 @@ export class MemberlistConfigError extends Error {
   }
 }
 
-type Check = (problems: OptionProblems, value: unknown, path: string) => void
+/** Whether a value is a valid name of a member. Notes the problem otherwise. */
+export const checkMemberName = (problems: OptionProblems, value: unknown, path: string): boolean =>
+  problems.text(value, path, 1, MAX_NAME_BYTES) && problems.require(!value.includes('/'), path, 'must not contain a /')
 
-const oneOf =
-  (...allowed: readonly unknown[]): Check =>
-  (problems, value, path) =>
-    problems.choice(value, path, allowed)
-
-const wholeNumber =
-  (least: number, most?: number): Check =>
-  (problems, value, path) =>
-    problems.count(value, path, least, most)
-
-const objectWith =
-  (...methods: readonly string[]): Check =>
-  (problems, value, path) => {
-    const object = problems.group(value, path)
-    if (object) for (const name of methods) problems.callable(object[name], `${path}.${name}`, 'a function')
-  }
-
-/** How each option is checked, if it is given. */
-const checks: { readonly [Name in keyof MemberlistOptions]-?: Check } = {
-  name(problems, value, path) {
-    if (problems.text(value, path, 1, MAX_NAME_BYTES))
-      problems.require(!value.includes('/'), path, 'must not contain a /')
-  },
-  transport(problems, value, path) {
+/** How each option is checked. The simulator uses these checks for the options that it shares. */
+export const memberlistChecks: Checks<MemberlistOptions> = {
+  name: required(checkMemberName),
+  transport: required((problems, value, path) => {
     const transport = value as Partial<Transport> | null | undefined
     if (problems.callable(transport?.listen, path, 'a Transport'))
       problems.count(transport?.packetBudgetBytes, `${path}.packetBudgetBytes`, MIN_PACKET_BUDGET_BYTES)
-  },
-  tuning: (problems, value) => checkTuning(value as Tuning, problems),
-  label: (problems, value, path) => problems.text(value, path, 0, MAX_LABEL_BYTES),
+  }),
+  tuning: (problems, value) => checkTuning(value, problems),
+  label: text(0, MAX_LABEL_BYTES),
   labelMode: oneOf('strict', 'stripped-by-proxy', 'ignore'),
-  encryption(problems, value, path) {
-    const encryption = problems.group(value, path)
-    if (!encryption) return
-    const { keyring, verifyIncoming, verifyOutgoing, nonce } = encryption
-    problems.names(encryption, { keyring, verifyIncoming, verifyOutgoing, nonce }, `${path}.`)
-    problems.require(keyring instanceof Keyring, `${path}.keyring`, 'must be a Keyring')
-    if (verifyIncoming !== undefined) problems.flag(verifyIncoming, `${path}.verifyIncoming`)
-    if (verifyOutgoing !== undefined) problems.flag(verifyOutgoing, `${path}.verifyOutgoing`)
-    if (nonce !== undefined) problems.callable(nonce, `${path}.nonce`, 'a function')
-  },
+  encryption: group<Omit<Encryption, 'version'>>({
+    keyring: required(mustWithoutValue('a Keyring', (value) => value instanceof Keyring)),
+    verifyIncoming: flag,
+    verifyOutgoing: flag,
+    nonce: callable,
+  }),
   protocolVersion: oneOf(1, 2, 3, 4, 5),
   allowedCidrs(problems, value, path) {
     if (!problems.require(Array.isArray(value), path, 'must be a list of networks')) return
@@ -148,34 +141,23 @@ const checks: { readonly [Name in keyof MemberlistOptions]-?: Check } = {
     if (problems.require(size !== undefined, path, 'must be a Uint8Array'))
       problems.require(size! <= MAX_META_BYTES, path, `must have at most ${MAX_META_BYTES} bytes, not ${size}`)
   },
-  delegateProtocol(problems, value, path) {
-    const versions = problems.group(value, path)
-    if (!versions) return
-    const { min, max, current } = versions as { min: number; max: number; current: number }
-    problems.names(versions, { min, max, current }, `${path}.`)
-    const areVersions = Object.entries({ min, max, current }).map(([name, version]) =>
-      problems.count(version, `${path}.${name}`, 0, 255),
-    )
-    if (areVersions.every(Boolean))
-      problems.require(
-        min <= current && current <= max,
-        path,
-        `current (${current}) must lie between min (${min}) and max (${max})`,
-      )
-  },
-  initialIncarnation: wholeNumber(1, MAX_INCARNATION - 1),
+  delegateProtocol: group<NonNullable<MemberlistOptions['delegateProtocol']>>(
+    each(['min', 'max', 'current'], required(count(0, 255))),
+    (problems, { min, max, current }, path) => {
+      if (min === undefined || max === undefined || current === undefined) return
+      const wanted = `current (${current}) must lie between min (${min}) and max (${max})`
+      problems.require(min <= current && current <= max, path, wanted)
+    },
+  ),
+  initialIncarnation: count(1, MAX_INCARNATION - 1),
   incarnationStore: objectWith('load', 'save'),
-  maxDecompressedBytes: wholeNumber(1),
-  mapsAddress: (problems, value, path) => problems.flag(value, path),
-  seedPort: wholeNumber(1, 65_535),
-  waitingPackets: wholeNumber(1),
-  policy(problems, value, path) {
-    for (const [name, isOn] of Object.entries(problems.group(value, path) ?? {}))
-      if (problems.require(Object.hasOwn(improved, name), `${path}.${name}`, 'no such switch'))
-        if (isOn !== undefined) problems.flag(isOn, `${path}.${name}`)
-  },
+  maxDecompressedBytes: count(1),
+  mapsAddress: flag,
+  seedPort: count(1, 65_535),
+  waitingPackets: count(1),
+  policy: group(each(Object.keys(improved), flag)),
   routing: objectWith('choose'),
-  logger: (problems, value, path) => problems.logger(value, path, 'debug', 'info', 'warn', 'error'),
+  logger: loggerWith('debug', 'info', 'warn', 'error'),
   system(problems, value, path) {
     objectWith('now', 'wallNow', 'random', 'arm', 'afterIo')(problems, value, path)
     const resolver = (value as Partial<NodeSystem> | null)?.resolver
@@ -189,14 +171,7 @@ export type MemberlistSettings = ReturnType<typeof checkOptions>
 
 /** Checks options and fills in defaults. Throws {@link MemberlistConfigError}. */
 export function checkOptions(options: MemberlistOptions) {
-  const problems = new OptionProblems()
-  if (!problems.group(options, 'options')) throw new MemberlistConfigError(problems.all)
-  problems.names(options, checks)
-  for (const [name, check] of Object.entries(checks)) {
-    const value = options[name as keyof MemberlistOptions]
-    if (value !== undefined || name === 'name' || name === 'transport') check(problems, value, name)
-  }
-  if (problems.all.length > 0) throw new MemberlistConfigError(problems.all)
+  assertOptions(options, memberlistChecks, (_message, problems) => new MemberlistConfigError(problems))
   const { name, transport, logger, routing, incarnationStore, initialIncarnation } = options
   const { tuning = lan, encryption = { keyring: new Keyring() }, protocolVersion = 2 } = options
   const { delegateProtocol = { min: 0, max: 0, current: 0 } } = options

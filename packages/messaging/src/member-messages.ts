@@ -3,16 +3,8 @@
  * protocol get bytes on a stream for each message.
  */
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
-import {
-  droppableFailure,
-  droppableIf,
-  nodeClock,
-  OptionProblems,
-  type ProblemLogger,
-  shown,
-  ThrottledLogger,
-} from '@hearsay/runtime'
-import { abortSignal, type Checks, checkOptions, flag, must } from '@hearsay/runtime/internal'
+import { droppableFailure, droppableIf, nodeClock, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import { abortSignal, assertOptions, type Checks, flag, must } from '@hearsay/runtime/internal'
 import { decodeBody, encodeBody } from './bodies.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { Format } from './frames.ts'
@@ -324,10 +316,7 @@ function demandCall<Options extends object>(to: unknown, options: Options | unde
 }
 
 function demandOptions<Options extends object>(options: Options, checks: Checks<Options>): void {
-  const problems = new OptionProblems()
-  checkOptions(problems, options, checks)
-  const [problem] = problems.all
-  if (problem) throw new MessagingError('INVALID_ARGUMENT', `${problem.path}: ${problem.message}`)
+  assertOptions(options, checks, (message) => new MessagingError('INVALID_ARGUMENT', message))
 }
 
 function bytesOnly(to: string, body: unknown): Uint8Array {

@@ -5,6 +5,18 @@ import type { KvStore } from '@hearsay/kv'
 import type { IncarnationStore } from '@hearsay/membership'
 import type { TokenStore } from '@hearsay/ring'
 import { type Logger, loggerOf, type ProblemLogger } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Checks,
+  configError,
+  hasMethods,
+  loggerWith,
+  must,
+  nonEmptyString,
+  number,
+  objectWith,
+  required,
+} from '@hearsay/runtime/internal'
 import { IncarnationFile, StoreFile, TokensFile } from './data-files.ts'
 import type { Disk, PersistenceSystem } from './host.ts'
 import { DataDirLock } from './lock.ts'
@@ -26,6 +38,15 @@ export interface DataDirOptions {
   readonly system?: PersistenceSystem | undefined
 }
 
+const checks: Checks<DataDirOptions> = {
+  path: required(nonEmptyString),
+  name: required(nonEmptyString),
+  store: required(must('a KvStore', (value) => hasMethods(value, 'get', 'update'))),
+  snapshotIntervalMs: number(0),
+  logger: loggerWith('debug', 'info', 'warn', 'error'),
+  system: objectWith(),
+}
+
 /** A directory that one member has to itself from {@link open} to {@link close}. */
 export class DataDir {
   /** For the option `incarnationStore` of a `Memberlist`. */
@@ -36,7 +57,10 @@ export class DataDir {
   readonly #storeFile: StoreFile
   readonly #lock: DataDirLock
 
-  constructor({ path, name, store, snapshotIntervalMs = 5000, system = nodeSystem, ...options }: DataDirOptions) {
+  /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists everything that is wrong with the options. */
+  constructor(options: DataDirOptions) {
+    assertOptions(options, checks, configError('DataDir'))
+    const { path, name, store, snapshotIntervalMs = 5000, system = nodeSystem } = options
     const logger = loggerOf(options.logger)
     this.incarnationStore = new IncarnationFile(path, logger, system.disk)
     this.#path = path

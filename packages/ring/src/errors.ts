@@ -1,5 +1,4 @@
-import type { OptionProblems } from '@hearsay/runtime'
-import { areIncompatible, brandError, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
+import { areIncompatible, brandError, type ErrorFactory, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
 
 /** What {@link RingError.code} may say. Stable: programs may branch on it. */
 export type RingErrorCode =
@@ -90,11 +89,11 @@ export class RingError extends Error {
   }
 }
 
-/** Throws {@link RingError} OPTION_INVALID with every problem in its message, if there is any. `where` says whose options they are. */
-export function throwProblems({ all }: OptionProblems, where = ''): void {
-  if (all.length > 0)
-    throw new RingError('OPTION_INVALID', all.map(({ path, message }) => `${path}: ${message}`).join('; ') + where)
-}
+/** The error for wrong options. `where` says whose options they are. */
+export const invalidOptions =
+  (where = ''): ErrorFactory =>
+  (message) =>
+    new RingError('OPTION_INVALID', message + where)
 
 /** Throws {@link RingError} COPY_INCOMPATIBLE when a ring is from a version whose rings cannot be mixed with `ours`. */
 export function demandCompatible(ring: unknown, ours: object): void {

@@ -1,8 +1,23 @@
 /** What a ring is told: where it is, who we are in it, how to read it, how to join and how to leave. */
 import type { ValueType } from '@hearsay/kv/contract'
-import { loggerOf, type OptionNames, OptionProblems, type ProblemLogger, shown } from '@hearsay/runtime'
-import { throwProblems } from './errors.ts'
-import { checkViewOptions, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions } from './lookup/ring-view.ts'
+import { loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Checks,
+  checkedLater,
+  checkOptions,
+  count,
+  each,
+  hasMethods,
+  loggerWith,
+  must,
+  nonEmptyString,
+  oneOf,
+  required,
+  throwIfAny,
+} from '@hearsay/runtime/internal'
+import { invalidOptions } from './errors.ts'
+import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from './lookup/ring-view.ts'
 import type { AskInstance } from './requests/owner-request.ts'
 import type { DeathWatch } from './ring-changes.ts'
 import type { RingSystem } from './system.ts'
@@ -83,22 +98,20 @@ export interface RingOptions extends RingViewOptions {
   readonly system?: RingSystem | undefined
 }
 
-const ringOptionNames: OptionNames<RingOptions> = {
-  replicationFactor: true,
-  zoneAwareness: true,
-  heartbeatTimeoutMs: true,
-  excludedZones: true,
-  strategy: true,
-  key: true,
-  store: true,
-  instance: true,
-  heartbeatPeriodMs: true,
-  autoForgetAfterMs: true,
-  tokenStore: true,
-  deaths: true,
-  ask: true,
-  logger: true,
-  system: true,
+const checkStore = must('a store, such as new KvStore()', (value) => hasMethods(value, 'get'))
+
+const ringChecks: Checks<RingOptions> = {
+  ...viewChecks,
+  ...each(['zoneAwareness', 'excludedZones', 'strategy'], checkedLater),
+  key: required(nonEmptyString),
+  store: checkStore,
+  instance: required((problems, value, path) => {
+    const instance = problems.group(value, path)
+    if (instance) nonEmptyString(problems, instance.id, `${path}.id`)
+  }),
+  autoForgetAfterMs: aboveZero,
+  logger: loggerWith('warn'),
+  ...each(['heartbeatPeriodMs', 'tokenStore', 'deaths', 'ask', 'system'], checkedLater),
 }
 
 /** dskit's default. */
@@ -113,39 +126,28 @@ export const heartbeatPeriodOf = ({
 }: RingOptions): number => heartbeatPeriodMs
 
 /** Throws {@link RingError} OPTION_INVALID when there are no options, or no store in them: nothing else can be checked then. */
-export function demandStore(options: { readonly store: RingStore }): OptionProblems {
+export function demandStore(options: { readonly store: RingStore }): void {
   const problems = new OptionProblems()
-  const store = problems.group(options, 'options')?.store as Partial<RingStore> | undefined
-  if (problems.all.length === 0)
-    problems.require(
-      typeof store?.get === 'function',
-      'store',
-      `must be a store, such as new KvStore(), not ${shown(store)}`,
-    )
-  throwProblems(problems)
-  return problems
+  if (problems.group(options, 'options')) checkStore(problems, options.store, 'store')
+  throwIfAny(problems, invalidOptions())
 }
 
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function checkRingOptions(options: RingOptions): void {
-  const problems = demandStore(options)
-  const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS, autoForgetAfterMs = 1 } = options
-  if (!problems.group(instance, 'instance')) throwProblems(problems)
+  demandStore(options)
+  const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
   const periodMs = heartbeatPeriodOf(options)
-  const demandName = (name: unknown, path: string) =>
-    problems.require(typeof name === 'string' && name !== '', path, `must be a string that is not empty, not ${name}`)
-  problems.names(options, ringOptionNames)
-  checkViewOptions(options, problems)
-  if (options.logger !== undefined) problems.logger(options.logger, 'logger', 'warn')
-  demandName(key, 'key')
-  demandName(instance.id, 'instance.id')
+  const problems = new OptionProblems()
+  checkOptions(problems, options, ringChecks)
   problems.require(
     periodMs > 0 && periodMs <= heartbeatTimeoutMs,
     'heartbeatPeriodMs',
     `must be above 0 and at most the heartbeat timeout of ${heartbeatTimeoutMs} ms, not ${periodMs}`,
   )
-  problems.require(autoForgetAfterMs > 0, 'autoForgetAfterMs', `must be above 0, not ${autoForgetAfterMs}`)
-  throwProblems(problems, ` (instance ${instance.id} of the ring ${key})`)
+  throwIfAny(
+    problems,
+    invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
+  )
 }
 
 /** How to join a ring. Times in milliseconds. */
@@ -189,31 +191,18 @@ export interface JoinOptions {
 export const DEFAULT_TOKENS = 128
 const MAX_TOKENS = 65_536
 
-const joinOptionNames: OptionNames<JoinOptions> = {
-  tokens: true,
-  state: true,
-  observePeriodMs: true,
-  signal: true,
-  generator: true,
-  onDrain: true,
-  onLeaving: true,
-  onFlush: true,
-  finalSleepMs: true,
-  keepOnLeave: true,
-  lifecycler: true,
-  joinAfterMs: true,
+const milliseconds = must('a number of milliseconds', (value) => ((value ?? 0) as number) >= 0)
+
+const joinChecks: Checks<JoinOptions> = {
+  tokens: count(0, MAX_TOKENS),
+  state: oneOf('ACTIVE', 'JOINING', 'PENDING'),
+  ...each(['observePeriodMs', 'finalSleepMs', 'joinAfterMs'], milliseconds),
+  ...each(['signal', 'generator', 'onDrain', 'onLeaving', 'onFlush', 'keepOnLeave', 'lifecycler'], checkedLater),
 }
 
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
-export function checkJoinOptions(options: JoinOptions, instanceId: string): void {
-  const problems = new OptionProblems()
-  problems.names(options, joinOptionNames)
-  if (options.tokens !== undefined) problems.count(options.tokens, 'tokens', 0, MAX_TOKENS)
-  if (options.state !== undefined) problems.choice(options.state, 'state', ['ACTIVE', 'JOINING', 'PENDING'])
-  for (const name of ['observePeriodMs', 'finalSleepMs', 'joinAfterMs'] as const)
-    problems.require((options[name] ?? 0) >= 0, name, `must be a number of milliseconds, not ${options[name]}`)
-  throwProblems(problems, ` (instance ${instanceId})`)
-}
+export const checkJoinOptions = (options: JoinOptions, instanceId: string): void =>
+  assertOptions(options, joinChecks, invalidOptions(` (instance ${instanceId})`))
 
 /** How to leave. */
 export interface LeaveOptions {

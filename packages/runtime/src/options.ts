@@ -130,12 +130,15 @@ export const unknownOptions = (options: object, names: object): string[] =>
     .filter((name) => !Object.hasOwn(names, name))
     .map((name) => `${name}: ${noSuchOption(name, Object.keys(names))}`)
 
+/** How the message about an unknown name begins. */
+export const NO_SUCH_OPTION = 'no such option'
+
 /** What to write in place of a name that is none of the known ones. */
 function noSuchOption(name: string, known: readonly string[]): string {
   const meant = nearest(known, name, Math.floor(name.length / 3))
-  if (meant !== undefined) return `no such option; did you mean ${meant}?`
+  if (meant !== undefined) return `${NO_SUCH_OPTION}; did you mean ${meant}?`
   const contains = (long: string, short: string) => long.toLowerCase().includes(short.toLowerCase())
   const isLike = (candidate: string) => contains(candidate, name) || contains(name, candidate)
   const [like, others] = [known.filter(isLike), known.filter((candidate) => !isLike(candidate))]
-  return `no such option; there are ${[...like, ...others].join(', ')}`
+  return `${NO_SUCH_OPTION}; there are ${[...like, ...others].join(', ')}`
 }

@@ -1,14 +1,15 @@
 /** Many members in one world. */
 import { improved, lan, MAX_PING_PAYLOAD_BYTES, type Policy, type Tuning } from '@hearsay/membership'
-import { Machine, type MachineHooks, mixed, type Research } from '@hearsay/membership/internal'
+import { checkMemberName, Machine, type MachineHooks, mixed, type Research } from '@hearsay/membership/internal'
 import { given, OptionProblems, type Some } from '@hearsay/runtime'
+import { checkOptions, throwIfAny } from '@hearsay/runtime/internal'
 import { defaultVersions, formatAddress, parseAddress, type Versions } from '@hearsay/wire'
 import { ByteCodec, type Codec, type Envelope, ReferenceCodec } from './codec.ts'
 import { SimulatorError } from './errors.ts'
 import { Network, type NetworkOptions, type Port } from './network.ts'
 import { type Birth, type Maker, type NodeHooks, SimNode } from './node.ts'
 import { type Observer, Observers } from './observer.ts'
-import { checkGroup, checkName, clusterChecks, demandOptions, formChecks, nodeChecks, refuse } from './options.ts'
+import { badOption, clusterChecks, demandOptions, formChecks, nodeChecks } from './options.ts'
 import { Cards, CHUNK_MASK, CHUNK_SHIFT, Chunk, State } from './overlay/storage.ts'
 import { type Base, OverlayTable } from './overlay/table.ts'
 import { Life, ProcessDelegates, processSystem, type Stage } from './process.ts'
@@ -119,8 +120,8 @@ export class Cluster {
   form(size: number, options: FormOptions = {}): void {
     const problems = new OptionProblems()
     problems.count(size, 'size', 0)
-    checkGroup(options, formChecks, problems)
-    refuse(problems)
+    checkOptions(problems, options, formChecks)
+    throwIfAny(problems, badOption)
     if (this.#nodes.length > 0) throw new SimulatorError('BAD_STATE', 'a cluster is formed before any member is added')
     const names = this.#newNames(0, size)
     const ports = names.map(() => this.#newPort())
@@ -273,11 +274,11 @@ export class Cluster {
     for (let index = first; index < first + count; index++) {
       const name = this.#options.nameOf ? this.#options.nameOf(index) : this.#numberedName(index)
       const problems = new OptionProblems()
-      if (checkName(name, 'nameOf', problems)) {
+      if (checkMemberName(problems, name, 'nameOf')) {
         const isTaken = this.#names.has(name) || made.has(name)
         problems.require(!isTaken, 'nameOf', `gives member ${index} the name ${name}, which is taken`)
       }
-      refuse(problems)
+      throwIfAny(problems, badOption)
       made.add(name)
     }
     for (const name of made) this.#names.add(name)

@@ -1,15 +1,15 @@
 /** Socket.IO's cluster adapter on a hearsay node. What a message does is Socket.IO's own code; who gets it, and who answers, is ours. */
 import type { RequestContext } from '@hearsay/node'
+import { type Logger, loggerOf, nodeClock, OptionProblems, ThrottledLogger, whenAborted } from '@hearsay/runtime'
 import {
-  type Logger,
-  loggerOf,
-  nodeClock,
-  type OptionNames,
-  OptionProblems,
-  ThrottledLogger,
-  unknownOptions,
-  whenAborted,
-} from '@hearsay/runtime'
+  type Checks,
+  checkOptions,
+  configError,
+  hasMethods,
+  loggerWith,
+  text,
+  throwIfAny,
+} from '@hearsay/runtime/internal'
 import {
   Adapter,
   type BroadcastOptions,
@@ -73,20 +73,14 @@ export function createAdapter(
   }
 }
 
-const optionNames: OptionNames<AdapterOptions> = { key: 0, logger: 0 }
+const checks: Checks<AdapterOptions> = { key: text(1, MAX_KEY_BYTES), logger: loggerWith('warn') }
 
 function demandOptions(node: ClusterNode, options: AdapterOptions): void {
   const problems = new OptionProblems()
-  const isNode = typeof Object(node).handle === 'function' && typeof Object(node).watchPublished === 'function'
+  const isNode = hasMethods(node, 'handle', 'watchPublished')
   problems.require(isNode, 'the first argument', 'must be a node: createAdapter(await createNode(…))')
-  if (problems.group(options, 'the second argument')) {
-    if (options.key !== undefined) problems.text(options.key, 'key', 1, MAX_KEY_BYTES)
-    if (options.logger !== undefined) problems.logger(options.logger, 'logger', 'warn')
-    for (const problem of unknownOptions(options, optionNames)) problems.require(false, '', problem)
-  }
-  const found = problems.all.map(({ path, message }) => `${path} ${message}`.trim())
-  if (found.length > 0)
-    throw Object.assign(new TypeError(`createAdapter: ${found.join('; ')}`), { code: 'CONFIG_INVALID' })
+  if (problems.group(options, 'the second argument')) checkOptions(problems, options, checks)
+  throwIfAny(problems, configError('createAdapter'))
 }
 
 /** Otherwise the option would be ignored without a word. */

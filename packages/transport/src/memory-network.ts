@@ -1,4 +1,6 @@
 /** A network inside one process, for tests, demos and simulations: its transports, and the links between them. */
+
+import { type Checks, callable, checkedLater, count, number } from '@hearsay/runtime/internal'
 import { dialAborted, dialRefused, dialTimedOut, notOpen, TransportError } from './errors.ts'
 import { MemoryStream } from './memory-stream.ts'
 import { realSchedule, type Schedule } from './system.ts'
@@ -8,13 +10,8 @@ import {
   checkOptions,
   DialBudget,
   type DialOptions,
-  isCount,
-  isFunction,
-  isShare,
-  isTime,
   type Lane,
   type Listening,
-  type OptionChecks,
   parseAddress,
   type Transport,
   type TransportDropReason,
@@ -93,12 +90,12 @@ export interface MemoryNetwork {
   stats(): MemoryNetworkStats
 }
 
-const linkChecks: OptionChecks<LinkOptions> = {
-  delayMs: (problems, value, name) => typeof value === 'function' || isTime(problems, value, name),
-  loss: isShare,
-  duplicate: isShare,
-  reorder: isShare,
-  reorderByMs: isTime,
+const linkChecks: Checks<LinkOptions> = {
+  delayMs: (problems, value, name) => typeof value === 'function' || problems.number(value, name, 0),
+  loss: number(0, 1),
+  duplicate: number(0, 1),
+  reorder: number(0, 1),
+  reorderByMs: number(0),
 }
 
 /**
@@ -106,7 +103,7 @@ const linkChecks: OptionChecks<LinkOptions> = {
  * {@link TransportError} `OPTION_UNKNOWN` or `OPTION_INVALID`.
  */
 export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork {
-  checkOptions(options, { ...linkChecks, random: isFunction, schedule: isFunction, packetBudgetBytes: isCount })
+  checkOptions(options, { ...linkChecks, random: callable, schedule: callable, packetBudgetBytes: count(1) })
   const network = new Network(options)
   const link = (from: Address, to: Address, own: LinkOptions) => {
     checkOptions(own, linkChecks)
@@ -115,7 +112,7 @@ export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork
   return {
     transport(wanted = {}) {
       const own: MemoryTransportOptions = typeof wanted === 'string' ? { address: wanted } : wanted
-      checkOptions(own, { address: () => true, allows: isFunction })
+      checkOptions(own, { address: checkedLater, allows: callable })
       return new MemoryTransport(own, options.packetBudgetBytes ?? 1400, network)
     },
     link,

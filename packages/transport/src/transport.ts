@@ -3,7 +3,7 @@
  * implementations share: counters, the bound on dials, and checks of options.
  */
 import { isIPv4, isIPv6, SocketAddress } from 'node:net'
-import { OptionProblems, unknownOptions } from '@hearsay/runtime'
+import { assertOptions, type Checks, isUnknownOption } from '@hearsay/runtime/internal'
 import { dialAborted, dialTimedOut, TransportError } from './errors.ts'
 import type { Schedule } from './system.ts'
 
@@ -301,26 +301,12 @@ export class DialBudget {
   }
 }
 
-type Check = (problems: OptionProblems, value: unknown, name: string) => boolean
-/** How to check each option. TypeScript requires all names. */
-export type OptionChecks<Options> = { readonly [Name in keyof Options]-?: Check }
-
-export const anything: Check = () => true
-export const isCount: Check = (problems, value, name) => problems.count(value, name, 1)
-export const isTime: Check = (problems, value, name) => problems.number(value, name, 0)
-export const isShare: Check = (problems, value, name) => problems.number(value, name, 0, 1)
-export const isFunction: Check = (problems, value, name) => problems.callable(value, name, 'a function')
-
-/** Throws {@link TransportError} `OPTION_UNKNOWN`, or `OPTION_INVALID` with all wrong values. */
-export function checkOptions<Options extends object>(options: Options, checks: OptionChecks<Options>): void {
-  const unknown = unknownOptions(options, checks)
-  if (unknown.length > 0) throw new TransportError('OPTION_UNKNOWN', unknown.join('; '))
-  const problems = new OptionProblems()
-  for (const [name, value] of Object.entries(options))
-    if (value !== undefined) checks[name as keyof Options](problems, value, name)
-  if (problems.all.length > 0)
-    throw new TransportError(
-      'OPTION_INVALID',
-      problems.all.map(({ path, message }) => `${path}: ${message}`).join('; '),
-    )
+/** Throws {@link TransportError} with all problems: `OPTION_UNKNOWN` if an option does not exist, otherwise `OPTION_INVALID`. */
+export function checkOptions<Options extends object>(options: Options, checks: Checks<Options>): void {
+  assertOptions(
+    options,
+    checks,
+    (message, problems) =>
+      new TransportError(problems.some(isUnknownOption) ? 'OPTION_UNKNOWN' : 'OPTION_INVALID', message),
+  )
 }

@@ -1,6 +1,6 @@
 /** What the value types in this folder have in common: writers and times, the time to live, and parts of their encodings. */
 import { KvError } from '../errors.ts'
-import { checkOptions } from '../options.ts'
+import { callChecks, checkCallOptions } from '../options.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
 import type { PlainValue } from './msgpack.ts'
 
@@ -18,7 +18,7 @@ export interface WriteOptions {
 
 /** Whole milliseconds to live. Throws VALUE_INVALID for less than one, and OPTION_INVALID for any other option. */
 export function lifetimeOf(options: WriteOptions): UnixMs | undefined {
-  checkOptions(options, { ttlMs: 'any' })
+  checkCallOptions(options, callChecks.write)
   const { ttlMs } = options
   if (ttlMs === undefined) return undefined
   if (ttlMs >= 1 && ttlMs <= MAX_TIMESTAMP_MS) return asUnixMs(Math.floor(ttlMs))

@@ -3,6 +3,7 @@
  * the key. etcd counts seconds and rounds up.
  */
 import { nodeClock, OptionProblems, unlessAborted } from '@hearsay/runtime'
+import { text } from '@hearsay/runtime/internal'
 import { LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
 import type {
   AcquireRequest,
@@ -109,8 +110,7 @@ export function etcdLeases(client: EtcdClient, options: EtcdLeasesOptions = {}):
   const { prefix = 'hearsay/leases/' } = options
   const problems = new OptionProblems()
   requireClient(problems, Object(client).kv ?? client, 'client', ['txn'], 'an `Etcd3` of `etcd3`')
-  problems.text(prefix, 'prefix', 0, MAX_PREFIX_BYTES)
-  refuseWrongOptions('etcdLeases', options, { prefix }, problems)
+  refuseWrongOptions('etcdLeases', options, { prefix: text(0, MAX_PREFIX_BYTES) }, problems)
   return new EtcdLeases(client, prefix)
 }
 

@@ -3,8 +3,9 @@
  * transactions, too. A lease is free when those who wait have seen no renewal for as long as it lasts: see {@link Silence}.
  */
 import { createHash } from 'node:crypto'
-import { nodeClock, OptionProblems, unknownOptions, unlessAborted } from '@hearsay/runtime'
-import { LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
+import { nodeClock, OptionProblems, unlessAborted } from '@hearsay/runtime'
+import { assertOptions, checkedLater, each } from '@hearsay/runtime/internal'
+import { invalidOptions, LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
 import type { HeldLease } from '../hold.ts'
 import type {
   AcquireRequest,
@@ -62,9 +63,6 @@ const INVALID_AUTHORIZATION = '28000'
 const INVALID_PASSWORD = '28P01'
 const INVALID_DATABASE = '3D000'
 
-const optionNames = { table: 0, listenPool: 0 }
-const fencedOptionNames = { table: 0, idleMs: 0 }
-
 /** The SQL that makes the table, for a service that may not make it itself. Its role needs SELECT, INSERT and UPDATE on the table. */
 export const postgresLeasesSql = (table: string = DEFAULT_TABLE): string =>
   // Names are compared by their bytes: an index by the rules of a language breaks when the server's system changes them.
@@ -89,7 +87,7 @@ export function postgresLeases(pool: PostgresPool, options: PostgresLeasesOption
     // One connection cannot be given back and taken again.
     problems.require(!('connectionParameters' in given), path, 'must be a `Pool` of `pg`, not a `Client`')
   }
-  refuseWrongOptions('postgresLeases', options, optionNames, problems)
+  refuseWrongOptions('postgresLeases', options, each(['table', 'listenPool'], checkedLater), problems)
   return new PostgresLeases(pool, options)
 }
 
@@ -115,8 +113,7 @@ export async function fencedTransaction<Client extends PostgresClient, Result>(
   work: (client: Client) => Promise<Result>,
   options: FencedTransactionOptions = {},
 ): Promise<Result> {
-  const unknown = unknownOptions(options, fencedOptionNames)
-  if (unknown.length > 0) throw new LeaseError('CONFIG_INVALID', `fencedTransaction: ${unknown.join('; ')}`)
+  assertOptions(options, each(['table', 'idleMs'], checkedLater), invalidOptions('fencedTransaction'))
   if (typeof (Object(lease) as { readonly then?: unknown }).then === 'function')
     throw new LeaseError('CONFIG_INVALID', 'fencedTransaction: the lease is a promise: await it first')
   const { table = DEFAULT_TABLE, idleMs = 10_000 } = options

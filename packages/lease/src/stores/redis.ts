@@ -3,6 +3,7 @@
  * A lease is free when those who wait have seen no renewal for as long as it lasts: see {@link Silence}.
  */
 import { nodeClock, OptionProblems, unlessAborted } from '@hearsay/runtime'
+import { text } from '@hearsay/runtime/internal'
 import { LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
 import type {
   AcquireRequest,
@@ -109,8 +110,7 @@ export function redisLeases(client: IoredisClient | NodeRedisClient, options: Re
   const { prefix = 'hearsay:lease:' } = options
   const problems = new OptionProblems()
   requireClient(problems, client, 'client', ['eval', 'duplicate'], 'a client of `ioredis` or `redis`')
-  problems.text(prefix, 'prefix', 0, MAX_PREFIX_BYTES)
-  refuseWrongOptions('redisLeases', options, { prefix }, problems)
+  refuseWrongOptions('redisLeases', options, { prefix: text(0, MAX_PREFIX_BYTES) }, problems)
   return new RedisLeases(client, prefix)
 }
 

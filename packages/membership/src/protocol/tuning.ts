@@ -1,5 +1,6 @@
 /** Intervals, timeouts and limits of the protocol: the ones that can be set, with presets and checks, and the fixed ones. */
 import type { OptionProblems, ProblemFields } from '@hearsay/runtime'
+import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
 import type { Policy } from './policy.ts'
 
 /** Settings of the protocol. Times are in milliseconds. */
@@ -106,65 +107,47 @@ export const mimir: Tuning = {
   deadNodeReclaimMs: 0,
 }
 
-type Check = readonly [kind: 'number' | 'count', least: number, most?: number] | readonly [kind: 'flag']
+/** A tuning is complete: it has no defaults of its own. */
+const complete = <Options>(checks: Checks<Options>): Checks<Options> =>
+  Object.fromEntries(Object.entries<Check>(checks).map(([name, check]) => [name, required(check)])) as Checks<Options>
 
-/** What the options of each group must be. */
-const checks: {
-  readonly [Group in 'probe' | 'suspicion' | 'gossip' | 'pushPull' | 'rejoin']: Record<keyof Tuning[Group], Check>
-} = {
-  probe: {
-    intervalMs: ['number', 0],
-    timeoutMs: ['number', 1],
-    indirectChecks: ['count', 0],
-    streamFallback: ['flag'],
-    awarenessMaxMultiplier: ['count', 1],
-  },
-  suspicion: { multiplier: ['count', 1], maxTimeoutMultiplier: ['number', 1] },
-  gossip: {
-    intervalMs: ['number', 0],
-    nodes: ['count', 0],
-    toTheDeadMs: ['number', 0],
-    retransmitMultiplier: ['count', 1],
-    userShare: ['number', 0, 1],
-  },
-  pushPull: { intervalMs: ['number', 0], nodes: ['count', 1] },
-  rejoin: { intervalMs: ['number', 0], forgetAfterMs: ['number', 0] },
-}
+const probeChecks = complete<Tuning['probe']>({
+  intervalMs: number(0),
+  timeoutMs: number(1),
+  indirectChecks: count(0),
+  streamFallback: flag,
+  awarenessMaxMultiplier: count(1),
+})
+const gossipChecks = complete<Tuning['gossip']>({
+  intervalMs: number(0),
+  nodes: count(0),
+  toTheDeadMs: number(0),
+  retransmitMultiplier: count(1),
+  userShare: number(0, 1),
+})
+const rejoinChecks = complete<Tuning['rejoin']>({ intervalMs: number(0), forgetAfterMs: number(0) })
+
+const checks = complete<Tuning>({
+  probe: group(probeChecks, (problems, { intervalMs = 0, timeoutMs = 0 }, path) => {
+    // Otherwise a probe ends before other members are asked.
+    const wanted = `must be below probe.intervalMs (${intervalMs}), not ${timeoutMs}`
+    problems.require(intervalMs === 0 || timeoutMs < intervalMs, `${path}.timeoutMs`, wanted)
+  }),
+  suspicion: group(complete<Tuning['suspicion']>({ multiplier: count(1), maxTimeoutMultiplier: number(1) })),
+  gossip: group(gossipChecks),
+  pushPull: group(complete<Tuning['pushPull']>({ intervalMs: number(0), nodes: count(1) })),
+  rejoin: group(rejoinChecks, (problems, { intervalMs = 0, forgetAfterMs = 0 }, path) => {
+    // Otherwise members are forgotten before the first attempt to find them.
+    const wanted = `must not be below rejoin.intervalMs (${intervalMs}), unless it is 0, not ${forgetAfterMs}`
+    problems.require(forgetAfterMs === 0 || forgetAfterMs >= intervalMs, `${path}.forgetAfterMs`, wanted)
+  }),
+  streamTimeoutMs: number(1),
+  deadNodeReclaimMs: number(0),
+})
 
 /** Adds everything that is wrong with a tuning to the problems, each with its path. */
 export function checkTuning(tuning: unknown, problems: OptionProblems): void {
-  const all = problems.group(tuning, 'tuning')
-  if (!all) return
-  problems.names(all, lan, 'tuning.')
-  for (const [name, ofGroup] of Object.entries(checks)) {
-    const path = `tuning.${name}`
-    const group = problems.group(all[name], path)
-    if (!group) continue
-    problems.names(group, ofGroup, `${path}.`)
-    const valid: Record<string, number> = {}
-    for (const [option, [kind, least = 0, most]] of Object.entries(ofGroup)) {
-      const value = group[option]
-      const at = `${path}.${option}`
-      if (kind === 'flag') problems.flag(value, at)
-      else if (problems[kind](value, at, least, most)) valid[option] = value as number
-    }
-    const { intervalMs = 0, timeoutMs = 0, forgetAfterMs = 0 } = valid
-    // Otherwise a probe ends before other members are asked, or members are forgotten before the first attempt to find them.
-    if (intervalMs > 0) {
-      problems.require(
-        timeoutMs < intervalMs,
-        `${path}.timeoutMs`,
-        `must be below ${name}.intervalMs (${intervalMs}), not ${timeoutMs}`,
-      )
-      problems.require(
-        forgetAfterMs === 0 || forgetAfterMs >= intervalMs,
-        `${path}.forgetAfterMs`,
-        `must not be below ${name}.intervalMs (${intervalMs}), unless it is 0, not ${forgetAfterMs}`,
-      )
-    }
-  }
-  problems.number(all.streamTimeoutMs, 'tuning.streamTimeoutMs', 1)
-  problems.number(all.deadNodeReclaimMs, 'tuning.deadNodeReclaimMs', 0)
+  checkOptions(problems, tuning, checks, 'tuning')
 }
 
 /** A shorter interval between probes was most likely meant in seconds. */

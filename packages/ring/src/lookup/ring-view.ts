@@ -1,8 +1,9 @@
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
-import { type Given, OptionProblems } from '@hearsay/runtime'
-import { demandCompatible, RingError, throwProblems } from '../errors.ts'
+import type { Given } from '@hearsay/runtime'
+import { assertOptions, count, must } from '@hearsay/runtime/internal'
+import { demandCompatible, invalidOptions, RingError } from '../errors.ts'
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
 import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
@@ -276,9 +277,8 @@ export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'de
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function viewRules(options: ViewOptions): ViewRules {
-  const problems = new OptionProblems()
-  checkViewOptions(options, problems)
-  throwProblems(problems)
+  const { replicationFactor, heartbeatTimeoutMs } = options
+  assertOptions({ replicationFactor, heartbeatTimeoutMs }, viewChecks, invalidOptions())
   return {
     replicationFactor: options.replicationFactor ?? 3,
     zoneAwareness: options.zoneAwareness ?? false,
@@ -289,12 +289,8 @@ export function viewRules(options: ViewOptions): ViewRules {
   }
 }
 
-/** Notes what is wrong. */
-export function checkViewOptions({ replicationFactor, heartbeatTimeoutMs }: RingViewOptions, problems: OptionProblems) {
-  if (replicationFactor !== undefined) problems.count(replicationFactor, 'replicationFactor', 1)
-  if (heartbeatTimeoutMs !== undefined)
-    problems.require(heartbeatTimeoutMs > 0, 'heartbeatTimeoutMs', `must be above 0, not ${heartbeatTimeoutMs}`)
-}
+export const aboveZero = must('above 0', (value) => (value as number) > 0)
+export const viewChecks = { replicationFactor: count(1), heartbeatTimeoutMs: aboveZero }
 
 /** One instance of a ring as readers see it, at one moment. */
 export class InstanceView {

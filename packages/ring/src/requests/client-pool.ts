@@ -1,6 +1,17 @@
 /** Keeps one client for each address of a ring. */
-import { type OptionNames, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
-import { RingError, throwProblems } from '../errors.ts'
+import type { ProblemLogger } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Check,
+  type Checks,
+  callable,
+  checkedLater,
+  each,
+  loggerWith,
+  must,
+  required,
+} from '@hearsay/runtime/internal'
+import { invalidOptions, RingError } from '../errors.ts'
 import { operations } from '../lookup/replicas.ts'
 import type { RingView } from '../lookup/ring-view.ts'
 import { type RingLogger, ringLoggerOf } from '../ring-options.ts'
@@ -47,7 +58,7 @@ export class ClientPool<Client> {
 
   /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
   constructor(options: ClientPoolOptions<Client>) {
-    checkOptions(options)
+    assertOptions(options, checks, invalidOptions())
     this.#options = options
     this.#system = options.system ?? nodeSystem
     this.#logger = ringLoggerOf(options)
@@ -198,30 +209,15 @@ export const ringAddresses = (...rings: readonly RingView[]): Set<string> =>
     ),
   )
 
-const optionNames: OptionNames<ClientPoolOptions<unknown>> = {
-  create: true,
-  close: true,
-  addresses: true,
-  checkHealth: true,
-  checkIntervalMs: true,
-  healthTimeoutMs: true,
-  gracePeriodMs: true,
-  maxConcurrentChecks: true,
-  logger: true,
-  system: true,
-}
+/** Unlike `number`, this accepts `Infinity`. */
+const atLeast = (least: number): Check =>
+  must(`${least} or more`, (value) => typeof value === 'number' && value >= least)
 
-function checkOptions<Client>(options: ClientPoolOptions<Client>): void {
-  const problems = new OptionProblems()
-  if (!problems.group(options, 'options')) throwProblems(problems)
-  problems.names(options, optionNames)
-  for (const name of ['create', 'close', 'addresses', 'checkHealth'] as const)
-    if (name === 'create' || options[name] !== undefined) problems.callable(options[name], name, 'a function')
-  for (const name of ['checkIntervalMs', 'healthTimeoutMs', 'gracePeriodMs', 'maxConcurrentChecks'] as const) {
-    const { [name]: value = 1 } = options
-    const least = name === 'gracePeriodMs' ? 0 : 1
-    problems.require(typeof value === 'number' && value >= least, name, `must be ${least} or more, not ${value}`)
-  }
-  if (options.logger !== undefined) problems.logger(options.logger, 'logger', 'warn')
-  throwProblems(problems)
+const checks: Checks<ClientPoolOptions<unknown>> = {
+  create: required(callable),
+  ...each(['close', 'addresses', 'checkHealth'], callable),
+  ...each(['checkIntervalMs', 'healthTimeoutMs', 'maxConcurrentChecks'], atLeast(1)),
+  gracePeriodMs: atLeast(0),
+  logger: loggerWith('warn'),
+  system: checkedLater,
 }

@@ -1,6 +1,7 @@
 /** A request to the owner of a key, which is asked again when the key has moved. */
-import { droppableIf, type OptionNames, shown, unknownOptions, whenAborted } from '@hearsay/runtime'
-import { RingError } from '../errors.ts'
+import { droppableIf, whenAborted } from '@hearsay/runtime'
+import { assertOptions, type Checks, checkedLater, must } from '@hearsay/runtime/internal'
+import { invalidOptions, RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { RingSystem } from '../system.ts'
 
@@ -37,7 +38,11 @@ const uncertain = ['MEMBER_GONE', 'CONNECTION_LOST']
 /** For these the caller alone can do something. */
 const mistakes = ['OPTION_INVALID', 'INVALID_ARGUMENT', 'TOO_LARGE']
 
-const optionNames: OptionNames<OwnerRequestOptions> = { signal: 1, timeoutMs: 1, repeatable: 1 }
+const checks: Checks<OwnerRequestOptions> = {
+  signal: checkedLater,
+  timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
+  repeatable: checkedLater,
+}
 const codeOf = (error: unknown): string | undefined => (Object(error) as { readonly code?: string }).code
 
 type Ask = (owner: InstanceView, time: RequestTime) => Promise<unknown>
@@ -61,11 +66,8 @@ async function askUntilAnswered(
   options: OwnerRequestOptions,
   system: Pick<RingSystem, 'now' | 'arm'>,
 ): Promise<unknown> {
-  const [unknown] = unknownOptions(options, optionNames)
-  if (unknown !== undefined) throw new RingError('OPTION_INVALID', unknown)
+  assertOptions(options, checks, invalidOptions())
   const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, repeatable = false } = options
-  if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0))
-    throw new RingError('OPTION_INVALID', `timeoutMs: must be a number of milliseconds, not ${shown(timeoutMs)}`)
   const begunAt = system.now()
   const until = begunAt + timeoutMs
   for (;;) {

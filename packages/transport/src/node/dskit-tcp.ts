@@ -1,18 +1,16 @@
 /** The transport of dskit's memberlist KV: each packet and each stream has a TCP connection of its own. */
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
+import { type Checks, checkedLater, count } from '@hearsay/runtime/internal'
 import { invalidAddress, systemCode, TransportError } from '../errors.ts'
 import { realSchedule, socketTimeout } from '../system.ts'
 import {
   type Address,
-  anything,
   type CarriedPacketCounters,
   type DialOptions,
-  isCount,
   isDialable,
   type Lane,
   type Listening,
-  type OptionChecks,
   type Transport,
   type TransportHandler,
   type TransportStats,
@@ -58,21 +56,21 @@ export interface TcpOptions extends BindOptions {
   readonly closeLingerMs?: number | undefined
 }
 
-const optionChecks: OptionChecks<TcpOptions> = {
+const optionChecks: Checks<TcpOptions> = {
   ...bindChecks,
-  tls: anything,
-  packetBudgetBytes: anything,
-  maxConcurrentWrites: anything,
-  maxConcurrentProbeWrites: anything,
-  acquireWriterTimeoutMs: anything,
-  packetDialTimeoutMs: anything,
-  packetWriteTimeoutMs: anything,
-  maxPacketBytes: anything,
-  firstByteTimeoutMs: anything,
-  receiveIdleTimeoutMs: anything,
-  receiveTotalTimeoutMs: anything,
-  maxAcceptsPerTurn: isCount,
-  closeLingerMs: anything,
+  tls: checkedLater,
+  packetBudgetBytes: checkedLater,
+  maxConcurrentWrites: checkedLater,
+  maxConcurrentProbeWrites: checkedLater,
+  acquireWriterTimeoutMs: checkedLater,
+  packetDialTimeoutMs: checkedLater,
+  packetWriteTimeoutMs: checkedLater,
+  maxPacketBytes: checkedLater,
+  firstByteTimeoutMs: checkedLater,
+  receiveIdleTimeoutMs: checkedLater,
+  receiveTotalTimeoutMs: checkedLater,
+  maxAcceptsPerTurn: count(1),
+  closeLingerMs: checkedLater,
 }
 
 /** Packets that wait for a writer in one lane. */

@@ -1,21 +1,18 @@
 /** What the transports on sockets share: where they listen, whose connections they accept, opening and closing. */
 import { isIPv4, type Socket } from 'node:net'
+import { type Checks, callable, checkedLater, count, each } from '@hearsay/runtime/internal'
 import { notOpen, TransportError } from '../errors.ts'
 import { realSchedule } from '../system.ts'
 import {
   type Address,
-  anything,
   Counters,
   canonicalIp,
   checkOptions,
   DialBudget,
   type DialOptions,
   formatAddress,
-  isCount,
-  isFunction,
   type Lane,
   type Listening,
-  type OptionChecks,
   type Transport,
   type TransportHandler,
   type TransportStats,
@@ -62,14 +59,11 @@ export interface BindOptions {
   readonly seedIps?: (() => Promise<readonly string[]>) | undefined
 }
 
-export const bindChecks: OptionChecks<BindOptions> = {
-  bindAddress: anything,
-  bindPort: anything,
-  advertiseAddress: anything,
-  advertisePort: anything,
-  maxInboundConnections: isCount,
-  allows: isFunction,
-  seedIps: isFunction,
+export const bindChecks: Checks<BindOptions> = {
+  ...each(['bindAddress', 'bindPort', 'advertiseAddress', 'advertisePort'], checkedLater),
+  maxInboundConnections: count(1),
+  allows: callable,
+  seedIps: callable,
 }
 
 /** The port of memberlist. */
@@ -121,7 +115,7 @@ export abstract class SocketTransport implements Transport {
   #handler: TransportHandler | undefined
 
   /** Throws {@link TransportError} `OPTION_UNKNOWN`, `OPTION_INVALID`, or `INVALID_ADDRESS` for addresses and ports. */
-  constructor(options: BindOptions, checks: OptionChecks<BindOptions>) {
+  constructor(options: BindOptions, checks: Checks<BindOptions>) {
     checkOptions(options, checks)
     const { bindAddress = '', bindPort = defaultPort, advertisePort = 0, advertiseAddress } = options
     this.#options = options

@@ -2,7 +2,8 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { createSecureContext, getCiphers, type SecureContext } from 'node:tls'
-import { type OptionNames, OptionProblems } from '@hearsay/runtime'
+import { OptionProblems } from '@hearsay/runtime'
+import { type Checks, checkedLater, checkOptions, each, flag, mustWithoutValue, oneOf } from '@hearsay/runtime/internal'
 
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
 
@@ -78,42 +79,26 @@ export function loadTls(options: TlsOptions): { context?: SecureContext; problem
   }
 }
 
-const names: OptionNames<TlsOptions> = {
-  certPath: true,
-  keyPath: true,
-  caPath: true,
-  cert: true,
-  key: true,
-  ca: true,
-  serverName: true,
-  insecureSkipVerify: true,
-  minVersion: true,
-  cipherSuites: true,
-  clientAuth: true,
-  optionNames: true,
+const checks: Checks<TlsOptions> = {
+  ...each(['certPath', 'keyPath', 'caPath', 'cert', 'key', 'ca', 'optionNames'], checkedLater),
+  serverName: mustWithoutValue('a string', (value) => typeof value === 'string'),
+  insecureSkipVerify: flag,
+  minVersion: oneOf(...tlsVersions),
+  cipherSuites(problems, names, path) {
+    if (!problems.require(Array.isArray(names), path, 'must be a list of names')) return
+    for (const name of names as readonly string[]) {
+      const problem = cipherSuiteProblem(name)
+      problems.require(problem === undefined, path, problem ?? '')
+    }
+  },
+  clientAuth: oneOf('none', 'require'),
 }
 
 function settingProblems(options: TlsOptions): readonly TlsProblem[] {
   const problems = new OptionProblems()
-  problems.names(options, names)
-  const {
-    minVersion = 'TLSv1.2',
-    cipherSuites = [],
-    clientAuth = 'none',
-    serverName = '',
-    insecureSkipVerify,
-  } = options
-  problems.choice(minVersion, 'minVersion', tlsVersions)
-  if (problems.require(Array.isArray(cipherSuites), 'cipherSuites', 'must be a list of names'))
-    for (const name of cipherSuites) {
-      const problem = cipherSuiteProblem(name)
-      problems.require(problem === undefined, 'cipherSuites', problem ?? '')
-    }
-  problems.require(typeof serverName === 'string', 'serverName', 'must be a string')
-  if (insecureSkipVerify !== undefined) problems.flag(insecureSkipVerify, 'insecureSkipVerify')
-  problems.choice(clientAuth, 'clientAuth', ['none', 'require'])
+  checkOptions(problems, options, checks)
   // Otherwise a certificate of any public authority would be accepted.
-  if (clientAuth === 'require' && !hasPart(options, 'ca')) {
+  if (options.clientAuth === 'require' && !hasPart(options, 'ca')) {
     const why = `with ${nameOf(options, 'clientAuth')} require it says whose certificates are accepted`
     problems.require(false, 'caPath', `is missing: ${why}`)
   }

@@ -2,16 +2,14 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram'
 import { isIPv4, type Socket } from 'node:net'
 import { Fifo, OrderedMap } from '@hearsay/runtime'
+import { type Checks, checkedLater, count } from '@hearsay/runtime/internal'
 import { listenFailed, systemCode } from '../errors.ts'
 import {
   type Address,
   type AddressParts,
-  anything,
   type Counters,
   formatAddress,
-  isCount,
   type Lane,
-  type OptionChecks,
   parseAddress,
   type Transport,
   type TransportStats,
@@ -26,10 +24,10 @@ export interface UdpTcpOptions extends BindOptions {
   readonly receiveBufferBytes?: number | undefined
 }
 
-const optionChecks: OptionChecks<UdpTcpOptions> = {
+const optionChecks: Checks<UdpTcpOptions> = {
   ...bindChecks,
-  packetBudgetBytes: anything,
-  receiveBufferBytes: isCount,
+  packetBudgetBytes: checkedLater,
+  receiveBufferBytes: count(1),
 }
 
 /**
