@@ -109,9 +109,8 @@ const ringChecks: Checks<RingOptions> = {
     const instance = problems.group(value, path)
     if (instance) nonEmptyString(problems, instance.id, `${path}.id`)
   }),
-  autoForgetAfterMs: aboveZero,
   logger: loggerWith('warn'),
-  ...each(['heartbeatPeriodMs', 'tokenStore', 'deaths', 'ask', 'system'], checkedLater),
+  ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'deaths', 'ask', 'system'], checkedLater),
 }
 
 /** dskit's default. */
@@ -135,7 +134,7 @@ export function demandStore(options: { readonly store: RingStore }): void {
 /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function checkRingOptions(options: RingOptions): void {
   demandStore(options)
-  const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
+  const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS, autoForgetAfterMs = 1 } = options
   const periodMs = heartbeatPeriodOf(options)
   const problems = new OptionProblems()
   checkOptions(problems, options, ringChecks)
@@ -144,6 +143,7 @@ export function checkRingOptions(options: RingOptions): void {
     'heartbeatPeriodMs',
     `must be above 0 and at most the heartbeat timeout of ${heartbeatTimeoutMs} ms, not ${periodMs}`,
   )
+  aboveZero(problems, autoForgetAfterMs, 'autoForgetAfterMs')
   throwIfAny(
     problems,
     invalidOptions(instance instanceof Object ? ` (instance ${instance.id} of the ring ${key})` : ''),
