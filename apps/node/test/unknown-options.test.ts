@@ -1,14 +1,21 @@
-// Goal: every function refuses options that do not exist, and names them. A misspelt option would have no effect otherwise.
+// Goal: options that do not exist are refused, with the name that was probably meant. A misspelt option would have no effect otherwise.
 // Method: one misspelt name for everything that has options.
+import { SeedJoiner } from '@hearsay/discovery'
 import { counter, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'
-import { Memberlist } from '@hearsay/membership'
+import { lan, Memberlist } from '@hearsay/membership'
+import { DataDir } from '@hearsay/persistence'
+import { ClientPool } from '@hearsay/ring'
 import { memoryNetwork, tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { afterAll, beforeAll, expect, it } from 'vitest'
+import { createAdmin } from '../../../packages/admin/src/index.ts'
+import { createLeases, etcdLeases, postgresLeases, redisLeases } from '../../../packages/lease/src/index.ts'
+import { Cluster, World } from '../../../packages/simulator/src/index.ts'
+import { createAdapter } from '../../../packages/socket.io-adapter/src/index.ts'
 import { createNode } from '../src/create-node.ts'
 import type { HearsayNode } from '../src/node.ts'
 import { observe } from '../src/observe.ts'
+import { seedFile } from '../src/seed-file.ts'
 
-const misspelt: object = { timout: 5 }
 const network = memoryNetwork()
 let node: HearsayNode
 beforeAll(async () => {
@@ -16,30 +23,61 @@ beforeAll(async () => {
 })
 afterAll(() => node.close())
 
-it.each<[string, () => unknown]>([
-  ['createNode', () => createNode({ transport: network, ...misspelt })],
-  ['createNode, delegateProtocol', () => createNode({ delegateProtocol: { min: 0, max: 0, current: 0, ...misspelt } })],
-  ['createNode, tls', () => createNode({ transport: 'tcp', tls: { certPath: 'a', keyPath: 'b', ...misspelt } })],
-  ['observe', () => observe(['127.0.0.1:1'], misspelt)],
-  ['Memberlist', () => new Memberlist({ name: 'b', transport: network.transport(), ...misspelt })],
-  ['udpTcpTransport', () => udpTcpTransport(misspelt)],
-  ['tcpTransport', () => tcpTransport(misspelt)],
-  ['memoryNetwork', () => memoryNetwork(misspelt)],
-  ['a transport of it', () => network.transport(misspelt)],
-  ['a wire of it', () => network.wire('10.0.0.1:1', '10.0.0.2:1', misspelt)],
-  ['KvStore', () => new KvStore(misspelt)],
-  ['update', () => node.kv.update('n', counter, (state) => state.add(1), misspelt)],
-  ['cas', () => node.kv.cas('n', counter, (state) => state, misspelt)],
-  ['watch', () => node.kv.watch('n', misspelt)],
-  ['whenPropagated', () => node.kv.whenPropagated('n', misspelt)],
-  ['a register', () => register.empty().set('x', misspelt)],
-  ['a map', () => lastWriterMap.empty().set('x', 'y', misspelt)],
-  ['a set', () => orSet.empty().add('x', misspelt)],
-  ['a counter', () => counter.empty().add(1, misspelt)],
-  ['ring', () => node.ring('workers', misspelt)],
-  ['ring.join', () => node.ring('workers').join(misspelt)],
-])('%s refuses an unknown option', async (_, make) => {
-  await expect((async () => make())()).rejects.toThrow(/timout/)
+const memberlist = (options: object) => new Memberlist({ name: 'b', transport: network.transport(), ...options })
+
+it.each<[what: string, option: string, make: (misspelt: object) => unknown]>([
+  ['createNode', 'bindPort', (misspelt) => createNode({ transport: network, ...misspelt })],
+  [
+    'createNode, delegateProtocol',
+    'current',
+    (misspelt) => createNode({ delegateProtocol: { min: 0, max: 0, current: 0, ...misspelt } }),
+  ],
+  [
+    'createNode, tls',
+    'caPath',
+    (misspelt) => createNode({ transport: 'tcp', tls: { certPath: 'a', keyPath: 'b', ...misspelt } }),
+  ],
+  ['observe', 'timeoutMs', (misspelt) => observe(['127.0.0.1:1'], misspelt)],
+  ['seedFile', 'pollMs', (misspelt) => seedFile('seeds', misspelt)],
+  ['request', 'timeoutMs', (misspelt) => node.request('a', 'n', 1, misspelt)],
+  ['Memberlist', 'label', memberlist],
+  ['Memberlist, policy', 'lagAwareness', (policy) => memberlist({ policy })],
+  [
+    'Memberlist, tuning',
+    'nodes',
+    (misspelt) => memberlist({ tuning: { ...lan, gossip: { ...lan.gossip, ...misspelt } } }),
+  ],
+  ['SeedJoiner', 'requireJoin', (misspelt) => new SeedJoiner(memberlist({}), misspelt)],
+  ['DataDir', 'logger', (misspelt) => new DataDir({ path: 'data', name: 'a', store: node.kv, ...misspelt })],
+  ['udpTcpTransport', 'bindPort', udpTcpTransport],
+  ['tcpTransport', 'maxPacketBytes', tcpTransport],
+  ['memoryNetwork', 'delayMs', memoryNetwork],
+  ['a transport of it', 'address', (misspelt) => network.transport(misspelt)],
+  ['a wire of it', 'loss', (misspelt) => network.wire('10.0.0.1:1', '10.0.0.2:1', misspelt)],
+  ['KvStore', 'maxKeys', (misspelt) => new KvStore(misspelt)],
+  ['update', 'attempts', (misspelt) => node.kv.update('n', counter, (state) => state.add(1), misspelt)],
+  ['cas', 'expectVersion', (misspelt) => node.kv.cas('n', counter, (state) => state, misspelt)],
+  ['watch', 'prefix', (misspelt) => node.kv.watch('n', misspelt)],
+  ['whenPropagated', 'fraction', (misspelt) => node.kv.whenPropagated('n', misspelt)],
+  ['a register', 'ttlMs', (misspelt) => register.empty().set('x', misspelt)],
+  ['a map', 'ttlMs', (misspelt) => lastWriterMap.empty().set('x', 'y', misspelt)],
+  ['a set', 'ttlMs', (misspelt) => orSet.empty().add('x', misspelt)],
+  ['a counter', 'ttlMs', (misspelt) => counter.empty().add(1, misspelt)],
+  ['ring', 'replicationFactor', (misspelt) => node.ring('workers', misspelt)],
+  ['ring.join', 'tokens', (misspelt) => node.ring('workers').join(misspelt)],
+  ['ring.request', 'repeatable', (misspelt) => node.ring('workers').request('k', 'n', 1, misspelt)],
+  ['ClientPool', 'checkHealth', (misspelt) => new ClientPool({ create: String, ...misspelt })],
+  ['createAdmin', 'apiToken', (misspelt) => createAdmin(() => undefined, misspelt)],
+  ['createAdapter', 'logger', (misspelt) => createAdapter(node, misspelt)],
+  ['createLeases', 'durationMs', (misspelt) => createLeases(misspelt as never)],
+  ['postgresLeases', 'table', (misspelt) => postgresLeases({} as never, misspelt)],
+  ['redisLeases', 'prefix', (misspelt) => redisLeases({} as never, misspelt)],
+  ['etcdLeases', 'prefix', (misspelt) => etcdLeases({} as never, misspelt)],
+  ['World', 'seed', (misspelt) => new World(misspelt)],
+  ['Cluster', 'network', (misspelt) => new Cluster(misspelt)],
+])('%s refuses a misspelt %s, and suggests it', async (_, option, make) => {
+  const typo = option.slice(0, -1)
+  await expect((async () => make({ [typo]: 5 }))()).rejects.toThrow(`${typo}: no such option; did you mean ${option}?`)
 })
 
 it('options that are no object and values that are no types are refused', async () => {

@@ -1,0 +1,24 @@
+// Goal: a DataDir that is used without a node refuses options that cannot work, all in one error.
+import { KvStore } from '@hearsay/kv'
+import { expect, it } from 'vitest'
+import { DataDir, type DataDirOptions } from '../src/index.ts'
+
+// Nothing is written before `open`.
+const valid: DataDirOptions = { path: 'data', name: 'a', store: new KvStore() }
+
+it.each([
+  [{ snapshotInterval: 5 }, 'snapshotInterval: no such option; did you mean snapshotIntervalMs?'],
+  [{ snapshotIntervalMs: -1 }, 'snapshotIntervalMs must be a number from 0 on, not -1'],
+  [
+    { path: '', store: undefined },
+    'path must be a string that is not empty, not ""; store must be a KvStore, not undefined',
+  ],
+])('refuses %j', (options, message) => {
+  expect(() => new DataDir({ ...valid, ...options } as DataDirOptions)).toThrow(
+    expect.objectContaining({ code: 'CONFIG_INVALID', message: `DataDir: ${message}` }),
+  )
+})
+
+it('needs only a path, a name and a store', () => {
+  expect(() => new DataDir(valid)).not.toThrow()
+})
