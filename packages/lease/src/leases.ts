@@ -19,6 +19,7 @@ import {
   loggerWith,
   must,
   mustWithoutValue,
+  pause,
   required,
   text,
 } from '@hearsay/runtime/internal'
@@ -28,7 +29,7 @@ import { type HeldLease, Hold } from './hold.ts'
 import { Leadership } from './leadership.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
 import { type LeaseSystem, nodeSystem, processName, uniqueText } from './system.ts'
-import { delay, watchLease } from './watch.ts'
+import { watchLease } from './watch.ts'
 
 /** A hash ring, as `node.ring(key)` of `@hearsay/node` is one. */
 export interface PreferenceRing {
@@ -178,7 +179,7 @@ export class Leases implements AsyncDisposable {
             error: String(error),
             code: 'HEARSAY_LEASE_STORE_UNUSABLE',
           })
-          await delay(this.#durationMs, signal, this.#system)
+          await pause(this.#system, this.#durationMs, signal)
         }
       }
       return undefined

@@ -1,5 +1,6 @@
 /** Listens to the changes of a lease for as long as somebody wants to know, also after the store was away. */
-import { whenAborted } from '@hearsay/runtime'
+
+import { pause } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
 import type { LeaseSystem } from './system.ts'
@@ -41,20 +42,6 @@ export async function watchLease(
     if (isWatching) listener.onWatching?.(false)
     if (reads) await store.read({ lease, signal }).then(listener.onChange, () => {})
     else if (!store.watch) return
-    await delay(AGAIN_MS, signal, system)
+    await pause(system, AGAIN_MS, signal)
   }
-}
-
-/** Resolves after a time, or when the signal aborts. */
-export function delay(ms: number, signal: AbortSignal, system: LeaseSystem): Promise<void> {
-  return new Promise((resolve) => {
-    const disarm = system.arm(ms, () => {
-      stopListening()
-      resolve()
-    })
-    const stopListening = whenAborted(signal, () => {
-      disarm()
-      resolve()
-    })
-  })
 }
