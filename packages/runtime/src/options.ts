@@ -121,10 +121,10 @@ export const given = <Options extends object>(options: Options): Given<Options> 
 /** Any of some options. */
 export type Some<Options> = { readonly [Name in keyof Options]?: Options[Name] | undefined }
 
-/** All names of some options: TypeScript refuses a table that lacks one. */
+/** @deprecated It was for the checks of hearsay's own options. */
 export type OptionNames<Options> = { readonly [Name in keyof Options]-?: unknown }
 
-/** A sentence for each name that is not an option: a misspelt option would be ignored without a word. */
+/** @deprecated Use {@link OptionProblems.names}. */
 export const unknownOptions = (options: object, names: object): string[] =>
   Object.keys(options)
     .filter((name) => !Object.hasOwn(names, name))
