@@ -11,21 +11,16 @@ export interface Check {
 /** The check of each option. */
 export type Checks<Options> = { readonly [Name in keyof Options]-?: Check }
 
-/**
- * Checks the options in the order in which they were given, then the required ones that are missing. A name without an entry in the table
- * is refused, and `undefined` counts as missing.
- */
+/** Checks the options that are given, and the required ones. A name without an entry in the table is refused. */
 export function checkOptions<Options>(problems: OptionProblems, options: unknown, checks: Checks<Options>, path = '') {
   const given = problems.group(options, path || 'options')
   if (!given) return
   const prefix = path && `${path}.`
-  const table: Readonly<Record<string, Check>> = checks
-  const names = Object.keys(given)
-  // The rest of the table covers missing options, and inherited ones such as the getters of a class.
-  for (const name in table) if (!names.includes(name)) names.push(name)
-  for (const name of names) {
-    if (!Object.hasOwn(table, name)) problems.names({ [name]: true }, table, prefix)
-    else if (given[name] !== undefined || table[name]!.isRequired) table[name]!(problems, given[name], prefix + name)
+  problems.names(given, checks, prefix)
+  // Not `Object.entries`, which allocates: this runs for each request that has options.
+  for (const name in checks) {
+    const check: Check = checks[name]
+    if (given[name] !== undefined || check.isRequired) check(problems, given[name], prefix + name)
   }
 }
 

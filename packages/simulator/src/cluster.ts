@@ -2,7 +2,7 @@
 import { improved, lan, MAX_PING_PAYLOAD_BYTES, type Policy, type Tuning } from '@hearsay/membership'
 import { checkMemberName, Machine, type MachineHooks, mixed, type Research } from '@hearsay/membership/internal'
 import { given, OptionProblems, type Some } from '@hearsay/runtime'
-import { checkOptions, throwIfAny } from '@hearsay/runtime/internal'
+import { throwIfAny } from '@hearsay/runtime/internal'
 import { defaultVersions, formatAddress, parseAddress, type Versions } from '@hearsay/wire'
 import { ByteCodec, type Codec, type Envelope, ReferenceCodec } from './codec.ts'
 import { SimulatorError } from './errors.ts'
@@ -120,8 +120,7 @@ export class Cluster {
   form(size: number, options: FormOptions = {}): void {
     const problems = new OptionProblems()
     problems.count(size, 'size', 0)
-    checkOptions(problems, options, formChecks)
-    throwIfAny(problems, badOption)
+    demandOptions(options, formChecks, problems)
     if (this.#nodes.length > 0) throw new SimulatorError('BAD_STATE', 'a cluster is formed before any member is added')
     const names = this.#newNames(0, size)
     const ports = names.map(() => this.#newPort())

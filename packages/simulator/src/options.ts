@@ -1,12 +1,13 @@
 /** Checks of the options of clusters, links and worlds. */
 import { MAX_META_BYTES, MIN_PACKET_BUDGET_BYTES } from '@hearsay/membership'
 import { checkMemberName, memberlistChecks, noResearch } from '@hearsay/membership/internal'
+import { OptionProblems } from '@hearsay/runtime'
 import {
-  assertOptions,
   type Check,
   type Checks,
   callable,
   checkedLater,
+  checkOptions,
   count,
   type ErrorFactory,
   each,
@@ -16,6 +17,7 @@ import {
   mustWithoutValue,
   number,
   objectWith,
+  throwIfAny,
 } from '@hearsay/runtime/internal'
 import { parseAddress } from '@hearsay/wire'
 import type { ClusterOptions, FormOptions, NodeOptions } from './cluster.ts'
@@ -97,6 +99,13 @@ export const formChecks: Checks<NodeOptions> = { ...commonChecks, name: ofOne, a
 
 export const badOption: ErrorFactory = (message) => new SimulatorError('BAD_OPTION', message)
 
-/** Throws {@link SimulatorError} `BAD_OPTION` with everything that is wrong. */
-export const demandOptions = <Options>(options: Options, checks: Checks<Options>): void =>
-  assertOptions(options, checks, badOption)
+/** Throws {@link SimulatorError} `BAD_OPTION` with the earlier `problems`, and those of the options in the order in which they were given. */
+export function demandOptions<Options>(
+  options: Options,
+  checks: Checks<Options>,
+  problems = new OptionProblems(),
+): void {
+  for (const [name, value] of Object.entries(problems.group(options, 'options') ?? {}))
+    checkOptions(problems, { [name]: value }, checks)
+  throwIfAny(problems, badOption)
+}

@@ -103,7 +103,7 @@ const linkChecks: Checks<LinkOptions> = {
  * {@link TransportError} `OPTION_UNKNOWN` or `OPTION_INVALID`.
  */
 export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork {
-  checkOptions(options, { ...linkChecks, random: callable, schedule: callable, packetBudgetBytes: count(1) })
+  checkOptions(options, { ...linkChecks, packetBudgetBytes: count(1), random: callable, schedule: callable })
   const network = new Network(options)
   const link = (from: Address, to: Address, own: LinkOptions) => {
     checkOptions(own, linkChecks)

@@ -81,8 +81,6 @@ export function loadTls(options: TlsOptions): { context?: SecureContext; problem
 
 const checks: Checks<TlsOptions> = {
   ...each(['certPath', 'keyPath', 'caPath', 'cert', 'key', 'ca', 'optionNames'], checkedLater),
-  serverName: mustWithoutValue('a string', (value) => typeof value === 'string'),
-  insecureSkipVerify: flag,
   minVersion: oneOf(...tlsVersions),
   cipherSuites(problems, names, path) {
     if (!problems.require(Array.isArray(names), path, 'must be a list of names')) return
@@ -91,6 +89,8 @@ const checks: Checks<TlsOptions> = {
       problems.require(problem === undefined, path, problem ?? '')
     }
   },
+  serverName: mustWithoutValue('a string', (value) => typeof value === 'string'),
+  insecureSkipVerify: flag,
   clientAuth: oneOf('none', 'require'),
 }
 
