@@ -26,7 +26,7 @@ jobs:
       - run: pnpm run pack --branch packed && git push origin 'refs/heads/packed*:refs/heads/packed*'
       - uses: changesets/action@v1
         with:
-          version: pnpm changeset version
+          version: pnpm run version-packages
           publish: pnpm run release
           title: "Release"
         env:

@@ -1,15 +1,13 @@
 // Packages that install without a registry for ours: each holds the code of the packages of ours that it needs.
 
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join, posix } from 'node:path'
+import { dirname, join, posix, relative, sep } from 'node:path'
 import { root } from '../lock.mjs'
+import { published } from './published.mjs'
 import { run } from './run.mjs'
 
 /** The folder for this code, with a folder for each package. */
 export const CODE = 'bundled'
-
-/** The repository itself is called `@hearsay/node`, too, for those who install it from its git URL. */
-const VERSION_OF_REPOSITORY = '0.0.0'
 
 /** The name of a module of ours, after `from` or `import`. */
 const imported = /(\b(?:from|import)\s*\(?\s*["'])(@hearsay\/[\w.-]+)(\/[\w./-]+)?(?=["'])/g
@@ -18,12 +16,25 @@ const shortName = (name) => name.slice('@hearsay/'.length)
 const insideDist = (path) => posix.relative('dist', path)
 const oursAmong = ({ dependencies = {} }) => Object.keys(dependencies).filter((name) => name.startsWith('@hearsay/'))
 
+/** These packages, and those of ours that they depend on. */
+function withDependencies(names, manifestOf) {
+  const needed = new Set(names)
+  // A set is read to its end, with what is added meanwhile.
+  for (const each of needed) for (const other of oursAmong(manifestOf(each))) needed.add(other)
+  return needed
+}
+
 /**
  * Packs packages that were built, and those that they need, and unpacks them below `work`: in their manifests pnpm has then put versions in the
  * place of `workspace:` and `catalog:`. Returns `{ name: { folder, manifest } }`.
  */
 export function unpackedPackages(names, work) {
-  const filters = names.flatMap((name) => ['--filter', `${name}...`])
+  const sources = new Map(published(root).map((each) => [each.name, each]))
+  const needed = withDependencies(names, (name) => sources.get(name))
+  // By folder: the repository itself is called `@hearsay/node`, too, for those who install it from its git URL.
+  const filters = [...needed].map(
+    (name) => `--filter=./${relative(root, sources.get(name).folder).replaceAll(sep, '/')}`,
+  )
   run('pnpm', ['--recursive', ...filters, 'pack', '--pack-destination', work], root)
   const packages = {}
   for (const tarball of readdirSync(work).filter((name) => name.endsWith('.tgz'))) {
@@ -31,7 +42,7 @@ export function unpackedPackages(names, work) {
     mkdirSync(folder)
     run('tar', ['-xzf', join('..', tarball), '--strip-components=1'], folder)
     const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-    if (manifest.version !== VERSION_OF_REPOSITORY) packages[manifest.name] = { folder, manifest }
+    packages[manifest.name] = { folder, manifest }
   }
   return packages
 }
@@ -39,9 +50,7 @@ export function unpackedPackages(names, work) {
 /** Writes the package `name` into a folder, and returns its manifest. It has the commands of the package `commands`. */
 export function writeStandalone(packages, name, into, commands = name) {
   mkdirSync(into, { recursive: true })
-  const needed = new Set([name, commands])
-  // A set is read to its end, with what is added meanwhile.
-  for (const each of needed) for (const other of oursAmong(packages[each].manifest)) needed.add(other)
+  const needed = withDependencies([name, commands], (each) => packages[each].manifest)
   for (const each of needed) copyCode(packages, each, join(into, CODE))
 
   const { folder, manifest } = packages[name]

@@ -84,6 +84,13 @@ try {
       works(folder)
       for (const command of ['hearsay', 'hearsayd'])
         run(join(folder, 'node_modules', '.bin', command), ['--version'], folder)
+      if (file !== 'npm') return
+      // npm takes the version for its lockfile from the manifest of the repository, before anything is built.
+      const locked = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')).packages[
+        'node_modules/@hearsay/node'
+      ]
+      const { version } = published(root).find((each) => each.name === '@hearsay/node')
+      if (locked.version !== version) throw new Error(`the lockfile has the version ${locked.version}, not ${version}`)
     })
 
   for (const { name, version } of published(root).filter((each) => each.name !== '@hearsay/node'))
