@@ -1,6 +1,7 @@
 /** Hears of the changes of leases in PostgreSQL: one connection for all leases of a store that somebody watches. */
-import { nodeClock, unlessAborted } from '@hearsay/runtime'
+import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { uniqueText } from '../system.ts'
+import { ChangeListener } from './change-listener.ts'
 import type { LeaseRecord } from './silence.ts'
 
 /** What is used of a client from the pool of `pg`. */
@@ -24,10 +25,8 @@ export interface PostgresNotification {
 export const NOTIFICATION_MS = 5000
 /** A connection that hears nothing is tried so often, since a cut one may stay silent for ever. */
 const PING_MS = 120_000
-/** The connection for changes is kept for so long after the last one who watched. */
-const IDLE_MS = 1000
 
-const ignore = (): void => {}
+export const ignore = (): void => {}
 
 /** Reads what a statement returned, or a notification. */
 export function decode(text: string): { readonly schema: string; readonly record: LeaseRecord } {
@@ -41,23 +40,25 @@ export function decode(text: string): { readonly schema: string; readonly record
 }
 
 /** See the file's comment. */
-export class PostgresListener {
+export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
   /** Tells itself this, to find out whether it hears anything. */
   readonly token: string = uniqueText()
   /** The schema of the table. Others may have a table of the same name. */
   schema = ''
   readonly #client: PostgresClient
-  readonly #onClose: () => void
-  readonly #closing = new AbortController()
   readonly #heard = new AbortController()
-  readonly #watchers = new Map<string, Set<(record: LeaseRecord) => void>>()
   /** One statement after the other. */
   #asked: Promise<unknown> = Promise.resolve()
   #disarm: () => void = () => {}
 
   constructor(client: PostgresClient, onClose: () => void) {
+    super()
     this.#client = client
-    this.#onClose = onClose
+    whenAborted(this.closing, () => {
+      this.#disarm()
+      onClose()
+      client.release(true)
+    })
     client.on('error', (error) => this.close(error))
     client.on('end', () => this.close(new Error('the connection ended')))
     client.on('notification', ({ channel, payload = '' }) => this.#notified(channel, payload))
@@ -66,8 +67,8 @@ export class PostgresListener {
 
   /** Whether the token arrives before `signal` aborts. */
   async isHearing(signal: AbortSignal): Promise<boolean> {
-    await unlessAborted(undefined, signal, this.#heard.signal, this.#closing.signal).catch(ignore)
-    this.#closing.signal.throwIfAborted()
+    await unlessAborted(undefined, signal, this.#heard.signal, this.closing).catch(ignore)
+    this.closing.throwIfAborted()
     return this.#heard.signal.aborted
   }
 
@@ -77,65 +78,22 @@ export class PostgresListener {
     return answer
   }
 
-  /** Tells of a lease's state now and after each change, until `signal` aborts or the connection breaks; rejects then. */
-  async hear(
-    channel: string,
-    read: () => Promise<LeaseRecord | undefined>,
-    onChange: (record: LeaseRecord | undefined) => void,
-    signal: AbortSignal,
-  ): Promise<void> {
-    let isOpen = false
-    let latest: LeaseRecord | undefined
-    const watcher = (record: LeaseRecord): void => {
-      latest = record
-      if (isOpen) onChange(record)
-    }
-    const watchers = this.#watchers.get(channel) ?? new Set()
-    this.#watchers.set(channel, watchers.add(watcher))
-    try {
-      await unlessAborted(this.ask(`LISTEN ${channel}`), signal, this.#closing.signal)
-      const first = await read()
-      isOpen = true
-      // What was heard meanwhile may be newer, and if it is older, the newer follows.
-      onChange(latest ?? first)
-      await unlessAborted(undefined, signal, this.#closing.signal)
-    } finally {
-      watchers.delete(watcher)
-      if (watchers.size === 0) this.#leave(channel)
-    }
+  protected subscribe(channel: string): Promise<unknown> {
+    return this.ask(`LISTEN ${channel}`)
   }
 
-  close(reason: unknown): void {
-    if (this.#closing.signal.aborted) return
-    this.#disarm()
-    this.#closing.abort(reason)
-    this.#onClose()
-    this.#client.release(true)
-  }
-
-  /** Closes the connection soon, unless somebody watches then. */
-  closeWhenIdle(): void {
-    const close = (): void => {
-      if (this.#watchers.size === 0) this.close(new Error('nobody watches'))
-    }
-    nodeClock.arm(IDLE_MS, close, false)
-  }
-
-  #leave(channel: string): void {
-    this.#watchers.delete(channel)
-    if (this.#closing.signal.aborted) return
+  protected unsubscribe(channel: string): Promise<unknown> {
     // A connection that fails closes by itself.
-    this.ask(`UNLISTEN ${channel}`).catch(ignore)
-    if (this.#watchers.size === 0) this.closeWhenIdle()
+    return this.ask(`UNLISTEN ${channel}`).catch(ignore)
   }
 
   #notified(channel: string, payload: string): void {
     if (payload === this.token) return this.#heard.abort()
-    const watchers = this.#watchers.get(channel)
-    if (watchers === undefined) return
+    const watchers = this.watchersOf(channel)
+    if (watchers.length === 0) return
     try {
       const { schema, record } = decode(payload)
-      if (schema === this.schema) for (const watcher of [...watchers]) watcher(record)
+      if (schema === this.schema) for (const watcher of watchers) watcher(record)
     } catch (error) {
       // Anybody may send notifications to this channel.
       this.close(error)
@@ -147,7 +105,7 @@ export class PostgresListener {
       PING_MS,
       () => {
         unlessAborted(this.ask('SELECT 1'), AbortSignal.timeout(NOTIFICATION_MS)).then(
-          () => this.#closing.signal.aborted || this.#pingLater(),
+          () => this.closing.aborted || this.#pingLater(),
           (error) => this.close(error),
         )
       },

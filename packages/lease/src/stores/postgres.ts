@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import { nodeClock, OptionProblems, unlessAborted } from '@hearsay/runtime'
-import { assertOptions, checkedLater, each } from '@hearsay/runtime/internal'
+import { assertOptions, checkedLater, each, hasMethods } from '@hearsay/runtime/internal'
 import { invalidOptions, LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
 import type { HeldLease } from '../hold.ts'
 import type {
@@ -15,7 +15,7 @@ import type {
   ReleaseRequest,
   RenewRequest,
 } from '../lease-store.ts'
-import { decode, NOTIFICATION_MS, type PostgresClient, PostgresListener } from './postgres-listener.ts'
+import { decode, ignore, NOTIFICATION_MS, type PostgresClient, PostgresListener } from './postgres-listener.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
 
 /** What is used of a `Pool` of `pg`. */
@@ -114,7 +114,7 @@ export async function fencedTransaction<Client extends PostgresClient, Result>(
   options: FencedTransactionOptions = {},
 ): Promise<Result> {
   assertOptions(options, each(['table', 'idleMs'], checkedLater), invalidOptions('fencedTransaction'))
-  if (typeof (Object(lease) as { readonly then?: unknown }).then === 'function')
+  if (hasMethods(lease, 'then'))
     throw new LeaseError('CONFIG_INVALID', 'fencedTransaction: the lease is a promise: await it first')
   const { table = DEFAULT_TABLE, idleMs = 10_000 } = options
   const tableName = quoted(partsOf(table))
@@ -351,8 +351,6 @@ class PostgresLeases implements LeaseStore {
 
 const isCredentials = (code: string | undefined): boolean =>
   code === INVALID_AUTHORIZATION || code === INVALID_PASSWORD || code === INVALID_DATABASE
-
-const ignore = (): void => {}
 
 type Statements = Readonly<Record<'take' | 'read' | 'renew' | 'release', string>>
 

@@ -2,7 +2,7 @@
  * Leases in Redis or Valkey. Each lease is a hash that never expires, so that no policy for expiring keys evicts it, and each operation is a script.
  * A lease is free when those who wait have seen no renewal for as long as it lasts: see {@link Silence}.
  */
-import { nodeClock, OptionProblems, unlessAborted } from '@hearsay/runtime'
+import { OptionProblems, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { text } from '@hearsay/runtime/internal'
 import { LeaseError, refuseWrongOptions, requireClient } from '../errors.ts'
 import type {
@@ -13,6 +13,7 @@ import type {
   ReleaseRequest,
   RenewRequest,
 } from '../lease-store.ts'
+import { ChangeListener } from './change-listener.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
 
 /** What is used of a `Redis` or a `Cluster` of `ioredis`. */
@@ -37,8 +38,6 @@ export interface RedisLeasesOptions {
 
 /** Bytes of a prefix in Redis. */
 const MAX_PREFIX_BYTES = 200
-/** The connection for changes is kept for so long after the last one who watched. */
-const IDLE_MS = 1000
 
 /** Who is named when Redis has just started, and may have forgotten a holder. */
 const FORGOTTEN = 'a holder from before the start of Redis'
@@ -119,7 +118,7 @@ class RedisLeases implements LeaseStore {
   readonly #client: IoredisClient | NodeRedisClient
   readonly #prefix: string
   readonly #silence = new Silence()
-  #changes: Changes | undefined
+  #listener: RedisListener | undefined
 
   constructor(client: IoredisClient | NodeRedisClient, prefix: string) {
     this.#client = client
@@ -144,13 +143,12 @@ class RedisLeases implements LeaseStore {
 
   async watch(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return
-    this.#changes ??= new Changes(subscriberOf(this.#client), () => {
-      this.#changes = undefined
+    this.#listener ??= new RedisListener(this.#client, () => {
+      this.#listener = undefined
     })
-    const changes = this.#changes
     const tell = (text: string): void => onChange(this.#silence.stateOf(lease, recordOf(text)))
     try {
-      await changes.hear(this.#channelOf(lease), () => this.#ask(READ, lease, signal), tell, signal)
+      await this.#listener.hear(this.#channelOf(lease), () => this.#ask(READ, lease, signal), tell, signal)
     } catch (error) {
       if (!signal.aborted) throw error
     }
@@ -162,10 +160,8 @@ class RedisLeases implements LeaseStore {
     return `${keyPrefix}${this.#prefix}${lease}@${database}`
   }
 
-  async #run(
-    ...request: [script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]]
-  ): Promise<LeaseState> {
-    return this.#silence.stateOf(request[1], recordOf(await this.#ask(...request)))
+  async #run(script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]): Promise<LeaseState> {
+    return this.#silence.stateOf(lease, recordOf(await this.#ask(script, lease, signal, ...more)))
   }
 
   async #ask(script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]): Promise<string> {
@@ -209,140 +205,26 @@ function recordOf(text: string): LeaseRecord {
   return { holder: holder || undefined, fence: fenceNumber, version, durationMs: duration, ageMs: age }
 }
 
-/** A connection that hears of changes. It is used once: when it breaks, another one follows. */
-interface Subscriber {
-  /** `onBroken` may be called several times. */
-  connect(onMessage: (channel: string, text: string) => void, onBroken: (error: Error) => void): Promise<void>
-  subscribe(channel: string): Promise<unknown>
-  unsubscribe(channel: string): Promise<unknown>
-  close(): void
-}
-
-interface Channel {
-  readonly subscribed: Promise<unknown>
-  readonly watchers: Set<(text: string) => void>
-}
-
-/** Hears of the changes of all leases that this process watches. */
-class Changes {
-  readonly #subscriber: Subscriber
-  readonly #connected: Promise<void>
-  readonly #onClose: () => void
-  readonly #closing = new AbortController()
-  readonly #channels = new Map<string, Channel>()
-  #disarm = (): void => {}
-
-  constructor(subscriber: Subscriber, onClose: () => void) {
-    this.#subscriber = subscriber
-    this.#onClose = onClose
-    const close = (error: Error): void => this.#close(error)
-    this.#connected = subscriber.connect((channel, text) => {
-      for (const watcher of [...(this.#channels.get(channel)?.watchers ?? [])]) watcher(text)
-    }, close)
-    this.#connected.catch(close)
-  }
-
-  /** Tells of a lease now and after each change. Rejects when `signal` aborts or the connection breaks. */
-  async hear(
-    name: string,
-    read: () => Promise<string>,
-    onChange: (text: string) => void,
-    signal: AbortSignal,
-  ): Promise<never> {
-    let hasHeard = false
-    const watcher = (text: string): void => {
-      hasHeard = true
-      onChange(text)
-    }
-    this.#disarm()
-    const channel = this.#channels.get(name) ?? { subscribed: this.#subscribe(name), watchers: new Set() }
-    this.#channels.set(name, channel)
-    channel.watchers.add(watcher)
-    try {
-      await unlessAborted(channel.subscribed, signal, this.#closing.signal)
-      const text = await read()
-      // What was heard meanwhile is newer, or will be followed by what is.
-      if (!hasHeard) onChange(text)
-      return await unlessAborted<never>(undefined, signal, this.#closing.signal)
-    } finally {
-      channel.watchers.delete(watcher)
-      if (channel.watchers.size === 0) this.#leave(name)
-    }
-  }
-
-  async #subscribe(name: string): Promise<void> {
-    await this.#connected
-    await this.#subscriber.subscribe(name)
-  }
-
-  #leave(name: string): void {
-    this.#channels.delete(name)
-    if (this.#closing.signal.aborted) return
-    this.#connected.then(() => this.#subscriber.unsubscribe(name)).catch((error) => this.#close(error))
-    if (this.#channels.size === 0)
-      this.#disarm = nodeClock.arm(IDLE_MS, () => this.#close(new Error('nobody watches')), false)
-  }
-
-  #close(reason: Error): void {
-    if (this.#closing.signal.aborted) return
-    this.#disarm()
-    this.#closing.abort(reason)
-    this.#onClose()
-    this.#subscriber.close()
-  }
-}
-
 const isIoredis = (client: IoredisClient | NodeRedisClient): client is IoredisClient => 'status' in client
 
 /** Options that decide where keys and channels lie. */
 const optionsOf = (client: object): { readonly [Name in 'keyPrefix' | 'db' | 'database']?: unknown } =>
   Object((client as { readonly options?: unknown }).options)
 
-const subscriberOf = (client: IoredisClient | NodeRedisClient): Subscriber =>
-  isIoredis(client) ? new IoredisSubscriber(client) : new NodeRedisSubscriber(client)
+/** A connection in subscriber mode. */
+interface Subscriber {
+  subscribe(channel: string): Promise<unknown>
+  unsubscribe(channel: string): Promise<unknown>
+}
 
 /** What is used of a connection of `ioredis`. */
-interface IoredisConnection {
+interface IoredisConnection extends Subscriber {
   duplicate(options: object): IoredisConnection
   on(event: 'message', listener: (channel: string, text: string) => void): unknown
   on(event: 'error', listener: (error: Error) => void): unknown
   on(event: 'close', listener: () => void): unknown
   connect(): Promise<void>
-  subscribe(channel: string): Promise<unknown>
-  unsubscribe(channel: string): Promise<unknown>
   disconnect(): void
-}
-
-/** In a cluster, each node passes on the messages of all. */
-class IoredisSubscriber implements Subscriber {
-  readonly #client: Partial<{ nodes(role: 'master'): IoredisConnection[] }> & object
-  #connection: IoredisConnection | undefined
-
-  constructor(client: IoredisClient) {
-    this.#client = client
-  }
-
-  async connect(onMessage: (channel: string, text: string) => void, onBroken: (error: Error) => void): Promise<void> {
-    const node = this.#client.nodes ? this.#client.nodes('master')[0] : (this.#client as IoredisConnection)
-    if (!node) throw new Error('no node of the Redis cluster is connected')
-    this.#connection = node.duplicate({ lazyConnect: true, retryStrategy: null, keyPrefix: '' })
-    this.#connection.on('message', onMessage)
-    this.#connection.on('error', onBroken)
-    this.#connection.on('close', () => onBroken(new Error('the connection to Redis was closed')))
-    await this.#connection.connect()
-  }
-
-  async subscribe(channel: string): Promise<void> {
-    await this.#connection?.subscribe(channel)
-  }
-
-  async unsubscribe(channel: string): Promise<void> {
-    await this.#connection?.unsubscribe(channel)
-  }
-
-  close(): void {
-    this.#connection?.disconnect()
-  }
 }
 
 /** What is used of a connection of `redis`. */
@@ -350,47 +232,68 @@ interface NodeRedisConnection {
   duplicate(): NodeRedisConnection
   on(event: 'error', listener: (error: Error) => void): unknown
   connect(): Promise<unknown>
-  subscribe(channel: string, listener: (text: string, channel: string) => void): Promise<unknown>
+  subscribe(channel: string, listener: (text: string) => void): Promise<unknown>
   unsubscribe(channel: string): Promise<unknown>
   /** From version 5 on. */
   destroy?(): void
   disconnect(): Promise<void>
 }
 
-/** In a cluster, each node passes on the messages of all. */
-class NodeRedisSubscriber implements Subscriber {
-  readonly #client: Partial<{ masters: object[]; nodeClient(node: object): Promise<NodeRedisConnection> }>
-  #connection: NodeRedisConnection | undefined
-  #onMessage = (_text: string, _channel: string): void => {}
+/** Listens on a duplicate of the client's connection. In a cluster any node will do, since each passes on the messages of all. */
+class RedisListener extends ChangeListener<string> {
+  readonly #subscriber: Promise<Subscriber>
 
-  constructor(client: NodeRedisClient) {
-    this.#client = client as object
+  constructor(client: IoredisClient | NodeRedisClient, onClose: () => void) {
+    super()
+    whenAborted(this.closing, onClose)
+    this.#subscriber = isIoredis(client) ? this.#connectIoredis(client) : this.#connectNodeRedis(client)
+    this.#subscriber.catch((error) => this.close(error))
   }
 
-  async connect(onMessage: (channel: string, text: string) => void, onBroken: (error: Error) => void): Promise<void> {
-    const { masters } = this.#client
-    if (masters?.length === 0) throw new Error('no node of the Redis cluster is connected')
-    const node = masters ? await this.#client.nodeClient!(masters[0]!) : (this.#client as NodeRedisConnection)
-    this.#onMessage = (text, channel) => onMessage(channel, text)
-    this.#connection = node.duplicate()
+  protected async subscribe(channel: string): Promise<unknown> {
+    return (await this.#subscriber).subscribe(channel)
+  }
+
+  protected async unsubscribe(channel: string): Promise<unknown> {
+    return (await this.#subscriber).unsubscribe(channel)
+  }
+
+  #deliver(channel: string, text: string): void {
+    for (const watcher of this.watchersOf(channel)) watcher(text)
+  }
+
+  async #connectIoredis(client: IoredisClient): Promise<Subscriber> {
+    const cluster: Partial<{ nodes(role: 'master'): IoredisConnection[] }> = client as object
+    const node = cluster.nodes ? cluster.nodes('master')[0] : (cluster as IoredisConnection)
+    if (!node) throw new Error('no node of the Redis cluster is connected')
+    const connection = node.duplicate({ lazyConnect: true, retryStrategy: null, keyPrefix: '' })
+    connection.on('message', (channel, text) => this.#deliver(channel, text))
+    connection.on('error', (error) => this.close(error))
+    connection.on('close', () => this.close(new Error('the connection to Redis was closed')))
+    whenAborted(this.closing, () => connection.disconnect())
+    await connection.connect()
+    return connection
+  }
+
+  async #connectNodeRedis(client: NodeRedisClient): Promise<Subscriber> {
+    const cluster: Partial<{ masters: object[]; nodeClient(node: object): Promise<NodeRedisConnection> }> =
+      client as object
+    if (cluster.masters?.length === 0) throw new Error('no node of the Redis cluster is connected')
+    const node = cluster.masters ? await cluster.nodeClient!(cluster.masters[0]!) : (cluster as NodeRedisConnection)
+    this.closing.throwIfAborted()
+    const connection = node.duplicate()
     // It would connect again by itself, and changes could be missed meanwhile.
-    this.#connection.on('error', onBroken)
-    await this.#connection.connect()
-  }
-
-  async subscribe(channel: string): Promise<void> {
-    await this.#connection?.subscribe(channel, this.#onMessage)
-  }
-
-  async unsubscribe(channel: string): Promise<void> {
-    await this.#connection?.unsubscribe(channel)
-  }
-
-  close(): void {
-    const connection = this.#connection
-    // It rejects, or throws, when it is closed already.
-    Promise.resolve()
-      .then(() => (connection?.destroy ? connection.destroy() : connection?.disconnect()))
-      .catch(() => {})
+    connection.on('error', (error) => this.close(error))
+    whenAborted(this.closing, () => {
+      // It rejects, or throws, when it is closed already.
+      Promise.resolve()
+        .then(() => (connection.destroy ? connection.destroy() : connection.disconnect()))
+        .catch(() => {})
+    })
+    await connection.connect()
+    return {
+      subscribe: (channel) => connection.subscribe(channel, (text) => this.#deliver(channel, text)),
+      unsubscribe: (channel) => connection.unsubscribe(channel),
+    }
   }
 }

@@ -1,0 +1,76 @@
+/** Shares one publish/subscribe connection between all leases that this process watches in a store. */
+import { nodeClock, unlessAborted } from '@hearsay/runtime'
+
+/** The connection is kept for so long after its last watcher has left. */
+const IDLE_MS = 1000
+
+interface Channel<Message> {
+  readonly subscribed: Promise<unknown>
+  readonly watchers: Set<(message: Message) => void>
+}
+
+/** A listener is used once: when its connection breaks, the store makes another one. */
+export abstract class ChangeListener<Message> {
+  readonly #closing = new AbortController()
+  readonly #channels = new Map<string, Channel<Message>>()
+  #cancelIdle = (): void => {}
+
+  protected abstract subscribe(channel: string): Promise<unknown>
+  protected abstract unsubscribe(channel: string): Promise<unknown>
+
+  /** Aborts when the listener closes. Subclasses end their connection then. */
+  get closing(): AbortSignal {
+    return this.#closing.signal
+  }
+
+  /** Reports a lease now and after each change. Rejects when `signal` aborts or the connection breaks. */
+  async hear(
+    name: string,
+    read: () => Promise<Message>,
+    onChange: (message: Message) => void,
+    signal: AbortSignal,
+  ): Promise<never> {
+    let hasHeard = false
+    const watcher = (message: Message): void => {
+      hasHeard = true
+      onChange(message)
+    }
+    this.#cancelIdle()
+    const channel = this.#channels.get(name) ?? { subscribed: this.subscribe(name), watchers: new Set() }
+    this.#channels.set(name, channel)
+    channel.watchers.add(watcher)
+    try {
+      await unlessAborted(channel.subscribed, signal, this.closing)
+      const message = await read()
+      // What was heard meanwhile is newer, or will be followed by what is.
+      if (!hasHeard) onChange(message)
+      return await unlessAborted<never>(undefined, signal, this.closing)
+    } finally {
+      channel.watchers.delete(watcher)
+      if (channel.watchers.size === 0) this.#leave(name)
+    }
+  }
+
+  close(reason: unknown): void {
+    this.#cancelIdle()
+    this.#closing.abort(reason)
+  }
+
+  /** Closes the connection soon, unless somebody watches by then. */
+  closeWhenIdle(): void {
+    if (this.#channels.size === 0)
+      this.#cancelIdle = nodeClock.arm(IDLE_MS, () => this.close(new Error('nobody watches')), false)
+  }
+
+  /** The callbacks that get the next message of a channel. */
+  protected watchersOf(name: string): readonly ((message: Message) => void)[] {
+    return [...(this.#channels.get(name)?.watchers ?? [])]
+  }
+
+  #leave(name: string): void {
+    this.#channels.delete(name)
+    if (this.closing.aborted) return
+    this.unsubscribe(name).catch((error) => this.close(error))
+    this.closeWhenIdle()
+  }
+}
