@@ -1,5 +1,5 @@
 /** One member of many that is to lead: it holds a lease for as long as its process lives, and gets it back after it was lost. */
-import { EventStream, whenAborted } from '@hearsay/runtime'
+import { EventStream, unlessAborted } from '@hearsay/runtime'
 import type { HeldLease, Hold } from './hold.ts'
 
 /** Whether this process leads from now on. */
@@ -57,7 +57,7 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     for (let held = await hold(signal); held !== undefined; held = await hold(signal)) {
       this.#hold = held
       this.#tell(changeOf(held))
-      await firstAborted(held.signal, signal)
+      await unlessAborted(undefined, held.signal, signal).catch(() => {})
       this.#hold = undefined
       this.#tell({ isLeader: false })
       // What was done under a lease that was lost may need the rest of its time to stop.
@@ -72,11 +72,3 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
 }
 
 const changeOf = ({ fence, signal }: HeldLease): LeadershipChange => ({ isLeader: true, fence, signal })
-
-const firstAborted = (...signals: readonly AbortSignal[]): Promise<void> =>
-  new Promise((resolve) => {
-    for (const signal of signals) {
-      if (signal.aborted) resolve()
-      else whenAborted(signal, resolve)
-    }
-  })

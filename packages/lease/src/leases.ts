@@ -105,7 +105,7 @@ export class Leases implements AsyncDisposable {
   readonly #closing = new AbortController()
   readonly #holds = new Set<Hold>()
   /** Work under leases. */
-  readonly #running = new Set<Promise<void>>()
+  readonly #running = new Set<Promise<unknown>>()
 
   constructor(options: LeasesOptions) {
     assertOptions(options, checks, invalidOptions('leases'))
@@ -129,12 +129,8 @@ export class Leases implements AsyncDisposable {
       throw new LeaseError('CONFIG_INVALID', `the work under a lease must be a function, not ${shown(work)}`)
     const hold = await this.#acquire(name, options)
     const ended = this.#work(hold, work, options.signal)
-    const settled = ended.then(
-      () => {},
-      () => {},
-    )
-    this.#running.add(settled)
-    return ended.finally(() => this.#running.delete(settled))
+    this.#running.add(ended)
+    return ended.finally(() => this.#running.delete(ended))
   }
 
   async #work<Result>(
@@ -211,7 +207,7 @@ export class Leases implements AsyncDisposable {
   async close(): Promise<void> {
     this.#closing.abort()
     for (const hold of this.#holds) hold.interrupt(new LeaseError('CLOSED', 'the leases were closed'))
-    await Promise.all(this.#running)
+    await Promise.allSettled(this.#running)
     await Promise.all([...this.#holds].map((hold) => hold.release()))
   }
 
