@@ -1,7 +1,7 @@
 /** The cluster of the interactive demo: its member processes, what each knows of the others, and what can be done to them. */
 import type { MemberStatus } from '@hearsay/node'
 import { MemberProcess } from './member-process.ts'
-import type { Command, MemberOptions, Notice } from './messages.ts'
+import { type MemberOptions, type Notice, now } from './messages.ts'
 
 /** Long enough that the others notice it. */
 const STALL_MS = 6000
@@ -20,27 +20,21 @@ const options: Pick<MemberOptions, 'tuning' | 'ring'> = {
   ring: { heartbeatPeriodMs: 2000, heartbeatTimeoutMs: 10_000 },
 }
 
-/** A member as the demo shows it. */
-export interface ShownMember {
+interface ClusterMember {
   readonly name: string
-  readonly condition: 'starting' | 'running' | 'stalled' | 'killed'
-  readonly address: string
-  /** Its side of a cut network; 0 while the network works. */
-  readonly side: number
-  /** The shared value as it knows it. */
-  readonly value: string | undefined
-  /** The status that it has for each member. */
-  readonly statuses: ReadonlyMap<string, MemberStatus>
-}
-
-interface ClusterMember extends ShownMember {
-  condition: ShownMember['condition']
+  condition: 'starting' | 'running' | 'stalled' | 'killed'
   address: string
+  /** Its side of a cut network; 0 while the network works. */
   side: number
+  /** The shared value as it knows it. */
   value: string | undefined
+  /** The status that it has for each member. */
   readonly statuses: Map<string, MemberStatus>
   readonly process: MemberProcess
 }
+
+/** A member as the demo shows it. */
+export type ShownMember = Readonly<Omit<ClusterMember, 'process'>>
 
 const names =
   'ada bob cleo dan eve finn gus hana ivan jo kim lea max nora otto pia quin rosa sam tess uma vic wim xena yan zoe'
@@ -63,7 +57,7 @@ export class Cluster {
   #valueCount = 0
   #isClosed = false
 
-  constructor(onChange: () => void, now: () => number) {
+  constructor(onChange: () => void) {
     this.#onChange = onChange
     this.log = new EventLog(now, onChange)
   }
@@ -240,8 +234,7 @@ export class Cluster {
   #cutNetwork(): void {
     for (const { address, side, process } of this.#members) {
       const others = this.#members.filter((other) => other.address !== '' && other.side !== side)
-      const command: Command = { do: 'cut', addresses: others.map((other) => other.address) }
-      if (address !== '') process.tell(command)
+      if (address !== '') process.tell({ do: 'cut', addresses: others.map((other) => other.address) })
     }
   }
 

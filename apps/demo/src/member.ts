@@ -1,16 +1,15 @@
 /** One member of the demo, in a process of its own: a node on loopback that does what it is told. */
-import { type AdminSource, createAdmin } from '@hearsay/admin'
+import { createAdmin } from '@hearsay/admin'
+import { serveHttp } from '@hearsay/admin/internal'
 import { createNode, type HearsayNode, type RingDesc, register, ringDesc } from '@hearsay/node'
 import { udpTcpTransport } from '@hearsay/transport'
 import { type CuttableTransport, cuttable } from './cuttable-transport.ts'
-import type { Command, MemberOptions, MemberReport, Notice, Request } from './messages.ts'
-import { servePage } from './output.ts'
+import { type Command, type MemberOptions, type MemberReport, type Notice, now, type Request } from './messages.ts'
 
 const RING = 'demo/ring'
 const VALUE = 'demo/value'
 let page: string | undefined
 
-const now = (): number => performance.timeOrigin + performance.now()
 const send = (notice: Notice): void => {
   if (process.connected) process.send?.(notice)
 }
@@ -73,7 +72,7 @@ async function obey(node: HearsayNode, transport: CuttableTransport, command: Co
       // The whole process sleeps and reads nothing.
       return void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
     case 'serve-page':
-      page = await servePage(createAdmin(node satisfies AdminSource), command.port)
+      page = `${(await serveHttp('127.0.0.1', command.port, createAdmin(node))).url}/`
       return
     case 'leave':
       await node.leave()

@@ -58,7 +58,10 @@ export interface MemberReport {
   }
 }
 
-/** From a member to the demo. `at` is in milliseconds since the epoch, and comparable between the processes of a machine. */
+/** Milliseconds since the epoch, comparable between the processes of a machine. */
+export const now = (): number => performance.timeOrigin + performance.now()
+
+/** From a member to the demo. `at` is by {@link now}. */
 export type Notice =
   | { readonly type: 'up'; readonly at: number; readonly report: MemberReport }
   | { readonly type: 'ring'; readonly at: number; readonly report: MemberReport }

@@ -1,10 +1,5 @@
-/** What the tour prints, and the live page of a member. */
-import { once } from 'node:events'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
+/** What the tour prints. */
 import { styleText } from 'node:util'
-import type { Admin } from '@hearsay/admin'
-import { requestListener } from '@hearsay/admin/node'
 
 /** An event, with figures. */
 export interface TourEvent {
@@ -42,11 +37,4 @@ export function textPrinter(write: (line: string) => void, hasColours: boolean):
 function show(value: unknown): string {
   if (typeof value === 'number') return Number.isInteger(value) ? String(value) : value.toFixed(1)
   return typeof value === 'string' ? value : JSON.stringify(value)
-}
-
-/** Serves the page on loopback; returns its URL. Port 0 picks a free one. Rejects when the port is in use. */
-export async function servePage(admin: Admin, port = 0): Promise<string> {
-  const server = createServer(requestListener(admin)).listen(port, '127.0.0.1')
-  await once(server, 'listening')
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
 }

@@ -21,10 +21,7 @@ export interface TerminalOptions {
 export async function runInTerminal({ nodes, input, output, hasColours }: TerminalOptions): Promise<void> {
   let selected = 'ada'
   let isAutomatic = true
-  const cluster = new Cluster(
-    () => screen.refresh(),
-    () => performance.now(),
-  )
+  const cluster = new Cluster(() => screen.refresh())
   const ending = new AbortController()
   const quit = (): void => ending.abort()
   const choose = (step: number): void => {
@@ -46,7 +43,8 @@ export async function runInTerminal({ nodes, input, output, hasColours }: Termin
   }
   const draw = (): readonly string[] => {
     const { members, page, log } = cluster
-    return frame({ members, selected, page, lines: log.lines, isAutomatic }, { ...sizeOf(output), hasColours })
+    const { columns, rows } = output
+    return frame({ members, selected, page, lines: log.lines, isAutomatic }, { columns, rows, hasColours })
   }
   const screen = new Screen(input, output, draw, (key) => {
     isAutomatic = false
@@ -69,8 +67,6 @@ export async function runInTerminal({ nodes, input, output, hasColours }: Termin
   await cluster.close()
 }
 
-const sizeOf = ({ columns, rows }: WriteStream) => ({ columns, rows })
-
 /** What the picture shows. */
 export interface Scene {
   readonly members: readonly ShownMember[]
@@ -90,12 +86,12 @@ export interface TerminalSize {
 
 type Style = Parameters<typeof styleText>[0]
 
-const signs: Readonly<Record<MemberStatus | 'unknown', readonly [string, Style]>> = {
-  alive: ['●', 'green'],
-  suspect: ['◐', 'yellow'],
-  dead: ['✕', 'red'],
-  left: ['○', 'dim'],
-  unknown: ['·', 'dim'],
+const signs: Readonly<Record<MemberStatus | 'unknown', readonly [Style, string]>> = {
+  alive: ['green', '●'],
+  suspect: ['yellow', '◐'],
+  dead: ['red', '✕'],
+  left: ['dim', '○'],
+  unknown: ['dim', '·'],
 }
 
 const keys = [
@@ -152,14 +148,12 @@ function row(
   const { name, condition, value, side } = member
   const seen = all
     .filter((other) => other.name !== name && other.condition !== 'killed' && other.condition !== 'starting')
-    .map(({ statuses }) => paint(...reversed(signs[statuses.get(name) ?? 'unknown'])))
+    .map(({ statuses }) => paint(...signs[statuses.get(name) ?? 'unknown']))
   const state = `${condition}${side > 0 ? ` ${'◀▶'[side - 1]}` : ''}`.padEnd(10)
   const shownValue = value ? paint(value as Style, value.padEnd(8)) : '–'.padEnd(8)
   const text = `${name.padEnd(6)} ${condition === 'running' ? state : paint(condition === 'killed' ? 'red' : 'yellow', state)}${condition === 'killed' ? ' '.repeat(8) : shownValue} ${seen.join(all.length > 20 ? '' : ' ')}`
   return isSelected ? `${paint('bold', '▸')} ${text}` : `  ${text}`
 }
-
-const reversed = ([sign, style]: readonly [string, Style]): [Style, string] => [style, sign]
 
 /** The selected member is always shown. */
 function firstShown(members: readonly ShownMember[], selected: string | undefined, room: number): number {

@@ -1,6 +1,6 @@
 /** The tour: a script of seven chapters that starts clusters, changes them, and prints what it measures. */
 import { MemberProcess } from './member-process.ts'
-import type { MemberOptions, MemberReport } from './messages.ts'
+import { type Command, type MemberOptions, type MemberReport, now } from './messages.ts'
 import type { Printer } from './output.ts'
 
 const TOKENS = 64
@@ -70,11 +70,7 @@ class TourCluster {
   }
 
   /** Lets one member do something, and measures when the ring of each other member first satisfies `isWanted`. */
-  async spread(
-    name: string,
-    command: Parameters<MemberProcess['ask']>[0],
-    isWanted: (report: MemberReport) => boolean,
-  ): Promise<Delays> {
+  async spread(name: string, command: Command, isWanted: (report: MemberReport) => boolean): Promise<Delays> {
     const others = this.members.filter((member) => member.name !== name)
     const arrivals = others.map((member) => member.next('ring', ({ report }) => isWanted(report), 30_000))
     const { at } = await this.member(name).ask(command)
@@ -272,7 +268,6 @@ export const agrees = (reports: readonly MemberReport[], expectation: Expectatio
 type Counter = keyof MemberReport['counters']
 type Delays = { readonly lastAfterMs: number; readonly eachAfterMs: readonly number[] }
 
-const now = (): number => performance.timeOrigin + performance.now()
 const delays = (since: number, notices: readonly { readonly at: number }[]): Delays => {
   const eachAfterMs = notices.map(({ at }) => Math.round(at - since)).sort((a, b) => a - b)
   return { lastAfterMs: eachAfterMs.at(-1)!, eachAfterMs }

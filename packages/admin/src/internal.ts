@@ -1,2 +1,2 @@
-/** For `@hearsay/daemon`. It may change in any release. */
+/** For the daemon and the demo. It may change in any release. */
 export { type HttpServer, serveHttp } from './http-server.ts'
