@@ -1,4 +1,5 @@
 /** A server of `node:http` for the handler alone, with limits on what clients can make it hold. */
+import { once } from 'node:events'
 import { createServer, type IncomingMessage, type RequestListener, type Server, STATUS_CODES } from 'node:http'
 import { type AddressInfo, isIPv6, type Socket } from 'node:net'
 import { nodeClock } from '@hearsay/runtime'
@@ -33,7 +34,10 @@ export async function serveHttp(host: string, port: number, admin: Pick<Admin, '
   const server = createServer({ ...timeouts, requireHostHeader: false }, oneByOne(requestListener(admin)))
   server.on('clientError', refuse)
   limitConnections(server)
-  const bound = await listen(server, host, port)
+  await once(server.listen(host === '' ? { port } : { host, port }), 'listening')
+  // A later error, such as a failed accept, must not end the process.
+  server.on('error', () => {})
+  const bound = server.address() as AddressInfo
   const address = isIPv6(bound.address) ? `[${bound.address}]` : bound.address
   let closing: Promise<void> | undefined
   return {
@@ -101,17 +105,6 @@ function refuse({ code = '', message }: NodeJS.ErrnoException, socket: Socket): 
   // The client may never close its side.
   const cancelGrace = nodeClock.arm(REFUSAL_GRACE_MS, () => socket.destroy())
   socket.once('close', cancelGrace)
-}
-
-function listen(server: Server, host: string, port: number): Promise<AddressInfo> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen(host === '' ? { port } : { host, port }, () => {
-      server.removeAllListeners('error')
-      server.on('error', () => {})
-      resolve(server.address() as AddressInfo)
-    })
-  })
 }
 
 function close(server: Server): Promise<void> {

@@ -9,19 +9,12 @@ import { deleteValue, getValue, keysJson, putValue, watchValue } from './api/kv.
 import { membersJson, readiness } from './api/members.ts'
 import { forget, lookup, ringJson, ringsJson } from './api/rings.ts'
 import { memberlistAction, memberlistJson, memberlistPage, memberlistView } from './dskit/memberlist.ts'
-import {
-  isPartitionRing,
-  partitionPage,
-  partitionPageAction,
-  partitionPageJson,
-  ringPage,
-  ringPageAction,
-  ringPageJson,
-} from './dskit/rings.ts'
+import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
 import {
   type AdminEnv,
   DEFAULT_MAX_BODY_BYTES,
+  type Handlers,
   keyOf,
   ProblemError,
   problemResponse,
@@ -49,17 +42,10 @@ interface Parts {
   readonly isClosed: () => boolean
 }
 
-type App = Hono<AdminEnv>
-
-/** The routes of the API, the probes and the pages. */
-export function router(parts: Parts): App {
-  const app: App = new Hono<AdminEnv>({ strict: true })
-  healthRoutes(app, parts)
-  membershipRoutes(app, parts)
-  storeRoutes(app, parts)
-  ringRoutes(app, parts)
-  nodeRoutes(app, parts)
-  pageRoutes(app, parts)
+/** The API, the probes and the pages, with the answers to unknown paths and to errors. */
+export function router(parts: Parts): Hono<AdminEnv> {
+  const app = new Hono<AdminEnv>({ strict: true })
+  for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, handlers)
   app.notFound(({ req }) => problemResponse(new ProblemError('not-found', `there is nothing at ${req.path}`)))
   app.onError((error, { req }) => {
     if (error instanceof ProblemError) return problemResponse(error)
@@ -74,142 +60,110 @@ export function router(parts: Parts): App {
   return app
 }
 
-function membershipRoutes(app: App, parts: Parts): void {
-  route(app, '/api/v1/members', { GET: () => Response.json(membersJson(started(parts).members())) })
-  route(app, '/api/v1/events', {
-    GET: ({ req }) => {
-      const node = started(parts)
-      return parts.streams.respond(req.raw, (signal) => parts.events.read(signal, node.bootId, lastEventId(req.raw)))
+function resources(parts: Parts): Readonly<Record<string, Handlers>> {
+  const { options, system, streams, registry } = parts
+  const { maxBodyBytes = DEFAULT_MAX_BODY_BYTES } = options
+  const started = (): AdminNode => {
+    const node = parts.node()
+    if (!node) throw new ProblemError('not-started', 'ask again in a moment')
+    return node
+  }
+  return {
+    '/live': { GET: () => new Response('ok\n') },
+    '/ready': {
+      GET: () => {
+        const state = readiness(parts.node(), options.readyRequiresJoin ?? false)
+        // Called even when the answer is known: it may measure for how long everything has been healthy.
+        const reason = options.whyNotReady?.()
+        const ready = state.ready && !parts.isClosed() && reason === undefined
+        return Response.json(
+          { ...state, ready, ...(reason === undefined ? {} : { reason }) },
+          { status: ready ? 200 : 503 },
+        )
+      },
     },
-  })
-  route(app, '/api/v1/overview', {
-    GET: ({ req }) => {
-      const overview = parts.overview(started(parts))
-      return accepts(req.raw, 'text/event-stream')
-        ? parts.streams.respond(req.raw, (signal) => overview.read(signal))
-        : Response.json(overview.latest())
+    '/metrics': {
+      GET: async () => new Response(await registry.metrics(), { headers: { 'content-type': registry.contentType } }),
     },
-  })
-}
 
-function nodeRoutes(app: App, parts: Parts): void {
-  route(app, '/api/v1/openapi.json', { GET: () => Response.json(openapi) })
-  route(app, '/api/v1/keys', {
-    GET: () => Response.json(encryptionKeysJson(started(parts))),
-    POST: async ({ req }) => {
-      const node = started(parts)
-      const action = await changeKeys(node, req.raw, maxBodyBytes(parts))
-      parts.options.logger.info?.('encryption key request', { action, keys: node.keyring.fingerprints() })
-      return Response.json(encryptionKeysJson(node))
+    '/api/v1/members': { GET: () => Response.json(membersJson(started().members())) },
+    '/api/v1/events': {
+      GET: ({ req }) => {
+        const node = started()
+        return streams.respond(req.raw, (signal) => parts.events.read(signal, node.bootId, lastEventId(req.raw)))
+      },
     },
-  })
-  route(app, '/api/v1/config', {
-    GET: () => {
-      const { config } = parts.options
-      if (!config) throw new ProblemError('config-unknown', 'createAdmin has no option config')
-      return Response.json(config())
+    '/api/v1/overview': {
+      GET: ({ req }) => {
+        const overview = parts.overview(started())
+        return accepts(req.raw, 'text/event-stream')
+          ? streams.respond(req.raw, (signal) => overview.read(signal))
+          : Response.json(overview.latest())
+      },
     },
-  })
-}
 
-function healthRoutes(app: App, parts: Parts): void {
-  route(app, '/live', { GET: () => new Response('ok\n') })
-  route(app, '/ready', {
-    GET: () => {
-      const state = readiness(parts.node(), parts.options.readyRequiresJoin ?? false)
-      // Called even when the answer is known: it may measure for how long everything has been healthy.
-      const reason = parts.options.whyNotReady?.()
-      const ready = state.ready && !parts.isClosed() && reason === undefined
-      return Response.json(
-        { ...state, ready, ...(reason === undefined ? {} : { reason }) },
-        { status: ready ? 200 : 503 },
-      )
+    '/api/v1/kv': { GET: () => Response.json(keysJson(started())) },
+    '/api/v1/kv/:key': {
+      GET: ({ req }) => getValue(started(), keyOf(req.url), req.raw),
+      PUT: async ({ req }) =>
+        putValue(started(), keyOf(req.url), req.raw, await readJson(req.raw, maxBodyBytes), system.wallNowMs()),
+      DELETE: ({ req }) => deleteValue(started(), keyOf(req.url), req.raw.headers.get('if-match')),
     },
-  })
-  route(app, '/metrics', {
-    GET: async () =>
-      new Response(await parts.registry.metrics(), { headers: { 'content-type': parts.registry.contentType } }),
-  })
-}
+    '/api/v1/kv/:key/watch': {
+      GET: ({ req }) => {
+        const node = started()
+        const key = keyOf(req.url)
+        return streams.respond(req.raw, (signal) => watchValue(node, key, lastEventId(req.raw), signal))
+      },
+    },
 
-function storeRoutes(app: App, parts: Parts): void {
-  route(app, '/api/v1/kv', { GET: () => Response.json(keysJson(started(parts))) })
-  route(app, '/api/v1/kv/:key', {
-    GET: ({ req }) => getValue(started(parts), keyOf(req.url), req.raw),
-    PUT: async ({ req }) => {
-      const node = started(parts)
-      const key = keyOf(req.url)
-      return putValue(node, {
-        key,
-        body: await readJson(req.raw, maxBodyBytes(parts)),
-        codec: req.query('codec'),
-        ifMatch: req.raw.headers.get('if-match'),
-        ifNoneMatch: req.raw.headers.get('if-none-match'),
-        nowMs: parts.system.wallNowMs(),
-      })
+    '/api/v1/rings': { GET: () => Response.json(ringsJson(started())) },
+    '/api/v1/rings/:key': { GET: ({ req }) => Response.json(ringJson(started(), keyOf(req.url))) },
+    '/api/v1/rings/:key/lookup': {
+      GET: ({ req }) => Response.json(lookup(started(), keyOf(req.url), new URL(req.url).searchParams)),
     },
-    DELETE: ({ req }) => deleteValue(started(parts), keyOf(req.url), req.raw.headers.get('if-match')),
-  })
-  route(app, '/api/v1/kv/:key/watch', {
-    GET: ({ req }) => {
-      const node = started(parts)
-      const key = keyOf(req.url)
-      return parts.streams.respond(req.raw, (signal) => watchValue(node, key, lastEventId(req.raw), signal))
+    '/api/v1/rings/:key/forget': {
+      POST: ({ req }) => forget(started(), keyOf(req.url), req.raw, maxBodyBytes),
     },
-  })
-}
 
-function ringRoutes(app: App, parts: Parts): void {
-  route(app, '/api/v1/rings', { GET: () => Response.json(ringsJson(started(parts))) })
-  route(app, '/api/v1/rings/:key', { GET: ({ req }) => Response.json(ringJson(started(parts), keyOf(req.url))) })
-  route(app, '/api/v1/rings/:key/lookup', {
-    GET: ({ req }) => Response.json(lookup(started(parts), keyOf(req.url), new URL(req.url).searchParams)),
-  })
-  route(app, '/api/v1/rings/:key/forget', {
-    POST: ({ req }) => forget(started(parts), keyOf(req.url), req.raw, maxBodyBytes(parts)),
-  })
-}
-
-function pageRoutes(app: App, parts: Parts): void {
-  route(app, '/', { GET: () => livePage(started(parts), parts.options.config !== undefined) })
-  route(app, '/rings/:key', {
-    GET: ({ req }) => {
-      const [node, key] = [started(parts), keyOf(req.url, 2)]
-      const [json, html] = isPartitionRing(node, key) ? [partitionPageJson, partitionPage] : [ringPageJson, ringPage]
-      return (wantsJson(req.raw) ? json : html)(node, key)
+    '/api/v1/openapi.json': { GET: () => Response.json(openapi) },
+    '/api/v1/keys': {
+      GET: () => Response.json(encryptionKeysJson(started())),
+      POST: async ({ req }) => {
+        const node = started()
+        const action = await changeKeys(node, req.raw, maxBodyBytes)
+        options.logger.info?.('encryption key request', { action, keys: node.keyring.fingerprints() })
+        return Response.json(encryptionKeysJson(node))
+      },
     },
-    POST: ({ req }) => {
-      const [node, key] = [started(parts), keyOf(req.url, 2)]
-      return (isPartitionRing(node, key) ? partitionPageAction : ringPageAction)(
-        node,
-        key,
-        req.raw,
-        maxBodyBytes(parts),
-      )
+    '/api/v1/config': {
+      GET: () => {
+        const { config } = options
+        if (!config) throw new ProblemError('config-unknown', 'createAdmin has no option config')
+        return Response.json(config())
+      },
     },
-  })
-  route(app, '/memberlist', {
-    GET: ({ req }) => {
-      const node = started(parts)
-      const view = memberlistView(node, new URL(req.url).searchParams)
-      if (view) return view
-      return wantsJson(req.raw)
-        ? Response.json(memberlistJson(node, parts.system.wallNowMs()))
-        : memberlistPage(node, parts.system.wallNowMs())
+
+    '/': { GET: () => livePage(started(), options.config !== undefined) },
+    '/rings/:key': {
+      GET: ({ req }) => ringStatus(started(), keyOf(req.url, 2), wantsJson(req.raw)),
+      POST: ({ req }) => ringAction(started(), keyOf(req.url, 2), req.raw, maxBodyBytes),
     },
-    POST: ({ req }) => memberlistAction(started(parts), new URL(req.url).searchParams),
-  })
-  route(app, '/assets/page.js', { GET: () => asset(pageScript, 'text/javascript; charset=utf-8') })
-  route(app, '/assets/page.css', { GET: () => asset(pageStyle, 'text/css; charset=utf-8') })
-  route(app, '/assets/icon.svg', { GET: () => asset(pageIcon, 'image/svg+xml') })
-}
-
-const maxBodyBytes = ({ options }: Parts): number => options.maxBodyBytes ?? DEFAULT_MAX_BODY_BYTES
-
-function started(parts: Parts): AdminNode {
-  const node = parts.node()
-  if (!node) throw new ProblemError('not-started', 'ask again in a moment')
-  return node
+    '/memberlist': {
+      GET: ({ req }) => {
+        const node = started()
+        const view = memberlistView(node, new URL(req.url).searchParams)
+        if (view) return view
+        return wantsJson(req.raw)
+          ? Response.json(memberlistJson(node, system.wallNowMs()))
+          : memberlistPage(node, system.wallNowMs())
+      },
+      POST: ({ req }) => memberlistAction(started(), new URL(req.url).searchParams),
+    },
+    '/assets/page.js': { GET: () => asset(pageScript, 'text/javascript; charset=utf-8') },
+    '/assets/page.css': { GET: () => asset(pageStyle, 'text/css; charset=utf-8') },
+    '/assets/icon.svg': { GET: () => asset(pageIcon, 'image/svg+xml') },
+  }
 }
 
 const accepts = (request: Request, type: string): boolean => (request.headers.get('accept') ?? '').includes(type)

@@ -1,7 +1,7 @@
 /** `/api/v1/keys`: the encryption keys by their fingerprints. No answer contains a key, or a part of one. */
 
 import type { AdminNode } from '../admin-node.ts'
-import { ProblemError, readJson } from '../http/requests.ts'
+import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 export interface KeysJson {
   /** The primary, which encrypts, first; then the others, in the order in which they are tried. */
@@ -37,7 +37,8 @@ export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes
   const { action, text } = asked(body)
   const key = keyOf(node, action, text)
   if (key) change(node, action, key)
-  else if (action === 'use') throw unknownKey('no key of this node has that fingerprint')
+  else if (action === 'use')
+    throw new ProblemError('encryption-key-unknown', 'no key of this node has that fingerprint')
   return action
 }
 
@@ -73,15 +74,13 @@ function change({ keyring }: AdminNode, action: KeyAction, key: Uint8Array): voi
   try {
     keyring[action](key)
   } catch (error) {
-    const { code, message } = error as { readonly code?: unknown; readonly message: string }
-    if (code === 'UNKNOWN_KEY') throw unknownKey(message)
-    if (code === 'PRIMARY_KEY') throw new ProblemError('encryption-key-primary', message)
-    if (code === 'TOO_MANY_KEYS') throw new ProblemError('keyring-full', message)
-    throw error
+    throw asProblem(error, {
+      UNKNOWN_KEY: 'encryption-key-unknown',
+      PRIMARY_KEY: 'encryption-key-primary',
+      TOO_MANY_KEYS: 'keyring-full',
+    })
   }
 }
-
-const unknownKey = (detail: string) => new ProblemError('encryption-key-unknown', detail)
 
 const invalidKey = (action: KeyAction, detail: string) =>
   new ProblemError('encryption-key-invalid', detail, { path: `$.${action}` })

@@ -4,7 +4,7 @@ import type { AnyValueType, ForeignPair, KvChange, KvEntry, KvEntryInfo } from '
 import { MAX_CLOCK_DIFFERENCE_MS } from '@hearsay/runtime'
 import type { AdminNode } from '../admin-node.ts'
 import type { ServerEvent } from '../http/event-stream.ts'
-import { etagOf, knowsEtag, namesEtag, ProblemError, type ProblemKind } from '../http/requests.ts'
+import { asProblem, etagOf, knowsEtag, namesEtag, ProblemError, type ProblemKind } from '../http/requests.ts'
 
 /** The result of a write. */
 export interface WriteJson {
@@ -24,31 +24,26 @@ export function getValue(node: AdminNode, key: string, request: Request): Respon
   const headers = { etag, 'hearsay-codec': entry.codecId }
   const known = request.headers.get('if-none-match')
   if (known !== null && knowsEtag(known, etag)) return new Response(null, { status: 304, headers })
-  const value = node.kv.get(key)
-  return json(entry.type.toJson(value), headers)
-}
-
-export interface WriteRequest {
-  readonly key: string
-  /** The body, parsed. */
-  readonly body: unknown
-  /** From `?codec=`; may be left out for a key that exists. */
-  readonly codec: string | undefined
-  /** Replace this version instead of merging. */
-  readonly ifMatch: string | null
-  /** `*`: only if there is no such key. */
-  readonly ifNoneMatch: string | null
-  /** Wall clock, in milliseconds. */
-  readonly nowMs: number
+  return Response.json(entry.type.toJson(node.kv.get(key)), { headers })
 }
 
 /**
  * Merges a value in; with If-Match replaces it, by compare-and-set. The answer has an ETag only when the key now holds exactly what was sent
  * (RFC 9110, 9.3.4): whoever sent the tag of a merged value back with their own part would remove the parts of others.
+ *
+ * @param body The body of `request`, parsed.
+ * @param nowMs The wall clock.
  */
-export async function putValue(node: AdminNode, write: WriteRequest): Promise<Response> {
+export async function putValue(
+  node: AdminNode,
+  key: string,
+  request: Request,
+  body: unknown,
+  nowMs: number,
+): Promise<Response> {
   const { kv } = node
-  const { key, ifMatch, ifNoneMatch } = write
+  const ifMatch = request.headers.get('if-match')
+  const ifNoneMatch = request.headers.get('if-none-match')
   const stored = kv.entry(key)
   const isGone = stored?.deleted && stored.type.writtenAfter !== undefined
   if (stored?.deleted && !isGone)
@@ -57,13 +52,13 @@ export async function putValue(node: AdminNode, write: WriteRequest): Promise<Re
       `${JSON.stringify(key)} was deleted a moment ago, and a new value would be deleted with it; write again when the key is no longer listed`,
     )
   const entry = isGone ? undefined : stored
-  const type = typeFor(node, entry, { ...write, codec: write.codec ?? stored?.codecId })
+  const type = typeFor(node, key, entry, new URL(request.url).searchParams.get('codec') ?? stored?.codecId)
   const version = entry?.version ?? 0
   const etag = version > 0 ? etagOf(node.bootId, version) : undefined
   if (ifNoneMatch !== null && knowsEtag(ifNoneMatch, etag)) throw lost(node, key)
   if (ifMatch !== null && !namesEtag(ifMatch, etag)) throw lost(node, key)
-  const state = stateOf(type, write.body)
-  if (ringCodecs.has(type.codecId)) demandPastTimes(write.body, write.nowMs)
+  const state = stateOf(type, body)
+  if (ringCodecs.has(type.codecId)) demandPastTimes(body, nowMs)
   const result =
     ifMatch === null
       ? await kv.mergeIn(key, type, state).catch(translate(node, key))
@@ -75,12 +70,9 @@ export async function putValue(node: AdminNode, write: WriteRequest): Promise<Re
     changed: result.changed,
     ...(node.sends?.(type.codecId) === false ? { staysHere: true } : {}),
   }
-  const isAsSent = holds(node, key, result.version, write.body)
-  return json(
-    answer,
-    isAsSent ? { etag: etagOf(node.bootId, result.version) } : {},
-    entry === undefined && result.changed ? 201 : 200,
-  )
+  const isAsSent = holds(node, key, result.version, body)
+  const headers = isAsSent ? { etag: etagOf(node.bootId, result.version) } : {}
+  return Response.json(answer, { status: entry === undefined && result.changed ? 201 : 200, headers })
 }
 
 /** Whether this version is still there, and is shown as this body. */
@@ -96,7 +88,7 @@ export async function deleteValue(node: AdminNode, key: string, ifMatch: string 
   if (ifMatch !== null && !namesEtag(ifMatch, etagOf(node.bootId, entry.version))) throw lost(node, key)
   const { version, changed } = await node.kv.delete(key).catch(translate(node, key))
   const answer: WriteJson = { key, codec: entry.codecId, version, changed }
-  return json(answer, { etag: etagOf(node.bootId, version) })
+  return Response.json(answer, { headers: { etag: etagOf(node.bootId, version) } })
 }
 
 /**
@@ -171,8 +163,7 @@ function existing(node: AdminNode, key: string): KvEntry {
   throw new ProblemError('key-unknown', `there is no key ${JSON.stringify(key)}`)
 }
 
-function typeFor({ kv }: AdminNode, entry: KvEntry | undefined, { key, codec }: WriteRequest): AnyValueType {
-  const codecId = codec ?? entry?.codecId
+function typeFor({ kv }: AdminNode, key: string, entry: KvEntry | undefined, codecId?: string): AnyValueType {
   if (codecId === undefined)
     throw new ProblemError(
       'codec-required',
@@ -246,12 +237,8 @@ const translate =
     const code = codeOf(error)
     if (code === 'PRECONDITION_FAILED' || code === 'CAS_EXHAUSTED') throw lost(node, key)
     if (code === 'STOPPED') throw new ProblemError('not-started', 'the node was closed')
-    const kind = problemOf[String(code)]
-    throw kind === undefined ? error : new ProblemError(kind, (error as Error).message)
+    throw asProblem(error, problemOf)
   }
-
-const json = (value: unknown, headers: Readonly<Record<string, string>>, status = 200): Response =>
-  new Response(JSON.stringify(value), { status, headers: { 'content-type': 'application/json', ...headers } })
 
 /** A key as the list shows it. */
 export interface KeyJson {

@@ -1,7 +1,7 @@
 /** `/api/v1/rings`: hash rings, the instances that hold a key, and removing an instance. */
 import type { InstanceView, OperationName, OwnershipShare, ReplicaOptions, ReplicationSet } from '@hearsay/ring'
 import type { AdminNode, AdminRing, AdminRingView } from '../admin-node.ts'
-import { ProblemError, type ProblemKind, readJson } from '../http/requests.ts'
+import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** A ring as the list shows it. */
 export interface RingSummaryJson {
@@ -15,11 +15,7 @@ export interface RingSummaryJson {
 }
 
 /** An instance of a ring. */
-export interface InstanceJson {
-  readonly id: string
-  readonly addr: string
-  readonly zone: string
-  readonly state: string
+export interface InstanceJson extends ReplicaJson {
   /** Its last heartbeat is recent enough, and its process not known to be dead. */
   readonly healthy: boolean
   /** Unix seconds of the last heartbeat. */
@@ -214,12 +210,6 @@ function inRingOrder(instances: readonly InstanceView[], token: number): readonl
     .map(({ instance }) => instance)
 }
 
-/** Errors of a ring that are problems of the request. */
-const refusals: Readonly<Record<string, ProblemKind>> = {
-  INSTANCE_UNKNOWN: 'instance-unknown',
-  INSTANCE_HEALTHY: 'instance-healthy',
-}
-
 /** `POST /api/v1/rings/{key}/forget` `{"instance"}`: 204, or a {@link ProblemError}: 404 for an unknown instance, 409 for a healthy one. */
 export async function forget(node: AdminNode, key: string, request: Request, maxBytes: number): Promise<Response> {
   const body = await readJson(request, maxBytes)
@@ -241,8 +231,6 @@ export async function forgetInstance(
   try {
     await node.ring(key).forget(instance, { evenIfHealthy })
   } catch (error) {
-    const { code, message } = error as Error & { readonly code?: string }
-    const kind = refusals[code ?? '']
-    throw kind === undefined ? error : new ProblemError(kind, message, { instance })
+    throw asProblem(error, { INSTANCE_UNKNOWN: 'instance-unknown', INSTANCE_HEALTHY: 'instance-healthy' }, { instance })
   }
 }

@@ -5,30 +5,25 @@ import { forgetInstance, viewOf } from '../api/rings.ts'
 import { ProblemError, readText } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
-/** An instance as dskit's page shows it. */
-interface ShardJson {
-  readonly id: string
-  /** Its state, or `UNHEALTHY` when its heartbeat is too old. */
-  readonly state: string
-  readonly address: string
-  readonly timestamp: string
-  readonly registered_timestamp: string
-  readonly read_only: boolean
-  readonly read_only_updated_timestamp: string
-  readonly zone: string
-  readonly tokens: readonly number[] | null
-  readonly versions?: Readonly<Record<string, number>>
-}
-
-/** The ring in dskit's JSON. Throws a {@link ProblemError} for a key that is not a ring. */
-export function ringPageJson(node: AdminNode, key: string): Response {
+/** `GET`: a ring of either kind as JSON or as a page. Throws a {@link ProblemError} for a key that is not a ring. */
+export function ringStatus(node: AdminNode, key: string, asJson: boolean): Response {
+  if (isPartitionRing(node, key))
+    return asJson ? Response.json({ partitions: partitionsOf(node, key) }) : partitionPage(node, key)
+  if (!asJson) return ringPage(node, key)
   const { instances, wallNow } = viewOf(node, key)
   const shards = instances.length === 0 ? null : instances.map(shardJson)
   return Response.json({ shards, now: new Date(wallNow).toISOString() })
 }
 
+/** `POST` of the forms of either page. Throws a {@link ProblemError} when the ring refuses. */
+export async function ringAction(node: AdminNode, key: string, request: Request, maxBytes: number): Promise<Response> {
+  const act = isPartitionRing(node, key) ? changePartition : forget
+  await act(node, key, new URLSearchParams(await readText(request, maxBytes)))
+  return new Response(null, { status: 302, headers: { location: '#' } })
+}
+
 /** The ring as a page, with a button for each instance that forgets it. */
-export function ringPage(node: AdminNode, key: string): Response {
+function ringPage(node: AdminNode, key: string): Response {
   const view = viewOf(node, key)
   const shares = view.ownership()
   return page({
@@ -59,17 +54,11 @@ ${table(
   })
 }
 
-/** `POST` of the page's form: removes an instance, healthy or not. A healthy one returns with its next heartbeat. */
-export async function ringPageAction(
-  node: AdminNode,
-  key: string,
-  request: Request,
-  maxBytes: number,
-): Promise<Response> {
-  const id = new URLSearchParams(await readText(request, maxBytes)).get('forget')
+/** Removes an instance, healthy or not. A healthy one returns with its next heartbeat. */
+async function forget(node: AdminNode, key: string, form: URLSearchParams): Promise<void> {
+  const id = form.get('forget')
   if (!id) throw new ProblemError('request-invalid', 'POST needs the form value forget=ID')
   await forgetInstance(node, key, id, true)
-  return new Response(null, { status: 302, headers: { location: '#' } })
 }
 
 const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
@@ -90,7 +79,8 @@ const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
   ]
 }
 
-function shardJson(instance: InstanceView): ShardJson {
+/** An instance as dskit's page shows it. */
+function shardJson(instance: InstanceView) {
   const { id, state, address, heartbeatAtMs, registeredAtMs, isReadOnly, readOnlyUpdatedAtMs, zone, tokens } = instance
   const versions = Object.fromEntries(Array.from(instance.versions, ([name, number]) => [String(name), Number(number)]))
   return {
@@ -131,16 +121,10 @@ interface PartitionJson {
   readonly tokens: readonly number[] | null
 }
 
-/** Whether a key holds a partition ring. */
-export const isPartitionRing = (node: AdminNode, key: string): boolean =>
-  node.kv.entry(key)?.codecId === 'partitionRingDesc'
-
-/** The ring in dskit's JSON. */
-export const partitionPageJson = (node: AdminNode, key: string): Response =>
-  Response.json({ partitions: partitionsOf(node, key) })
+const isPartitionRing = (node: AdminNode, key: string): boolean => node.kv.entry(key)?.codecId === 'partitionRingDesc'
 
 /** The ring as a page. */
-export function partitionPage(node: AdminNode, key: string): Response {
+function partitionPage(node: AdminNode, key: string): Response {
   return page({
     title: `partition ring ${key}: ${node.name}`,
     root: '../',
@@ -164,14 +148,7 @@ ${table(
   })
 }
 
-/** `POST` of the page's forms. Throws a {@link ProblemError} when the ring refuses. */
-export async function partitionPageAction(
-  node: AdminNode,
-  key: string,
-  request: Request,
-  maxBytes: number,
-): Promise<Response> {
-  const form = new URLSearchParams(await readText(request, maxBytes))
+async function changePartition(node: AdminNode, key: string, form: URLSearchParams): Promise<void> {
   const { editor } = node.partitionRing(key)
   const id = Number(/^-?\d+$/.test(form.get('partition_id') ?? '') ? form.get('partition_id') : Number.NaN)
   if (Number.isNaN(id)) throw new ProblemError('request-invalid', 'partition_id must be a whole number')
@@ -198,7 +175,6 @@ export async function partitionPageAction(
     if (typeof code === 'string' && code.startsWith('PARTITION_')) throw new ProblemError('partition-refused', message)
     throw error
   }
-  return new Response(null, { status: 302, headers: { location: '#' } })
 }
 
 function wantedState(form: URLSearchParams): 'Pending' | 'Active' | 'Inactive' {
@@ -247,5 +223,5 @@ export const UNKNOWN_TIME = '0001-01-01T00:00:00Z'
 const LAST_MS = 8.64e15
 
 /** Unix milliseconds in UTC, without a fraction where there is none. */
-export const rfc3339 = (ms: number): string =>
+const rfc3339 = (ms: number): string =>
   new Date(Math.min(Math.max(ms, -LAST_MS), LAST_MS)).toISOString().replace('.000Z', 'Z')

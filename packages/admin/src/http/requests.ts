@@ -12,12 +12,11 @@ export interface AdminEnv {
 
 type Handler = (context: Context<AdminEnv>) => Response | Promise<Response>
 
+/** The methods of a resource. */
+export type Handlers = Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', Handler>>>
+
 /** Adds a resource. All methods but GET need permission to write. Other methods are answered with 405; HEAD is answered like GET. */
-export function route(
-  app: Hono<AdminEnv>,
-  path: string,
-  handlers: Readonly<Partial<Record<'GET' | 'PUT' | 'POST' | 'DELETE', Handler>>>,
-): void {
+export function route(app: Hono<AdminEnv>, path: string, handlers: Handlers): void {
   for (const [method, handler] of Object.entries(handlers))
     app.on(method, path, (context) => {
       if (method !== 'GET') context.env.mayWrite()
@@ -168,20 +167,24 @@ export class ProblemError extends Error {
   }
 }
 
+/** The problem that `kindOf` has for the `code` of an error, with its message. Other errors are returned as they are. */
+export function asProblem(
+  error: unknown,
+  kindOf: Readonly<Record<string, ProblemKind>>,
+  details?: ProblemDetails,
+): unknown {
+  const { code = '', message } = error as Error & { readonly code?: string }
+  const kind = kindOf[code]
+  return kind === undefined ? error : new ProblemError(kind, message, details)
+}
+
 export const problemStatus = (kind: ProblemKind): number => kinds[kind].status
 
 /** A problem as a response. */
 export function problemResponse(problem: ProblemError): Response {
   const { status, title } = kinds[problem.kind]
-  const body = {
-    type: `urn:hearsay:problem:${problem.kind}`,
-    title,
-    status,
-    detail: problem.message,
-    ...problem.details,
-  }
-  return new Response(JSON.stringify(body), {
-    status,
-    headers: { ...problem.headers, 'content-type': 'application/problem+json' },
-  })
+  return Response.json(
+    { type: `urn:hearsay:problem:${problem.kind}`, title, status, detail: problem.message, ...problem.details },
+    { status, headers: { ...problem.headers, 'content-type': 'application/problem+json' } },
+  )
 }

@@ -1,5 +1,5 @@
 /** `GET /metrics`: the counters of a node as Prometheus metrics, under dskit's names and a few of our own. */
-import type { AdminNode } from '../admin-node.ts'
+import type { AdminNode, TransportCounters } from '../admin-node.ts'
 import { connectionMetrics } from './connections.ts'
 import {
   byLabel,
@@ -318,13 +318,11 @@ const storeMetrics: readonly Definition[] = [
   ),
 ]
 
-type Transport = AdminNode extends { metrics(): { readonly transport: infer T } } ? T : never
-
-const drops = ({ drops }: Transport, ...reasons: string[]): number =>
+const drops = ({ drops }: TransportCounters, ...reasons: string[]): number =>
   reasons.reduce((sum, reason) => sum + (drops[reason] ?? 0), 0)
 
 /** A counter of dskit's transport. Other transports show their nearest counter, if there is one. */
-const transportCounter = (name: string, help: string, nearest?: (transport: Transport) => number): Definition =>
+const transportCounter = (name: string, help: string, nearest?: (transport: TransportCounters) => number): Definition =>
   counter(`memberlist_tcp_transport_${name}`, help, ({ transport }) => transport.detail?.[name] ?? nearest?.(transport))
 
 const transportMetrics: readonly Definition[] = [

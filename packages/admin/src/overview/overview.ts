@@ -131,7 +131,8 @@ export class Overview {
       for (;;) {
         // Without a pause between the two, no update is missed.
         const updates = this.#updates.read(signal)
-        yield this.#everything()
+        this.#whole ??= { event: 'overview', data: this.#now }
+        yield this.#whole
         for (;;) {
           const { done, value } = await updates.next()
           if (done) return
@@ -149,11 +150,6 @@ export class Overview {
     this.#stopTicking()
     this.#watching.abort()
     this.#onEnd()
-  }
-
-  #everything(): ServerEvent {
-    this.#whole ??= { event: 'overview', data: this.#now }
-    return this.#whole
   }
 
   #tick(): void {
@@ -220,8 +216,10 @@ export class Overview {
   }
 }
 
-/** Counters since the start: bytes of all connections where the transport counts them, else of packets. */
-/** What goes over connections that stay open is no message of memberlist, and counts, too. */
+/**
+ * Counters since the start: bytes of all connections where the transport counts them, else of packets.
+ * Traffic on the connections that stay open is not memberlist's, and counts, too.
+ */
 const totals = ({ membership, transport, messaging, kv }: AdminNodeMetrics, at: number): TrafficJson => ({
   at,
   messagesIn:

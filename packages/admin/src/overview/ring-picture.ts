@@ -1,5 +1,6 @@
 /** Hash rings for the live page, as they can be drawn. */
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
+import type { InstanceJson } from '../api/rings.ts'
 
 /** The picture divides the key space into this many pieces: half a degree each. */
 export const PIECES = 720
@@ -7,12 +8,7 @@ export const PIECES = 720
 const MAX_SHOWN_RINGS = 16
 
 /** An instance of the picture. */
-export interface RingShareJson {
-  readonly id: string
-  readonly zone: string
-  readonly state: string
-  /** Its last heartbeat is recent enough, and its process not known to be dead. */
-  readonly healthy: boolean
+export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state' | 'healthy'> {
   readonly tokens: number
   /** Share of the ring, or of that of its zone alone if there are zones; 0 to 1. */
   readonly ownership: number
