@@ -1,10 +1,12 @@
 /** Commands that ask a daemon: `members`, `events`, `kv`, `ring`, `lookup` and `keys`. Each returns its output. */
 
 import {
+  type InstanceJson,
   type KeyJson,
   type KeysJson,
   type LookupJson,
   type MemberJson,
+  type ReplicaJson,
   type RingJson,
   type RingSummaryJson,
   reasons,
@@ -17,6 +19,7 @@ import type { Client } from './client.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import {
   type Colour,
+  type Column,
   colourOfState,
   formatTable,
   jsonLine,
@@ -31,28 +34,18 @@ export async function members(client: Client, view: View): Promise<string> {
   return view.json ? jsonLine(answer) : membersTable(answer.members, view.colour)
 }
 
-export const membersTable = (list: readonly MemberJson[], colour: boolean): string =>
-  formatTable(
-    [
-      { title: 'NAME' },
-      { title: 'ADDRESS' },
-      { title: 'STATE', colourOf: colourOfState },
-      { title: 'INCARNATION', right: true },
-      { title: 'PROTOCOL', right: true },
-      { title: 'RTT', right: true },
-      { title: 'META' },
-    ],
-    list.map((member) => [
-      member.name,
-      `${member.addr.includes(':') ? `[${member.addr}]` : member.addr}:${member.port}`,
-      member.state,
-      member.incarnation,
-      member.protocol,
-      member.rttMs === null ? '-' : `${member.rttMs.toFixed(1)}ms`,
-      metaText(member.meta),
-    ]),
-    colour,
-  )
+export function membersTable(list: readonly MemberJson[], colour: boolean): string {
+  const columns: readonly Column<MemberJson>[] = [
+    { title: 'NAME', cell: ({ name }) => name },
+    { title: 'ADDRESS', cell: ({ addr, port }) => `${addr.includes(':') ? `[${addr}]` : addr}:${port}` },
+    { title: 'STATE', cell: ({ state }) => state, colourOf: colourOfState },
+    { title: 'INCARNATION', cell: ({ incarnation }) => incarnation, right: true },
+    { title: 'PROTOCOL', cell: ({ protocol }) => protocol, right: true },
+    { title: 'RTT', cell: ({ rttMs }) => (rttMs === null ? '-' : `${rttMs.toFixed(1)}ms`), right: true },
+    { title: 'META', cell: ({ meta }) => metaText(meta) },
+  ]
+  return formatTable(list, columns, colour)
+}
 
 /** The first byte of the metadata of Serf's agents, which contains their tags. */
 const SERF_TAGS = 0xff
@@ -115,19 +108,17 @@ function writeEvent(event: TimelineJson, { member: wanted, view, write }: EventQ
   write(`${parts.filter((part) => part !== '').join('  ')}\n`)
 }
 
+export const keyColumns: readonly Column<KeyJson>[] = [
+  { title: 'KEY', cell: ({ key }) => key },
+  { title: 'CODEC', cell: ({ codec }) => codec },
+  { title: 'VERSION', cell: ({ version }) => version, right: true },
+  { title: 'SIZE', cell: ({ size }) => size, right: true },
+  { title: 'DELETED', cell: ({ deleted }) => (deleted ? 'yes' : 'no') },
+]
+
 export async function kvList(client: Client, view: View): Promise<string> {
   const answer = await client.json<{ keys: readonly KeyJson[] }>('/api/v1/kv')
-  if (view.json) return jsonLine(answer)
-  return formatTable(
-    [
-      { title: 'KEY' },
-      { title: 'CODEC' },
-      { title: 'VERSION', right: true },
-      { title: 'SIZE', right: true },
-      { title: 'DELETED' },
-    ],
-    answer.keys.map(({ key, codec, version, size, deleted }) => [key, codec, version, size, deleted ? 'yes' : 'no']),
-  )
+  return view.json ? jsonLine(answer) : formatTable(answer.keys, keyColumns)
 }
 
 /** One value as JSON: indented, or on one line for programs. */
@@ -197,15 +188,12 @@ const quoted = (tag: string) => (tag === '*' || /^(W\/)?".*"$/.test(tag) ? tag :
 export async function ringList(client: Client, view: View): Promise<string> {
   const answer = await client.json<{ rings: readonly RingSummaryJson[] }>('/api/v1/rings')
   if (view.json) return jsonLine(answer)
-  return formatTable(
-    [{ title: 'RING' }, { title: 'INSTANCES', right: true }, { title: 'TOKENS', right: true }, { title: 'ZONES' }],
-    answer.rings.map(({ key, instances, tokens, zones }) => [
-      key,
-      instances,
-      tokens,
-      zones.filter((zone) => zone !== '').join(' ') || '-',
-    ]),
-  )
+  return formatTable(answer.rings, [
+    { title: 'RING', cell: ({ key }) => key },
+    { title: 'INSTANCES', cell: ({ instances }) => instances, right: true },
+    { title: 'TOKENS', cell: ({ tokens }) => tokens, right: true },
+    { title: 'ZONES', cell: ({ zones }) => zones.filter((zone) => zone !== '').join(' ') || '-' },
+  ])
 }
 
 export async function ringShow(client: Client, key: string, view: View): Promise<string> {
@@ -213,34 +201,29 @@ export async function ringShow(client: Client, key: string, view: View): Promise
   return view.json ? jsonLine(answer) : ringTable(answer, view.colour)
 }
 
+const replicaColumns: readonly Column<ReplicaJson>[] = [
+  { title: 'INSTANCE', cell: ({ id }) => id },
+  { title: 'ADDRESS', cell: ({ addr }) => addr },
+  { title: 'ZONE', cell: ({ zone }) => zone || '-' },
+  { title: 'STATE', cell: ({ state }) => state, colourOf: colourOfState },
+]
+
 /** The instances of a ring. */
 export function ringTable(ring: RingJson, colour: boolean): string {
   // Tokens of several zones may lie side by side, so that one zone has nearly all of the whole ring.
   const hasZones = ring.instances.some(({ zone }) => zone !== '')
-  return formatTable(
-    [
-      { title: 'INSTANCE' },
-      { title: 'ADDRESS' },
-      { title: 'ZONE' },
-      { title: 'STATE', colourOf: colourOfState },
-      { title: 'HEALTHY', colourOf: (cell) => (cell === 'no' ? 'red' : undefined) },
-      { title: 'HEARTBEAT' },
-      { title: 'TOKENS', right: true },
-      { title: hasZones ? 'OF ITS ZONE' : 'OWNERSHIP', right: true },
-    ],
-    ring.instances.map((instance) => [
-      instance.id,
-      instance.addr,
-      instance.zone || '-',
-      instance.state,
-      instance.healthy ? 'yes' : 'no',
-      heartbeat(instance.timestamp),
-      instance.tokens.length,
-      `${((hasZones ? instance.zoneOwnership : instance.ownership) * 100).toPrecision(3)}%`,
-    ]),
-    colour,
-  )
+  const [title, share] = hasZones ? (['OF ITS ZONE', 'zoneOwnership'] as const) : (['OWNERSHIP', 'ownership'] as const)
+  const columns: readonly Column<InstanceJson>[] = [
+    ...replicaColumns,
+    { title: 'HEALTHY', cell: ({ healthy }) => (healthy ? 'yes' : 'no'), colourOf: redIfNo },
+    { title: 'HEARTBEAT', cell: ({ timestamp }) => heartbeat(timestamp) },
+    { title: 'TOKENS', cell: ({ tokens }) => tokens.length, right: true },
+    { title, cell: (instance) => `${(instance[share] * 100).toPrecision(3)}%`, right: true },
+  ]
+  return formatTable(ring.instances, columns, colour)
 }
+
+const redIfNo = (cell: string): Colour | undefined => (cell === 'no' ? 'red' : undefined)
 
 const heartbeat = (seconds: number): string =>
   seconds > 0 && seconds < 8.64e12 ? new Date(seconds * 1000).toISOString().replace('.000Z', 'Z') : '-'
@@ -265,11 +248,7 @@ export async function lookup(
     if (value !== undefined) query.set(name, value)
   const answer = await client.json<LookupJson>(`/api/v1/rings/${encodeURIComponent(ring)}/lookup?${query}`)
   if (view.json) return jsonLine(answer)
-  const table = formatTable(
-    [{ title: 'INSTANCE' }, { title: 'ADDRESS' }, { title: 'ZONE' }, { title: 'STATE', colourOf: colourOfState }],
-    answer.replicas.map(({ id, addr, zone, state }) => [id, addr, zone || '-', state]),
-    view.colour,
-  )
+  const table = formatTable(answer.replicas, replicaColumns, view.colour)
   const errors = answer.maxErrors === 0 ? 'all of them are needed' : `${answer.maxErrors} of them may fail`
   return `${table}${errors}; ${printable(answer.why)}\n`
 }
@@ -314,10 +293,10 @@ export async function keys(
 function keysText(answer: KeysJson, view: View): string {
   if (view.json) return jsonLine(answer)
   if (answer.keys.length === 0) return 'no keys: nothing is encrypted\n'
-  const table = formatTable(
-    [{ title: 'FINGERPRINT' }, { title: 'PRIMARY' }],
-    answer.keys.map(({ fingerprint, primary }) => [fingerprint, primary ? 'yes' : 'no']),
-  )
+  const table = formatTable(answer.keys, [
+    { title: 'FINGERPRINT', cell: ({ fingerprint }) => fingerprint },
+    { title: 'PRIMARY', cell: ({ primary }) => (primary ? 'yes' : 'no') },
+  ])
   const incoming = 'messages that are not encrypted are accepted, too (-memberlist.gossip-verify-incoming=false)\n'
   const outgoing = 'sent messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n'
   return table + (answer.verifyIncoming ? '' : incoming) + (answer.verifyOutgoing ? '' : outgoing)

@@ -7,13 +7,6 @@ const MAX_EVENT_BYTES = 8 * 1024 * 1024
 /** How long an answer may take. Streams have no limit. */
 const ANSWER_TIMEOUT_MS = 10_000
 
-export interface ClientOptions {
-  /** `http://127.0.0.1:8080`. */
-  readonly baseUrl: string
-  /** Bearer token for what changes state. */
-  readonly token?: string | undefined
-}
-
 interface RequestOptions {
   readonly method?: 'GET' | 'PUT' | 'POST' | 'DELETE'
   readonly body?: string
@@ -26,30 +19,26 @@ export class Client {
   readonly #base: string
   readonly #token: string | undefined
 
-  constructor(options: ClientOptions) {
-    this.#base = baseUrl(options.baseUrl)
-    this.#token = options.token
+  /** `url`: such as `http://127.0.0.1:8080`. `token`: the bearer token for what changes state. */
+  constructor(url: string, token: string | undefined) {
+    this.#base = baseUrl(url)
+    this.#token = token
   }
 
   /** A successful answer. */
   async request(path: string, options: RequestOptions = {}): Promise<Response> {
-    const signal = options.signal ?? AbortSignal.timeout(ANSWER_TIMEOUT_MS)
-    let response: Response
-    try {
-      response = await fetch(this.#base + path, {
-        method: options.method ?? 'GET',
-        headers: {
-          accept: 'application/json',
-          ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
-          ...options.headers,
-        },
-        ...(options.body === undefined ? {} : { body: options.body }),
-        redirect: 'error',
-        signal,
-      })
-    } catch (error) {
+    const response = await fetch(this.#base + path, {
+      ...options,
+      headers: {
+        accept: 'application/json',
+        ...(this.#token === undefined ? {} : { authorization: `Bearer ${this.#token}` }),
+        ...options.headers,
+      },
+      redirect: 'error',
+      signal: options.signal ?? AbortSignal.timeout(ANSWER_TIMEOUT_MS),
+    }).catch((error: unknown) => {
       throw this.#unreachable(error)
-    }
+    })
     if (!response.ok) throw await this.#refused(response)
     return response
   }

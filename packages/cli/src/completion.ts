@@ -13,8 +13,6 @@ interface Candidate {
   readonly help?: string
 }
 
-export const completionScript = (shell: Shell): string => shellScripts[shell]
-
 /**
  * The words that may follow a command line, one a line, each with its help after a tab. Without any, the shell completes names of files. Keys, members
  * and rings come from the daemon that the line names, if it answers. Never fails.
@@ -134,7 +132,7 @@ function flagCandidates(table: FlagTable, before: readonly string[], current: st
 }
 
 /** The scripts, which call `hearsay complete`. */
-const shellScripts = {
+export const shellScripts = {
   bash: `# Completes hearsay and hearsayd in bash.
 _hearsay() {
   local candidate

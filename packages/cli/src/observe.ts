@@ -11,31 +11,23 @@ import {
   observe,
   partitionRingDesc,
 } from '@hearsay/node'
-import { membersTable, ringTable } from './api-commands.ts'
+import { keyColumns, membersTable, ringTable } from './api-commands.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
 
 /** Members, keys and rings in the API's own forms; keys with their values. */
-export function observationJson(seen: Observation): object {
+function observationJson(seen: Observation): object {
   const { seed, address, transport, kv } = seen
   const events = recentEvents(seen)
   const keys = keysJson(seen).keys.map((key) => {
     const type = kv.entry(key.key)?.type
     return type ? { ...key, value: type.toJson(kv.get(key.key) ?? type.empty()) } : key
   })
-  return {
-    seed,
-    address,
-    transport,
-    ...membersJson(seen.members()),
-    keys,
-    rings: rings(seen),
-    ...(events ? { events } : {}),
-  }
+  return { seed, address, transport, ...membersJson(seen.members()), keys, rings: rings(seen), events }
 }
 
 /** The same as tables. */
-export function observationText(seen: Observation, colour: boolean): string {
+function observationText(seen: Observation, colour: boolean): string {
   const { members } = membersJson(seen.members())
   const count = `${members.length} member${members.length === 1 ? '' : 's'}`
   return [
@@ -50,19 +42,16 @@ export function observationText(seen: Observation, colour: boolean): string {
 function application(seen: Observation): readonly string[] {
   const { keys } = keysJson(seen)
   const events = recentEvents(seen) ?? []
-  if (keys.length > 0)
-    return [
-      formatTable(
-        [{ title: 'KEY' }, { title: 'CODEC' }, { title: 'SIZE', right: true }, { title: 'DELETED' }],
-        keys.map(({ key, codec, size, deleted }) => [key, codec, size, deleted ? 'yes' : 'no']),
-      ),
-    ]
+  // Versions count the changes of a running member, and mean nothing here.
+  const columns = keyColumns.filter(({ title }) => title !== 'VERSION')
+  if (keys.length > 0) return [formatTable(keys, columns)]
   if (events.length > 0)
     return [
-      formatTable(
-        [{ title: 'EVENT' }, { title: 'TIME', right: true }, { title: 'PAYLOAD' }],
-        events.map(({ name, time, payload }) => [name, time, payload]),
-      ),
+      formatTable(events, [
+        { title: 'EVENT', cell: ({ name }) => name },
+        { title: 'TIME', cell: ({ time }) => time, right: true },
+        { title: 'PAYLOAD', cell: ({ payload }) => payload },
+      ]),
     ]
   const sizeBytes = seen.serf ? 0 : seen.userState.length
   return sizeBytes > 0 ? [`and ${sizeBytes} bytes of an application's own, such as an Alertmanager's silences\n`] : []
@@ -88,19 +77,17 @@ const partitionRings = ({ kv }: Observation, colour: boolean): readonly string[]
     const { partitions, owners } = partitionRingDesc.toJson(ring)
     const ownersOf = (id: string) =>
       Object.entries(owners).flatMap(([name, { ownedPartition }]) => (String(ownedPartition) === id ? [name] : []))
-    const rows = Object.entries(partitions).map(([id, { state, tokens }]) => [
-      id,
-      state,
-      ownersOf(id).join(' ') || '-',
-      tokens.length,
-    ])
-    const columns = [
-      { title: 'PARTITION', right: true },
-      { title: 'STATE', colourOf: colourOfState },
-      { title: 'OWNERS' },
-      { title: 'TOKENS', right: true },
-    ]
-    return [`partition ring ${printable(key)}\n${formatTable(columns, rows, colour)}`]
+    const table = formatTable(
+      Object.entries(partitions),
+      [
+        { title: 'PARTITION', cell: ([id]) => id, right: true },
+        { title: 'STATE', cell: ([, { state }]) => state, colourOf: colourOfState },
+        { title: 'OWNERS', cell: ([id]) => ownersOf(id).join(' ') || '-' },
+        { title: 'TOKENS', cell: ([, { tokens }]) => tokens.length, right: true },
+      ],
+      colour,
+    )
+    return [`partition ring ${printable(key)}\n${table}`]
   })
 
 /** Options as commander gives them. */
@@ -168,10 +155,5 @@ function configured(flags: ObserveFlags, environment: Environment): Config {
 function observeOptions(config: Config): ObserveOptions {
   const { label, encryptionKeys, tls } = nodeOptions(config, silent)
   const isSaid = config.given.has('memberlist.transport') || config.given.has('profile')
-  return {
-    ...(label === undefined ? {} : { label }),
-    ...(encryptionKeys === undefined ? {} : { encryptionKeys }),
-    ...(tls === undefined ? {} : { tls }),
-    ...(isSaid ? { transport: config.values['memberlist.transport'] } : {}),
-  }
+  return { label, encryptionKeys, tls, transport: isSaid ? config.values['memberlist.transport'] : undefined }
 }

@@ -3,8 +3,9 @@
 export type Colour = 'red' | 'green' | 'yellow' | 'grey'
 
 /** A column. `right`: its cells are aligned on the right. */
-export interface Column {
+export interface Column<Row> {
   readonly title: string
+  readonly cell: (row: Row) => unknown
   readonly right?: boolean
   readonly colourOf?: (cell: string) => Colour | undefined
 }
@@ -15,8 +16,11 @@ const MAX_WIDTH = 80
 const codes: Readonly<Record<Colour, number>> = { red: 31, green: 32, yellow: 33, grey: 90 }
 
 /** A table with headings. Control characters in cells are escaped. */
-export function formatTable(columns: readonly Column[], rows: readonly (readonly unknown[])[], colour = false): string {
-  const cells = [columns.map((column) => column.title), ...rows.map((row) => row.map((cell) => printable(cell)))]
+export function formatTable<Row>(rows: readonly Row[], columns: readonly Column<Row>[], colour = false): string {
+  const cells = [
+    columns.map((column) => column.title),
+    ...rows.map((row) => columns.map(({ cell }) => printable(cell(row)))),
+  ]
   const widths = columns.map((_, index) =>
     cells.reduce((widest, row) => Math.max(widest, Math.min(MAX_WIDTH, width(row[index] ?? ''))), 0),
   )

@@ -21,7 +21,7 @@ import {
   ringShow,
 } from './api-commands.ts'
 import { Client } from './client.ts'
-import { complete, completionScript, shells } from './completion.ts'
+import { complete, shellScripts, shells } from './completion.ts'
 import { type DecodeFlags, decode } from './decode.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { type ObserveFlags, observeCommand } from './observe.ts'
@@ -108,7 +108,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .commandsGroup('Ask a daemon:')
     .command('members')
     .description('the members of the cluster')
-    .action(api((client, view) => members(client, view)))
+    .action(api(members))
   program
     .command('events [member]')
     .description('what happened to members, or to one, and why')
@@ -202,7 +202,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
 
 function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...given: unknown[]) => Promise<void>) {
   const kv = program.command('kv').description('the key-value store; without a command, its keys')
-  const list = api((client, view) => kvList(client, view))
+  const list = api(kvList)
   kv.helpCommand(true)
     .allowExcessArguments()
     .action((options: object, self: Command) => {
@@ -253,7 +253,7 @@ function addCompletion(program: Command, io: CliIo): void {
       'after',
       '\nFor the present shell only:\n  eval "$(hearsay completion bash)"       # or zsh\n  hearsay completion fish | source',
     )
-    .action((shell: (typeof shells)[number]) => io.stdout(completionScript(shell)))
+    .action((shell: (typeof shells)[number]) => io.stdout(shellScripts[shell]))
   program
     .command('complete <shell> <line>', { hidden: true })
     .action(async (shell: (typeof shells)[number], line: string) => {
@@ -274,5 +274,5 @@ const collect = (value: string, before: readonly string[] = []): string[] => [..
 function clientOf({ http, tokenFile }: GlobalOptions, { environment }: CliIo): Client {
   const { value: token, problems } = readToken(tokenFile ?? environment?.HEARSAY_TOKEN_FILE ?? '')
   for (const { message } of problems) throw new CommandError(`--token-file: ${message}`, exitCodes.usage)
-  return new Client({ baseUrl: http, token })
+  return new Client(http, token)
 }
