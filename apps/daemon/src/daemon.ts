@@ -69,8 +69,8 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
   const { failed, onJoinFailed } = joinFailure(values['memberlist.abort-if-join-fails'])
   const metricsOf = values['server.metrics-of']
   const admin = createAdmin(() => node, {
-    ...(metricsOf === 'none' ? {} : { metricsOf }),
-    ...(config.apiToken === undefined ? {} : { apiToken: config.apiToken }),
+    metricsOf: metricsOf === 'none' ? undefined : metricsOf,
+    apiToken: config.apiToken,
     allowedHosts: values['server.allowed-hosts'],
     readyRequiresJoin: values['server.ready-requires-join'],
     whyNotReady: () => instance?.whyNotReady(),

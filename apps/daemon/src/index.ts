@@ -12,5 +12,4 @@ export { type Daemon, type DaemonIo, joinFailure, type ReadyLine, runDaemon, war
 export { StartError, type StartErrorCode } from './errors.ts'
 export { createLogger, type LogFormat, type LogLevel, type LogOptions } from './log.ts'
 export { type MainIo, main } from './main.ts'
-export type { SignalSource } from './process.ts'
-export { version } from './process.ts'
+export { type SignalSource, version } from './process.ts'

@@ -63,12 +63,7 @@ export async function untilSignalled(
   const signalled = new Promise<void>((resolve) => {
     leave = resolve
   })
-  const ignore = onSignals(io.signals, {
-    leave,
-    insist: () => io.exit(130),
-    ...(reload ? { reload } : {}),
-    ...(io.nowMs ? { nowMs: io.nowMs } : {}),
-  })
+  const ignore = onSignals(io.signals, { leave, insist: () => io.exit(130), reload, nowMs: io.nowMs })
   try {
     const daemon = await start()
     try {

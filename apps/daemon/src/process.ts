@@ -84,9 +84,9 @@ export interface SignalActions {
   /** Another one, a second or more after the first. */
   insist(): void
   /** Each SIGHUP. Default: SIGHUP ends the process. */
-  readonly reload?: () => void
+  readonly reload?: (() => void) | undefined
   /** Monotonic milliseconds. Default: the system's clock. */
-  readonly nowMs?: () => number
+  readonly nowMs?: (() => number) | undefined
 }
 
 /** Listens until the returned function is called. */
