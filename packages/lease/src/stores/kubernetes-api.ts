@@ -22,6 +22,8 @@ export interface ApiRequest {
   readonly signal: AbortSignal
   /** The connection is closed when nothing has come for so long. Default 30,000. */
   readonly silenceMs?: number
+  /** Makes the request a watch: gets each line of a successful answer as it arrives. */
+  readonly onLine?: (line: string) => void
 }
 
 /** What the server answered. */
@@ -47,38 +49,22 @@ function closeIdle(): void {
     for (const sockets of Object.values(freeSockets)) for (const socket of sockets ?? []) socket.destroy()
 }
 
-/** Resolves to the answer, whatever its status. */
+/** Resolves to the answer when the server has ended it, whatever its status. */
 export async function ask(config: KubeConfigLike, request: ApiRequest): Promise<ApiAnswer> {
-  const response = await open(config, request, connections)
-  let text = ''
-  for await (const part of response) text = bounded(text + part)
-  return { status: response.statusCode ?? 0, text }
-}
-
-/** Calls back with each line of an answer that goes on, and resolves when the server ends it. An answer with another status than 200 is returned. */
-export async function follow(
-  config: KubeConfigLike,
-  request: ApiRequest,
-  onLine: (line: string) => void,
-): Promise<ApiAnswer | undefined> {
-  const response = await open(config, request, watchConnections)
-  const isFollowed = response.statusCode === 200
+  const { onLine } = request
+  const response = await open(config, request, onLine ? watchConnections : connections)
+  const status = response.statusCode ?? 0
   let text = ''
   for await (const part of response) {
     text += part
-    if (isFollowed) {
+    if (onLine && status === 200) {
       const lines = text.split('\n')
       text = lines.pop()!
       for (const line of lines) onLine(line)
     }
-    bounded(text)
+    if (text.length > MAX_ANSWER_LENGTH) throw new Error(`Kubernetes sent more than ${MAX_ANSWER_LENGTH} characters`)
   }
-  return isFollowed ? undefined : { status: response.statusCode ?? 0, text }
-}
-
-function bounded(text: string): string {
-  if (text.length > MAX_ANSWER_LENGTH) throw new Error(`Kubernetes sent more than ${MAX_ANSWER_LENGTH} characters`)
-  return text
+  return { status, text }
 }
 
 /** The codes of Node.js for certificates of an authority that is not known. */

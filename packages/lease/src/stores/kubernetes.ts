@@ -9,7 +9,7 @@ import type {
   ReleaseRequest,
   RenewRequest,
 } from '../lease-store.ts'
-import { type ApiAnswer, type ApiRequest, ask, follow, type KubeConfigLike } from './kubernetes-api.ts'
+import { type ApiAnswer, type ApiRequest, ask, type KubeConfigLike } from './kubernetes-api.ts'
 
 /** Options of {@link kubernetesLeases}. */
 export interface KubernetesLeasesOptions {
@@ -193,11 +193,9 @@ class KubernetesLeases implements LeaseStore {
     }
     for (;;) {
       const startedAt = nodeClock.now()
-      const answer = await this.#permitted(signal, () => {
-        const path = `${query}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${version}`
-        return follow(this.#config, { method: 'GET', path, signal, silenceMs: (WATCH_SECONDS + 30) * 1000 }, onLine)
-      })
-      if (answer) throw failure(answer)
+      const path = `${query}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${version}`
+      const answer = await this.#ask({ method: 'GET', path, signal, silenceMs: (WATCH_SECONDS + 30) * 1000, onLine })
+      if (answer.status !== 200) throw failure(answer)
       if (nodeClock.now() - startedAt < SHORTEST_WATCH_MS) throw new Error('Kubernetes ended a watch at once')
     }
   }
@@ -269,21 +267,14 @@ class KubernetesLeases implements LeaseStore {
     return `${this.#path}/${encodeURIComponent(lease)}`
   }
 
-  #ask(request: ApiRequest): Promise<ApiAnswer> {
-    return this.#permitted(request.signal, () => ask(this.#config, request))
-  }
-
   /** A server that has just started refuses everybody, since it does not know the roles yet. So a refusal counts only when the server is ready. */
-  async #permitted<Answer extends ApiAnswer | undefined>(
-    signal: AbortSignal,
-    send: () => Promise<Answer>,
-  ): Promise<Answer> {
-    const first = await send()
-    if (first?.status !== 403) return first
-    const { status } = await ask(this.#config, { method: 'GET', path: '/readyz', signal })
+  async #ask(request: ApiRequest): Promise<ApiAnswer> {
+    const first = await ask(this.#config, request)
+    if (first.status !== 403) return first
+    const { status } = await ask(this.#config, { method: 'GET', path: '/readyz', signal: request.signal })
     if (status !== 200) return first
-    const again = await send()
-    if (again?.status !== 403) return again
+    const again = await ask(this.#config, request)
+    if (again.status !== 403) return again
     throw new LeaseError(
       'STORE_UNUSABLE',
       `give the service account a Role in the namespace ${this.#namespace} with the rule { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ["get", "list", "watch", "create", "update"] }: ${explanation(again.text)}`,
