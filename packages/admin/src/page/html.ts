@@ -68,12 +68,9 @@ export function table(
   rows: readonly (readonly (string | number | Html)[])[],
   numeric: readonly number[] = [],
 ): Html {
-  const cell = (value: string | number | Html, index: number) =>
-    numeric.includes(index) ? html`<td class="number">${value}</td>` : html`<td>${value}</td>`
-  const head = (heading: string, index: number) =>
-    numeric.includes(index)
-      ? html`<th scope="col" class="number">${heading}</th>`
-      : html`<th scope="col">${heading}</th>`
+  const classOf = (index: number) => (numeric.includes(index) ? html` class="number"` : '')
+  const cell = (value: string | number | Html, index: number) => html`<td${classOf(index)}>${value}</td>`
+  const head = (heading: string, index: number) => html`<th scope="col"${classOf(index)}>${heading}</th>`
   return html`<div class="framed" tabindex="0" role="group" aria-label="${caption}">
 <table>
 <caption>${caption}</caption>
