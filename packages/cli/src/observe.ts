@@ -42,7 +42,7 @@ function observationText(seen: Observation, colour: boolean): string {
 function application(seen: Observation): readonly string[] {
   const { keys } = keysJson(seen)
   const events = recentEvents(seen) ?? []
-  // Versions count the changes of a running member, and mean nothing here.
+  // Versions are local to a store, so those of the observer say nothing about the member.
   const columns = keyColumns.filter(({ title }) => title !== 'VERSION')
   if (keys.length > 0) return [formatTable(keys, columns)]
   if (events.length > 0)
