@@ -36,9 +36,9 @@ export function unlessAborted<T>(promise: Promise<T> | undefined, ...signals: re
       stop()
       reject(signal.reason)
     }
-    for (const signal of signals)
-      if (signal.aborted) abort(signal)
-      else stops.push(whenAborted(signal, () => abort(signal)))
+    const aborted = signals.find((signal) => signal.aborted)
+    if (aborted) abort(aborted)
+    else for (const signal of signals) stops.push(whenAborted(signal, () => abort(signal)))
     promise?.then(resolve, reject).finally(stop)
   })
 }

@@ -28,6 +28,12 @@ describe('unlessAborted', () => {
     }
   })
 
+  it('leaves no listener on the other signals when one has aborted already', async () => {
+    const other = new AbortController()
+    await expect(unlessAborted(undefined, AbortSignal.abort('over'), other.signal)).rejects.toBe('over')
+    expect(listeners(other)).toEqual([0])
+  })
+
   it('lets the promise fail later', async () => {
     let fail = (_: Error): void => {}
     const promise = new Promise((_, reject) => {
