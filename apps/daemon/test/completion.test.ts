@@ -53,6 +53,10 @@ describe('completion', () => {
     expect(await offered('hearsay kv get --http http://127.0.0.1:1 ')).toEqual([])
   })
 
+  it('offers nothing, and prints no error, when the line names a token file that does not exist', async () => {
+    expect(await offered('hearsay kv get --token-file /no/such/file ')).toEqual([])
+  })
+
   it('returns only the text after the last = or : to bash', async () => {
     expect(await offered('hearsayd -profile=m', 'bash')).toEqual(['mimir'])
     expect(await offered('hearsayd -prof', 'bash')).toEqual(['-profile='])

@@ -60,7 +60,7 @@ async function commandCandidates(
   const argument = place.command.registeredArguments[place.argumentCount]
   if (argument?.argChoices) return argument.argChoices.map((word) => ({ word }))
   const path = argument && namesAt[argument.name()]
-  return path === undefined ? [] : namesFrom(clientFor(place.options), path)
+  return path === undefined ? [] : namesFrom(() => clientFor(place.options), path)
 }
 
 interface Place {
@@ -103,10 +103,10 @@ const namesAt: Readonly<Record<string, string>> = {
   ring: '/api/v1/rings',
 }
 
-async function namesFrom(client: Client, path: string): Promise<readonly Candidate[]> {
+async function namesFrom(client: () => Client, path: string): Promise<readonly Candidate[]> {
   type Named = { readonly key?: string; readonly name?: string }
   try {
-    const lists = await client.json<Record<string, readonly Named[]>>(path, { signal: AbortSignal.timeout(1000) })
+    const lists = await client().json<Record<string, readonly Named[]>>(path, { signal: AbortSignal.timeout(1000) })
     const names = Object.values(lists).flatMap((list) => list.map(({ key, name = '' }) => key ?? name))
     return names.filter((name) => !/\s/.test(name) && printable(name) === name).map((word) => ({ word }))
   } catch {
