@@ -2,7 +2,7 @@
  * The messages of Serf, which are sent inside of memberlist's user messages and push/pulls. `time` is always the time of a logical
  * clock.
  */
-import { ByteReader, ByteWriter, DecodeError } from '@hearsay/encoding'
+import { ByteReader, ByteWriter, concatBytes, DecodeError } from '@hearsay/encoding'
 import {
   putBool,
   putBytes,
@@ -120,7 +120,7 @@ export type SerfMessage = {
 /* Values of MessagePack, as Serf writes them. */
 
 /** Counts the values in all maps and arrays of a message, which take memory even if they are empty. */
-export class SerfReader extends ByteReader {
+class SerfReader extends ByteReader {
   #values = 0
 
   count(values: number): number {
@@ -232,6 +232,24 @@ export function record<T extends object>(fields: Fields<T>): Kind<T> {
   }
 }
 
+/** A type byte, and a value behind it. */
+export function encodeTyped<T>(typeByte: number, kind: Kind<T>, value: T): Uint8Array {
+  const out = new ByteWriter()
+  out.u8(typeByte)
+  kind.write(out, value)
+  return out.finish()
+}
+
+/** The value behind the type byte; `undefined` when it cannot be read. */
+export function decodeTyped<T>(kind: Kind<T>, from: Uint8Array): T | undefined {
+  try {
+    return kind.read(new SerfReader(from, 1))
+  } catch (error) {
+    if (error instanceof DecodeError) return undefined
+    throw error
+  }
+}
+
 const event = record<UserEvent>({ name: ['Name', text], payload: ['Payload', bytes] })
 
 /** In the order of their type bytes. */
@@ -284,10 +302,7 @@ const relayHeader = record({ to: ['DestName', text] })
 export type WrittenMessage = Extract<SerfMessage, { readonly type: keyof typeof kinds }>
 
 export function encodeMessage(message: WrittenMessage): Uint8Array {
-  const out = new ByteWriter()
-  out.u8(types.indexOf(message.type))
-  ;(kinds[message.type] as Kind<WrittenMessage>).write(out, message)
-  return out.finish()
+  return encodeTyped(types.indexOf(message.type), kinds[message.type] as Kind<WrittenMessage>, message)
 }
 
 const relayTo = record({
@@ -297,11 +312,8 @@ const relayTo = record({
 
 /** An answer for the sender of a query, for a member that passes it on. */
 export function encodeRelay({ source, address, port }: Query, answer: Uint8Array): Uint8Array {
-  const out = new ByteWriter()
-  out.u8(RELAY)
-  relayTo.write(out, { address: { ip: address, port, zone: '' }, to: source })
-  out.bytes(answer)
-  return out.finish()
+  const header = encodeTyped(RELAY, relayTo, { address: { ip: address, port, zone: '' }, to: source })
+  return concatBytes([header, answer])
 }
 
 /** A message, or why the bytes were refused. */

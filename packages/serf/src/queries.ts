@@ -1,6 +1,5 @@
 /** Filters of queries, and the queries by which operators change encryption keys. */
-import { ByteWriter, DecodeError } from '@hearsay/encoding'
-import { bool, bytes, list, type Query, record, SerfReader, text } from './messages.ts'
+import { bool, bytes, decodeTyped, encodeTyped, list, type Query, record, text } from './messages.ts'
 import type { Tags } from './tags.ts'
 
 const NODES = 0
@@ -17,16 +16,10 @@ export function matchesQuery(
   self: { readonly name: string; readonly tags: Tags },
 ): boolean {
   return filters.every((filter) => {
-    try {
-      const from = new SerfReader(filter, 1)
-      if (filter[0] === NODES) return names.read(from).includes(self.name)
-      if (filter[0] !== TAG) return false
-      const { tag, expression } = tagFilter.read(from)
-      return matches(expression, Object.hasOwn(self.tags, tag) ? self.tags[tag]! : '')
-    } catch (error) {
-      if (error instanceof DecodeError) return false
-      throw error
-    }
+    if (filter[0] === NODES) return decodeTyped(names, filter)?.includes(self.name) ?? false
+    const wanted = filter[0] === TAG ? decodeTyped(tagFilter, filter) : undefined
+    if (!wanted) return false
+    return matches(wanted.expression, Object.hasOwn(self.tags, wanted.tag) ? self.tags[wanted.tag]! : '')
   })
 }
 
@@ -75,25 +68,15 @@ const response = record({
 /** `name`: the name of the query without its prefix. `undefined`: the query is not about keys, or cannot be read. */
 export function readKeyRequest(name: string, payload: Uint8Array): KeyRequest | undefined {
   if (!Object.hasOwn(actions, name) || payload[0] !== KEY_REQUEST) return undefined
-  try {
-    return {
-      action: actions[name as keyof typeof actions],
-      key: request.read(new SerfReader(payload, 1)).key.slice(),
-    }
-  } catch (error) {
-    if (error instanceof DecodeError) return undefined
-    throw error
-  }
+  const key = decodeTyped(request, payload)?.key.slice()
+  return key && { action: actions[name as keyof typeof actions], key }
 }
 
 export function encodeKeyAnswer({ problem = '', keys = [] }: KeyAnswer): Uint8Array {
-  const out = new ByteWriter()
-  out.u8(KEY_RESPONSE)
   const shown = keys.slice(0, MAX_ANSWERED_KEYS).map((key) => btoa(String.fromCharCode(...key)))
   const missing = keys.length > shown.length
   const message = missing
     ? `truncated key list response, showing first ${shown.length} of ${keys.length} keys`
     : problem
-  response.write(out, { isDone: problem === '', message, keys: shown, primary: shown[0] ?? '' })
-  return out.finish()
+  return encodeTyped(KEY_RESPONSE, response, { isDone: problem === '', message, keys: shown, primary: shown[0] ?? '' })
 }

@@ -13,7 +13,6 @@ import {
 } from './limits.ts'
 import {
   decodeMessage,
-  type EventMessage,
   encodeMessage,
   encodeRelay,
   QUERY_FLAGS,
@@ -21,7 +20,6 @@ import {
   type SerfMessage,
   type SharedState,
   type UserEvent,
-  type WrittenMessage,
 } from './messages.ts'
 import { encodeKeyAnswer, type KeyAnswer, type KeyRequest, matchesQuery, readKeyRequest } from './queries.ts'
 import type { Tags } from './tags.ts'
@@ -101,8 +99,14 @@ export class Serf {
    * `EVENT_INVALID` for an event without a name or above 512 bytes.
    */
   event(name: string, payload: Uint8Array = new Uint8Array(0), { coalesce = true } = {}): void {
-    const event: EventMessage = { name, payload: new Uint8Array(payload), time: this.#eventClock.now, coalesce }
-    const message = encodeMessage({ type: 'event', ...event })
+    const event = {
+      type: 'event',
+      name,
+      payload: new Uint8Array(payload),
+      time: this.#eventClock.now,
+      coalesce,
+    } as const
+    const message = encodeMessage(event)
     if (name === '') throw new SerfError('EVENT_INVALID', 'an event needs a name')
     if (message.length > MAX_SENT_EVENT_BYTES)
       throw new SerfError(
@@ -111,7 +115,7 @@ export class Serf {
       )
     this.#eventClock.tick()
     this.#events.isNews({ name, payload: event.payload }, event.time, this.#eventClock.now)
-    this.#broadcast(this.#nextKey(), message)
+    this.#broadcast(event, message)
   }
 
   /**
@@ -124,7 +128,8 @@ export class Serf {
     const time = this.#clock.tick()
     this.#intents.isNews(node, time, true)
     if (!this.#host?.memberNames().length) return Promise.resolve()
-    return new Promise((resolve) => this.#send({ type: 'leave', time, node, prune: false }, resolve))
+    const intent = { type: 'leave', time, node, prune: false } as const
+    return new Promise((resolve) => this.#broadcast(intent, encodeMessage(intent), resolve))
   }
 
   /** Messages that could not be decoded, by reason. */
@@ -134,7 +139,7 @@ export class Serf {
 
   #receive(payload: Uint8Array): void {
     const message = this.#read(payload)
-    if (message && this.#handle(message)) this.#broadcast(keyOf(message) ?? this.#nextKey(), payload.slice())
+    if (message && this.#handle(message)) this.#broadcast(message, payload.slice())
   }
 
   #read(bytes: Uint8Array): SerfMessage | undefined {
@@ -187,8 +192,7 @@ export class Serf {
       return false
     if (matchesQuery(query, { name: this.#options.name, tags: this.#options.tags?.() ?? {} })) {
       if (flags & QUERY_FLAGS.ack) this.#respond(query, QUERY_FLAGS.ack, new Uint8Array(0))
-      if (name.startsWith(INTERNAL_QUERY))
-        this.#answerAgent(name.slice(INTERNAL_QUERY.length), payload, (answer) => this.#respond(query, 0, answer))
+      if (name.startsWith(INTERNAL_QUERY)) this.#answerAgent(query)
       else
         this.#options.onQuery?.({
           name,
@@ -201,9 +205,9 @@ export class Serf {
     return (flags & QUERY_FLAGS.isPrivate) === 0
   }
 
-  #answerAgent(name: string, payload: Uint8Array, respond: (answer: Uint8Array) => void): void {
-    const request = readKeyRequest(name, payload)
-    if (request && this.#options.onKeys) respond(encodeKeyAnswer(this.#options.onKeys(request)))
+  #answerAgent(query: Query): void {
+    const request = readKeyRequest(query.name.slice(INTERNAL_QUERY.length), query.payload)
+    if (request && this.#options.onKeys) this.#respond(query, 0, encodeKeyAnswer(this.#options.onKeys(request)))
   }
 
   #respond(query: Query, flags: number, payload: Uint8Array, maxBytes = Number.POSITIVE_INFINITY): void {
@@ -262,35 +266,21 @@ export class Serf {
     const { name: node } = this.#options
     const time = this.#clock.tick()
     this.#intents.isNews(node, time, false)
-    this.#send({ type: 'join', time, node })
+    const intent = { type: 'join', time, node } as const
+    this.#broadcast(intent, encodeMessage(intent))
   }
 
-  #send(message: WrittenMessage, onFinished?: () => void): void {
-    this.#broadcast(keyOf(message) ?? this.#nextKey(), encodeMessage(message), onFinished)
-  }
-
-  #broadcast(key: string, payload: Uint8Array, onFinished?: () => void): void {
+  /** `payload`: the bytes of the message. */
+  #broadcast(message: SerfMessage, payload: Uint8Array, onFinished?: () => void): void {
     if (!this.#host) throw new SerfError('NO_HOST', 'use delegate() first')
-    this.#host.broadcast({
-      key,
-      names: [],
-      version: 0,
-      class: 'user',
-      payload,
-      ...(onFinished ? { onFinished } : {}),
-    })
-  }
-
-  #nextKey(): string {
-    return `serf/${this.#keyCount++}`
+    // A newer intent about a member replaces an older one in the queue.
+    const isIntent = message.type === 'join' || message.type === 'leave'
+    const key = isIntent ? `serf/intent/${message.node}` : `serf/${this.#keyCount++}`
+    this.#host.broadcast({ key, names: [], version: 0, class: 'user', payload, ...(onFinished ? { onFinished } : {}) })
   }
 }
 
-/** A newer intent about a member replaces an older one in the queue. */
-const keyOf = (message: SerfMessage): string | undefined =>
-  message.type === 'join' || message.type === 'leave' ? `serf/intent/${message.node}` : undefined
-
-/** The part of `Memberlist` that is used. `@hearsay/membership` has the same types, but neither package imports the other. */
+/** The part of `Memberlist` that is used. */
 export interface SerfHost {
   broadcast(item: SerfBroadcast): void
   /** Other members that are alive or suspect. */

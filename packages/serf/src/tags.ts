@@ -1,8 +1,8 @@
 /** Tags of members, which are sent as memberlist's metadata. */
-import { ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
+import { decodeText } from '@hearsay/encoding'
 import { SerfError } from './errors.ts'
 import { MAX_TAGS_BYTES } from './limits.ts'
-import { mapOf, SerfReader, text } from './messages.ts'
+import { decodeTyped, encodeTyped, mapOf, text } from './messages.ts'
 
 export type Tags = Readonly<Record<string, string>>
 
@@ -14,10 +14,7 @@ export function encodeTags(tags: Tags): Uint8Array {
   const wrong = Object.entries(tags).find(([name, value]) => name === '' || typeof value !== 'string')
   if (wrong)
     throw new SerfError('TAGS_INVALID', `a tag needs a name and a string, not ${JSON.stringify(wrong.join('='))}`)
-  const out = new ByteWriter()
-  out.u8(TAGS)
-  tagMap.write(out, new Map(Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1))))
-  const meta = out.finish()
+  const meta = encodeTyped(TAGS, tagMap, new Map(Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1))))
   if (meta.length > MAX_TAGS_BYTES)
     throw new SerfError('TAGS_INVALID', `the tags take ${meta.length} bytes; at most ${MAX_TAGS_BYTES} are allowed`)
   return meta
@@ -26,10 +23,5 @@ export function encodeTags(tags: Tags): Uint8Array {
 /** Never throws. As in Serf, metadata in another form is the tag `role`. A damaged map is empty. */
 export function decodeTags(meta: Uint8Array): Tags {
   if (meta[0] !== TAGS) return { role: decodeText(meta) }
-  try {
-    return Object.fromEntries(tagMap.read(new SerfReader(meta, 1)))
-  } catch (error) {
-    if (error instanceof DecodeError) return {}
-    throw error
-  }
+  return Object.fromEntries(decodeTyped(tagMap, meta) ?? [])
 }
