@@ -5,8 +5,7 @@ import { readBytes, readKey, readMapHeader, skipValue } from '@hearsay/encoding/
 import { canonicalIp, formatAddress } from '../address.ts'
 import type { DropReason } from '../drop.ts'
 import type { LabelMode } from '../label.ts'
-import type { Bytes, Versions } from '../schema.ts'
-import { type BodyCodec, type Field, readValue } from '../schema.ts'
+import { type BodyCodec, type Bytes, type Field, readValue, type Versions } from '../schema.ts'
 
 /** Entries of one dump. Later bytes are still checked for problems. */
 export const MAX_DUMP_ENTRIES = 20_000
@@ -71,42 +70,36 @@ export interface DumpOptions {
   readonly maxDecompressedBytes?: number | undefined
 }
 
+type Mutable<T> = { -readonly [Property in keyof T]: T[Property] }
+
 /** An entry whose size is not final. */
-export type OpenEntry = { -readonly [Property in keyof DumpEntry]: DumpEntry[Property] }
+export type OpenEntry = Mutable<DumpEntry>
 
 /** Collects the entries and problems of one dump, within their bounds. */
 export class Sheet {
-  readonly #kind: Dump['kind']
-  readonly #bytes: Uint8Array
-  readonly #entries: DumpEntry[] = []
-  readonly #problems: DumpProblem[] = []
+  readonly dump: Mutable<Dump> & { entries: DumpEntry[]; problems: DumpProblem[] }
+  /** Writes entries about the given bytes. */
+  readonly pen: Pen
   readonly #layers = new Map<string, number>()
-  #omittedEntries = 0
-  #omittedProblems = 0
 
   constructor(kind: Dump['kind'], bytes: Uint8Array) {
-    this.#kind = kind
-    this.#bytes = bytes
+    this.dump = { kind, sizeBytes: bytes.length, entries: [], omittedEntries: 0, problems: [], omittedProblems: 0 }
+    this.pen = new Pen(this, bytes, undefined, 0)
   }
 
   /** Further entries are only counted, so they need no values. */
   get isFull(): boolean {
-    return this.#entries.length >= MAX_DUMP_ENTRIES
-  }
-
-  /** Writes entries about the given bytes. */
-  pen(): Pen {
-    return new Pen(this, this.#bytes, undefined, 0)
+    return this.dump.entries.length >= MAX_DUMP_ENTRIES
   }
 
   add(entry: DumpEntry): void {
-    if (this.isFull) this.#omittedEntries++
-    else this.#entries.push(entry)
+    if (this.isFull) this.dump.omittedEntries++
+    else this.dump.entries.push(entry)
   }
 
   fail(problem: DumpProblem): void {
-    if (this.#problems.length >= MAX_DUMP_PROBLEMS) this.#omittedProblems++
-    else this.#problems.push(problem)
+    if (this.dump.problems.length >= MAX_DUMP_PROBLEMS) this.dump.omittedProblems++
+    else this.dump.problems.push(problem)
   }
 
   /** A unique name: `expanded`, `expanded 2`, … */
@@ -114,17 +107,6 @@ export class Sheet {
     const count = (this.#layers.get(name) ?? 0) + 1
     this.#layers.set(name, count)
     return count === 1 ? name : `${name} ${count}`
-  }
-
-  finish(): Dump {
-    return {
-      kind: this.#kind,
-      sizeBytes: this.#bytes.length,
-      entries: this.#entries,
-      omittedEntries: this.#omittedEntries,
-      problems: this.#problems,
-      omittedProblems: this.#omittedProblems,
-    }
   }
 }
 

@@ -77,7 +77,7 @@ function hexRows(bytes: Uint8Array): string[] {
       rows.push(`… ${bytes.length - at} more`)
       break
     }
-    rows.push([...bytes.subarray(at, at + BYTES_A_ROW)].map((byte) => byte.toString(16).padStart(2, '0')).join(' '))
+    rows.push(Array.from(bytes.subarray(at, at + BYTES_A_ROW), byteText).join(' '))
   }
   return rows
 }
@@ -117,7 +117,7 @@ function firstDifference(expected: Uint8Array, actual: Uint8Array, dump: Dump): 
   while (at < expected.length && at < actual.length && expected[at] === actual[at]) at++
   const sizes = expected.length === actual.length ? '' : `; ${actual.length} bytes instead of ${expected.length}`
   const place = pathTo(dump.entries, at)
-  return `first difference at offset ${at} (0x${at.toString(16).padStart(4, '0')})${place}: ${byteText(actual[at])} instead of ${byteText(expected[at])}${sizes}`
+  return `first difference at offset ${at} (0x${hexOffset(at)})${place}: ${byteText(actual[at])} instead of ${byteText(expected[at])}${sizes}`
 }
 
 const byteText = (byte: number | undefined): string =>

@@ -36,11 +36,10 @@ export function dumpPacket(bytes: Uint8Array, options: PacketDumpOptions = {}): 
     labelMode: options.labelMode ?? 'ignore',
     encryption: { keyring: new Keyring(options.keys), verifyIncoming: options.verifyIncoming ?? true },
   }
-  const sheet = new Sheet('packet', bytes)
-  const pen = sheet.pen()
+  const { pen, dump } = new Sheet('packet', bytes)
   if (options.framing === 'dskit') dumpPacketFrame(pen, (start, end) => dumpDatagram(pen, start, end, settings))
   else dumpDatagram(pen, 0, bytes.length, settings)
-  return sheet.finish()
+  return dump
 }
 
 type Settings = PacketDumpOptions & { readonly labelMode: LabelMode; readonly encryption: Encryption }
@@ -49,13 +48,12 @@ function dumpDatagram(pen: Pen, start: number, end: number, settings: Settings):
   const datagram = pen.bytes.subarray(start, end)
   const header = dumpLabel(pen, start, end)
   const received = header ? decodeText(header.label) : ''
-  const own = settings.label ?? received
   const open = (options: Pick<OpenOptions, 'label' | 'labelMode'>) => {
     const opened = openPacket(datagram, { ...options, encryption: settings.encryption })
     if (!opened.ok) pen.problem(opened.drop.reason, start + opened.drop.offset, opened.drop.detail)
     return opened
   }
-  let label = own
+  let label = settings.label ?? received
   let opened = open({ label, labelMode: settings.labelMode })
   if (!header) return pen.rest(start, end, 'unreadable', opened.ok ? '' : opened.drop.detail)
   if (!opened.ok && opened.drop.reason === 'label-mismatch') {
@@ -209,7 +207,7 @@ const TAG_BYTES = 16
 export function dumpSealed(pen: Pen, start: number, end: number): void {
   const version = pen.bytes[start]
   if (start >= end) return
-  if (version !== 0 && version !== 1) return pen.rest(start, end, 'unreadable', `${bytesText(end - start)}`)
+  if (version !== 0 && version !== 1) return pen.rest(start, end, 'unreadable', bytesText(end - start))
   pen.entry(start, start + 1, 'encrypted', `version ${version}`).sizeBytes = end - start
   const inner = pen.deeper()
   if (end - start < ENCRYPTION_OVERHEAD_BYTES[version])

@@ -40,13 +40,12 @@ export interface StreamDumpOptions extends DumpOptions {
 export function dumpStream(bytes: Uint8Array, options: StreamDumpOptions = {}): Dump {
   const { role = 'acceptor', framing = 'none' } = options
   const keyring = new Keyring(options.keys)
-  const sheet = new Sheet('stream', bytes)
-  const pen = sheet.pen()
+  const { pen, dump } = new Sheet('stream', bytes)
   // Replies have neither dskit's first byte nor a label.
   const isFramed = framing === 'dskit' && role === 'acceptor'
-  if (isFramed && !dumpStreamFrame(pen)) return sheet.finish()
+  if (isFramed && !dumpStreamFrame(pen)) return dump
   new StreamWalk(role, options, keyring.keys()).connection(pen, isFramed ? 1 : 0)
-  return sheet.finish()
+  return dump
 }
 
 class StreamWalk {
@@ -86,8 +85,7 @@ class StreamWalk {
     if (!header) {
       const isEmpty = pen.bytes[start + 1] === 0
       const detail = isEmpty ? 'a label header with an empty label' : 'the stream ended inside the label header'
-      pen.rest(start, end, 'unreadable', detail)
-      pen.problem('label-malformed', isEmpty ? start + 1 : end, detail)
+      pen.refuse('label-malformed', start, end, detail, isEmpty ? start + 1 : end)
       return undefined
     }
     const { label, labelMode = 'ignore' } = this.#options
@@ -194,16 +192,10 @@ interface Unit {
 function dumpUser(pen: Pen, reader: ByteReader): void {
   const start = reader.offset - 1
   const { body, title } = dumpBody(pen, reader, userHeader, { start, name: 'user' })
-  const { payloadBytes } = body
-  const inner = pen.deeper()
-  const at = reader.offset
-  if (payloadBytes < 0 || payloadBytes > MAX_STREAM_USER_BYTES) {
-    reader.offset = reader.end
-    const detail = `a user message of ${payloadBytes} bytes; at most ${MAX_STREAM_USER_BYTES} are allowed`
-    return inner.refuse('too-large', at, reader.end, detail, start)
-  }
-  if (!dumpOpaque(inner, reader, payloadBytes, 'payload'))
-    pen.problem('truncated', reader.end, `a user message of ${payloadBytes} bytes, ${reader.end - at} are there`)
+  const size = body.payloadBytes
+  if (size < 0 || size > MAX_STREAM_USER_BYTES)
+    return refuseRest(pen, reader, start, `a user message of ${size} bytes`, MAX_STREAM_USER_BYTES)
+  dumpOpaque(pen, reader, size, 'payload', 'a user message')
   title.sizeBytes = reader.offset - start
 }
 
@@ -212,33 +204,33 @@ function dumpPushPull(pen: Pen, reader: ByteReader, unit: Unit): void {
   const { body, title } = dumpBody(pen, reader, pushPullHeader, { start, name: 'push/pull' })
   const { nodeCount, userStateBytes } = body
   const inner = pen.deeper()
-  const refuse = (offset: number, detail: string) => {
-    inner.refuse('too-large', reader.offset, reader.end, detail, offset)
-    reader.offset = reader.end
-  }
   title.sizeBytes = reader.end - start
   if (nodeCount < 0 || nodeCount > MAX_NODE_STATES)
-    return refuse(start, `${nodeCount} entries; at most ${MAX_NODE_STATES} are allowed`)
+    return refuseRest(pen, reader, start, `${nodeCount} entries`, MAX_NODE_STATES)
   for (let index = 1; index <= nodeCount; index++) {
     unit.start = reader.offset
     unit.maxBytes = MAX_NODE_STATE_BYTES
     const value = `${index} of ${nodeCount}`
     dumpBody(inner, reader, nodeState, { start: reader.offset, name: 'node', value })
   }
-  const at = reader.offset
   if (userStateBytes < 0 || userStateBytes > MAX_USER_STATE_BYTES)
-    return refuse(at, `a user state of ${userStateBytes} bytes; at most ${MAX_USER_STATE_BYTES} are allowed`)
-  if (!dumpOpaque(inner, reader, userStateBytes, 'user state'))
-    pen.problem('truncated', reader.end, `a user state of ${userStateBytes} bytes, ${reader.end - at} are there`)
+    return refuseRest(pen, reader, reader.offset, `a user state of ${userStateBytes} bytes`, MAX_USER_STATE_BYTES)
+  dumpOpaque(pen, reader, userStateBytes, 'user state', 'a user state')
   title.sizeBytes = reader.offset - start
 }
 
-/** Dumps bytes of the application. Returns false if some are missing. */
-function dumpOpaque(pen: Pen, reader: ByteReader, sizeBytes: number, name: string): boolean {
+/** The rest of a message is not read, because what it announces at `offset` exceeds a limit. */
+function refuseRest(pen: Pen, reader: ByteReader, offset: number, what: string, limit: number): void {
+  pen.deeper().refuse('too-large', reader.offset, reader.end, `${what}; at most ${limit} are allowed`, offset)
+  reader.offset = reader.end
+}
+
+/** Dumps bytes of the application as the entry `name`. If some are missing, the problem calls them `what`. */
+function dumpOpaque(pen: Pen, reader: ByteReader, sizeBytes: number, name: string, what: string): void {
   const start = reader.offset
   const isWhole = sizeBytes <= reader.remaining
   reader.offset = isWhole ? start + sizeBytes : reader.end
   const bytes = pen.bytes.subarray(start, reader.offset)
-  pen.rest(start, reader.offset, name, isWhole ? preview(bytes) : `cut short after ${preview(bytes)}`)
-  return isWhole
+  pen.deeper().rest(start, reader.offset, name, isWhole ? preview(bytes) : `cut short after ${preview(bytes)}`)
+  if (!isWhole) pen.problem('truncated', reader.end, `${what} of ${sizeBytes} bytes, ${bytes.length} are there`)
 }
