@@ -94,6 +94,23 @@ export interface Delegate {
 
 const noBytes = new Uint8Array(0)
 
+/** Calls code of the application. What it throws, or rejects with, goes to `failed`. */
+export function callGuarded<Argument, Result>(
+  call: (argument: Argument) => Result,
+  argument: Argument,
+  failed: (error: unknown) => void,
+): Result | undefined {
+  try {
+    const result = call(argument)
+    // An async function is allowed where no answer is needed. Its failure must not end the process.
+    if (result instanceof Promise) result.catch(failed)
+    return result
+  } catch (error) {
+    failed(error)
+    return undefined
+  }
+}
+
 /** The delegates of a member. What any of them throws goes to `failed`, and no further. */
 export class Delegates {
   readonly #all: Delegate[] = []
@@ -177,7 +194,7 @@ export class Delegates {
   believes(member: Member): boolean {
     return this.#all.every((delegate) => {
       if (!delegate.alive) return true
-      const answer: unknown = this.#guard(() => delegate.alive?.(member) ?? true)
+      const answer: unknown = callGuarded((each) => each.alive?.(member) ?? true, delegate, this.#failed)
       // The message is judged now: an answer that comes later is too late.
       if (answer instanceof Promise) this.#failed(new Error('alive() has to answer at once, and gave a promise'))
       return answer === true
@@ -200,35 +217,23 @@ export class Delegates {
 
   /** Whether each delegate with a state keeps that of a member up to date. */
   #keepsUp(member: string): boolean {
-    const isKept = (delegate: Delegate): boolean => this.#guard(() => delegate.keepsUp?.(member)) === true
-    return this.#all.every((delegate) => !delegate.localState || isKept(delegate))
+    const ask = (delegate: Delegate): boolean | undefined => delegate.keepsUp?.(member)
+    return this.#all.every((delegate) => !delegate.localState || callGuarded(ask, delegate, this.#failed) === true)
   }
 
   #each(call: (delegate: Delegate) => unknown): void {
-    for (const delegate of this.#all) this.#guard(() => call(delegate))
+    for (const delegate of this.#all) callGuarded(call, delegate, this.#failed)
   }
 
   #first(ask: (delegate: Delegate) => Uint8Array | undefined): Uint8Array {
     for (const delegate of this.#all) {
-      const answer: unknown = this.#guard(() => ask(delegate))
+      const answer: unknown = callGuarded(ask, delegate, this.#failed)
       if (answer === undefined) continue
       if (!(answer instanceof Uint8Array))
         this.#failed(new Error(`a hook that has to give bytes gave ${shown(answer)}`))
       else if (answer.length > 0) return answer
     }
     return noBytes
-  }
-
-  #guard<T>(call: () => T): T | undefined {
-    try {
-      const result = call()
-      // An async function is allowed where no answer is needed. Its failure must not end the process.
-      if (result instanceof Promise) result.catch((error: unknown) => this.#failed(error))
-      return result
-    } catch (error) {
-      this.#failed(error)
-      return undefined
-    }
   }
 }
 

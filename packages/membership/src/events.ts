@@ -1,6 +1,6 @@
 /** Tells an application what happens: delegates, listeners and event streams. What any of them throws goes no further. */
 import { EventStream, Fifo, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
-import { Delegates, type MessageSource } from './delegates.ts'
+import { callGuarded, Delegates, type MessageSource } from './delegates.ts'
 import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
 import type { Counters } from './metrics.ts'
@@ -24,7 +24,8 @@ export interface Events {
 
 /** The delegates, listeners and event streams of one member. */
 export class EventListeners {
-  readonly delegates = new Delegates((error) => this.failed(error))
+  readonly #onError = (error: unknown): void => this.failed(error)
+  readonly delegates = new Delegates(this.#onError)
   readonly #settings: Pick<MemberlistSettings, 'logger' | 'system'>
   readonly #counters: Counters
   readonly #recordCount: () => number
@@ -157,16 +158,7 @@ export class EventListeners {
   /** A listener that was removed in the meantime is not called any more. */
   #callAll<T>(list: ListenerList<T>, listeners: readonly ((event: T) => void)[], event: T): void {
     for (const listener of listeners)
-      if (list.all === listeners || list.all.includes(listener)) this.#call(listener, event)
-  }
-
-  #call<T>(listener: (event: T) => unknown, event: T): void {
-    try {
-      const result = listener(event)
-      if (result instanceof Promise) result.catch((error: unknown) => this.failed(error))
-    } catch (error) {
-      this.failed(error)
-    }
+      if (list.all === listeners || list.all.includes(listener)) callGuarded(listener, event, this.#onError)
   }
 
   /** A bug of ours: it is counted and logged. */

@@ -1,4 +1,5 @@
 /** The first incarnation of a member, and how it is kept over restarts. */
+import { messageOf, TimeLimit } from '@hearsay/runtime/internal'
 import { MemberlistError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
@@ -73,12 +74,11 @@ export class IncarnationKeeper {
     if (this.#closed) return
     this.#closed = true
     this.#disarm?.()
-    await this.#bounded(
-      (async () => {
-        await this.#saving
-        if (this.#current) await this.#save(this.#current())
-      })(),
-    )
+    const saveLast = async (): Promise<void> => {
+      await this.#saving
+      if (this.#current) await this.#save(this.#current())
+    }
+    await new TimeLimit(this.#settings.system, CLOSING_SAVE_MS).allows(saveLast())
   }
 
   #arm(): void {
@@ -116,21 +116,9 @@ export class IncarnationKeeper {
     try {
       return await work()
     } catch (error) {
-      const why = error instanceof Error ? error.message : String(error)
-      throw new MemberlistError('INCARNATION_STORE', `the saved incarnation cannot be ${deed}: ${why}`, {
-        cause: error,
-      })
+      const message = `the saved incarnation cannot be ${deed}: ${messageOf(error)}`
+      throw new MemberlistError('INCARNATION_STORE', message, { cause: error })
     }
-  }
-
-  #bounded(work: Promise<void>): Promise<void> {
-    return new Promise((resolve) => {
-      const disarm = this.#settings.system.arm(CLOSING_SAVE_MS, resolve)
-      void work.finally(() => {
-        disarm()
-        resolve()
-      })
-    })
   }
 }
 

@@ -21,7 +21,7 @@ import { ownEndpoints } from './protocol/local-member.ts'
 import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
 import { MAX_PING_PAYLOAD_BYTES } from './protocol/tuning.ts'
-import { type JoinResult, joinSeeds, SeedMemory, SharedLookups } from './seeds.ts'
+import { type JoinResult, joinSeeds, resolveSeed, SeedMemory, SharedLookups } from './seeds.ts'
 
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
 const DEFAULT_META_TIMEOUT_MS = 10_000
@@ -83,18 +83,14 @@ export class Memberlist {
       answer: (ask, accept) => this.#input({ kind: 'merge-answer', ask, accept }),
     })
     this.#resolver = new SharedLookups(system.resolver)
-    this.#seeds = new SeedMemory(
-      settings,
-      this.#resolver,
-      counters,
-      (address) => this.#isLive(address),
-      (addresses) =>
-        this.#input({
-          kind: 'set-seeds',
-          addresses: addresses.filter((address) => !this.#advertised?.isOutOfReachFrom(address)),
-        }),
-      () => this.#seedPort,
-    )
+    this.#seeds = new SeedMemory(settings, counters, {
+      isLive: (address) => this.#isLive(address),
+      lookUp: (seed) => resolveSeed(seed, this.#seedPort, this.#resolver),
+      onAddresses: (all) => {
+        const addresses = all.filter((address) => !this.#advertised?.isOutOfReachFrom(address))
+        this.#input({ kind: 'set-seeds', addresses })
+      },
+    })
   }
 
   /** Adds a delegate: `memberlist.use(kv.delegate())`. Throws `ALREADY_STARTED` after `start`. */
@@ -470,7 +466,7 @@ export class Memberlist {
     if (this.#starting) droppable(this.#starting)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()
-    this.#network.stop()
+    this.#network.streams.stop()
     this.#connections.stop()
     this.#seeds.stop()
     this.#resolver.cancel()
@@ -486,9 +482,9 @@ export class Memberlist {
       case 'send-packet':
         return this.#network.send(effect)
       case 'open-stream':
-        return this.#network.openStream(effect)
+        return this.#network.streams.open(effect)
       case 'close-stream':
-        return this.#network.closeStream(effect)
+        return this.#network.streams.close(effect)
       case 'event':
         // A probe that fails may be due to this machine.
         if (effect.event.evidence.probe) this.#advertised?.check()

@@ -1,5 +1,6 @@
 /** Counters of a member. */
 import { OrderedMap } from '@hearsay/runtime'
+import type { Machine } from './protocol/machine.ts'
 
 /** A snapshot of the counters since the start, and of a few gauges. */
 export interface MemberlistMetrics {
@@ -109,14 +110,6 @@ export class PeerTally {
   }
 }
 
-/** The numbers of a machine. */
-export interface Gauges {
-  memberCount(): number
-  readonly healthScore: number
-  queueDepths(): MemberlistMetrics['queued']
-  counts(): Pick<MemberlistMetrics, 'refutations' | 'relays' | 'rejoins'>
-}
-
 /** Counts what becomes {@link MemberlistMetrics}. */
 export class Counters {
   packetsIn = 0
@@ -150,7 +143,7 @@ export class Counters {
   }
 
   /** The numbers as they are now. There is no machine before the start. */
-  snapshot(machine: Gauges | undefined): MemberlistMetrics {
+  snapshot(machine: Machine | undefined): MemberlistMetrics {
     const { messagesIn, messagesOut, drops, dropsByPeer, ignored, events, lag, ...numbers } = this
     const ignoredMessages = ignored.snapshot()
     return {

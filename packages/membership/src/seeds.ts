@@ -1,8 +1,9 @@
 /** Seeds: which members to join, as a user writes it, and the addresses that this stands for. */
 
 import { unlessAborted } from '@hearsay/runtime'
+import { messageOf } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
-import { MemberlistError } from './errors.ts'
+import { aborted, closed, MemberlistError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
 import type { SeedOutcome } from './protocol/inputs-effects.ts'
@@ -46,7 +47,7 @@ export class SharedLookups implements Resolver {
   #once<T>(key: string, ask: () => Promise<T>): Promise<T> {
     const known = this.#underWay.get(key) as Promise<T> | undefined
     if (known) return known
-    if (this.#isOver) return Promise.reject(new MemberlistError('CLOSED', 'this member was closed'))
+    if (this.#isOver) return Promise.reject(closed())
     const asked = (async () => ask())().finally(() => this.#underWay.delete(key))
     this.#underWay.set(key, asked)
     return asked
@@ -111,23 +112,19 @@ export function seedProblem(text: string): string | undefined {
 export async function resolveSeed(text: string, defaultPort: number, resolver: Resolver): Promise<ResolvedSeed> {
   const seed = parseSeed(text, defaultPort)
   if ('reason' in seed) return { text, addresses: [], reason: seed.reason }
+  const notFound = (why: string): ResolvedSeed => ({
+    text,
+    addresses: [],
+    reason: `${text}: the name ${seed.host} ${why}`,
+  })
   try {
     const addresses = await lookUp(seed, resolver)
-    return addresses.length > 0
-      ? { text, addresses, reason: undefined }
-      : {
-          text,
-          addresses,
-          reason: `${text}: the name ${seed.host} has no address; check the name, or whether the service has members yet`,
-        }
+    if (addresses.length > 0) return { text, addresses, reason: undefined }
+    return notFound('has no address; check the name, or whether the service has members yet')
   } catch (error) {
     const code = (error as { code?: unknown }).code
-    const why = typeof code === 'string' ? code : error instanceof Error ? error.message : String(error)
-    return {
-      text,
-      addresses: [],
-      reason: `${text}: the name ${seed.host} cannot be resolved (${why}); check the name and the DNS server`,
-    }
+    const why = typeof code === 'string' ? code : messageOf(error)
+    return notFound(`cannot be resolved (${why}); check the name and the DNS server`)
   }
 }
 
@@ -252,7 +249,7 @@ export async function joinSeeds(
   const results = seeds.map((seed) => resultOf(found.get(seed)!, contacts.outcomes))
   const joinedCount = results.filter((result) => result.ok).length
   const isAnswered = contacts.outcomes.size > 0 || [...found.values()].some(({ reason }) => reason !== undefined)
-  if (!isAnswered && signal?.aborted) throw new MemberlistError('ABORTED', 'the operation was called off')
+  if (!isAnswered && signal?.aborted) throw aborted()
   const reachedCount = [...contacts.outcomes.values()].filter(({ ok }) => ok).length
   const includesSelf = [...contacts.outcomes.values()].some((outcome) => !outcome.ok && outcome.isSelf)
   return { seeds: results, joinedCount, reachedCount, ...(includesSelf && { includesSelf }) }
@@ -335,23 +332,15 @@ class Contacts {
     if (this.#running === JOIN_CONCURRENCY) await new Promise<void>((free) => this.#waiting.push(free))
     else this.#running++
     try {
-      const outcome = this.#signal?.aborted ? undefined : await unlessCalledOff(this.#host.contact(address))
-      if (outcome) this.outcomes.set(address, outcome)
+      if (!this.#signal?.aborted) this.outcomes.set(address, await this.#host.contact(address))
+    } catch (error) {
+      const isCancelled = error instanceof MemberlistError && error.code === 'ABORTED'
+      if (!isCancelled) throw error
     } finally {
       const next = this.#waiting.shift()
       if (next) next()
       else this.#running--
     }
-  }
-}
-
-/** `undefined` when the work was called off. */
-async function unlessCalledOff<T>(work: Promise<T>): Promise<T | undefined> {
-  try {
-    return await work
-  } catch (error) {
-    if (error instanceof MemberlistError && error.code === 'ABORTED') return undefined
-    throw error
   }
 }
 
@@ -368,36 +357,31 @@ interface RememberedSeed {
   isUnderWay: boolean
 }
 
+/** What a {@link SeedMemory} needs of its member. */
+interface SeedMemoryHost {
+  /** Whether a live member has this address. */
+  isLive(address: string): boolean
+  lookUp(seed: string): Promise<ResolvedSeed>
+  /** Gets the addresses of all seeds. */
+  onAddresses(addresses: readonly string[]): void
+}
+
 /**
  * Remembers the seeds of earlier joins, to find the cluster again. The addresses of a name change: each seed is looked up again and
  * again, soon while members are missing, and the machine gets the addresses.
  */
 export class SeedMemory {
   readonly #settings: Pick<MemberlistSettings, 'system' | 'tuning'>
-  readonly #resolver: Resolver
   readonly #counters: Counters
-  readonly #isLive: (address: string) => boolean
-  readonly #onAddresses: (addresses: readonly string[]) => void
-  readonly #defaultPort: () => number
+  readonly #host: SeedMemoryHost
   readonly #seeds = new Map<string, RememberedSeed>()
   #disarm: (() => void) | undefined
   #stopped = false
 
-  /** `isLive`: whether a live member has this address. `onAddresses` gets the addresses of all seeds. */
-  constructor(
-    settings: Pick<MemberlistSettings, 'system' | 'tuning'>,
-    resolver: Resolver,
-    counters: Counters,
-    isLive: (address: string) => boolean,
-    onAddresses: (addresses: readonly string[]) => void,
-    defaultPort: () => number,
-  ) {
+  constructor(settings: Pick<MemberlistSettings, 'system' | 'tuning'>, counters: Counters, host: SeedMemoryHost) {
     this.#settings = settings
-    this.#resolver = resolver
     this.#counters = counters
-    this.#isLive = isLive
-    this.#onAddresses = onAddresses
-    this.#defaultPort = defaultPort
+    this.#host = host
   }
 
   /** Remembers the seeds of a join. The latest {@link MAX_REMEMBERED_SEEDS} are kept. */
@@ -423,7 +407,7 @@ export class SeedMemory {
     if (this.#stopped || !known || addresses.length === 0) return
     known.addresses = addresses
     const all = [...new Set([...this.#seeds.values()].flatMap((each) => each.addresses))]
-    this.#onAddresses(all.slice(0, MAX_SEED_ADDRESSES))
+    this.#host.onAddresses(all.slice(0, MAX_SEED_ADDRESSES))
   }
 
   /** The last known addresses of a seed. */
@@ -447,7 +431,7 @@ export class SeedMemory {
 
   #check(text: string, seed: RememberedSeed): void {
     const now = this.#settings.system.now()
-    const isMissing = seed.addresses.length === 0 || !seed.addresses.every(this.#isLive)
+    const isMissing = seed.addresses.length === 0 || !seed.addresses.every(this.#host.isLive)
     if (!isMissing) seed.missingSinceMs = undefined
     else if (seed.missingSinceMs === undefined) {
       seed.missingSinceMs = now
@@ -467,7 +451,7 @@ export class SeedMemory {
   #lookUp(text: string, seed: RememberedSeed): void {
     seed.isUnderWay = true
     this.#counters.seedLookups++
-    void resolveSeed(text, this.#defaultPort(), this.#resolver).then(({ addresses }) => {
+    void this.#host.lookUp(text).then(({ addresses }) => {
       seed.isUnderWay = false
       if (addresses.length === 0) this.#counters.seedLookupFailures++
       // An old address is better than none: the name server may be what is gone.

@@ -61,7 +61,7 @@ describe('a heap of deadlines', () => {
             gone.push(entry.ticket)
           }
           model.sort((a, b) => (a.at === b.at ? a.order - b.order : a.at - b.at))
-          expect(heap.size).toBe(model.length)
+          expect(new Set(model.map(({ ticket }) => ticket.position))).toEqual(new Set(model.keys()))
           expect(heap.nextAt).toBe(model[0]?.at ?? Number.POSITIVE_INFINITY)
           expect(deadlines.next?.at ?? Number.POSITIVE_INFINITY).toBe(heap.nextAt)
           expect(heap.first?.item).toBe(model[0]?.order)

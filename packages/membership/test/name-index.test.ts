@@ -23,6 +23,10 @@ const name = fc.oneof(
 )
 const operation = fc.record({ kind: fc.constantFrom('add', 'add', 'add', 'remove'), name })
 
+/** For an index without gaps. */
+const longestChain = (index: NameIndex): number =>
+  Math.max(...Array.from({ length: index.size }, (_, record) => index.chainLength(record)))
+
 function compare(index: NameIndex, model: ReadonlyMap<string, number>): void {
   expect(index.size).toBe(model.size)
   for (const [each, record] of model) {
@@ -81,7 +85,7 @@ describe('the index of names', () => {
     ['of other scripts', (number: number) => String.fromCharCode(0x4e00 + (number % 5000), 0x3042 + number / 5000)],
   ])('has short chains for 20,000 names that are %s', (_, nameOf) => {
     const index = indexOf(20_000, nameOf)
-    expect(index.longestChain).toBeLessThanOrEqual(17)
+    expect(longestChain(index)).toBeLessThanOrEqual(17)
     for (let number = 0; number < 20_000; number += 7) expect(index.find(nameOf(number))).toBe(number)
     expect(index.find(nameOf(20_000))).toBe(-1)
     for (let number = 0; number < 20_000; number += 2) index.remove(number)
@@ -89,7 +93,7 @@ describe('the index of names', () => {
   })
 
   it('has short chains for names that are nothing but zeros', () => {
-    expect(indexOf(200, (number) => '\u0000'.repeat(number)).longestChain).toBeLessThan(12)
+    expect(longestChain(indexOf(200, (number) => '\u0000'.repeat(number)))).toBeLessThan(12)
   })
 
   it('puts names that collide by some keys into many chains by others', () => {
@@ -97,14 +101,14 @@ describe('the index of names', () => {
     // 64 chains: one in 64 of all names lies in the chain of the first one.
     const isForged = (each: string): boolean => {
       const both = indexOf(2, (number) => (number === 0 ? 'n0' : each), known)
-      return both.longestChain === 2
+      return longestChain(both) === 2
     }
     const forged = Array.from({ length: 3000 }, (_, number) => `n${number + 1}`)
       .filter(isForged)
       .slice(0, 30)
     expect(forged).toHaveLength(30)
-    expect(indexOf(30, (number) => forged[number]!, known).longestChain).toBe(30)
-    expect(indexOf(30, (number) => forged[number]!, others).longestChain).toBeLessThan(8)
+    expect(longestChain(indexOf(30, (number) => forged[number]!, known))).toBe(30)
+    expect(longestChain(indexOf(30, (number) => forged[number]!, others))).toBeLessThan(8)
   })
 
   it('hashes a name a few times, however many there are', () => {

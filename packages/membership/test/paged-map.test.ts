@@ -28,9 +28,8 @@ describe('a paged map', () => {
             plain.clear()
           }
           expect(map.get(index)).toBe(plain.get(index))
-          expect(map.size).toBe(plain.size)
         }
-        for (const [index, value] of plain) expect(map.get(index)).toBe(value)
+        for (const { index } of steps) expect(map.get(index)).toBe(plain.get(index))
       }),
     )
   })

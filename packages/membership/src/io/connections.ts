@@ -3,11 +3,13 @@
  */
 
 import { unlessAborted } from '@hearsay/runtime'
+import { messageOf } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { formatAddress, labelHeader, MAX_HELLO_BYTES, type Ping, parseAddress } from '@hearsay/wire'
 import { bytes } from '../calls.ts'
 import { aborted, closed, MemberlistError } from '../errors.ts'
 import type { EventListeners } from '../events.ts'
+import type { Machine } from '../protocol/machine.ts'
 import type { Member } from '../protocol/members.ts'
 import type { Policy } from '../protocol/policy.ts'
 import { MAX_NAME_BYTES } from '../protocol/tuning.ts'
@@ -41,16 +43,10 @@ export interface ConnectionHandler {
 /** Bytes that a connection may bring before its `receive` is called. With more, it is closed. */
 export const MAX_UNREAD_CONNECTION_BYTES = 4 * 1024 * 1024
 
-/** The members as the local one knows them. */
-interface KnownMembers {
-  readonly self: Member
-  member(name: string): Member | undefined
-}
-
 /** The connections of one member. */
 export class Connections {
   readonly #network: Network
-  readonly #members: () => KnownMembers
+  readonly #members: () => Machine
   readonly #listeners: Pick<EventListeners, 'failed'>
   readonly #isOff: boolean
   readonly #open = new Set<TransportStream>()
@@ -59,12 +55,7 @@ export class Connections {
   #stopped = false
 
   /** Without the switch `peerConnections` there are none. */
-  constructor(
-    network: Network,
-    members: () => KnownMembers,
-    listeners: Pick<EventListeners, 'failed'>,
-    policy: Policy,
-  ) {
+  constructor(network: Network, members: () => Machine, listeners: Pick<EventListeners, 'failed'>, policy: Policy) {
     this.#network = network
     this.#members = members
     this.#listeners = listeners
@@ -106,27 +97,17 @@ export class Connections {
     for (const stream of this.#open) stream.destroy()
   }
 
-  async #dial(member: string, to: string, hello: Uint8Array): Promise<MemberConnection | undefined> {
-    const { transport, tuning } = this.#network.settings
-    const stream = await transport.dial(to, { timeoutMs: tuning.streamTimeoutMs }).catch((error: unknown) => {
-      throw failed(error instanceof Error ? error.message : String(error), error)
+  async #dial(member: string, address: string, hello: Uint8Array): Promise<MemberConnection | undefined> {
+    const network = this.#network
+    const { transport, system, tuning, label } = network.settings
+    const stream = await transport.dial(address, { timeoutMs: tuning.streamTimeoutMs }).catch((error: unknown) => {
+      throw failed(messageOf(error), error)
     })
     if (this.#stopped) {
       stream.destroy()
       throw closed()
     }
     this.#open.add(stream)
-    return this.#ask(member, to, stream, hello)
-  }
-
-  #ask(
-    member: string,
-    address: string,
-    stream: TransportStream,
-    hello: Uint8Array,
-  ): Promise<MemberConnection | undefined> {
-    const network = this.#network
-    const { system, tuning, label } = network.settings
     const { remote } = stream
     const reader = streamReader(network.settings, 'initiator')
     const seqNo = ++this.#seqNo

@@ -21,6 +21,7 @@ import {
 import type { Counters } from '../metrics.ts'
 import type { MemberlistSettings } from '../options.ts'
 import type { Input } from '../protocol/inputs-effects.ts'
+import { hostOf } from '../protocol/members.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
 import { ReadingTurns } from './reading-turns.ts'
@@ -57,17 +58,18 @@ export class Network implements TransportHandler {
   /** Takes what arrives. */
   readonly input: (input: Input) => void
   readonly turns: ReadingTurns
+  readonly streams: Streams
   /** Asked about each ping that asks for a stream that stays open. Who gets what follows it; `undefined` to answer it as any other. */
   takeOver: ((opening: Opening) => StreamHandler | undefined) | undefined
   /** Is offered each packet before the transport. */
   carried: CarriedPackets | undefined
+  /** Bytes that arrived since the start. Only changed here. */
+  receivedBytes = 0
   readonly #promptLimits: PacketLimits
   readonly #largePackets: LargePackets
-  readonly #streams: Streams
   readonly #warnings: ThrottledLogger
   readonly #ownClock: OwnClock
   #activity = 0
-  #receivedBytes = 0
 
   constructor(settings: NetworkSettings, counters: Counters, input: (input: Input) => void) {
     this.settings = settings
@@ -85,7 +87,7 @@ export class Network implements TransportHandler {
       this.received(0)
       this.#take(from, packet)
     })
-    this.#streams = new Streams(this)
+    this.streams = new Streams(this)
   }
 
   /** Grows with everything that arrives. */
@@ -99,10 +101,6 @@ export class Network implements TransportHandler {
     return labelOverheadBytes(this.settings.label) + encryptionOverheadBytes(this.settings.encryption)
   }
 
-  get receivedBytes(): number {
-    return this.#receivedBytes
-  }
-
   send({ to, parts, checksum, lane }: EffectOf<'send-packet'>): void {
     const { compression, label, encryption, transport } = this.settings
     const packet = sealPacket(encodePacket(parts, { compression, checksum }), { label, encryption })
@@ -112,14 +110,6 @@ export class Network implements TransportHandler {
     // A request to relay counts, too: the ack that it brings would be taken for proof of the relay's address.
     const asksForAck = parts[0] !== undefined && isPing(parts[0].message)
     if (!this.carried?.trySend(to, packet, lane, asksForAck)) transport.send(to, packet, lane)
-  }
-
-  openStream(effect: EffectOf<'open-stream'>): void {
-    this.#streams.open(effect)
-  }
-
-  closeStream({ exchange, reply }: EffectOf<'close-stream'>): void {
-    this.#streams.close(exchange, reply)
   }
 
   onPacket(from: Address, bytes: Uint8Array): void {
@@ -156,7 +146,7 @@ export class Network implements TransportHandler {
 
   onStream(stream: TransportStream): void {
     this.received(0)
-    this.#streams.accept(stream)
+    this.streams.accept(stream)
   }
 
   onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string): void {
@@ -167,11 +157,12 @@ export class Network implements TransportHandler {
   /** Something arrived: so many bytes, a connection, or the end of one. */
   received(sizeBytes: number): void {
     this.#activity++
-    this.#receivedBytes += sizeBytes
+    this.receivedBytes += sizeBytes
   }
 
   /** Bytes from a peer could not be read. */
   refused({ reason, offset, detail }: Refusal, peer: Address): void {
+    // Peers dial from a new port each time, so refusals and warnings are about their hosts.
     const host = hostOf(peer)
     this.counters.drops.add(reason)
     this.counters.dropsByPeer.add(host, reason)
@@ -205,11 +196,6 @@ export class Network implements TransportHandler {
   compareClocks(message: StreamMessage, peer: Address): void {
     if (message.type !== 'push-pull' || message.clock === undefined) return
     this.#ownClock.isWrong(hostOf(peer), this.settings.system.wallNow() - message.clock * 1000)
-  }
-
-  /** Ends every stream. */
-  stop(): void {
-    this.#streams.stop()
   }
 }
 
@@ -245,6 +231,3 @@ const differences: Partial<Readonly<Record<Refusal['reason'], readonly [what: st
       'HEARSAY_ENCRYPTION_KEY_MISSING',
     ],
   }
-
-/** Peers dial from a new port each time, so refusals and warnings are about their hosts. */
-const hostOf = (peer: Address): string => peer.slice(0, peer.lastIndexOf(':'))

@@ -1,6 +1,7 @@
 /**
  * The streams of a member: one request, at most one reply, then closed. Our streams have positive numbers, those of peers negative ones.
  */
+import { messageOf } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import {
   type Drop,
@@ -64,12 +65,12 @@ export class Streams {
     if (effect.message.type === 'push-pull') this.#counters.pushPullsInitiated++
     this.#settings.transport.dial(effect.to, { timeoutMs: effect.timeoutMs, signal: abort.signal }).then(
       (stream) => this.#converse(effect, stream, abort.signal),
-      (error: unknown) => this.#fail(effect, false, error instanceof Error ? error.message : String(error)),
+      (error: unknown) => this.#fail(effect, false, messageOf(error)),
     )
   }
 
   /** Answers a peer's request, or just closes it. */
-  close(exchange: ExchangeId, reply: StreamMessage | undefined): void {
+  close({ exchange, reply }: EffectOf<'close-stream'>): void {
     const incoming = this.#incoming.get(exchange)
     if (!incoming) return
     if (reply) {

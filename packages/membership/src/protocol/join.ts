@@ -111,9 +111,10 @@ const JOIN_SENDER_EVERY_MS = 2000
 /** Now and then contacts a member that failed. */
 export class Rejoins {
   readonly counts = { attempts: 0, successes: 0 }
+  /** Members that failed and are still looked for. */
+  readonly contacts: FailedContacts
   readonly #context: Context
   readonly #pushPulls: PushPulls
-  readonly #contacts: FailedContacts
   #largestCount = 1
   #tickAt = NEVER
   #mayJoinSenderAt = Number.NEGATIVE_INFINITY
@@ -121,7 +122,7 @@ export class Rejoins {
   constructor(context: Context, pushPulls: PushPulls) {
     this.#context = context
     this.#pushPulls = pushPulls
-    this.#contacts = new FailedContacts(context.table)
+    this.contacts = new FailedContacts(context.table)
   }
 
   /** A member was declared dead. */
@@ -130,7 +131,7 @@ export class Rejoins {
     // At the local address, it was an earlier run of the local member with another name.
     if (tuning.rejoin.intervalMs <= 0 || table.isAt(peer, self.address, self.port)) return
     this.#largestCount = Math.max(this.#largestCount, table.liveCount + 1)
-    this.#contacts.add(peer, now, CONTACTS_PER_MEMBER * this.#largestCount) // mutant: look-for-the-lost
+    this.contacts.add(peer, now, CONTACTS_PER_MEMBER * this.#largestCount) // mutant: look-for-the-lost
     this.wake(now)
   }
 
@@ -145,24 +146,17 @@ export class Rejoins {
     if (sender === undefined || table.status(table.selfIndex) !== 'alive' || this.#pushPulls.isUnderWay) return
     if (!policy.catchUp || tuning.rejoin.intervalMs <= 0 || now < this.#mayJoinSenderAt) return
     this.#mayJoinSenderAt = now + JOIN_SENDER_EVERY_MS
+    this.attempt(sender)
+  }
+
+  /** Joins through an address, and counts the attempt and its success. `expected`: the member that has to answer there. */
+  attempt(to: string, onEnd?: (end: ExchangeEnd) => void, expected?: string): void {
     this.counts.attempts++
-    this.#pushPulls.begin({
-      to: sender,
-      join: true,
-      onEnd: ({ ok }) => {
-        if (ok) this.counts.successes++
-      },
-    })
-  }
-
-  /** Whether a member that failed is still looked for. */
-  remembers(name: string): boolean {
-    return this.#contacts.has(name)
-  }
-
-  /** The record of a member is about to be removed. */
-  beforeRemoval(peer: PeerIndex): void {
-    this.#contacts.beforeRemoval(peer)
+    const count = (end: ExchangeEnd): void => {
+      if (end.ok) this.counts.successes++
+      onEnd?.(end)
+    }
+    this.#pushPulls.begin({ to, join: true, expected, onEnd: count })
   }
 
   /** Plans an attempt if one is necessary. To be called when there are fewer members, or the local member is back. */
@@ -174,12 +168,12 @@ export class Rejoins {
 
   tick(now: number): void {
     const { table, tuning, random } = this.#context
-    this.#contacts.removeOutdated(now - tuning.rejoin.forgetAfterMs)
+    this.contacts.removeOutdated(now - tuning.rejoin.forgetAfterMs)
     this.#tickNext(NEVER)
     if (!this.#isNeeded) return
     this.#tickNext(now + this.#pauseMs(now) * (1 - JITTER + 2 * JITTER * random()))
     // Those that failed lately are more likely to be back than those that have been gone for hours.
-    const contacts = this.#contacts.latest(now - SOON_FOR_MS)
+    const contacts = this.contacts.latest(now - SOON_FOR_MS)
     // All members do this, so that in a large cluster each one does it rarely.
     if (random() >= contacts.length / Math.max(1, table.liveCount)) return
     this.#contact(contacts[Math.floor(random() * contacts.length)]!)
@@ -187,22 +181,19 @@ export class Rejoins {
 
   stop(): void {
     this.#tickNext(NEVER)
-    this.#contacts.clear()
+    this.contacts.clear()
   }
 
   #contact(name: string): void {
-    this.counts.attempts++
     const onEnd = (end: ExchangeEnd): void => {
-      if (!end.ok) return
-      this.counts.successes++
-      if (stateOf(end.remote, name) === StateNumber.left) this.#contacts.remove(name)
+      if (end.ok && stateOf(end.remote, name) === StateNumber.left) this.contacts.remove(name)
     }
-    this.#pushPulls.begin({ to: this.#contacts.endpoint(name), join: true, expected: name, onEnd })
+    this.attempt(this.contacts.endpoint(name), onEnd, name)
   }
 
   #pauseMs(now: number): number {
     const { table, tuning } = this.#context
-    return attemptPauseMs(tuning.rejoin.intervalMs, now - this.#contacts.lastSinceMs, table.liveCount)
+    return attemptPauseMs(tuning.rejoin.intervalMs, now - this.contacts.lastSinceMs, table.liveCount)
   }
 
   #tickNext(at: number): void {
@@ -212,7 +203,7 @@ export class Rejoins {
 
   get #isNeeded(): boolean {
     const { table, tuning } = this.#context
-    return this.#contacts.size > 0 && tuning.rejoin.intervalMs > 0 && table.status(table.selfIndex) === 'alive'
+    return this.contacts.size > 0 && tuning.rejoin.intervalMs > 0 && table.status(table.selfIndex) === 'alive'
   }
 }
 

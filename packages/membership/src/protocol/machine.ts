@@ -54,7 +54,7 @@ export class Machine {
     this.#announce = options.announce ?? true
     this.#localMember = new LocalMember(context)
     this.#ackPayload = hooks?.ackPayload
-    this.#reaper = new Reaper(context, (peer) => this.#rejoins.beforeRemoval(peer))
+    this.#reaper = new Reaper(context, (peer) => this.#rejoins.contacts.beforeRemoval(peer))
     this.#addressChanges = new AddressChanges(context)
     this.#previousAddress = new PreviousAddress(context, this.#localMember, this.#addressChanges)
     this.#clusterMerges = new ClusterMerges(context)
@@ -65,7 +65,7 @@ export class Machine {
       previousAddress: this.#previousAddress,
       clusterMerges: this.#clusterMerges,
       onFailed: (peer, now) => this.#rejoins.failed(peer, now),
-      isLost: (name) => this.#rejoins.remembers(name),
+      isLost: (name) => this.#rejoins.contacts.has(name),
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
       mayJoin: hooks?.alive,
     })
@@ -75,7 +75,7 @@ export class Machine {
     this.#gossip = new Gossip(context)
     this.#pushPulls = new PushPulls(context, this.#changes, localState, hooks?.asksBeforeMerge ?? false)
     this.#rejoins = new Rejoins(context, this.#pushPulls)
-    this.#missingSeeds = new MissingSeeds(context, this.#pushPulls, this.#rejoins.counts)
+    this.#missingSeeds = new MissingSeeds(context, this.#rejoins)
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, () => this.#pushPulls.isUnderWay)
   }
 

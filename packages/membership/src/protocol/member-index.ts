@@ -36,15 +36,11 @@ export class NameIndex {
     return this.#size
   }
 
-  /** Length of the longest chain, for measurements. */
-  get longestChain(): number {
-    let longest = 0
-    for (const first of this.#heads) {
-      let steps = 0
-      for (let index = first; index !== NONE; index = this.#next[index]!) steps++
-      longest = Math.max(longest, steps)
-    }
-    return longest
+  /** How many names share a chain with that of an index in use, itself included. */
+  chainLength(index: number): number {
+    let length = 0
+    for (let at = this.#heads[this.#hashes[index]! >>> this.#shift]!; at !== NONE; at = this.#next[at]!) length++
+    return length
   }
 
   /** Makes room for indices below `capacity`. */
@@ -75,7 +71,7 @@ export class NameIndex {
     this.#names[index] = name
     this.#hashes[index] = this.#hash(name)
     this.#link(index)
-    while (this.#reach < NAME_KEYS - 1 && this.#isCrowded(this.#hashes[index]! >>> this.#shift)) {
+    while (this.#reach < NAME_KEYS - 1 && this.chainLength(index) > CROWDED_CHAIN) {
       this.#reach = Math.min(this.#reach * 2, NAME_KEYS - 1)
       this.#relink(this.#heads.length, true)
     }
@@ -109,12 +105,6 @@ export class NameIndex {
     const chain = this.#hashes[index]! >>> this.#shift
     this.#next[index] = this.#heads[chain]!
     this.#heads[chain] = index
-  }
-
-  #isCrowded(chain: number): boolean {
-    let steps = 0
-    for (let index = this.#heads[chain]!; index !== NONE && steps <= CROWDED_CHAIN; index = this.#next[index]!) steps++
-    return steps > CROWDED_CHAIN
   }
 
   /** Distributes all names over new chains. */
@@ -356,11 +346,6 @@ export class PagedMap<Value extends object> {
   readonly #pages: ((Value | undefined)[] | undefined)[] = []
   /** Number of values on each page. */
   readonly #counts: number[] = []
-  #size = 0
-
-  get size(): number {
-    return this.#size
-  }
 
   get(key: number): Value | undefined {
     const page = this.#pages[key >>> PAGE_SHIFT]
@@ -371,10 +356,7 @@ export class PagedMap<Value extends object> {
     const number = key >>> PAGE_SHIFT
     const page = this.#pages[number] ?? this.#newPage(number)
     const at = key & PAGE_MASK
-    if (page[at] === undefined) {
-      this.#counts[number]!++
-      this.#size++
-    }
+    if (page[at] === undefined) this.#counts[number]!++
     page[at] = value
   }
 
@@ -386,14 +368,12 @@ export class PagedMap<Value extends object> {
     const value = page[key & PAGE_MASK]
     if (value === undefined) return undefined
     page[key & PAGE_MASK] = undefined
-    this.#size--
     if (--this.#counts[number]! === 0) this.#pages[number] = undefined
     return value
   }
 
   clear(): void {
     this.#pages.length = this.#counts.length = 0
-    this.#size = 0
   }
 
   #newPage(number: number): (Value | undefined)[] {

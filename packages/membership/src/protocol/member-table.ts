@@ -403,15 +403,5 @@ const keyOf = (versions: Versions): number =>
   (versions.delegateMin * 256 + versions.delegateMax) * 256 +
   versions.delegateCurrent
 
-export function sameVersions(a: Versions | null, b: Versions | null): boolean {
-  if (a === b) return true
-  if (a === null || b === null) return false
-  return (
-    a.protocolMin === b.protocolMin &&
-    a.protocolMax === b.protocolMax &&
-    a.protocolCurrent === b.protocolCurrent &&
-    a.delegateMin === b.delegateMin &&
-    a.delegateMax === b.delegateMax &&
-    a.delegateCurrent === b.delegateCurrent
-  )
-}
+export const sameVersions = (a: Versions | null, b: Versions | null): boolean =>
+  a === b || (a !== null && b !== null && keyOf(a) === keyOf(b))

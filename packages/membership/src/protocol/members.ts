@@ -185,6 +185,9 @@ export function nameAt(table: PeerTable, endpoint: string): string | undefined {
   return peer === NO_PEER ? undefined : table.name(peer)
 }
 
+/** The host of `ip:port`. An IPv6 address keeps its brackets. */
+export const hostOf = (endpoint: string): string => endpoint.slice(0, endpoint.lastIndexOf(':'))
+
 /** The indices of all records, in order. */
 export function* indices(table: PeerTable): Generator<PeerIndex, void> {
   for (let index = 0; index < table.capacity; index++) if (table.has(index)) yield index

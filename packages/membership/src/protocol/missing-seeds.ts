@@ -1,9 +1,8 @@
 /** Contacts the seeds that are not among the live members, for as long as the process runs. */
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
-import type { RejoinCounts } from './join.ts'
+import type { Rejoins } from './join.ts'
 import { isLivePeer, NO_PEER } from './members.ts'
-import type { PushPulls } from './push-pull.ts'
 
 /** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
 export const SOON_MS = 2000
@@ -36,15 +35,13 @@ interface Seed {
  */
 export class MissingSeeds {
   readonly #context: Context
-  readonly #pushPulls: PushPulls
-  readonly #counts: { -readonly [Key in keyof RejoinCounts]: RejoinCounts[Key] }
+  readonly #rejoins: Rejoins
   #seeds: ReadonlyMap<string, Seed> = new Map()
   #tickAt = NEVER
 
-  constructor(context: Context, pushPulls: PushPulls, counts: RejoinCounts) {
+  constructor(context: Context, rejoins: Rejoins) {
     this.#context = context
-    this.#pushPulls = pushPulls
-    this.#counts = counts
+    this.#rejoins = rejoins
   }
 
   /** The first {@link MAX_REJOIN_SEEDS} addresses count. */
@@ -99,13 +96,10 @@ export class MissingSeeds {
     seed.nextAt = now + pauseMs * (1 - JITTER * random())
     if (seed.isUnderWay) return
     seed.isUnderWay = true
-    this.#counts.attempts++
-    const onEnd = ({ ok }: { readonly ok: boolean }): void => {
+    this.#rejoins.attempt(address, ({ ok }) => {
       seed.isUnderWay = false
       seed.hasAnswered = ok
-      if (ok) this.#counts.successes++
-    }
-    this.#pushPulls.begin({ to: address, join: true, onEnd })
+    })
   }
 
   #pauseMs(missingForMs: number, missingCount: number): number {

@@ -81,27 +81,10 @@ export const improved: Policy = {
   checkedProbes: true,
 }
 
-/** As memberlist v0.7.0. */
+/** As memberlist v0.7.0: every switch is off. */
 export const faithful: Policy = {
-  echoAccusations: false,
-  incarnationCeiling: false,
-  verifyReplyAddress: false,
-  evidenceMemory: false,
-  earlyNacks: false,
-  lagAwareness: false,
-  trueStagger: false,
-  provenTakeover: false,
-  lenientVersions: false,
-  directGoodbye: false,
-  confirmedJoin: false,
-  ownNewsFirst: false,
-  hearings: false,
-  promptGossip: false,
-  catchUp: false,
-  probeRota: false,
-  peerConnections: false,
-  gossipBursts: false,
-  checkedProbes: false,
+  ...improved,
+  ...Object.fromEntries(Object.keys(improved).map((name) => [name, false])),
 }
 
 /** Adds the switches of {@link improved} that are not given. A complete policy is returned as it is, so that machines can share it. */

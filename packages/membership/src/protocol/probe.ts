@@ -8,7 +8,7 @@ import { DeadlineHeap, deadlineOrder, NEVER, type Timed } from './deadlines.ts'
 import { pickPeers } from './gossip.ts'
 import type { LocalMember } from './local-member.ts'
 import { snapshot } from './member-table.ts'
-import { type FailedProbe, isAlivePeer, NO_PEER, type PeerIndex } from './members.ts'
+import { type FailedProbe, hostOf, isAlivePeer, NO_PEER, type PeerIndex } from './members.ts'
 import { ProbeTargets } from './probe-schedule.ts'
 import { portOf, type StatusChanges } from './status-changes.ts'
 import { MAX_RELAYS } from './tuning.ts'
@@ -335,8 +335,6 @@ export function replyAddress(
   if (!policy.verifyReplyAddress || hostOf(named) === hostOf(from)) return named
   return table.findEndpoint(named) === NO_PEER ? from : named
 }
-
-const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 
 /** When a relay sends a nack, as a share of the time that it has. */
 const NACK_SHARE = 0.8
