@@ -95,7 +95,7 @@ export class Cluster {
     this.#options = options
     this.#policy = { ...improved, ...given(options.policy ?? {}) }
     this.nodes = this.#nodes
-    this.world = options.world ?? new World(options.seed === undefined ? {} : { seed: options.seed })
+    this.world = options.world ?? new World({ seed: options.seed })
     for (const observer of options.observers ?? []) this.#observers.add(observer)
     const envelope = options.envelope ?? {}
     this.#codec = options.bytes ? new ByteCodec(envelope) : new ReferenceCodec(envelope)

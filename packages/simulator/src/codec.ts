@@ -80,15 +80,14 @@ export class ReferenceCodec implements Codec {
 export class ByteCodec implements Codec {
   readonly overheadBytes: number
   madeBytes = 0
-  readonly #label: string
-  readonly #encryption: Encryption | undefined
+  readonly #seal: { readonly label: string; readonly encryption?: Encryption }
   readonly #compression: Compression
 
   constructor(envelope: Envelope) {
     this.overheadBytes = overheadBytes(envelope)
-    this.#label = envelope.label ?? ''
-    this.#encryption = envelope.encryption
-    this.#compression = envelope.compression ?? 'lzw'
+    const { label = '', encryption, compression = 'lzw' } = envelope
+    this.#seal = { label, ...(encryption && { encryption }) }
+    this.#compression = compression
   }
 
   pack(parts: readonly Part[], checksum: boolean): Uint8Array {
@@ -108,7 +107,7 @@ export class ByteCodec implements Codec {
   stream(message: StreamMessage, role: StreamRole): () => StreamMessage {
     const bytes = encodeStreamMessage(message, { ...this.#seal, compression: this.#compression })
     // The initiator's side alone begins with the label.
-    const header = role === 'acceptor' ? labelHeader(this.#label) : new Uint8Array(0)
+    const header = role === 'acceptor' ? labelHeader(this.#seal.label) : new Uint8Array(0)
     this.madeBytes += header.length + bytes.length
     return () => {
       const reader = new StreamReader({ ...this.#seal, role, labelMode: 'strict' })
@@ -121,10 +120,6 @@ export class ByteCodec implements Codec {
       if (result.kind !== 'message') throw new Error(`a stream of ours cannot be read: ${result.kind}`)
       return result.message
     }
-  }
-
-  get #seal(): { readonly label: string; readonly encryption?: Encryption } {
-    return { label: this.#label, ...(this.#encryption && { encryption: this.#encryption }) }
   }
 }
 

@@ -56,8 +56,6 @@ export class Links {
   /** Options of pairs put together, dropped when one changes. */
   readonly #found = new Map<number, Link>()
   #hasRules = false
-  /** Nothing is cut or blocked anywhere. */
-  isOpen = true
   /** Bits of {@link Blockade} by pair. */
   readonly #blocked = new Map<number, number>()
   /** By member: members of different groups do not reach each other. */
@@ -111,7 +109,6 @@ export class Links {
     if (faults.blocked === before.blocked) return
     this.#setBits(key, before.blocked << PLANNED_SHIFT, false)
     this.#setBits(key, faults.blocked << PLANNED_SHIFT, true)
-    this.#note()
   }
 
   /** Whether nothing gets from one to another. */
@@ -129,21 +126,18 @@ export class Links {
     for (const sender of from)
       for (const receiver of to)
         if (sender !== receiver) this.#setBits(sender.index * PAIR_FACTOR + receiver.index, bit, on)
-    this.#note()
   }
 
   /** Members in no group are in one together. */
   partition(groups: readonly (readonly SimNode[])[]): void {
     this.#groups = new Map()
     for (const [group, nodes] of groups.entries()) for (const node of nodes) this.#groups.set(node.index, group)
-    this.#note()
   }
 
   /** Ends the partition and every cut, except those of a plan of faults. */
   heal(): void {
     this.#groups = undefined
     for (const key of [...this.#blocked.keys()]) this.#setBits(key, Blockade.cut, false)
-    this.#note()
   }
 
   #setBits(key: number, bits: number, on: boolean): void {
@@ -151,10 +145,6 @@ export class Links {
     const after = on ? before | bits : before & ~bits
     if (after === 0) this.#blocked.delete(key)
     else this.#blocked.set(key, after)
-  }
-
-  #note(): void {
-    this.isOpen = this.#groups === undefined && this.#blocked.size === 0
   }
 }
 

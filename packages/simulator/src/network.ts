@@ -1,6 +1,6 @@
 /** The network between simulated members: packets and streams, and everything that happens to them on the way. */
 import type { Input } from '@hearsay/membership/internal'
-import { Fifo, given } from '@hearsay/runtime'
+import { given } from '@hearsay/runtime'
 import { formatAddress, type Part, parseAddress } from '@hearsay/wire'
 import { type Codec, packetBytes } from './codec.ts'
 import { Blockade, type Ends, type Link, type LinkFaults, type LinkOptions, Links, listed, logNormal } from './links.ts'
@@ -54,7 +54,7 @@ export interface Port {
 export class Ports {
   readonly #ports = new Map<string, Port>()
   /** Most endpoints are asked for several times in a row. */
-  #last: Port = { id: -1, endpoint: '', life: undefined, name: -1, otherNames: [] }
+  #last: Port | undefined
 
   /** Creates it if it is new. */
   at(endpoint: string): Port {
@@ -79,7 +79,7 @@ export class Ports {
   }
 
   #find(endpoint: string): Port | undefined {
-    if (this.#last.endpoint === endpoint) return this.#last
+    if (this.#last?.endpoint === endpoint) return this.#last
     const port = this.#ports.get(endpoint)
     if (port !== undefined) this.#last = port
     return port
@@ -249,7 +249,7 @@ export class Network {
     if (receiver === undefined) {
       counts.nobody++
       this.tell(from!, undefined, 'nobody', flight.parts)
-    } else if (!this.#links.isOpen && this.#links.isCut(from!.index, receiver.node.index)) {
+    } else if (this.isCut(from!, receiver.node)) {
       counts.cut++
       this.tell(from!, receiver.node, 'cut', flight.parts)
     } else if (receiver.hasRoom) {
@@ -324,43 +324,5 @@ export class Network {
   #block(from: Ends, to: Ends, bit: number, on: boolean): void {
     const nodes = (ends: Ends): readonly SimNode[] => (ends === 'all' ? this.#nodes : listed(ends))
     this.#links.block(nodes(from), nodes(to), bit, on)
-  }
-}
-
-/** Something else than a packet, from a stream or the application. */
-export interface Parcel {
-  readonly open: () => void
-  /** The process ended before it was read. */
-  readonly lost: (() => void) | undefined
-}
-
-/** What waits for a process that does not run, in order of arrival. The number of packets is limited. */
-export class Inbox {
-  readonly #items = new Fifo<PacketFlight | Parcel>()
-  #packetCount = 0
-  readonly #packetLimit: number
-
-  constructor(packetLimit: number) {
-    this.#packetLimit = packetLimit
-  }
-
-  get isEmpty(): boolean {
-    return this.#items.length === 0
-  }
-
-  /** Whether one more packet may be put. */
-  get hasRoom(): boolean {
-    return this.#packetCount < this.#packetLimit
-  }
-
-  put(item: PacketFlight | Parcel): void {
-    if (item instanceof PacketFlight) this.#packetCount++
-    this.#items.push(item)
-  }
-
-  take(): PacketFlight | Parcel | undefined {
-    const item = this.#items.shift()
-    if (item instanceof PacketFlight) this.#packetCount--
-    return item
   }
 }

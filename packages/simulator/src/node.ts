@@ -3,6 +3,7 @@ import type { Delegate } from '@hearsay/membership'
 import type { Effect, Input, Machine } from '@hearsay/membership/internal'
 import { SimulatorError } from './errors.ts'
 import type { Port } from './network.ts'
+import type { LifecycleStep } from './observer.ts'
 import type { Life, SimProcess, Stage } from './process.ts'
 import { Clock, TICKS_PER_MS } from './world.ts'
 
@@ -72,9 +73,7 @@ export class SimNode {
   begin(): void {
     this.#tell('start')
     const { trace } = this.#maker.stage
-    trace.text(this.name)
-    trace.text(this.endpoint)
-    trace.bytes(this.machine.self.meta)
+    trace.add(this.name, this.endpoint, this.machine.self.meta)
     this.#life.turn.input({ kind: 'start' })
   }
 
@@ -224,7 +223,7 @@ export class SimNode {
     return this.#life
   }
 
-  #tell(what: Parameters<Stage['observers']['lifecycle']>[1]): void {
+  #tell(what: LifecycleStep): void {
     const { observers, world, trace } = this.#maker.stage
     trace.begin(world.now * TICKS_PER_MS, this.index, what.length)
     observers.lifecycle(this, what, world.now)

@@ -12,20 +12,17 @@ import {
   type MembershipHost,
   MergeDecisions,
 } from '@hearsay/membership/internal'
-import { Inbox, type Network, PacketFlight, type Port } from './network.ts'
+import { Fifo } from '@hearsay/runtime'
+import { PacketFlight, type Port } from './network.ts'
 import type { SimNode } from './node.ts'
-import type { Observers } from './observer.ts'
 import { type StreamGround, Streams } from './streams.ts'
 import { effectRecord, inputRecord, packetRecord, type Trace } from './trace.ts'
 import { type Clock, type Task, TICKS_PER_MS, type World } from './world.ts'
 
 /** What all processes of a cluster share. */
 export interface Stage extends StreamGround {
-  readonly world: World
   /** Shows the world's time. */
   readonly clock: Clock
-  readonly network: Network
-  readonly observers: Observers
   readonly trace: Trace
   /** Packets that turns refused because too many waited. */
   overload(): void
@@ -42,6 +39,13 @@ export interface LifeOptions {
   /** Reads what has arrived before it judges others. */
   readonly drainsBeforeVerdicts: boolean
   readonly onEffect: ((effect: Effect) => void) | undefined
+}
+
+/** Something else than a packet, from a stream or the application. */
+interface Parcel {
+  readonly open: () => void
+  /** The process ended before it was read. */
+  readonly lost: (() => void) | undefined
 }
 
 /** Packets that a process reads before its other callbacks get their turn, as Node does. */
@@ -84,7 +88,9 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.#isArmed = false
   }
   readonly streams: Streams
-  readonly #inbox: Inbox
+  /** What waits while it is behind, in order of arrival. Only the number of packets is limited. */
+  readonly #inbox = new Fifo<PacketFlight | Parcel>()
+  #waitingPackets = 0
   /** Timers that fell due while it was stalled, in order. */
   #late: (() => void)[] = []
   /** Callbacks that are due after the next read of the sockets, for when it runs again. */
@@ -103,7 +109,6 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.#clock = clock
     this.port = port
     this.#onEffect = onEffect
-    this.#inbox = new Inbox(stage.network.receiveQueue)
     this.streams = new Streams(stage, this)
     const watcher = { fault: rethrow, overload: stage.overload }
     this.turn = new MembershipDriver(this, this, this, probeTimeoutMs, watcher, { drainsBeforeVerdicts })
@@ -186,23 +191,14 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
 
   perform(effect: Effect): void {
     const { network, trace } = this.#stage
-    switch (effect.kind) {
-      case 'send-packet': {
-        const to = network.port(effect.to)
-        packetRecord(trace, to.id, effect.parts)
-        network.send(this, to, effect.parts, effect.checksum)
-        break
-      }
-      case 'open-stream':
-        effectRecord(trace, effect)
-        this.streams.open(effect)
-        break
-      case 'close-stream':
-        effectRecord(trace, effect)
-        this.streams.close(effect.exchange, effect.reply)
-        break
-      default:
-        effectRecord(trace, effect)
+    if (effect.kind === 'send-packet') {
+      const to = network.port(effect.to)
+      packetRecord(trace, to.id, effect.parts)
+      network.send(this, to, effect.parts, effect.checksum)
+    } else {
+      effectRecord(trace, effect)
+      if (effect.kind === 'open-stream') this.streams.open(effect)
+      else if (effect.kind === 'close-stream') this.streams.close(effect.exchange, effect.reply)
     }
     this.#onEffect?.(effect)
   }
@@ -211,19 +207,20 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
 
   /** Whether one more packet can wait. */
   get hasRoom(): boolean {
-    return !this.#isBehind || this.#inbox.hasRoom
+    return !this.#isBehind || this.#waitingPackets < this.#stage.network.receiveQueue
   }
 
   /** A packet arrived; there must be room for it. */
   receive(flight: PacketFlight): void {
-    if (this.#isBehind) this.#inbox.put(flight)
-    else this.#read(flight)
+    if (!this.#isBehind) return this.#read(flight)
+    this.#waitingPackets++
+    this.#inbox.push(flight)
   }
 
   /** Something else arrived. `lost` is called when the process ends before it reads it. */
   deliver(open: () => void, lost?: () => void): void {
     if (!this.isRunning) return lost?.()
-    if (this.#isBehind) return this.#inbox.put({ open, lost })
+    if (this.#isBehind) return this.#inbox.push({ open, lost })
     this.activity++
     open()
   }
@@ -248,7 +245,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.streams.stop()
     this.#late = []
     this.#soon = []
-    for (let item = this.#inbox.take(); item; item = this.#inbox.take())
+    for (let item = this.#inbox.shift(); item; item = this.#inbox.shift())
       if (item instanceof PacketFlight) this.#stage.network.release(item)
       else item.lost?.()
   }
@@ -261,15 +258,17 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
 
   #readRound(): void {
     for (let count = 0; count < PACKETS_PER_ROUND && this.isRunning && !this.#stalled; count++) {
-      const item = this.#inbox.take()
+      const item = this.#inbox.shift()
       if (item === undefined) break
-      if (item instanceof PacketFlight) this.#read(item)
-      else {
+      if (item instanceof PacketFlight) {
+        this.#waitingPackets--
+        this.#read(item)
+      } else {
         this.activity++
         item.open()
       }
     }
-    this.#isBehind = this.#stalled || !this.#inbox.isEmpty
+    this.#isBehind = this.#stalled || this.#inbox.length > 0
     if (this.isRunning && this.#isBehind && !this.#stalled) this.afterIo(() => this.#readRound())
   }
 
@@ -317,10 +316,6 @@ export function processSystem(life: Life, number: number, world: World): Process
   }
 }
 
-const endRun = (error: unknown): never => {
-  throw error
-}
-
 /** The delegates of one process, called as `Memberlist` calls them; but an error of theirs ends the run, so that a test sees it. */
 export class ProcessDelegates extends Delegates {
   readonly #life: Life
@@ -328,7 +323,7 @@ export class ProcessDelegates extends Delegates {
 
   /** `mergeTimeoutMs`: how long a delegate may take to say whether it merges; longer is a veto. */
   constructor(delegates: readonly Delegate[], life: Life, mergeTimeoutMs: number) {
-    super(endRun, delegates)
+    super(rethrow, delegates)
     this.#life = life
     this.#mergeDecisions = new MergeDecisions({
       delegates: this,

@@ -1,5 +1,5 @@
 /** Streams between simulated members: one request, at most one reply, as the driver of production speaks them. */
-import type { Effect, ExchangeId } from '@hearsay/membership/internal'
+import { type Effect, type ExchangeId, hostOf } from '@hearsay/membership/internal'
 import type { StreamMessage } from '@hearsay/wire'
 import type { Codec } from './codec.ts'
 import { Blockade } from './links.ts'
@@ -98,14 +98,12 @@ export class Exchange {
   /** Without a reply, the acceptor closes the stream. */
   answer(reply: StreamMessage | undefined): void {
     const read = reply && this.#ground.codec.stream(reply, 'initiator')
-    this.#back(DATA_RETRY_MS, () => this.#initiator.deliver(() => this.#replied(read?.())))
+    this.#back(DATA_RETRY_MS, () => this.#replied(read?.()))
   }
 
   /** The acceptor's system closed it. */
   reset(): void {
-    this.#back(DATA_RETRY_MS, () =>
-      this.#initiator.deliver(() => this.#fail(true, `${this.#effect.to} closed the stream: it was reset`)),
-    )
+    this.#back(DATA_RETRY_MS, () => this.#fail(true, `${this.#effect.to} closed the stream: it was reset`))
   }
 
   /** The first packet arrives. */
@@ -115,12 +113,12 @@ export class Exchange {
       acceptor === undefined || this.#ground.network.isBlocked(this.#initiator.node, acceptor.node, Blockade.refuse)
     if (refused) {
       const reason = `${this.#effect.to} refused the connection`
-      return this.#back(DIAL_RETRY_MS, () => this.#initiator.deliver(() => this.#fail(false, reason, 'refused')))
+      return this.#back(DIAL_RETRY_MS, () => this.#fail(false, reason, 'refused'))
     }
     // The system accepts also for a stalled process.
     this.#acceptor = acceptor
     this.#acceptedAt = this.#ground.world.now
-    this.#back(DIAL_RETRY_MS, () => this.#initiator.deliver(() => this.#connected()))
+    this.#back(DIAL_RETRY_MS, () => this.#connected())
   }
 
   #connected(): void {
@@ -175,23 +173,27 @@ export class Exchange {
     this.#carry(this.#initiator.node, () => (this.#acceptor ?? this.#to.life)?.node, retryMs, arrived)
   }
 
-  #back(retryMs: number, arrived: () => void): void {
+  /** `read` is called when the initiator reads the piece, which is later if it is stalled. */
+  #back(retryMs: number, read: () => void): void {
+    const { world, network } = this.#ground
+    const arrived = (): void => this.#initiator.deliver(read)
     const from = (this.#acceptor ?? this.#to.life)?.node
     // Where no process listens, the host itself answers.
-    if (from === undefined) this.#ground.world.post(this.#delayMs(this.#initiator.node, undefined), arrived)
+    if (from === undefined) world.post(network.streamDelayMs(this.#initiator.node, undefined), arrived)
     else this.#carry(from, () => this.#initiator.node, retryMs, arrived)
   }
 
   /** One piece, sent again until it gets through or the stream is over. */
   #carry(from: SimNode, to: () => SimNode | undefined, firstRetryMs: number, arrived: () => void): void {
+    const { world, network } = this.#ground
     let retryMs = firstRetryMs
-    const attempt = (): void => this.#ground.world.post(this.#delayMs(from, to()), land)
+    const attempt = (): void => world.post(network.streamDelayMs(from, to()), land)
     const land = (): void => {
       const obstacle = this.#obstacle(from, to(), firstRetryMs === DATA_RETRY_MS)
       if (obstacle === undefined) return arrived()
       this.#tell(obstacle)
       if (this.#over) return
-      this.#ground.world.post(retryMs, () => !this.#over && attempt())
+      world.post(retryMs, () => !this.#over && attempt())
       retryMs *= 2
     }
     attempt()
@@ -202,10 +204,6 @@ export class Exchange {
     const { network } = this.#ground
     if (network.isCut(from, to)) return 'cut'
     return isData && network.isBlocked(from, to, Blockade.stall) ? 'stalled' : undefined
-  }
-
-  #delayMs(from: SimNode, to: SimNode | undefined): number {
-    return this.#ground.network.streamDelayMs(from, to)
   }
 
   #arm(expired: () => void): void {
@@ -230,5 +228,3 @@ const countOf = {
   cut: 'streamsCut',
   stalled: 'streamsStalled',
 } as const
-
-const hostOf = (endpoint: string): string => endpoint.slice(0, endpoint.lastIndexOf(':'))

@@ -1,5 +1,7 @@
 /** Virtual time: a clock that jumps from event to event, and random numbers from one seed. */
 import type { NodeSystem } from '@hearsay/membership'
+import { grown } from '@hearsay/membership/internal'
+import { Fifo } from '@hearsay/runtime'
 import { type MemoryNetwork, type MemoryNetworkOptions, memoryNetwork } from '@hearsay/transport'
 import { SimulatorError } from './errors.ts'
 import { demandOptions, worldChecks } from './options.ts'
@@ -26,8 +28,7 @@ export class World {
   readonly services = new Map<string, readonly { readonly host: string; readonly port: number }[]>()
   readonly #heap = new EventHeap()
   /** What waits until nothing more arrives at this instant. */
-  #soon: (() => void)[] = []
-  #soonDone = 0
+  readonly #soon = new Fifo<() => void>()
   #running = false
 
   constructor(options: { readonly seed?: number | undefined } = {}) {
@@ -37,7 +38,7 @@ export class World {
 
   /** Events that are still to come, timers among them. */
   get pendingCount(): number {
-    return this.#heap.size + this.#soon.length - this.#soonDone
+    return this.#heap.size + this.#soon.length
   }
 
   /** Runs something `delayMs` from now, after what was scheduled for then before. Returns a function that cancels it. */
@@ -162,8 +163,8 @@ export class World {
   #step(untilMs: number): boolean {
     const at = this.#heap.nextAt
     if (at > this.now) {
-      if (this.#soonDone < this.#soon.length) {
-        this.#nextSoon()
+      if (this.#soon.length > 0) {
+        this.#soon.shift()!()
         return true
       }
       if (at > untilMs || at === Number.POSITIVE_INFINITY) return false
@@ -174,15 +175,6 @@ export class World {
     if (typeof task === 'function') task()
     else task.fire()
     return true
-  }
-
-  #nextSoon(): void {
-    const run = this.#soon[this.#soonDone++]!
-    if (this.#soonDone === this.#soon.length) {
-      this.#soon.length = 0
-      this.#soonDone = 0
-    }
-    run()
   }
 
   /** Nothing more happened until then. */
@@ -365,15 +357,10 @@ export class EventHeap {
 
   #grow(): void {
     const size = this.#at.length * 2
-    this.#at = copied(this.#at, new Float64Array(size))
-    this.#order = copied(this.#order, new Float64Array(size))
-    this.#slot = copied(this.#slot, new Int32Array(size))
-    this.#orderOf = copied(this.#orderOf, new Float64Array(size))
-    this.#free = copied(this.#free, new Int32Array(size))
+    this.#at = grown(this.#at, new Float64Array(size))
+    this.#order = grown(this.#order, new Float64Array(size))
+    this.#slot = grown(this.#slot, new Int32Array(size))
+    this.#orderOf = grown(this.#orderOf, new Float64Array(size))
+    this.#free = grown(this.#free, new Int32Array(size))
   }
-}
-
-function copied<T extends Float64Array | Int32Array>(from: T, to: T): T {
-  to.set(from)
-  return to
 }

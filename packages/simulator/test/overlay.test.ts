@@ -6,7 +6,7 @@ import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { hashEndpoint, mixed } from '@hearsay/membership/internal'
 import { defaultVersions, formatAddress, type NodeState, type NodeStates } from '@hearsay/wire'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cards, Chunk, State } from '../src/overlay/storage.ts'
 import { type Base, OverlayTable } from '../src/overlay/table.ts'
 
@@ -245,19 +245,25 @@ describe('a table over a shared base', () => {
 
   it('copies a piece for the first change of it alone', () => {
     const { table } = pairs()[0]!
-    const own = (): number => (table as OverlayTable).ownChunkCount
-    expect(own()).toBe(0)
+    // A chunk is copied with its buffer.
+    const copy = vi.spyOn(ArrayBuffer.prototype, 'slice')
+    onTestFinished(() => copy.mockRestore())
+    const copies = (): number => copy.mock.calls.length
+    expect(copies()).toBe(0)
     table.setRtt(3, 5)
     table.setStatus(3, 'alive', 9)
     table.setIncarnation(3, 1)
     table.setMeta(3, new Uint8Array(0))
-    expect(own()).toBe(0)
+    expect(copies()).toBe(0)
     table.setStatus(3, 'suspect', 9)
     table.setStatus(4, 'suspect', 9)
-    expect(own()).toBe(1)
+    expect(copies()).toBe(1)
     table.setIncarnation(70, 2)
-    expect(own()).toBe(2)
+    expect(copies()).toBe(2)
+    // The states share all chunks again.
     table.states()
-    expect(own()).toBe(0)
+    table.setStatus(3, 'dead', 9)
+    table.setIncarnation(70, 3)
+    expect(copies()).toBe(4)
   })
 })

@@ -24,7 +24,8 @@ import {
  */
 export function apply(plan: FaultPlan, cluster: Cluster): Map<FaultKind, number> {
   const { world } = cluster
-  const lasting = lastingFaultsOf(cluster)
+  const lasting = byCluster.get(cluster) ?? new LastingFaults(cluster)
+  byCluster.set(cluster, lasting)
   const momentary = new MomentaryFaults(cluster)
   const done = new Map<FaultKind, number>()
   const count = ({ kind }: Fault): void => void done.set(kind, (done.get(kind) ?? 0) + 1)
@@ -192,12 +193,6 @@ type LinkFault = Exclude<LastingFault, { readonly kind: 'clock' }>
 
 /** Of each cluster: one plan must know the faults of the others, since the end of one must not end another. */
 const byCluster = processWide('simulator.lasting-faults', () => new WeakMap<Cluster, LastingFaults>())
-
-function lastingFaultsOf(cluster: Cluster): LastingFaults {
-  const known = byCluster.get(cluster) ?? new LastingFaults(cluster)
-  byCluster.set(cluster, known)
-  return known
-}
 
 /** Faults of links and clocks that are active on one cluster. */
 class LastingFaults {

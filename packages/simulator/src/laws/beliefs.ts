@@ -69,7 +69,8 @@ interface OwnView extends View {
   score: number
   stopped: boolean
   inputs: number
-  readonly searches: Searches
+  /** Where its streams to lost members lead. */
+  readonly searches: Map<ExchangeId, string>
   incarnation: number
   status: MemberStatus
 }
@@ -149,15 +150,15 @@ export class Beliefs implements Observer {
     const view = this.#open(node)
     this.view = view
     const claims = view.stopped ? noClaims : claimsOf(input, view.self)
-    if (this.due?.reason === 'rejoin') view.searches.note(effects)
-    const isDoubtful = input.kind === 'stream-reply' && view.searches.ledAstray(input.exchange, claims, view.reference)
+    if (this.due?.reason === 'rejoin')
+      for (const effect of effects) if (effect.kind === 'open-stream') view.searches.set(effect.exchange, effect.to)
+    const isDoubtful = input.kind === 'stream-reply' && ledAstray(view, input.exchange, claims)
     if (input.kind === 'stop') view.stopped = true
     this.probe = view.probes.take(input, this.due, effects, view, now)
     this.facts = this.#factsOf(view, input, effects, claims.length)
     if ((this.facts & Interest.changes) === 0) this.touched = untouched
     else {
-      const evidence = new Map<string, number>()
-      this.#believe(view, claims, effects, now, isDoubtful, evidence)
+      const evidence = this.#believe(view, claims, effects, now, isDoubtful)
       this.touched = this.#compare(view, effects, claims, evidence, now, isDoubtful)
       view.score = node.machine.healthScore
     }
@@ -211,7 +212,7 @@ export class Beliefs implements Observer {
       isWhole: !node.running?.isUnderWay && !node.running?.isJoining,
       meetings: new Set(),
       inputs: 0,
-      searches: new Searches(),
+      searches: new Map(),
       incarnation: node.machine.self.incarnation,
       status: node.machine.self.status,
     }
@@ -221,15 +222,15 @@ export class Beliefs implements Observer {
     return view
   }
 
-  /** Gives the reference all claims, and notes the evidence about each name before them. */
+  /** Gives the reference all claims, and returns the evidence about each name before them. */
   #believe(
     { reference, self }: OwnView,
     claims: readonly Claim[],
     effects: readonly Effect[],
     now: number,
     isDoubtful: boolean,
-    evidence: Map<string, number>,
-  ): void {
+  ): ReadonlyMap<string, number> {
+    const evidence = new Map<string, number>()
     const note = (name: string): void => {
       if (!evidence.has(name)) evidence.set(name, reference.records.get(name)?.evidence ?? 0)
     }
@@ -248,6 +249,7 @@ export class Beliefs implements Observer {
       note(late.name)
       reference.expire(late, now)
     }
+    return evidence
   }
 
   /** The suspicion that ran out. Of several at nearly the same time, the machine may choose. */
@@ -348,22 +350,10 @@ export function sameRecord(a: Member, b: Member): boolean {
   )
 }
 
-/* Streams to lost members. */
-
-/** Where the searches of one member lead, by exchange. */
-export class Searches {
-  readonly #endpoints = new Map<number, string>()
-
-  /** Its rejoin timer fired. */
-  note(effects: readonly Effect[]): void {
-    for (const effect of effects) if (effect.kind === 'open-stream') this.#endpoints.set(effect.exchange, effect.to)
-  }
-
-  /** Whether an answer names no member that was there: then the machine may use or ignore it. */
-  ledAstray(exchange: number, claims: readonly Claim[], reference: Reference): boolean {
-    const endpoint = this.#endpoints.get(exchange)
-    if (endpoint === undefined) return false
-    this.#endpoints.delete(exchange)
-    return !claims.some(({ node }) => reference.wasAt(node, endpoint))
-  }
+/** Whether the answer to a search for a lost member names no member that was there: then the machine may use or ignore it. */
+function ledAstray({ searches, reference }: OwnView, exchange: ExchangeId, claims: readonly Claim[]): boolean {
+  const endpoint = searches.get(exchange)
+  if (endpoint === undefined) return false
+  searches.delete(exchange)
+  return !claims.some(({ node }) => reference.wasAt(node, endpoint))
 }

@@ -18,18 +18,11 @@ export interface Violation {
 }
 
 /** Holds a cluster to one law, and remembers when it was broken. */
-export interface Checker extends Observer {
-  readonly name: string
-  /** As a sentence. */
-  readonly law: string
-  /** @deprecated Empty: numbers of a specification that is not published. */
-  readonly invariants: readonly number[]
+export interface Checker extends Observer, Required<About> {
   /** How often the law was put to the test. A law that was never tested was never kept. */
   readonly evaluations: number
   /** The first {@link MAX_VIOLATIONS} of them. */
   readonly violations: readonly Violation[]
-  /** Bits of {@link Interest}. */
-  readonly interest: number
 }
 
 /** Makes a checker for one cluster. All of one cluster share one {@link Beliefs}, which observes first. */
@@ -42,8 +35,9 @@ export interface CheckerFactory {
 
 export interface About {
   readonly name: string
+  /** As a sentence. */
   readonly law: string
-  /** @deprecated As of {@link Checker}. */
+  /** @deprecated Empty: numbers of a specification that is not published. */
   readonly invariants: readonly number[]
   /** Which inputs its `afterInput` is for: bits of {@link Interest}. Default: those that change something or tell of it. */
   readonly interest?: number
@@ -75,7 +69,7 @@ export type Check = (holds: boolean, node: SimNode | undefined, what: () => stri
 export interface Watcher extends Observer {
   /** A member that the input was about, or whose record changed. */
   record?(node: SimNode, record: Touched, input: Input, now: number): void
-  event?(node: SimNode, event: MemberEvent, input: Input): void
+  event?(node: SimNode, event: MemberEvent, input: Input, now: number): void
   sent?(node: SimNode, packet: Extract<Effect, { readonly kind: 'send-packet' }>): void
 }
 
@@ -118,9 +112,7 @@ function factory(statement: Statement, watch: (beliefs: Beliefs, check: Check) =
     }
     return {
       ...observer(watch(beliefs, check), beliefs),
-      name: about.name,
-      law: about.law,
-      invariants: about.invariants,
+      ...about,
       interest: about.interest ?? Interest.changes,
       get evaluations() {
         return evaluations
@@ -140,7 +132,7 @@ function observer({ record, event, sent, ...rest }: Watcher, beliefs: Beliefs): 
       if (record) for (const touched of beliefs.touched) record(node, touched, input, now)
       if (!event && !sent) return
       for (const effect of effects)
-        if (effect.kind === 'event') event?.(node, effect.event, input)
+        if (effect.kind === 'event') event?.(node, effect.event, input, now)
         else if (effect.kind === 'send-packet') sent?.(node, effect)
     },
   }

@@ -145,20 +145,16 @@ export const probeVerdict = law(
       lifecycle(node, what) {
         if (what === 'crash' || what === 'restart') unread.delete(node)
       },
-      afterInput(node, _input, effects, now) {
-        for (const effect of effects) {
-          if (effect.kind !== 'event' || effect.event.type !== 'suspect' || effect.event.evidence.source !== 'probe')
-            continue
-          const { name } = effect.event.member
-          const { expired } = beliefs.probe
-          check(expired?.target === name, node, () => `it suspects ${name} by a probe that was not under way`)
-          if (!expired) continue
-          const { deadlineMs, seqNo } = expired
-          check(now >= deadlineMs, node, () => `it suspects ${name} at ${now}, but the probe lasts until ${deadlineMs}`)
-          // memberlist does not read first: a deliberate difference.
-          if (beliefs.policyOf(node).lagAwareness)
-            check(!unread.get(node)?.has(seqNo), node, () => `it suspects ${name}, whose answer lies unread`)
-        }
+      event(node, { type, member: { name }, evidence }, _input, now) {
+        if (type !== 'suspect' || evidence.source !== 'probe') return
+        const { expired } = beliefs.probe
+        check(expired?.target === name, node, () => `it suspects ${name} by a probe that was not under way`)
+        if (!expired) return
+        const { deadlineMs, seqNo } = expired
+        check(now >= deadlineMs, node, () => `it suspects ${name} at ${now}, but the probe lasts until ${deadlineMs}`)
+        // memberlist does not read first: a deliberate difference.
+        if (beliefs.policyOf(node).lagAwareness)
+          check(!unread.get(node)?.has(seqNo), node, () => `it suspects ${name}, whose answer lies unread`)
       },
     }
   },

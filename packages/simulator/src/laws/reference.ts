@@ -74,7 +74,7 @@ export class Reference {
     const record = this.records.get(claim.node)
     if (!record || (this.#options.policy.incarnationCeiling && claim.incarnation >= ACCUSATIONS_FROM)) return
     if (claim.incarnation < record.incarnation) return
-    this.#remember(record, claim.incarnation)
+    if (this.#options.policy.evidenceMemory) record.evidence = Math.max(record.evidence, claim.incarnation)
     if (record.status === 'dead' || record.status === 'left') return
     if (claim.type === 'suspect' && record.episode) this.#confirm(record.episode, claim.from)
     else this.#accuse(record, claim, now)
@@ -91,11 +91,7 @@ export class Reference {
   /** A suspicion ran out. */
   expire(record: ReferenceRecord, now: number): void {
     const { name: node, incarnation } = record
-    this.#accuse(
-      record,
-      { type: 'dead', node, incarnation, from: this.#self, address: undefined, meta: undefined },
-      now,
-    )
+    this.#accuse(record, { type: 'dead', node, incarnation, from: this.#self }, now)
   }
 
   forget(name: string, now: number): void {
@@ -177,17 +173,13 @@ export class Reference {
     return false
   }
 
-  #remember(record: ReferenceRecord, incarnation: number): void {
-    if (this.#options.policy.evidenceMemory) record.evidence = Math.max(record.evidence, incarnation)
-  }
-
   #reclaimable({ status, sinceMs }: ReferenceRecord, now: number): boolean {
     const { deadNodeReclaimMs } = this.#options.tuning
     return status === 'left' || (status === 'dead' && deadNodeReclaimMs > 0 && now - sinceMs > deadNodeReclaimMs)
   }
 
   /** An accusation is believed. */
-  #accuse(record: ReferenceRecord, claim: Claim, now: number): void {
+  #accuse(record: ReferenceRecord, claim: Omit<Claim, 'address' | 'meta'>, now: number): void {
     const { type, node, from, incarnation } = claim
     record.status = type === 'suspect' ? 'suspect' : from === node ? 'left' : 'dead'
     record.incarnation = incarnation

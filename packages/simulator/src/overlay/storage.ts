@@ -1,19 +1,16 @@
 /** Memory that all members of a world share: what members say of themselves, and chunks of records. */
 import type { PeerTable } from '@hearsay/membership'
-import { Circle, hashEndpoint } from '@hearsay/membership/internal'
+import { Circle, hashEndpoint, sameVersions } from '@hearsay/membership/internal'
 import { canonicalIp, formatAddress, type NodeState, type Versions } from '@hearsay/wire'
 import { type Port, Ports } from '../network.ts'
 
 /** One name with one address, metadata and versions. Immutable. */
 export interface Card {
   readonly id: number
-  /** Number of the name: the index of its record in every table. */
-  readonly nameIndex: number
   readonly name: string
   /** As received. */
   readonly address: Uint8Array
   readonly port: number
-  readonly endpoint: string
   readonly placeHash: number
   readonly place: Port
   readonly meta: Uint8Array
@@ -79,31 +76,12 @@ export class Cards {
       }
       return card
     }
-    return this.#make(cards, nameIndex, address, port, meta, versions)
-  }
-
-  /** A copy. Most members have the same versions, and shared ones are read faster. */
-  #own(versions: Versions | null): Versions | null {
-    if (versions !== null && !sameVersions(versions, this.#latestVersions)) this.#latestVersions = { ...versions }
-    return versions && this.#latestVersions
-  }
-
-  #make(
-    cards: Card[],
-    nameIndex: number,
-    address: Uint8Array,
-    port: number,
-    meta: Uint8Array,
-    versions: Versions | null,
-  ): Card {
     const place = this.#ports.at(formatAddress(address, port))
     const card: Card = {
       id: this.cards.length,
-      nameIndex,
       name: this.names[nameIndex]!,
       address: address.slice(),
       port,
-      endpoint: place.endpoint,
       placeHash: hashEndpoint(address, port),
       place,
       meta: meta.slice(),
@@ -115,6 +93,12 @@ export class Cards {
     if (place.name < 0) place.name = nameIndex
     else if (place.name !== nameIndex && !place.otherNames.includes(nameIndex)) place.otherNames.push(nameIndex)
     return card
+  }
+
+  /** A copy. Most members have the same versions, and shared ones are read faster. */
+  #own(versions: Versions | null): Versions | null {
+    if (versions !== null && !sameVersions(versions, this.#latestVersions)) this.#latestVersions = { ...versions }
+    return versions && this.#latestVersions
   }
 }
 
@@ -128,9 +112,6 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false
   return true
 }
-
-const sameVersions = (a: Versions | null, b: Versions | null): boolean =>
-  a === b || (a !== null && b !== null && (Object.keys(a) as (keyof Versions)[]).every((name) => a[name] === b[name]))
 
 /* What a member believes of 64 others, 20 bytes each, in one piece of memory. */
 

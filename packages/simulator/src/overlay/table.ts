@@ -1,6 +1,6 @@
 /** A peer table for thousands of members: common beliefs are stored once, and each member stores only its differences. */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
-import { type Circle, mixed } from '@hearsay/membership/internal'
+import { type Circle, mixed, statuses } from '@hearsay/membership/internal'
 import { formatAddress, type NodeState, type NodeStates, type Versions } from '@hearsay/wire'
 import {
   type Card,
@@ -17,8 +17,6 @@ import {
 
 const NOBODY = -1
 const noneOwned = new Uint8Array(0)
-const statuses: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left']
-const stateOf: Readonly<Record<MemberStatus, number>> = { alive: 1, suspect: 2, dead: 3, left: 4 }
 
 /** What all members of a formed cluster believe at first. */
 export interface Base {
@@ -74,11 +72,6 @@ export class OverlayTable implements PeerTable {
 
   get capacity(): number {
     return this.#capacity
-  }
-
-  /** Chunks that are not shared, for measurements. */
-  get ownChunkCount(): number {
-    return this.#owned.reduce((sum, each) => sum + each, 0)
   }
 
   has(index: number): boolean {
@@ -153,7 +146,7 @@ export class OverlayTable implements PeerTable {
   }
 
   status(index: number): MemberStatus {
-    return statuses[this.#state(index) - 1]!
+    return statuses[this.#state(index) - State.alive]!
   }
 
   statusSinceMs(index: number): number {
@@ -167,7 +160,7 @@ export class OverlayTable implements PeerTable {
   add(record: PeerRecord): number {
     const index = this.#cards.nameIndex(record.name)
     const card = this.#cards.card(index, record.address, record.port, record.meta, record.versions)
-    const state = stateOf[record.status]
+    const state = State[record.status]
     const { incarnation, evidence, statusSinceMs } = record
     this.#own(index).set(index & CHUNK_MASK, card.id, state, incarnation, evidence, statusSinceMs)
     this.#size++
@@ -186,7 +179,7 @@ export class OverlayTable implements PeerTable {
 
   setStatus(index: number, status: MemberStatus, now: number): void {
     const before = this.#state(index)
-    const after = stateOf[status]
+    const after = State[status]
     if (before === after) return
     this.#own(index).setState(index & CHUNK_MASK, after, now)
     this.#countLive(index, Number(after <= State.suspect) - Number(before <= State.suspect))
@@ -314,11 +307,7 @@ export class OverlayStates implements NodeStates {
 
   entryOf(name: string): NodeState | undefined {
     const index = this.cards.find(name)
-    return index < 0 ? undefined : this.entry(index)
-  }
-
-  /** The entry of one record. */
-  entry(index: number): NodeState | undefined {
+    if (index < 0) return undefined
     const chunk = this.chunks[index >> CHUNK_SHIFT]
     const at = index & CHUNK_MASK
     return chunk === undefined || chunk.state(at) === State.hole ? undefined : this.#entry(chunk, at)
@@ -330,12 +319,8 @@ export class OverlayStates implements NodeStates {
     const state = chunk.state(at) - State.alive
     const last = card.lastState
     if (last !== undefined && last.incarnation === incarnation && last.state === state) return last
-    card.lastState = nodeState(card, incarnation, state)
+    const { name, address, port, meta, versions } = card
+    card.lastState = { name, address, port, meta: meta.length === 0 ? null : meta, incarnation, state, versions }
     return card.lastState
   }
-}
-
-function nodeState(card: Card, incarnation: number, state: number): NodeState {
-  const { name, address, port, meta, versions } = card
-  return { name, address, port, meta: meta.length === 0 ? null : meta, incarnation, state, versions }
 }
