@@ -233,6 +233,14 @@ describe('asking several sets at once', () => {
     expect(await scene.end(outcome)).toEqual(['b', 'a'])
   })
 
+  it('leaves no listener on the signal when a later set is invalid', async () => {
+    const { signal } = new AbortController()
+    const replicaSets = [alike(0, 'a'), { ...alike(1, 'b'), maxUnavailableZones: 0 }]
+    const outcome = doMultiUntilQuorum({ replicaSets, signal, call: () => 'unused' })
+    await expect(outcome).rejects.toMatchObject({ code: 'OPTION_INVALID' })
+    expect(getEventListeners(signal, 'abort')).toEqual([])
+  })
+
   it('ends all when one fails, and cleans up the results of the others', async () => {
     const scene = new Replies({ a: { afterMs: 10 }, b: { afterMs: 20, fails: true }, c: { afterMs: 30, deaf: true } })
     const sets = [alike(0, 'a'), alike(0, 'b'), alike(0, 'c')]

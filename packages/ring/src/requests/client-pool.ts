@@ -1,5 +1,5 @@
 /** Keeps one client for each address of a ring. */
-import type { ProblemLogger } from '@hearsay/runtime'
+import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
 import {
   assertOptions,
   type Check,
@@ -176,12 +176,12 @@ export class ClientPool<Client> {
     const { checkHealth, healthTimeoutMs = 1000 } = this.#options
     const controller = new AbortController()
     const { signal } = controller
-    const late = new Promise<never>((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
     const disarm = this.#system.arm(healthTimeoutMs, () =>
       controller.abort(new RingError('HEALTH_TIMEOUT', `no answer within ${healthTimeoutMs} ms`)),
     )
     try {
-      await Promise.race([client.then((made) => checkHealth?.(made, signal)), late])
+      const check = client.then((made) => checkHealth?.(made, signal))
+      await unlessAborted(check, signal)
     } finally {
       disarm()
     }

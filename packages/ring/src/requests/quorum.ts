@@ -98,7 +98,6 @@ class QuorumRun<Instance extends InZone, Result> {
   /** By the positions of the instances: calls under way, and results that are still used. */
   readonly #calls = new Map<number, AbortController>()
   readonly #results = new Map<number, Result>()
-  readonly #outcome: Promise<Result[]>
   #isOver = false
   #disarm: (() => void) | undefined
   #stopListening: (() => void) | undefined
@@ -107,28 +106,25 @@ class QuorumRun<Instance extends InZone, Result> {
 
   /** Throws {@link RingError} OPTION_INVALID. */
   constructor(replicas: Replicas<Instance>, options: QuorumOptions<Instance, Result>) {
-    const { hedgeAfterMs = 0, signal } = options
+    const { hedgeAfterMs = 0 } = options
     if (!(hedgeAfterMs >= 0))
       throw new RingError('OPTION_INVALID', `hedgeAfterMs: must be 0 or more, not ${hedgeAfterMs}`)
     this.#instances = replicas.instances
     this.#options = options
     this.#quorum = quorumOf(replicas, options)
-    this.#outcome = new Promise((resolve, reject) => {
-      this.#resolve = resolve
-      this.#reject = reject
-    })
-    if (signal && !signal.aborted) this.#stopListening = whenAborted(signal, () => this.end(signal.reason))
   }
 
   start(): Promise<Result[]> {
     const { signal } = this.#options
-    if (signal?.aborted) this.end(signal.reason)
-    else if (this.#quorum.isReached) this.#succeed()
-    else {
+    return new Promise((resolve, reject) => {
+      this.#resolve = resolve
+      this.#reject = reject
+      if (signal?.aborted) return this.end(signal.reason)
+      if (this.#quorum.isReached) return this.#succeed()
+      this.#stopListening = signal && whenAborted(signal, () => this.end(signal.reason))
       this.#hedge()
       this.#ask(this.#quorum.start())
-    }
-    return this.#outcome
+    })
   }
 
   /** Ends the run, if it is not over, and whatever still uses its results. */
@@ -274,9 +270,8 @@ class Quorum {
   }
 
   succeeded(position: number): void {
-    const zone = this.#zones.get(position)!
-    zone.waiting--
-    if (zone.waiting === 0 && !zone.hasFailed) this.#completed++
+    this.#zones.get(position)!.waiting--
+    if (this.counts(position)) this.#completed++
   }
 
   /** Returns the instances to ask instead. */
@@ -306,15 +301,12 @@ class Quorum {
 function quorumOf(
   { instances, maxErrors, maxUnavailableZones }: Replicas<InZone>,
   { minimizeRequests = false, sortZones, system = nodeSystem }: Omit<QuorumOptions<InZone, never>, 'call'>,
+  holdsBack = minimizeRequests,
 ): Quorum {
   const shuffled = <T>(list: readonly T[]): readonly T[] => (minimizeRequests ? shuffle(list, system) : list)
   if (maxUnavailableZones === undefined) {
-    const positions = shuffled([...instances.keys()])
-    return new Quorum(
-      positions.map((position) => [position]),
-      maxErrors,
-      minimizeRequests,
-    )
+    const ownZones = shuffled([...instances.keys()]).map((position) => [position])
+    return new Quorum(ownZones, maxErrors, holdsBack)
   }
   if (maxErrors > 0)
     throw new RingError('OPTION_INVALID', `replicas: where zones are counted maxErrors must be 0, not ${maxErrors}`)
@@ -328,7 +320,7 @@ function quorumOf(
   return new Quorum(
     sorted.map((zone) => positionsIn.get(zone)!),
     maxUnavailableZones,
-    minimizeRequests,
+    holdsBack,
   )
 }
 
@@ -370,13 +362,7 @@ export async function doForReplicas<Instance extends InZone, Result>(
   const { replicas, call, spareForMs = 0, signal, system = nodeSystem } = options
   signal?.throwIfAborted()
   const isByZone = replicas.maxUnavailableZones !== undefined
-  const quorum = isByZone
-    ? quorumOf(replicas, {})
-    : new Quorum(
-        Array.from(replicas.instances.keys(), (position) => [position]),
-        replicas.maxErrors,
-        spareForMs > 0,
-      )
+  const quorum = quorumOf(replicas, {}, !isByZone && spareForMs > 0)
   const results: Result[] = []
   if (quorum.isReached) return results
   const calls = new AbortController()
