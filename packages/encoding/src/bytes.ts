@@ -294,10 +294,8 @@ export function readUvarint53(reader: ByteReader): number {
 /** A signed 64-bit integer as a number; 'malformed' beyond ±(2^53 − 1). */
 export function readVarint53(reader: ByteReader): number {
   const start = reader.offset
-  const value = BigInt.asIntN(64, readUvarint64(reader))
-  const number = Number(value)
-  if (!Number.isSafeInteger(number)) reader.fail('malformed', `${value} is beyond 2^53 - 1`, start)
-  return number
+  const value = readVarint(reader)
+  return typeof value === 'number' ? value : reader.fail('malformed', `${value} is beyond 2^53 - 1`, start)
 }
 
 /** A signed 64-bit integer: a number within ±(2^53 − 1), a `bigint` beyond. */
