@@ -2,7 +2,7 @@ import { ByteWriter, compressSnappy, DecodeError, FieldReader, FieldWriter, unco
 import type { ImplausibleEntry, Merged, Trimmed, UnixMs, ValueType } from '@hearsay/kv/contract'
 import { MapField } from './instances/encode.ts'
 import type { Int64 } from './instances/instance-desc.ts'
-import { fail, int64ToJson, object, text, timestamp } from './instances/json.ts'
+import { fail, int64ToJson, mapOf, object, text, timestamp } from './instances/json.ts'
 import { MAX_SKEW_MS } from './instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from './protobuf-record.ts'
 
@@ -58,26 +58,23 @@ function implausibleTimes(
   return timestampMs > wallNow + MAX_SKEW_MS ? [{ name, writer: name, timestampMs }] : []
 }
 
+/** Whether `a` is greater than `b` in the first of `fields` in which they differ. */
+function isGreater<Value>(a: Value, b: Value, fields: readonly (keyof Value)[]): boolean {
+  const field = fields.find((each) => a[each] !== b[each])
+  return field !== undefined && a[field] > b[field]
+}
+
 /**
  * dskit's rule: of the same replica the later samples win, then a mark for deletion; of two replicas the later election, then the later
  * samples. Where dskit finds no winner the larger value wins, so that all members agree.
  */
-function winsElection(theirs: ReplicaDesc, ours: ReplicaDesc): boolean {
-  if (theirs.replica === ours.replica) {
-    if (theirs.receivedAt !== ours.receivedAt) return theirs.receivedAt > ours.receivedAt
-    for (const name of ['deletedAt', 'electedAt', 'electedChanges'] as const)
-      if (theirs[name] !== ours[name]) return theirs[name] > ours[name]
-    return false
-  }
-  if (theirs.electedAt !== ours.electedAt) return theirs.electedAt > ours.electedAt
-  if (theirs.receivedAt !== ours.receivedAt) return theirs.receivedAt > ours.receivedAt
-  return theirs.replica > ours.replica
-}
+const winsElection = (theirs: ReplicaDesc, ours: ReplicaDesc): boolean =>
+  theirs.replica === ours.replica
+    ? isGreater(theirs, ours, ['receivedAt', 'deletedAt', 'electedAt', 'electedChanges'])
+    : isGreater(theirs, ours, ['electedAt', 'receivedAt', 'replica'])
 
-const mergeReplicas = (state: ReplicaDesc, incoming: ReplicaDesc, _wallNow: UnixMs): Merged<ReplicaDesc> =>
-  incoming !== state && winsElection(incoming, state)
-    ? { state: incoming, change: incoming }
-    : { state, change: undefined }
+const mergeReplicas = (state: ReplicaDesc, incoming: ReplicaDesc): Merged<ReplicaDesc> =>
+  winsElection(incoming, state) ? { state: incoming, change: incoming } : { state, change: undefined }
 
 /**
  * The elected replicas as values of the gossip store. As in dskit an edit has to raise a time, and what it leaves out is not removed.
@@ -166,15 +163,8 @@ export const beacon = (publishedAt: UnixMs, publishedBy: string): Beacon => ({
 })
 
 /** The later beacon wins, then the one that was deleted later. The name decides what dskit leaves open. */
-function wins(theirs: Beacon, ours: Beacon): boolean {
-  if (theirs.publishedAt !== ours.publishedAt) return theirs.publishedAt > ours.publishedAt
-  if (theirs.deletedAt !== ours.deletedAt) return theirs.deletedAt > ours.deletedAt
-  return theirs.publishedBy > ours.publishedBy
-}
-
-function merge(state: Beacons, incoming: Beacons): Merged<Beacons> {
-  return applied(state, winners(state, incoming))
-}
+const wins = (theirs: Beacon, ours: Beacon): boolean =>
+  isGreater(theirs, ours, ['publishedAt', 'deletedAt', 'publishedBy'])
 
 function winners(state: Beacons, incoming: Beacons): Map<string, Beacon> {
   const won = new Map<string, Beacon>()
@@ -246,22 +236,18 @@ const toJson = (state: Beacons): BeaconsJson => ({
 })
 
 function fromJson(json: unknown): Beacons {
-  const { beacons } = object(json, '$')
-  const entries = Object.entries(object(beacons, '$.beacons')).map(([id, value]): [string, Beacon] => {
-    const path = `$.beacons[${JSON.stringify(id)}]`
+  const beacons = mapOf(object(json, '$').beacons, '$.beacons', (id, value, path) => {
     if (!/^\d{1,20}$/.test(id) || BigInt(id) >= 2n ** 64n) fail(path, 'the id of a beacon is a number of 64 bits')
     const fields = object(value, path)
-    return [
-      String(BigInt(id)),
-      {
-        ...beaconRecord.empty,
-        publishedAt: timestamp(fields.published_at, `${path}.published_at`),
-        deletedAt: timestamp(fields.deleted_at, `${path}.deleted_at`),
-        publishedBy: text(fields.published_by, `${path}.published_by`),
-      },
-    ]
+    const found: Beacon = {
+      ...beaconRecord.empty,
+      publishedAt: timestamp(fields.published_at, `${path}.published_at`),
+      deletedAt: timestamp(fields.deleted_at, `${path}.deleted_at`),
+      publishedBy: text(fields.published_by, `${path}.published_by`),
+    }
+    return [String(BigInt(id)), found]
   })
-  return entries.length === 0 ? none : new Map(entries)
+  return beacons.size === 0 ? none : beacons
 }
 
 /** Beacons as values of the gossip store. */
@@ -270,7 +256,7 @@ export const propagationDelayTracker: ValueType<Beacons, BeaconsJson> = {
   empty: () => none,
   encode,
   decode,
-  merge,
+  merge: (state, incoming) => applied(state, winners(state, incoming)),
   replace,
   names: (state) => [...state.keys()],
   implausible: (state, wallNow) => [...state].flatMap(([id, each]) => implausibleTimes(id, each, wallNow)),

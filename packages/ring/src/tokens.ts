@@ -1,9 +1,11 @@
 /** Where the tokens of an instance come from: random ones, spread-minimizing ones, or those of its last run. */
 import { compareText } from '@hearsay/encoding'
+import { messageOf } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
 import { tokenList } from './instances/instance-desc.ts'
 import { fail, object, show, tokens as tokensOf } from './instances/json.ts'
 import type { RingDesc } from './instances/ring-desc.ts'
+import { distance, RING_SIZE } from './lookup/key-ranges.ts'
 
 /** Makes tokens for an instance. */
 export interface TokenGenerator {
@@ -72,7 +74,6 @@ export const MAX_SPREAD_ZONES = 8
 /** The most instances of a zone with such tokens: as many as a ring may have. */
 export const MAX_SPREAD_INSTANCES = 131_072
 
-const RING_SIZE = 2 ** 32
 /** Where the ring wraps: the last multiple of the number of zones. */
 const TOP = RING_SIZE - MAX_SPREAD_ZONES
 /** Possible tokens of one zone. */
@@ -173,8 +174,6 @@ export function placeToken(from: number, to: number, step: number): number {
 /** One number, so that gaps compare fast: the length in steps of the number of zones, and the token at the end. */
 const packGap = (length: number, token: number): number => (length / MAX_SPREAD_ZONES) * PLACES + (token >>> 3)
 
-const distance = (from: number, to: number): number => (from < to ? to - from : RING_SIZE - from + to)
-
 const table = new SpreadTable(0)
 
 /**
@@ -264,7 +263,7 @@ export function parseTokensFile(instanceId: string, text: string): Uint32Array {
     tokens = tokenList(tokensOf(file.tokens, '$.tokens'))
     instance = file.instance
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = messageOf(cause)
     throw new RingError('TOKENS_FILE_DAMAGED', `the tokens of ${show(instanceId)} cannot be read: ${why}`, { cause })
   }
   if (instance !== undefined && instance !== instanceId)

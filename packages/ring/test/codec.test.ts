@@ -3,12 +3,16 @@ import { compressSnappy, DecodeError, FieldWriter, uncompressSnappy } from '@hea
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
-import { decodeInstance, decodeRing, decodeRingInSteps, MAX_RING_INSTANCES } from '../src/instances/decode.ts'
+import { decodeRing, decodeRingInSteps, InstanceReader, MAX_RING_INSTANCES } from '../src/instances/decode.ts'
 import { encodeInstance, encodeRing, encodeRingMessage } from '../src/instances/encode.ts'
 import { InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import { anyRing, decodeRingMessage, I, plain, ring } from './rings.ts'
+
+/** Reads one entry, also one that a ring would drop. */
+const decodeInstance = (bytes: Uint8Array): InstanceDesc =>
+  new InstanceReader(bytes.slice(), undefined, 0).read(0, bytes.length)
 
 const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replace(/\s+/g, ''), 'hex'))
 const bytes = (...parts: (Uint8Array | readonly number[])[]): Uint8Array =>

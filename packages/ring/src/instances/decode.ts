@@ -66,10 +66,6 @@ function readSome(reader: RingReader): boolean {
   return true
 }
 
-/** Reads one entry. Nothing of the result refers to `bytes`. Throws `DecodeError`. */
-export const decodeInstance = (bytes: Uint8Array): InstanceDesc =>
-  new InstanceReader(bytes.slice(), undefined, 0).read(0, bytes.length)
-
 /** The most instances of a ring that is read. */
 export const MAX_RING_INSTANCES = 131_072
 
@@ -287,7 +283,7 @@ const nowhere: Places = { tokensStart: 0, tokensEnd: 0, dateStart: 0, dateEnd: 0
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
 /** Reads the entries of a ring, all from the same bytes. There are thousands, so it allocates nothing that is not kept. */
-class InstanceReader {
+export class InstanceReader {
   readonly #bytes: Uint8Array
   readonly #fields: FieldReader
   readonly #spreadTokens: SpreadTokenReader

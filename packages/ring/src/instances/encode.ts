@@ -178,7 +178,7 @@ function writeTail(fields: FieldWriter, entry: InstanceDesc): void {
   writeField(fields, Field.registeredTimestamp, entry.registeredTimestamp)
   writeField(fields, Field.id, entry.id)
   writeField(fields, Field.readOnlyUpdatedTimestamp, entry.readOnlyUpdatedTimestamp)
-  if (entry.readOnly) fields.bool(Field.readOnly, true)
+  writeField(fields, Field.readOnly, entry.readOnly)
   for (const [key, value] of [...entry.versions].sort(([a], [b]) => (a < b ? -1 : 1))) {
     fields.message(Field.versions, (version) => {
       version.int64(MapField.key, key)
@@ -190,9 +190,8 @@ function writeTail(fields: FieldWriter, entry: InstanceDesc): void {
 
 /** Writes a field, unless it has its default. */
 export function writeField(fields: FieldWriter, number: number, value: Int64 | boolean | string | Uint32Array): void {
-  if (typeof value === 'object') {
-    if (value.length > 0) fields.packedUint32(number, value)
-  } else if (!value) return
+  if (!value) return
+  if (typeof value === 'object') fields.packedUint32(number, value)
   else if (typeof value === 'string') fields.text(number, value)
   else if (typeof value === 'boolean') fields.bool(number, value)
   else if (typeof value === 'bigint') fields.int64(number, value)

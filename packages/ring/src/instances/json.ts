@@ -1,15 +1,7 @@
 /** A ring as JSON, with the names of dskit's own JSON, and readers for the fields of any such JSON. */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { RingError } from '../errors.ts'
-import {
-  asInt64,
-  InstanceDesc,
-  type InstanceInit,
-  InstanceState,
-  type Int64,
-  stateName,
-  stateNumber,
-} from './instance-desc.ts'
+import { asInt64, InstanceDesc, InstanceState, type Int64, stateName, stateNumber } from './instance-desc.ts'
 import { RingDesc } from './ring-desc.ts'
 
 /** One instance. Whole numbers beyond 2^53 are decimal strings. */
@@ -42,12 +34,9 @@ export function ringToJson(ring: RingDesc): RingDescJson {
 
 /** Tokens may be in any order and repeat; unknown properties are ignored. Throws `RingError` JSON_INVALID. */
 export function ringFromJson(json: unknown): RingDesc {
-  const ingesters = object(object(json, '$').ingesters, '$.ingesters')
+  const { ingesters } = object(json, '$')
   return RingDesc.of(
-    Object.entries(ingesters).map(([name, value]) => [
-      text(name, `$.ingesters[${JSON.stringify(name)}]`),
-      instanceFromJson(value, `$.ingesters[${JSON.stringify(name)}]`),
-    ]),
+    mapOf(ingesters, '$.ingesters', (name, value, path) => [text(name, path), instanceFromJson(value, path)]),
   )
 }
 
@@ -71,7 +60,7 @@ function instanceToJson(entry: InstanceDesc): InstanceJson {
 function instanceFromJson(json: unknown, path: string): InstanceDesc {
   const fields = object(json, path)
   const state = stateFromJson(fields.state, `${path}.state`)
-  const init: InstanceInit = {
+  const entry = new InstanceDesc({
     addr: text(fields.addr, `${path}.addr`),
     timestamp: timestamp(fields.timestamp, `${path}.timestamp`),
     state,
@@ -82,8 +71,7 @@ function instanceFromJson(json: unknown, path: string): InstanceDesc {
     readOnlyUpdatedTimestamp: timestamp(fields.read_only_updated_timestamp, `${path}.read_only_updated_timestamp`),
     readOnly: boolean(fields.read_only, `${path}.read_only`),
     versions: versionsFromJson(fields.versions, `${path}.versions`),
-  }
-  const entry = new InstanceDesc(init)
+  })
   // Every store would reject it.
   if (entry.isVoid) fail(`${path}.timestamp`, 'must be above 0')
   return entry
@@ -103,13 +91,8 @@ function versionsToJson(versions: ReadonlyMap<bigint, bigint>): Record<string, n
 }
 
 function versionsFromJson(json: unknown, path: string): ReadonlyMap<bigint, bigint> {
-  const entries = Object.entries(json === undefined ? {} : object(json, path))
-  return new Map(
-    entries.map(([key, value]) => [
-      unsigned64(key, `${path}: key`),
-      unsigned64(value, `${path}[${JSON.stringify(key)}]`),
-    ]),
-  )
+  if (json === undefined) return new Map()
+  return mapOf(json, path, (key, value, valuePath) => [unsigned64(key, `${path}: key`), unsigned64(value, valuePath)])
 }
 
 /* Readers of single fields. They throw {@link RingError} JSON_INVALID with the path of the problem. */
@@ -137,7 +120,7 @@ export function timestamp(json: unknown, path: string): Int64 {
   return value < 2n ** 63n ? asInt64(value) : fail(path, `beyond 64 bits: ${show(json)}`)
 }
 
-export function unsigned64(json: unknown, path: string): bigint {
+function unsigned64(json: unknown, path: string): bigint {
   const value = wholeNumber(json, path)
   return value >= 0n && value < 2n ** 64n ? value : fail(path, `not within 0 to 2^64 - 1: ${show(json)}`)
 }
@@ -167,6 +150,16 @@ export function boolean(json: unknown, path: string): boolean {
 export function object(json: unknown, path: string): { readonly [name: string]: unknown } {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) fail(path, `not an object: ${show(json)}`)
   return json as { readonly [name: string]: unknown }
+}
+
+/** The properties of an object as a map. `read` makes an entry of each, and is given its path. */
+export function mapOf<Key, Value>(
+  json: unknown,
+  path: string,
+  read: (name: string, value: unknown, path: string) => [Key, Value],
+): Map<Key, Value> {
+  const properties = Object.entries(object(json, path))
+  return new Map(properties.map(([name, value]) => read(name, value, `${path}[${JSON.stringify(name)}]`)))
 }
 
 const MAX_SHOWN_CHARACTERS = 40

@@ -2,6 +2,7 @@
 
 import { compareText } from '@hearsay/encoding'
 import { brandValue } from '@hearsay/runtime/internal'
+import { firstWhere } from '../lookup/token-index.ts'
 import type { InstanceDesc } from './instance-desc.ts'
 
 /** Entries in one chunk, which is what a write copies: 0.08 µs, while a copy of a Map with 1000 entries takes 48 µs. */
@@ -378,16 +379,8 @@ function sumOf(chunks: readonly Chunk[]): Census {
 }
 
 /** The slot of the first name that is not before `name` in byte order. */
-function insertionPoint(names: readonly string[], name: string): number {
-  let low = 0
-  let high = names.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (compareText(names[middle]!, name) < 0) low = middle + 1
-    else high = middle
-  }
-  return low
-}
+export const insertionPoint = (names: readonly string[], name: string): number =>
+  firstWhere(names.length, (slot) => compareText(names[slot]!, name) >= 0)
 
 /** Strictly: no name is there twice. */
 function isAscending(names: readonly string[]): boolean {

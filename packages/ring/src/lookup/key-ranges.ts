@@ -5,7 +5,7 @@ import type { InstanceView, ViewRules } from './ring-view.ts'
 import { firstWhere, type OwnedTokens, ownedTokens, type TokenIndex } from './token-index.ts'
 import type { Topology } from './topology.ts'
 
-const RING_SIZE = 2 ** 32
+export const RING_SIZE = 2 ** 32
 const LAST_KEY = RING_SIZE - 1
 
 /** How much of the key space one instance holds. */

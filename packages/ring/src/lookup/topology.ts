@@ -1,6 +1,7 @@
 /** Who holds which token, in which zone: what replicas, shards and key ranges are worked out from. */
 import { compareText } from '@hearsay/encoding'
 import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
+import { insertionPoint } from '../instances/ring-desc.ts'
 import { type OwnershipShare, ownershipShares } from './key-ranges.ts'
 import { ReplicaSearch } from './replicas.ts'
 import { ShardCache } from './shuffle-shards.ts'
@@ -24,7 +25,22 @@ export type NamedInstance = readonly [name: string, entry: InstanceDesc]
 const SORTING_COST = 16
 
 /** What is known of each instance, by its position. */
-interface Columns {
+type Columns = Pick<
+  Topology,
+  'names' | 'zones' | 'zoneOf' | 'held' | 'registeredAtS' | 'isReadOnly' | 'readOnlyChangedAtS'
+>
+
+/** How many instances a ring has. */
+export interface InstanceCounts {
+  readonly instances: number
+  /** Instances with tokens. */
+  readonly withTokens: number
+  /** Instances with tokens that are not read-only. */
+  readonly writable: number
+}
+
+/** Everything in a ring that heartbeats do not change. Instances and zones are known by their positions. Immutable. */
+export class Topology implements OwnedTokens {
   /** In byte order. */
   readonly names: readonly string[]
   /** The zones of all instances, in byte order, with the unnamed one. */
@@ -38,26 +54,6 @@ interface Columns {
   /** 1 for those that take no new data. */
   readonly isReadOnly: Uint8Array
   /** When `isReadOnly` last changed, in Unix seconds; 0 is never. */
-  readonly readOnlyChangedAtS: Float64Array
-}
-
-/** How many instances a ring has. */
-export interface InstanceCounts {
-  readonly instances: number
-  /** Instances with tokens. */
-  readonly withTokens: number
-  /** Instances with tokens that are not read-only. */
-  readonly writable: number
-}
-
-/** Everything in a ring that heartbeats do not change. Instances and zones are known by their positions. Immutable. */
-export class Topology implements Columns, OwnedTokens {
-  readonly names: readonly string[]
-  readonly zones: readonly string[]
-  readonly zoneOf: Uint32Array
-  readonly held: readonly Uint32Array[]
-  readonly registeredAtS: Float64Array
-  readonly isReadOnly: Uint8Array
   readonly readOnlyChangedAtS: Float64Array
   /** The ring that this is a part of, and for each instance its position there. */
   readonly whole: Topology | undefined
@@ -128,9 +124,8 @@ export class Topology implements Columns, OwnedTokens {
 
   /** The position of an instance; -1 when it is not there. */
   positionOf(name: string): number {
-    const { names } = this
-    const at = firstWhere(names.length, (position) => compareText(names[position]!, name) >= 0)
-    return names[at] === name ? at : -1
+    const at = insertionPoint(this.names, name)
+    return this.names[at] === name ? at : -1
   }
 
   /** How many instances there are, in one zone or in all. */
@@ -185,7 +180,7 @@ export class Topology implements Columns, OwnedTokens {
 
   /** Few tokens are sorted; many are picked from all. */
   #tokensOf(positions: readonly number[], held: readonly Uint32Array[]): OwnedTokens {
-    const count = held.reduce((sum, { length }) => sum + length, 0)
+    const count = tokenCount(this.held, positions)
     if (count * SORTING_COST < this.tokens.length) return ownedTokens(held)
     const places = new Int32Array(this.names.length).fill(-1)
     for (let place = 0; place < positions.length; place++) places[positions[place]!] = place

@@ -196,11 +196,7 @@ export class PartitionLifecycler {
       this.#checkLater()
       this.#effects.push({ kind: 'reconcile-failed', what: 'all', cause })
     }
-    if (this.#isLeaving && this.#isOpen) this.#leave()
-  }
-
-  get #isOpen(): boolean {
-    return this.#phase !== 'gone'
+    if (this.#isLeaving && this.#phase !== 'gone') this.#leave()
   }
 
   /** The last write lost against a newer entry of this second, or was refused. */

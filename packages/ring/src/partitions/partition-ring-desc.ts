@@ -5,7 +5,7 @@ import { RingError } from '../errors.ts'
 import { demandEntrySize, MAX_RING_BYTES } from '../instances/decode.ts'
 import { MapField } from '../instances/encode.ts'
 import { type Int64, tokenList } from '../instances/instance-desc.ts'
-import { boolean, fail, int32, int64ToJson, object, show, text, timestamp, tokens } from '../instances/json.ts'
+import { boolean, fail, int32, int64ToJson, mapOf, object, show, text, timestamp, tokens } from '../instances/json.ts'
 import { nextSecond } from '../instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from '../protobuf-record.ts'
 import { partitionTokens } from '../tokens.ts'
@@ -78,27 +78,14 @@ export interface OwnerDesc {
   readonly unknown: Uint8Array
 }
 
-const noBytes = new Uint8Array(0)
-
 /** A partition with defaults for what is not given. */
 export const partition = (init: Partial<PartitionDesc> & { readonly id: number }): PartitionDesc => ({
-  tokens: new Uint32Array(0),
-  state: PartitionState.Unknown,
-  stateTimestamp: 0,
-  stateChangeLocked: false,
-  stateChangeLockedTimestamp: 0,
-  unknown: noBytes,
+  ...partitionRecord.empty,
   ...init,
 })
 
 /** An owner with defaults for what is not given. */
-export const owner = (init: Partial<OwnerDesc> = {}): OwnerDesc => ({
-  ownedPartition: 0,
-  state: OwnerState.Unknown,
-  updatedTimestamp: 0,
-  unknown: noBytes,
-  ...init,
-})
+export const owner = (init: Partial<OwnerDesc> = {}): OwnerDesc => ({ ...ownerRecord.empty, ...init })
 
 /** Whether a partition is a tombstone: it is gossiped so that older news cannot bring the partition back, and readers never see it. */
 export const isDeletedPartition = ({ state }: PartitionDesc): boolean => state === PartitionState.Deleted
@@ -252,7 +239,7 @@ export const MAX_PARTITIONS = 131_072
 const RingField = { partitions: 1, owners: 2 } as const
 
 /** The message of a partition. */
-export const partitionRecord = recordCodec({
+const partitionRecord = recordCodec({
   tokens: [1, 'tokens'],
   state: [2, 'int32'],
   stateTimestamp: [3, 'int64'],
@@ -341,19 +328,14 @@ export const partitionRingToJson = ({ partitions, owners }: PartitionRingDesc): 
 
 /** The inverse; either part may be missing. Throws `RingError` JSON_INVALID with the path of the first problem. */
 export function partitionRingFromJson(json: unknown): PartitionRingDesc {
-  const { partitions, owners } = object(json, '$')
-  const read = new Map<number, PartitionDesc>()
-  for (const [key, value] of Object.entries(partitions === undefined ? {} : object(partitions, '$.partitions'))) {
-    const path = `$.partitions[${JSON.stringify(key)}]`
+  const { partitions = {}, owners = {} } = object(json, '$')
+  const read = mapOf(partitions, '$.partitions', (key, value, path) => {
     if (!/^-?\d{1,10}$/.test(key)) fail(path, 'the id of a partition is a whole number of 32 bits')
     const id = int32(Number(key), path)
-    read.set(id, partitionFromJson(value, id, path))
-  }
-  const named = Object.entries(owners === undefined ? {} : object(owners, '$.owners')).map(([name, value]) => {
-    const path = `$.owners[${JSON.stringify(name)}]`
-    return [text(name, path), ownerFromJson(value, path)] as const
+    return [id, partitionFromJson(value, id, path)]
   })
-  return read.size + named.length === 0 ? PartitionRingDesc.empty : new PartitionRingDesc(read, new Map(named))
+  const named = mapOf(owners, '$.owners', (name, value, path) => [text(name, path), ownerFromJson(value, path)])
+  return read.size + named.size === 0 ? PartitionRingDesc.empty : new PartitionRingDesc(read, named)
 }
 
 function partitionToJson(each: PartitionDesc): PartitionJson {
