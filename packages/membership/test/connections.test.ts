@@ -269,3 +269,22 @@ describe('a ping that asks for a connection', () => {
     expect(b.metrics().delegateErrors).toBe(2)
   })
 })
+
+describe('an async handler that rejects', () => {
+  const reject = () => Promise.reject(new Error('a mistake of the application'))
+
+  it('is counted when it is `opened`, and the connection stays', async () => {
+    const { world, a, b } = await pair()
+    b.acceptConnections({ answer: () => text('from b'), opened: reject })
+    expect(await world.finish(a.connect('b', hello))).toBeDefined()
+    expect(b.metrics().delegateErrors).toBe(1)
+  })
+
+  it('refuses the connection when it is `answer`', async () => {
+    const { world, a, b } = await pair()
+    b.acceptConnections({ answer: reject as never, opened: () => {} })
+    expect(await world.finish(a.connect('b', hello))).toBeUndefined()
+    // One for the rejection, and one because a promise is no hello.
+    expect(b.metrics().delegateErrors).toBe(2)
+  })
+})

@@ -7,6 +7,7 @@ import { messageOf } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { formatAddress, labelHeader, MAX_HELLO_BYTES, type Ping, parseAddress } from '@hearsay/wire'
 import { bytes } from '../calls.ts'
+import { callGuarded } from '../delegates.ts'
 import { aborted, closed, MemberlistError } from '../errors.ts'
 import type { EventListeners } from '../events.ts'
 import type { Machine } from '../protocol/machine.ts'
@@ -47,7 +48,7 @@ export const MAX_UNREAD_CONNECTION_BYTES = 4 * 1024 * 1024
 export class Connections {
   readonly #network: Network
   readonly #members: () => Machine
-  readonly #listeners: Pick<EventListeners, 'failed'>
+  readonly #handlerFailed: (error: unknown) => void
   readonly #isOff: boolean
   readonly #open = new Set<TransportStream>()
   #handler: ConnectionHandler | undefined
@@ -58,7 +59,7 @@ export class Connections {
   constructor(network: Network, members: () => Machine, listeners: Pick<EventListeners, 'failed'>, policy: Policy) {
     this.#network = network
     this.#members = members
-    this.#listeners = listeners
+    this.#handlerFailed = (error) => listeners.failed(error)
     this.#isOff = policy.peerConnections === false
   }
 
@@ -186,10 +187,8 @@ export class Connections {
     const { sourceNode: member, connection } = ping
     if (!connection?.length || ping.node !== self.name || !this.#mayConnect(ping)) return undefined
     const hello = connection.slice()
-    const answer = this.#guard(() => {
-      const own = this.#handler?.answer(member, hello)
-      return own && helloOf(own)
-    })
+    const given = callGuarded((handler) => handler?.answer(member, hello), this.#handler, this.#handlerFailed)
+    const answer = given && callGuarded(helloOf, given, this.#handlerFailed)
     if (answer === undefined) return undefined
     const network = this.#network
     network.counters.messagesOut.add('stream-ack')
@@ -197,8 +196,8 @@ export class Connections {
     stream.write(network.encodeStreamMessage(ack, stream.remote, label))
     this.#open.add(stream)
     const following = this.#follow(stream, rest)
-    const address = sourceOf(ping)
-    this.#guard(() => this.#handler?.opened({ member, address, hello, ownHello: answer, label, stream: following }))
+    const opened = { member, address: sourceOf(ping), hello, ownHello: answer, label, stream: following }
+    callGuarded((handler) => handler?.opened(opened), this.#handler, this.#handlerFailed)
     return following
   }
 
@@ -228,15 +227,6 @@ export class Connections {
     )
     if (rest.length > 0) following.onData(rest.slice())
     return following
-  }
-
-  #guard<T>(call: () => T): T | undefined {
-    try {
-      return call()
-    } catch (error) {
-      this.#listeners.failed(error)
-      return undefined
-    }
   }
 }
 
