@@ -30,8 +30,7 @@ export class NodeListeners {
   readonly #isOfStore: (message: Message) => boolean
   /** What listens at the memberlist for each listener. */
   readonly #added: { readonly [T in Type]: Map<Listener<T>, Listener<T>> } = { message: new Map(), member: new Map() }
-  readonly #streams = new Set<EventStream<NodeMessage>>()
-  #isClosed = false
+  readonly #closing = new AbortController()
 
   /** The application does not get the messages of the store. */
   constructor(memberlist: Memberlist, isOfStore: (message: Message) => boolean) {
@@ -73,8 +72,9 @@ export class NodeListeners {
   messages(signal: AbortSignal | undefined): AsyncIterableIterator<NodeMessage> {
     const waiting = new Fifo<NodeMessage>()
     const push = (message: NodeMessage): void => stream.push(message)
+    const signals = [signal, this.#closing.signal]
     const stream: EventStream<NodeMessage> = new EventStream({
-      signal,
+      signals,
       buffer: {
         push: (message) => {
           if (waiting.length === MAX_WAITING_MESSAGES) return false
@@ -83,23 +83,15 @@ export class NodeListeners {
         },
         shift: () => waiting.shift(),
       },
-      onEnd: () => {
-        this.remove('message', push)
-        this.#streams.delete(stream)
-      },
+      onEnd: () => this.remove('message', push),
     })
-    if (this.#isClosed) stream.end()
-    else if (!signal?.aborted) {
-      this.#streams.add(stream)
-      this.add('message', push)
-    }
+    if (!signals.some((each) => each?.aborted)) this.add('message', push)
     return stream.reader()
   }
 
   /** Ends all streams. */
   close(): void {
-    this.#isClosed = true
-    for (const stream of [...this.#streams]) stream.end()
+    this.#closing.abort()
   }
 
   /** `undefined` for `error`: a node has no such event, but `once` of `node:events` listens for it as well. */

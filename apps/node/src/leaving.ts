@@ -51,21 +51,15 @@ export async function leaveCluster(
   // Rings first: leaving one changes the store, and the change has to be sent before the cluster is left.
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
-  const flushMs = limit.atMost(flushTimeoutMs || Number.POSITIVE_INFINITY)
   const others = (): string[] =>
     memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
   const finish = (signal: AbortSignal): Promise<unknown> =>
     Promise.all([flushBeforeLeaving(store, others, limit.timers, signal), messaging.idle(signal)])
-  await limit.allows(whileOthersListen(memberlist, new TimeLimit(limit.timers, flushMs), finish))
+  await whileOthersListen(memberlist, limit, flushTimeoutMs || Number.POSITIVE_INFINITY, finish)
   const failure = failures.find((each) => each !== undefined)
   if (isNameInUse) return failure
   // To an agent, a member that leaves without announcing it has failed.
-  if (serf)
-    await limit.allows(
-      whileOthersListen(memberlist, new TimeLimit(limit.timers, limit.atMost(SERF_LEAVE_TIMEOUT_MS)), () =>
-        serf.announceLeave(),
-      ),
-    )
+  if (serf) await whileOthersListen(memberlist, limit, SERF_LEAVE_TIMEOUT_MS, () => serf.announceLeave())
   const timeoutMs = limit.atMost(goodbyeTimeoutMs)
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
@@ -90,6 +84,7 @@ async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | unde
 async function whileOthersListen(
   memberlist: Memberlist,
   limit: TimeLimit,
+  timeoutMs: number,
   work: (signal: AbortSignal) => Promise<unknown>,
 ): Promise<void> {
   const stop = new AbortController()
@@ -101,7 +96,8 @@ async function whileOthersListen(
   memberlist.on('member', checkMembers)
   try {
     checkMembers()
-    await limit.allows(Promise.race([work(stop.signal), stopped]))
+    const stepLimit = new TimeLimit(limit.timers, limit.atMost(timeoutMs), limit.signal)
+    await stepLimit.allows(Promise.race([work(stop.signal), stopped]))
   } finally {
     memberlist.off('member', checkMembers)
     stop.abort()

@@ -1,13 +1,14 @@
 /** Reads the state of a cluster without joining it. */
 import { type Framing, fetchState } from '@hearsay/discovery/internal'
 import { asUnixMs, KvStore } from '@hearsay/kv'
-import type { Member, MemberStatus } from '@hearsay/membership'
+import type { Member } from '@hearsay/membership'
+import { memberOf, statuses } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, RingView, replicaDesc, ringDesc } from '@hearsay/ring'
 import { nodeClock, OptionProblems } from '@hearsay/runtime'
 import { type Checks, checkedLater, checkOptions } from '@hearsay/runtime/internal'
 import { decodeMessage, type SharedState } from '@hearsay/serf'
 import type { TlsOptions } from '@hearsay/transport'
-import { formatAddress, type NodeState, type PushPull } from '@hearsay/wire'
+import type { PushPull } from '@hearsay/wire'
 import { NodeError, throwIfInvalid } from './errors.ts'
 import type { SeedStatus } from './node.ts'
 import { checkEncryptionKeys, encryptionOf, type NodeOptions, type TransportSource } from './options.ts'
@@ -101,7 +102,11 @@ export class Observation {
       kv.delegate().mergeRemoteState(userState, false, { from: origin.address, channel: 'stream' })
     await kv.idle()
     kv.close()
-    return new Observation(origin, Array.from(nodes, memberOf), userState.slice(), kv)
+    const members = Array.from(nodes, (node) => ({
+      ...memberOf(node, statuses[node.state] ?? 'dead'),
+      statusSinceMs: 0,
+    }))
+    return new Observation(origin, members, userState.slice(), kv)
   }
 
   /** All members that it remembers, also dead ones and those that have left. */
@@ -126,18 +131,3 @@ export class Observation {
     return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()))
   }
 }
-
-/** By their numbers in messages. */
-const statuses: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left']
-
-const memberOf = ({ name, address, port, meta, incarnation, state, versions }: NodeState): Member => ({
-  name,
-  address: formatAddress(address ?? new Uint8Array(0), port),
-  meta: meta?.slice() ?? new Uint8Array(0),
-  status: statuses[state] ?? 'dead',
-  incarnation,
-  versions,
-  statusSinceMs: 0,
-  rttMs: undefined,
-  isSelf: false,
-})

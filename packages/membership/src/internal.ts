@@ -13,7 +13,17 @@ export * from './protocol/inputs-effects.ts'
 export * from './protocol/machine.ts'
 export { grown, hashEndpoint, mixed } from './protocol/member-index.ts'
 export { PeerColumns, sameVersions, snapshot } from './protocol/member-table.ts'
-export { Circle, hostOf, indices, isAlivePeer, isLive, isLivePeer, StateNumber, statuses } from './protocol/members.ts'
+export {
+  Circle,
+  hostOf,
+  indices,
+  isAlivePeer,
+  isLive,
+  isLivePeer,
+  memberOf,
+  StateNumber,
+  statuses,
+} from './protocol/members.ts'
 export { completePolicy, noResearch, type Research } from './protocol/policy.ts'
 export { MAX_WHOLE_ROUND } from './protocol/probe-schedule.ts'
 export { judge, type Verdict } from './protocol/status-changes.ts'
