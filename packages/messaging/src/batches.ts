@@ -102,13 +102,13 @@ export class BatchReader {
       const end = at + this.#wantedBytes() - this.#length
       this.#hold(bytes.subarray(at, end))
       at = Math.min(end, bytes.length)
-      if (this.#tooLarge(this.#held, this.#length)) {
+      if (this.#wantedBytes() > BATCH_HEADER_BYTES + MAX_BATCH_BYTES) {
         // Otherwise the connection would be counted again, as one with an unfinished batch.
         this.#held = noBytes
         this.#length = 0
         return 'batch-too-large'
       }
-      if (this.#length < BATCH_HEADER_BYTES || this.#length < this.#wantedBytes()) continue
+      if (this.#length < this.#wantedBytes()) continue
       const batch = this.#held.subarray(0, this.#length)
       this.#held = noBytes
       this.#length = 0
@@ -145,12 +145,8 @@ export class BatchReader {
     return keyring.size > 0 && verifyIncoming !== false ? 'not-encrypted' : body
   }
 
-  #tooLarge(bytes: Uint8Array, length: number): BatchProblem | undefined {
-    return length >= BATCH_HEADER_BYTES && bodyBytes(bytes) > MAX_BATCH_BYTES ? 'batch-too-large' : undefined
-  }
-
   #wantedBytes(): number {
-    return BATCH_HEADER_BYTES + (this.#length < BATCH_HEADER_BYTES ? 0 : bodyBytes(this.#held))
+    return BATCH_HEADER_BYTES + (this.#length < BATCH_HEADER_BYTES ? 0 : uint32(this.#held, 1))
   }
 
   /** Memory grows with what has arrived, never because of a length alone. */
@@ -165,5 +161,3 @@ export class BatchReader {
     this.#length = length
   }
 }
-
-const bodyBytes = (header: Uint8Array): number => uint32(header, 1)

@@ -49,17 +49,10 @@ export class Counters {
   }
 
   all(openConnections: number): MessagingMetrics {
-    const { messagesSent, messagesReceived, requestsSent, requestsReceived, bytesSent, bytesReceived } = this
     return {
       openConnections,
-      messagesSent,
-      messagesReceived,
-      requestsSent,
-      requestsReceived,
-      bytesSent,
-      bytesReceived,
-      packetsSent: this.packetsSent,
-      packetsReceived: this.packetsReceived,
+      // Copies the counters, which are the only public fields.
+      ...this,
       packetFallbacks: new Map(this.#packetFallbacks),
       drops: new Map(this.#drops),
       failures: new Map(this.#failures),

@@ -1,36 +1,12 @@
 /** What messaging needs, and what its owner gets from it. */
-import type { Lane, TransportStream } from '@hearsay/transport'
+import type { ConnectionHandler, MemberConnection, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
 import type { Encryption } from '@hearsay/wire'
 import type { MessagingError } from './errors.ts'
 import type { ReceivedMessages } from './received-messages.ts'
 import type { HandlerFailure } from './requests.ts'
 import type { MessagingSystem } from './system.ts'
 
-/** An open stream to another member, after its handshake. */
-export interface MemberConnection {
-  readonly member: string
-  /** The address that the member advertises. Without it the connection carries no packets. */
-  readonly address?: string | undefined
-  /** What the other side sent in its handshake. */
-  readonly hello: Uint8Array
-  /** What this side sent. */
-  readonly ownHello: Uint8Array
-  /** The label of the side that opened it, where that may differ from the own one. */
-  readonly label?: string | undefined
-  readonly stream: TransportStream
-}
-
-/** The side of membership that sends and receives packets. */
-export interface PacketEndpoint {
-  /** How long the answer to a ping may take. */
-  readonly probeTimeoutMs: number
-  /** The number of live members, including the local one. */
-  memberCount(): number
-  /** Takes a packet that arrived on a connection, and may keep it. */
-  receive(from: string, packet: Uint8Array): void
-  /** Sends a probe or ack again, through the transport. */
-  resend(to: string, packet: Uint8Array): void
-}
+export type { MemberConnection, PacketEndpoint }
 
 /** What messaging needs of membership. A `Memberlist` of `@hearsay/membership` has all of it. */
 export interface MessagingHost {
@@ -39,14 +15,9 @@ export interface MessagingHost {
   readonly encryption: Encryption
   /** Resolves with `undefined` when the member speaks only memberlist's protocol. */
   connect(member: string, hello: Uint8Array): Promise<MemberConnection | undefined>
-  acceptConnections(handler: {
-    answer(member: string, hello: Uint8Array): Uint8Array | undefined
-    opened(connection: MemberConnection): void
-  }): void
+  acceptConnections(handler: ConnectionHandler): void
   /** Offers packets to `carrier`, which returns false for those it leaves to the transport. `undefined`: packets need no connections. */
-  carryPackets?(carrier: {
-    send(member: string, to: string, packet: Uint8Array, lane: Lane): boolean
-  }): PacketEndpoint | undefined
+  carryPackets?(carrier: PacketCarrier): PacketEndpoint | undefined
   /** Tells who comes and goes. Without it, {@link Messaging.memberGone} and {@link Messaging.memberJoined} have to be called. */
   on?(
     type: 'member',
