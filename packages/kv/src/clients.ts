@@ -1,6 +1,6 @@
 /** Other ways to use a store: with a prefix before its keys, or as one of several stores. */
 import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
-import { throwIfAny } from '@hearsay/runtime/internal'
+import { messageOf, throwIfAny } from '@hearsay/runtime/internal'
 import type { ValueType } from './contract.ts'
 import type { CasOptions, Decide, UpdateResult } from './edits.ts'
 import { KvError } from './errors.ts'
@@ -211,12 +211,9 @@ export class MultiClient implements KvClient {
     const value = primary.get(key, type)
     if (!this.#mirror || !result.changed || value === undefined) return result
     const signal = mirrorTimeoutMs > 0 ? { signal: AbortSignal.timeout(mirrorTimeoutMs) } : {}
-    await Promise.all(
-      Object.entries(stores).map(async ([name, store]) => {
-        if (store !== primary)
-          await this.#mirrorInto(name, () => store.cas(key, type, () => value, { attempts: 1, ...signal }))
-      }),
-    )
+    const others = Object.entries(stores).filter(([, store]) => store !== primary)
+    const mirror = (store: KvClient) => store.cas(key, type, () => value, { attempts: 1, ...signal })
+    await Promise.all(others.map(([name, store]) => this.#mirrorInto(name, () => mirror(store))))
     return result
   }
 
@@ -231,7 +228,7 @@ export class MultiClient implements KvClient {
       this.#mirrorWriteErrors++
       this.#logger.warn('a write could not be mirrored', {
         store,
-        error: error instanceof Error ? error.message : String(error),
+        error: messageOf(error),
         code: 'HEARSAY_MIRROR_WRITE_FAILED',
       })
     }

@@ -1,5 +1,5 @@
 /** Clocks and timers, and the times that they show. */
-import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, whenAborted } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, unlessAborted } from '@hearsay/runtime'
 
 /** Wall-clock time: milliseconds since 1970-01-01 UTC. Monotonic time has another type, so that the two are not mixed up. */
 export type UnixMs = number & { readonly '~clock': 'unix' }
@@ -42,17 +42,11 @@ export const nodeSystem: KvSystem = {
 
 /** Resolves after a while, or rejects with the reason of the first signal that aborts. */
 export function sleep(system: KvSystem, delayMs: number, signals: readonly AbortSignal[]): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const aborted = signals.find((signal) => signal.aborted)
-    if (aborted !== undefined) return reject(aborted.reason)
-    const end = (settle: () => void) => {
-      disarm()
-      for (const forget of callbacks) forget()
-      settle()
-    }
-    const disarm = system.arm(delayMs, () => end(resolve), true)
-    const callbacks = signals.map((signal) => whenAborted(signal, () => end(() => reject(signal.reason))))
+  let disarm: Disarm | undefined
+  const elapsed = new Promise<void>((resolve) => {
+    disarm = system.arm(delayMs, resolve, true)
   })
+  return unlessAborted(elapsed, ...signals).finally(disarm)
 }
 
 /** The name of a store that was given none: random, so that no other has it. */
