@@ -1,6 +1,7 @@
 /** Helpers of the contract tests: two transports that record what happens, and waiting with a time limit. */
 import assert from 'node:assert/strict'
-import { realSchedule } from './system.ts'
+import { nodeClock } from '@hearsay/runtime'
+import { pause as pauseOn } from '@hearsay/runtime/internal'
 import type { Address, Listening, StreamHandler, Transport, TransportDropReason, TransportStream } from './transport.ts'
 
 /** Two transports that can reach each other. `cleanup` is called after both were closed. */
@@ -167,11 +168,7 @@ export async function eventually(what: string, condition: () => boolean): Promis
   }
 }
 
-export function pause(delayMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    realSchedule(delayMs, resolve)
-  })
-}
+export const pause = (delayMs: number): Promise<void> => pauseOn(nodeClock, delayMs)
 
 /** Sends a packet until it arrives. */
 export async function deliver(from: Side, to: Side, packet: Uint8Array): Promise<Side['packets'][number]> {
@@ -201,5 +198,3 @@ export function assertSameBytes(actual: Uint8Array, expected: Uint8Array): void 
   const differs = expected.findIndex((byte, i) => byte !== actual[i])
   assert.equal(differs, -1, `byte ${differs} differs`)
 }
-
-export const joined = (chunks: readonly Uint8Array[]): Uint8Array => Buffer.concat(chunks)

@@ -9,7 +9,6 @@ import {
   deliver,
   dial,
   eventually,
-  joined,
   listen,
   type MakeTransports,
   patienceMs,
@@ -141,8 +140,8 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       a.guard.during('end', () => near.stream.end())
       b.guard.during('end', () => far.stream.end())
       await eventually('both are closed', () => near.closes.length + far.closes.length === 2)
-      assertSameBytes(joined(far.chunks), there)
-      assertSameBytes(joined(near.chunks), back)
+      assertSameBytes(Buffer.concat(far.chunks), there)
+      assertSameBytes(Buffer.concat(near.chunks), back)
       assert.deepEqual([near.closes, far.closes], [[undefined], [undefined]])
       assert.deepEqual([near.ends, far.ends], [1, 1])
     })
@@ -152,12 +151,12 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       near.stream.write(Uint8Array.of(1, 2, 3))
       near.stream.end()
       await eventually('the end arrives', () => far.ends === 1)
-      assertSameBytes(joined(far.chunks), Uint8Array.of(1, 2, 3))
+      assertSameBytes(Buffer.concat(far.chunks), Uint8Array.of(1, 2, 3))
       assert.deepEqual([near.closes.length, far.closes.length], [0, 0])
       far.stream.write(Uint8Array.of(4, 5))
       far.stream.end()
       await eventually('both are closed', () => near.closes.length + far.closes.length === 2)
-      assertSameBytes(joined(near.chunks), Uint8Array.of(4, 5))
+      assertSameBytes(Buffer.concat(near.chunks), Uint8Array.of(4, 5))
       assert.deepEqual([near.closes, far.closes], [[undefined], [undefined]])
     })
 
@@ -170,7 +169,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       await pause(50)
       const near = record(stream, a.guard)
       await eventually('all of it is there', () => near.ends === 1)
-      assertSameBytes(joined(near.chunks), Uint8Array.of(1, 2))
+      assertSameBytes(Buffer.concat(near.chunks), Uint8Array.of(1, 2))
     })
 
     law('call `onClose` once and last when destroyed, with an error', async (a, b) => {
@@ -231,7 +230,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
         near.stream.end()
       }
       await eventually('all are closed', () => all.every((near) => near.closes.length === 1))
-      for (const [i, near] of all.entries()) assertSameBytes(joined(near.chunks), pattern(300, i + 1))
+      for (const [i, near] of all.entries()) assertSameBytes(Buffer.concat(near.chunks), pattern(300, i + 1))
       assert.deepEqual(new Set(all.map((near) => near.closes[0])), new Set([undefined]))
       assert.equal(b.accepted.length, 200)
     })

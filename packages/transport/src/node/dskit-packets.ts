@@ -10,8 +10,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Socket } from 'node:net'
-import type { Address, TransportDropReason } from '../transport.ts'
-import { formatAddress, parseAddress } from '../transport.ts'
+import { type Address, formatAddress, parseAddress, type TransportDropReason } from '../transport.ts'
 
 /** First byte of a connection that carries one packet. */
 export const packetConnection = 1

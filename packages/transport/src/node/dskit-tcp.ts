@@ -1,7 +1,8 @@
 /** The transport of dskit's memberlist KV: each packet and each stream has a TCP connection of its own. */
 import type { Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
-import { type Checks, checkedLater, count } from '@hearsay/runtime/internal'
+import { nodeClock } from '@hearsay/runtime'
+import { type Checks, checkedLater, count, TimeLimit } from '@hearsay/runtime/internal'
 import { invalidAddress, systemCode, TransportError } from '../errors.ts'
 import { realSchedule, socketTimeout } from '../system.ts'
 import {
@@ -193,13 +194,8 @@ class DskitTcpTransport extends SocketTransport {
   /** Gives the writers a moment, since the last packet is usually the one that announces the leave. */
   protected async finishSending(): Promise<void> {
     const writers = Object.values(this.#writers)
-    await new Promise<void>((resolve) => {
-      const cancel = realSchedule(this.#options.closeLingerMs ?? 500, resolve)
-      void Promise.all(writers.map((pool) => pool.idle())).then(() => {
-        cancel()
-        resolve()
-      })
-    })
+    const linger = new TimeLimit(nodeClock, this.#options.closeLingerMs ?? 500)
+    await linger.allows(Promise.all(writers.map((pool) => pool.idle())))
     for (const pool of writers) pool.close()
   }
 

@@ -3,8 +3,7 @@ import { isIP, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { checkServerIdentity, connect, type PeerCertificate, type SecureContext, TLSSocket } from 'node:tls'
 import { systemCode, TransportError } from '../errors.ts'
-import type { Address } from '../transport.ts'
-import { type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
+import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
 import { fileStamp, hasPart, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
 
 /** The certificates and settings of one transport, as client and as server. */
@@ -287,10 +286,9 @@ export function afterDialError(to: Address, cause: Error, heard: boolean, identi
 
 /** Why the handshake of an accepted connection failed. */
 function acceptTlsDetail(code: string, identity: TlsIdentity): string {
+  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE')
+    return `it offered no client certificate, and ${identity.name('clientAuth')} is require`
   return (
-    (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE'
-      ? `it offered no client certificate, and ${identity.name('clientAuth')} is require`
-      : undefined) ??
     certificateFault(code, 'its client certificate', identity) ??
     alertSentence(code, 'it', identity) ??
     handshakeFault(code, 'it', identity) ??
@@ -334,10 +332,9 @@ function alertSentence(code: string, who: string, identity: TlsIdentity): string
     case undefined:
       return undefined
     case 'CERTIFICATE_REQUIRED':
-      return `${who} demands a client certificate: give ${identity.certificateOptions}`
     case 'BAD_CERTIFICATE':
-      // Before TLS 1.3 Go sends it also when there was no certificate.
-      return identity.hasCertificate
+      // Before TLS 1.3 Go sends BAD_CERTIFICATE also when there was no certificate.
+      return alert === 'BAD_CERTIFICATE' && identity.hasCertificate
         ? `${who} refused our certificate`
         : `${who} demands a client certificate: give ${identity.certificateOptions}`
     case 'UNKNOWN_CA':
