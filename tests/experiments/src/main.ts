@@ -15,6 +15,7 @@ const summaries: Readonly<Record<string, string>> = {
   messaging: 'members that send and ask over connections that stay open',
   leases: 'processes that want one lease, which a store gives to one at a time',
   nodes: 'whole nodes through deploys, crashes, pauses and jumps of the clock',
+  month: 'a rate limiter and a ban list on whole nodes, through a month of daily deploys',
   replay: 'one run of the swarm again, from what it printed',
   mutants: 'machines, or stores, broken on purpose, each of which the checkers must catch',
   e0: 'rate of the simulator, determinism, scale',

@@ -1,4 +1,5 @@
 /** The replicas of a service on simulated hosts, as an orchestrator starts and stops them. */
+import type { NodeOptions } from '@hearsay/node'
 import { Host, type World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import type { NodesCase } from './case.ts'
@@ -9,12 +10,19 @@ import { advance, finish } from './time.ts'
 const DNS_NAME = 'members.internal'
 const PORT = 7946
 
+export interface Layout
+  extends Pick<NodesCase, 'size' | 'hasDataDir' | 'hasFixedNames' | 'hasSeedProvider' | 'maxDelayMs'>,
+    Pick<NodeOptions, 'tuning'> {
+  /** The services join the ring and publish their state, but neither write keys nor send messages. */
+  readonly isIdle?: boolean
+}
+
 export class Deployment {
   /** By replica. */
   readonly hosts: Host[]
   readonly #services: (Service | undefined)[] = []
   readonly #world: World
-  readonly #case: NodesCase
+  readonly #case: Layout
   readonly #ledger: Ledger
   readonly #network: MemoryNetwork
   readonly #onLeak: (what: string) => void
@@ -23,7 +31,7 @@ export class Deployment {
   #clockOffsetMs = 0
 
   /** `onLeak` is called when a process holds something after its node has left. */
-  constructor(world: World, each: NodesCase, ledger: Ledger, onLeak: (what: string) => void) {
+  constructor(world: World, each: Layout, ledger: Ledger, onLeak: (what: string) => void) {
     const random = world.random('delays')
     this.#world = world
     this.#case = each
@@ -93,7 +101,7 @@ export class Deployment {
   }
 
   async #start(replica: number): Promise<void> {
-    const { hasDataDir, hasFixedNames, hasSeedProvider } = this.#case
+    const { hasDataDir, hasFixedNames, hasSeedProvider, tuning, isIdle } = this.#case
     const provider = (): string[] => (this.#world.names.get(DNS_NAME) ?? []).map((ip) => `${ip}:${PORT}`)
     const id = ++this.#processCount
     const options = {
@@ -101,9 +109,12 @@ export class Deployment {
       // A default name would contain the name of the real machine.
       name: hasFixedNames ? `worker-${replica}` : `worker-${id.toString(16).padStart(8, '0')}`,
       dataDir: hasDataDir ? '/var/lib/service' : undefined,
+      tuning,
     }
     const process = this.hosts[replica]!.spawn()
-    this.#services[replica] = await Service.start(id, process, options, this.#ledger)
+    const service = await Service.start(id, process, options, this.#ledger)
+    if (isIdle) service.rest()
+    this.#services[replica] = service
   }
 
   async #leave(services: readonly Service[]): Promise<void> {

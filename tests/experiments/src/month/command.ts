@@ -1,0 +1,64 @@
+/** `npm run simulate -- month`: a rate limiter and a ban list on whole nodes, through a month of daily deploys. */
+import { parseArgs } from 'node:util'
+import { wholeNumber } from '../command-line/values.ts'
+import { grouped } from '../swarm/report.ts'
+import { type DayReport, type MonthCase, monthTrial } from './trial.ts'
+
+const usage = `npm run simulate -- month [options]
+  --days N          simulated days (30)
+  --seed S          odd: fixed names and a dataDir; even: new names, and one replica that is never restarted (1)
+  --hit-seconds N   time between two new keys of the rate limiter (9: more keys in 30 days than a store holds)
+  --lan             probe and gossip as often as the default profile does, which takes much longer`
+
+/** Idle probes are most of the work of a simulated day. All retention times keep their defaults. */
+const slowProbes: MonthCase['tuning'] = { probe: { intervalMs: 15_000 }, gossip: { intervalMs: 2000 } }
+
+/** The first days fill the ban list and compile the code. */
+const BASELINE_DAY = 3
+/** How much each figure may exceed that of the baseline day. */
+const MAX_GROWTH = { keys: 1.5, storeBytes: 1.5, heapBytes: 1.1 } as const
+
+export async function run(args: readonly string[]): Promise<number> {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      days: { type: 'string', default: '30' },
+      seed: { type: 'string', default: '1' },
+      'hit-seconds': { type: 'string', default: '9' },
+      lan: { type: 'boolean', default: false },
+      help: { type: 'boolean', default: false },
+    },
+  })
+  if (values.help) {
+    console.log(usage)
+    return 0
+  }
+  const seed = wholeNumber('seed', values.seed, 0)
+  const reports: DayReport[] = []
+  const trial = monthTrial({
+    seed,
+    days: wholeNumber('days', values.days, BASELINE_DAY + 1),
+    kind: seed % 2 === 1 ? 'stateful' : 'stateless',
+    hitIntervalMs: 1000 * wholeNumber('hit-seconds', values['hit-seconds'], 1),
+    tuning: values.lan ? undefined : slowProbes,
+  })
+  console.log(row('day', 'keys written', 'keys held', 'store bytes', 'heap bytes'))
+  try {
+    for await (const report of trial) {
+      reports.push(report)
+      console.log(row(...[report.day, report.hits, report.keys, report.storeBytes, report.heapBytes].map(grouped)))
+    }
+  } catch (error) {
+    console.error(`seed ${seed} failed ${(error as Error).message}`)
+    return 1
+  }
+  const [baseline, last] = [reports[BASELINE_DAY - 1]!, reports.at(-1)!]
+  const figures = Object.keys(MAX_GROWTH) as (keyof typeof MAX_GROWTH)[]
+  const grown = figures.filter((name) => last[name] > baseline[name] * MAX_GROWTH[name])
+  for (const name of grown) console.error(`${name} grew from ${grouped(baseline[name])} to ${grouped(last[name])}`)
+  if (grown.length === 0)
+    console.log('\nMemory is flat, no entry was lost or returned, and every ring key had one owner.')
+  return grown.length === 0 ? 0 : 1
+}
+
+const row = (...cells: readonly string[]): string => cells.map((cell) => cell.padStart(14)).join('')

@@ -1,0 +1,106 @@
+/** Three replicas under one workload, day after day, with the operations that such a service meets. */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import type { NodeOptions } from '@hearsay/node'
+import { World } from '@hearsay/simulator'
+import { Deployment } from '../nodes/deployment.ts'
+import { settledLaws } from '../nodes/laws.ts'
+import { Ledger } from '../nodes/ledger.ts'
+import { advance, finish } from '../nodes/time.ts'
+import { Workload } from './workload.ts'
+
+const MINUTE_MS = 60_000
+/** Each round has one ban, many hits and one check of every member. */
+const ROUND_MS = 10 * MINUTE_MS
+const ROUNDS_PER_HOUR = 6
+const REPLICAS = 3
+
+export interface MonthCase {
+  readonly seed: number
+  readonly days: number
+  /** `stateful`: fixed names and a `dataDir`. `stateless`: new names and hosts, and one replica that is never restarted. */
+  readonly kind: 'stateful' | 'stateless'
+  readonly hitIntervalMs: number
+  readonly tuning: NodeOptions['tuning']
+}
+
+/** What the cluster holds at the end of a day. */
+export interface DayReport {
+  readonly day: number
+  readonly hits: number
+  /** Of the largest store, deleted and expired keys included. */
+  readonly keys: number
+  readonly storeBytes: number
+  /** Of this process after a garbage collection: all nodes, and the simulator. */
+  readonly heapBytes: number
+}
+
+/** Yields a report for each day. Throws at the first entry that is lost or has returned, and at the first key without one owner. */
+export async function* monthTrial({ seed, days, kind, hitIntervalMs, tuning }: MonthCase): AsyncGenerator<DayReport> {
+  const isStateful = kind === 'stateful'
+  const world = new World({ seed })
+  const random = world.random('month')
+  const ledger = new Ledger(world)
+  const workload = new Workload()
+  const fail = (problem: string | undefined): void => {
+    if (problem !== undefined) throw new Error(`after ${(world.now / MINUTE_MS / 60).toFixed(2)} hours: ${problem}`)
+  }
+  const layout = { size: REPLICAS, hasDataDir: isStateful, hasFixedNames: isStateful, hasSeedProvider: false }
+  const deployment = new Deployment(world, { ...layout, maxDelayMs: 2, tuning, isIdle: true }, ledger, fail)
+  const anyNode = () => deployment.running[Math.floor(random() * deployment.running.length)]!.node
+  const restartable = isStateful ? [0, 1, 2] : [1, 2]
+
+  async function round(): Promise<void> {
+    const endMs = world.now + ROUND_MS
+    await finish(world, 'a ban', workload.ban(anyNode(), world.now))
+    while (world.now + hitIntervalMs < endMs - 5000) {
+      await finish(world, 'a hit', workload.hit(anyNode()))
+      await advance(world, hitIntervalMs)
+    }
+    await advance(world, endMs - world.now - 1000)
+    const { running } = deployment
+    for (const check of Object.values(settledLaws)) fail(check(running, ledger))
+    for (const { node } of running) fail(workload.problem(node, world.now))
+    await advance(world, 1000)
+  }
+
+  async function operate(day: number, hour: number): Promise<void> {
+    const replica = restartable[day % restartable.length]!
+    // Scaled down overnight, for far longer than deletions are remembered.
+    if (day % 3 === 0 && hour === 1) await deployment.stop(replica)
+    if (day % 3 === 0 && hour === 7) await deployment.start(replica)
+    if (hour === 10) for (const each of restartable) await deployment.replace(each)
+    if (day % 4 === 1 && hour === 15) {
+      deployment.crash(replica)
+      await advance(world, 2000)
+      await deployment.start(replica)
+    }
+  }
+
+  await deployment.startAll(0)
+  for (let day = 1; day <= days; day++) {
+    for (let hour = 0; hour < 24; hour++) {
+      await operate(day, hour)
+      for (let count = 0; count < ROUNDS_PER_HOUR; count++) await round()
+    }
+    const stores = deployment.running.map(({ node }) => node.kv)
+    yield {
+      day,
+      hits: workload.hitCount,
+      keys: Math.max(...stores.map((kv) => kv.metrics().storeCount)),
+      storeBytes: Math.max(...stores.map((kv) => kv.snapshot().length)),
+      heapBytes: heapAfterCollection(),
+    }
+  }
+  await deployment.stop(0, 1, 2)
+}
+
+function heapAfterCollection(): number {
+  setFlagsFromString('--expose-gc')
+  const collect: () => void = runInNewContext('gc')
+  // The second collection frees what the first has released from weak maps.
+  collect()
+  collect()
+  const { heapUsed, arrayBuffers } = process.memoryUsage()
+  return heapUsed + arrayBuffers
+}
