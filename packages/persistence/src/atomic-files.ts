@@ -2,18 +2,30 @@
 import { dirname, join } from 'node:path'
 import type { Disk } from './host.ts'
 
-/** Makes a directory and its parents. Node's `recursive` never ends where the system does not allow it. */
+/**
+ * Makes a directory and its parents, which others may be making at the same time. Node's `recursive` never ends where the system does not
+ * allow it.
+ */
 export async function makeDirectory(disk: Disk, path: string): Promise<void> {
+  try {
+    await makeUnlessPresent(disk, path)
+  } catch (error) {
+    if (!isMissing(error) || dirname(path) === path) throw error
+    await makeDirectory(disk, dirname(path))
+    await makeUnlessPresent(disk, path)
+  }
+}
+
+async function makeUnlessPresent(disk: Disk, path: string): Promise<void> {
   try {
     await disk.mkdir(path)
   } catch (error) {
-    const { code } = error as NodeJS.ErrnoException
-    if (code === 'EEXIST' && (await disk.stat(path)).isDirectory()) return
-    if (code !== 'ENOENT' || dirname(path) === path) throw error
-    await makeDirectory(disk, dirname(path))
-    await disk.mkdir(path)
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || !(await disk.stat(path)).isDirectory()) throw error
   }
 }
+
+/** Whether an error of the file system says that there is no such file. */
+export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT'
 
 /** The end of the names of files that are being written. */
 const DRAFT = '.new'
@@ -21,9 +33,16 @@ const DRAFT = '.new'
 /**
  * Replaces a file in one step: after a crash, the old or the new one is there, complete. Rejects with the file system's own error; the old
  * file is then still there, and nothing of the new one, which would fill a disk that is full.
+ *
+ * @param writerId Keeps the drafts of concurrent writers apart. Not needed in a locked directory.
  */
-export async function replaceFile(disk: Disk, path: string, content: string | Uint8Array): Promise<void> {
-  const draft = `${path}${DRAFT}`
+export async function replaceFile(
+  disk: Disk,
+  path: string,
+  content: string | Uint8Array,
+  writerId?: string,
+): Promise<void> {
+  const draft = writerId === undefined ? `${path}${DRAFT}` : `${path}.${writerId}${DRAFT}`
   const file = await disk.open(draft, 'w')
   try {
     try {

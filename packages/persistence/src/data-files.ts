@@ -5,8 +5,8 @@ import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
-import { messageOf, pause } from '@hearsay/runtime/internal'
-import { makeDirectory, replaceFile, textOf } from './atomic-files.ts'
+import { backoff, hexDigits, messageOf, pause } from '@hearsay/runtime/internal'
+import { isMissing, makeDirectory, replaceFile, textOf } from './atomic-files.ts'
 import type { Disk, PersistenceSystem } from './host.ts'
 import { nodeSystem } from './system.ts'
 
@@ -20,10 +20,14 @@ interface StoreSettings {
 const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
 /** The largest file of an incarnation that is read. Ours are much smaller. */
 const MAX_INCARNATION_FILE_BYTES = 4096
+/** Shortest pause before a failed save of the store is repeated. Pauses double up to the snapshot interval. */
+const MIN_RETRY_PAUSE_MS = 100
+/** How often the last save of the store is repeated. Closing takes less than a second longer then. */
+const CLOSING_RETRIES = 2
 
 /**
  * Keeps a store in a file, so that a restarted member has its values. What was saved is never overwritten unread: a damaged file is renamed,
- * and one that cannot be read is an error of the start. An error while writing is logged, once until it is gone.
+ * and one that cannot be read is an error of the start. An error while writing is logged once until it is gone, and the save is repeated with backoff.
  */
 export class StoreFile {
   readonly #disk: Disk
@@ -60,13 +64,33 @@ export class StoreFile {
     if (this.#closing.signal.aborted) return this.#writing
     this.#closing.abort()
     await this.#save()
+    const { system, logger } = this.#settings
+    const nextPauseMs = backoff(MIN_RETRY_PAUSE_MS, Number.POSITIVE_INFINITY, system.random)
+    for (let retry = 0; this.#isFailing && retry < CLOSING_RETRIES; retry++) {
+      await pause(system, nextPauseMs())
+      await this.#save()
+    }
+    if (this.#isFailing)
+      logger?.warn('the store was closed with unsaved changes; only other members can have them now', {
+        file: this.#path,
+        code: 'HEARSAY_STORE_UNSAVED',
+      })
   }
 
   async #keep(): Promise<void> {
     const { signal } = this.#closing
+    const { system, snapshotIntervalMs } = this.#settings
+    let nextRetryPauseMs: (() => number) | undefined
     while (!signal.aborted) {
-      await pause(this.#settings.system, this.#settings.snapshotIntervalMs, signal, false)
+      await pause(system, nextRetryPauseMs?.() ?? snapshotIntervalMs, signal, false)
       if (!signal.aborted) await this.#save()
+      if (!this.#isFailing) nextRetryPauseMs = undefined
+      else
+        nextRetryPauseMs ??= backoff(
+          MIN_RETRY_PAUSE_MS,
+          Math.max(MIN_RETRY_PAUSE_MS, snapshotIntervalMs),
+          system.random,
+        )
     }
   }
 
@@ -124,6 +148,8 @@ export class TokensFile implements TokenStore {
   readonly #path: string
   readonly #instanceId: string
   readonly #logger: ProblemLogger | undefined
+  /** No lock protects a `tokensFile`: during an overlapping restart, two processes write it. */
+  readonly #writerId = hexDigits(nodeSystem, 8)
   /** One at a time, since all write to the same draft. */
   #saving: Promise<void> = Promise.resolve()
 
@@ -170,7 +196,7 @@ export class TokensFile implements TokenStore {
 
   async #write(tokens: Uint32Array): Promise<void> {
     await makeDirectory(this.#disk, dirname(this.#path))
-    await replaceFile(this.#disk, this.#path, formatTokensFile(this.#instanceId, tokens))
+    await replaceFile(this.#disk, this.#path, formatTokensFile(this.#instanceId, tokens), this.#writerId)
   }
 }
 
@@ -222,7 +248,7 @@ async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<U
   const size = await sizeOf(disk, path)
   if (size === undefined) return undefined
   if (size > maxBytes) throw new TooLargeError(`${size} bytes are too many`)
-  return disk.readFile(path)
+  return unlessMissing(disk.readFile(path))
 }
 
 /** Renames a damaged file to the first of `.damaged`, `.damaged-2` … that no file has. Returns the name. */
@@ -230,16 +256,22 @@ async function setAside(disk: Disk, path: string): Promise<string> {
   for (let number = 1; ; number++) {
     const name = number === 1 ? `${path}.damaged` : `${path}.damaged-${number}`
     if ((await sizeOf(disk, name)) !== undefined) continue
-    await disk.rename(path, name)
+    // Another process may have set it aside just now.
+    await unlessMissing(disk.rename(path, name))
     return name
   }
 }
 
 async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
+  return (await unlessMissing(disk.stat(path)))?.size
+}
+
+/** The result of an operation on a file; `undefined` when there is no such file. */
+async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
-    return (await disk.stat(path)).size
+    return await operation
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    if (isMissing(error)) return undefined
     throw error
   }
 }
