@@ -272,8 +272,8 @@ export type WarningCode =
    */
   | 'HEARSAY_TOKENS_DAMAGED'
   /**
-   * The tokens file cannot be written. After a restart the instance may have other keys. Fix: see `error`: the disk
-   * may be full, or the directory read-only.
+   * The tokens file cannot be written. It is tried again; until then, a restart may give the instance other keys. Fix:
+   * see `error`: the disk may be full, or the directory read-only.
    */
   | 'HEARSAY_TOKENS_UNSAVED'
   /**

@@ -8,7 +8,7 @@ import {
   whenAborted,
 } from '@hearsay/runtime'
 import { RingError } from '../errors.ts'
-import { type InstanceDesc, InstanceState, sameTokens, stateNumber } from '../instances/instance-desc.ts'
+import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
 import {
   DEFAULT_TOKENS,
@@ -31,6 +31,7 @@ import {
   leaveOnStopping,
   tokensPersistency,
 } from './own-entry.ts'
+import { TokenSaver } from './token-saver.ts'
 
 /** Counted since the instance joined. */
 export interface LifecyclerMetrics {
@@ -68,10 +69,9 @@ export class Registration {
   readonly #started: Promise<void>
   readonly #logger: Pick<ProblemLogger, 'warn'>
   readonly #warnings: ThrottledLogger
+  readonly #tokenSaver: TokenSaver | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
-  #savedTokens: Uint32Array | undefined
-  #saving: Promise<void> = Promise.resolve()
   #isLeaving = false
   /** The reason for later calls to fail, once the registration is over. */
   #ended: RingError | undefined
@@ -83,6 +83,11 @@ export class Registration {
     this.#join = join
     this.#logger = ringLoggerOf(options)
     this.#warnings = new ThrottledLogger(options.system ?? nodeSystem, this.#logger)
+    this.#tokenSaver =
+      options.tokenStore &&
+      new TokenSaver(options.tokenStore, options.system ?? nodeSystem, (error) =>
+        this.#warn('the tokens could not be saved', { error: String(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
+      )
     this.joined = this.#joining.promise
     this.#started = this.#start()
   }
@@ -132,14 +137,15 @@ export class Registration {
   close(): Promise<void> {
     this.#end(new RingError('CLOSED', `the ring ${this.#options.key} was closed`))
     this.#outOfTime.abort()
-    return this.#saving
+    return this.#tokenSaver?.close() ?? Promise.resolve()
   }
 
   async #start(): Promise<void> {
-    const { key, store, system = nodeSystem, tokenStore, instance } = this.#options
+    const { key, store, system = nodeSystem, instance } = this.#options
+    let savedTokens: Uint32Array | undefined
     try {
       // Without a tokens file nothing is awaited: the entry is on its way when `join` returns.
-      if (tokenStore !== undefined) this.#savedTokens = await tokenStore.load()
+      if (this.#tokenSaver !== undefined) savedTokens = await this.#tokenSaver.load()
     } catch (cause) {
       // Joining now would overwrite a file that may still be needed.
       this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${String(cause)}`, { cause }))
@@ -150,7 +156,7 @@ export class Registration {
       type: ringDesc,
       store,
       system,
-      machine: lifecyclerOf(this.#options, this.#join, this.#savedTokens ?? new Uint32Array(0)),
+      machine: lifecyclerOf(this.#options, this.#join, savedTokens ?? new Uint32Array(0)),
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
@@ -214,7 +220,7 @@ export class Registration {
       case 'written':
         this.#heartbeats++
         this.#entry = effect.entry
-        this.#save(effect.entry.tokens)
+        this.#tokenSaver?.save(effect.entry.tokens)
         this.#requests.entryWritten(effect.entry)
         break
       case 'claimed':
@@ -269,28 +275,14 @@ export class Registration {
     }
   }
 
-  #save(tokens: Uint32Array): void {
-    const { tokenStore } = this.#options
-    if (tokenStore === undefined || tokens.length === 0) return
-    if (this.#savedTokens !== undefined && sameTokens(this.#savedTokens, tokens)) return
-    this.#savedTokens = tokens
-    this.#saving = this.#saving
-      .then(() => tokenStore.save(tokens))
-      .catch((error: unknown) =>
-        this.#warn('the tokens could not be saved', {
-          error: String(error),
-          code: 'HEARSAY_TOKENS_UNSAVED',
-        }),
-      )
-  }
-
   #end(error: RingError | undefined): void {
     if (this.isOver) return
     this.#driver?.stop()
     this.#ended = error ?? new RingError('NOT_JOINED', `${this.#options.instance.id} left ${this.#options.key}`)
     this.#joining.reject(this.#ended)
     this.#requests.end(this.#ended)
-    if (error === undefined) void this.#saving.then(() => this.#leaving.resolve())
+    const saved = this.#tokenSaver?.close() ?? Promise.resolve()
+    if (error === undefined) void saved.then(() => this.#leaving.resolve())
     else this.#leaving.reject(error)
   }
 

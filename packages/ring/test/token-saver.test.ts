@@ -1,0 +1,52 @@
+// Goal: tokens whose save has failed are saved later. Method: a ring on virtual time, with a token store that fails on demand.
+import { expect, it } from 'vitest'
+import { Ring } from '../src/ring.ts'
+import { VirtualStore, VirtualSystem } from './virtual-store.ts'
+
+async function joinedWithFullDisk() {
+  const system = new VirtualSystem()
+  const disk = { isFull: true, attempts: 0, saved: [] as number[] }
+  const codes: unknown[] = []
+  const warn = (_message: string, fields?: object): void => void codes.push(Object(fields).code)
+  const save = async (tokens: Uint32Array): Promise<void> => {
+    disk.attempts++
+    if (disk.isFull) throw new Error('ENOSPC')
+    disk.saved = [...tokens]
+  }
+  const ring = new Ring({
+    key: 'workers',
+    store: new VirtualStore(system),
+    instance: { id: 'a', address: 'a:1' },
+    system,
+    logger: { debug() {}, info() {}, warn, error: warn },
+    tokenStore: { load: async () => undefined, save, remove: async () => {} },
+  })
+  await ring.join({ tokens: 4 })
+  return { system, disk, codes, ring, tokens: [...ring.instances()[0]!.tokens] }
+}
+
+it('repeats a failed save with backoff, and warns once', async () => {
+  const { system, disk, codes, tokens } = await joinedWithFullDisk()
+  await system.advance(60_000)
+  expect(disk.attempts).toBeGreaterThan(3)
+  expect(disk.attempts).toBeLessThan(15)
+  disk.isFull = false
+  await system.advance(30_000)
+  expect(disk.saved).toEqual(tokens)
+  expect(codes).toEqual(['HEARSAY_TOKENS_UNSAVED'])
+})
+
+it.each(['close', 'leave'] as const)('tries a last time at %s', async (end) => {
+  const { system, disk, ring, tokens } = await joinedWithFullDisk()
+  await system.advance(10_000)
+  disk.isFull = false
+  await ring[end]()
+  expect(disk.saved).toEqual(tokens)
+})
+
+it('closes although the disk stays full, and leaves no timer', async () => {
+  const { system, ring } = await joinedWithFullDisk()
+  await system.advance(10_000)
+  await ring.close()
+  expect(system.armed).toBe(0)
+})
