@@ -87,6 +87,7 @@ export type HostSystem = NodeSystem & Partial<Pick<PersistenceSystem, 'disk' | '
 export interface NodeOptions
   extends JoinOptions,
     Pick<BindOptions, 'bindAddress' | 'bindPort' | 'advertiseAddress' | 'advertisePort'>,
+    Pick<MemberlistOptions, 'packetSizeBytes'>,
     Pick<
       MemberlistOptions,
       'label' | 'labelMode' | 'protocolVersion' | 'allowedCidrs' | 'compression' | 'waitingPackets' | 'logger'
@@ -320,6 +321,7 @@ const checks: Checks<NodeOptions> = {
   protocolVersion: checkedLater,
   allowedCidrs: checkedLater,
   compression: checkedLater,
+  packetSizeBytes: checkedLater,
   waitingPackets: checkedLater,
   meta: checkedLater,
   tags: checkedLater,
@@ -422,6 +424,7 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
       'maxDecompressedBytes',
       'delegateProtocol',
       'initialIncarnation',
+      'packetSizeBytes',
       'waitingPackets',
       'logger',
     ),

@@ -2,13 +2,20 @@
 
 import type { OptionProblem } from '@hearsay/runtime'
 import { pick } from '@hearsay/runtime/internal'
-import { type TlsOptions, type Transport, tcpTransport, tlsProblems, udpTcpTransport } from '@hearsay/transport'
+import {
+  defaultUdpBudgetBytes,
+  type TlsOptions,
+  type Transport,
+  tcpTransport,
+  tlsProblems,
+  udpTcpTransport,
+} from '@hearsay/transport'
 import { CidrList } from '@hearsay/wire'
 import type { NodeOptions, Settings } from './options.ts'
 
 /** The transport that the options or the profile name. It opens nothing yet. `seedIps` names the addresses of the seeds. */
 export function createTransport(settings: Settings, seedIps: () => Promise<readonly string[]>): Transport {
-  const { transport, tcp, allowedCidrs = [] } = settings
+  const { transport, tcp, allowedCidrs = [], packetSizeBytes = 0 } = settings
   if (typeof transport === 'object') return 'transport' in transport ? transport.transport() : transport
   const networks = new CidrList(allowedCidrs)
   const options = {
@@ -16,7 +23,8 @@ export function createTransport(settings: Settings, seedIps: () => Promise<reado
     seedIps,
     ...(!networks.isEmpty && { allows: (ip: string) => networks.containsText(ip) }),
   }
-  return transport === 'tcp' ? tcpTransport({ ...options, ...pick(settings, 'tls'), ...tcp }) : udpTcpTransport(options)
+  if (transport === 'tcp') return tcpTransport({ ...options, ...pick(settings, 'tls'), ...tcp })
+  return udpTcpTransport({ ...options, packetBudgetBytes: Math.max(packetSizeBytes, defaultUdpBudgetBytes) })
 }
 
 /** What is wrong with the option `tls`, the files included. `transport` is the one that the options or the profile name. */

@@ -326,6 +326,7 @@ function optionsOf(config: Config): NodeOptions {
     // Its default is Mimir's, which would leave out a host with IPv6 alone.
     bindAddress: given.has('memberlist.bind-addr'),
     advertisePort: hasOwnPort(config),
+    packetSizeBytes: given.has('memberlist.packet-size'),
     dataDir: values['data-dir'] !== '',
     rejoinSeeds: values['memberlist.rejoin-seed-nodes'].length > 0,
     tags: given.has('serf.tag'),

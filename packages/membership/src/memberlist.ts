@@ -391,7 +391,7 @@ export class Memberlist {
 
   #makeMachine(listening: Listening, initialIncarnation: number, meta: Uint8Array): Machine {
     const { name, transport, tuning, encryption, versions, allowed, policy } = this.#settings
-    const { routing, mapsAddress, system } = this.#settings
+    const { routing, mapsAddress, system, packetSizeBytes } = this.#settings
     const { delegates } = this.#listeners
     const { ip, port } = parseAddress(listening.advertised)!
     const budgetBytes = transport.packetBudgetBytes
@@ -400,7 +400,7 @@ export class Memberlist {
       bindPort: parseAddress(listening.bound)!.port,
       isOwnEndpoint: (endpoint) => this.#isOwnEndpoint(endpoint),
       tuning,
-      packet: { budgetBytes, overheadBytes: () => this.#network.overheadBytes },
+      packet: { budgetBytes, fillBytes: packetSizeBytes, overheadBytes: () => this.#network.overheadBytes },
       ...(allowed.isEmpty ? {} : { isAllowed: (ip: Uint8Array) => allowed.contains(ip) }),
       isAuthenticated: () => encryption.keyring.size > 0 && encryption.verifyIncoming !== false,
       initialIncarnation,

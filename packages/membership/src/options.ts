@@ -30,6 +30,7 @@ import {
   MAX_INCARNATION,
   MAX_META_BYTES,
   MAX_NAME_BYTES,
+  MAX_PACKET_SIZE_BYTES,
   MIN_PACKET_BUDGET_BYTES,
   type Tuning,
   tuningWarnings,
@@ -77,6 +78,11 @@ export interface MemberlistOptions {
   readonly mapsAddress?: boolean | undefined
   /** Port of seeds that name none. Default: the port that this member listens on, as in memberlist. */
   readonly seedPort?: number | undefined
+  /**
+   * Size up to which packets are filled with gossip, label and encryption included: 512 to 65,507 bytes, and at most the transport's budget.
+   * A larger broadcast travels on a stream. Default 1232 for UDP, which fits an MTU of 1280; a transport's own budget if that is above 1400.
+   */
+  readonly packetSizeBytes?: number | undefined
   /** Packets that may wait to be handled; further ones are dropped and counted. Default 4096. */
   readonly waitingPackets?: number | undefined
   /** Differences from memberlist, each of which can be switched off. Default: all are on. */
@@ -154,6 +160,7 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   maxDecompressedBytes: count(1),
   mapsAddress: flag,
   seedPort: count(1, 65_535),
+  packetSizeBytes: count(MIN_PACKET_BUDGET_BYTES, MAX_PACKET_SIZE_BYTES),
   waitingPackets: count(1),
   policy: group(each(Object.keys(improved), flag)),
   routing: objectWith('choose'),
@@ -164,6 +171,16 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
     if (typeof value === 'object' && value !== null && !Array.isArray(value))
       problems.group(resolver, `${path}.resolver`)
   },
+}
+
+/** The smallest MTU of IPv6, which tunnels and overlays often have, without the headers of IPv6 and UDP. */
+const SAFE_PACKET_BYTES = 1280 - 40 - 8
+/** memberlist's budget for UDP. A transport with a larger one has no datagrams, or was configured for its network. */
+const USUAL_UDP_BUDGET_BYTES = 1400
+
+function packetSizeOf({ packetSizeBytes, transport: { packetBudgetBytes } }: MemberlistOptions): number {
+  const usualBytes = packetBudgetBytes > USUAL_UDP_BUDGET_BYTES ? packetBudgetBytes : SAFE_PACKET_BYTES
+  return Math.min(packetSizeBytes ?? usualBytes, packetBudgetBytes)
 }
 
 /** The options with all defaults, as every part of a member reads them. */
@@ -209,6 +226,7 @@ export function checkOptions(options: MemberlistOptions) {
     },
     mapsAddress: options.mapsAddress ?? false,
     seedPort: options.seedPort,
+    packetSizeBytes: packetSizeOf(options),
     waitingPackets: options.waitingPackets ?? WAITING_PACKETS_LIMIT,
     /** Sentences about numbers that are allowed, and hardly do what they are for. */
     warnings: tuningWarnings(tuning, policy),

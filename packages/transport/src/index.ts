@@ -28,7 +28,7 @@ export {
   tlsVersions,
   unsupportedTls,
 } from './node/tls-options.ts'
-export { type UdpTcpOptions, udpTcpTransport } from './node/udp-tcp.ts'
+export { defaultUdpBudgetBytes, type UdpTcpOptions, udpTcpTransport } from './node/udp-tcp.ts'
 export type { Schedule } from './system.ts'
 export {
   type Address,

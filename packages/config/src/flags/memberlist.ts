@@ -100,6 +100,12 @@ const identity = flagGroup('Identity and addresses', {
     defaultText: 'the bound one',
     help: 'Port that other members use',
   },
+  'memberlist.packet-size': {
+    kind: integer(512, 65_507),
+    option: 'packetSizeBytes',
+    defaultText: '1232 with the transport udp, which fits an MTU of 1280',
+    help: 'Bytes up to which packets are filled with gossip',
+  },
   'memberlist.transport': {
     kind: oneOf('tcp', 'udp'),
     option: 'transport',

@@ -35,6 +35,8 @@ const SMALL_CLUSTER = 9
 export interface PacketSpace {
   /** The transport's packet budget, in bytes. */
   readonly budgetBytes: number
+  /** Size up to which messages are combined in a packet, at most `budgetBytes`. Only a single message exceeds it. Default `budgetBytes`. */
+  readonly fillBytes?: number | undefined
   /** What label and encryption add, in bytes. Called for each packet, since keys change. */
   readonly overheadBytes: () => number
 }
@@ -97,6 +99,11 @@ export class Outbox {
 
   /** Size of the largest message that fits a packet to any member. */
   get maxPartBytes(): number {
+    return this.#room(true, this.#space.budgetBytes) - PART_BYTES
+  }
+
+  /** Size of the largest broadcast that is gossiped together with others. */
+  get maxGossipedPartBytes(): number {
     return this.#room(true) - PART_BYTES
   }
 
@@ -152,8 +159,8 @@ export class Outbox {
   }
 
   /** Bytes for parts and their lengths. */
-  #room(checksum: boolean): number {
-    return this.#space.budgetBytes - this.#space.overheadBytes() - COMPOUND_BYTES - (checksum ? CHECKSUM_BYTES : 0)
+  #room(checksum: boolean, packetBytes = this.#space.fillBytes ?? this.#space.budgetBytes): number {
+    return packetBytes - this.#space.overheadBytes() - COMPOUND_BYTES - (checksum ? CHECKSUM_BYTES : 0)
   }
 
   #packet(to: string, checksum: boolean, parts: readonly Part[], lane: 'probe' | 'gossip'): void {
@@ -255,16 +262,19 @@ export class Gossip {
     )
   }
 
-  /** Broadcasts that are larger than a packet go to the same targets, each on a stream. */
+  /** Broadcasts that are larger than a packet go to the same targets, each on a stream. Streams take no membership message: it goes alone in a packet. */
   #sendOversize(to: string): void {
     const { queue, out, tuning } = this.#context
-    if (!queue.mayHoldOversize(out.maxPartBytes)) return
+    if (!queue.mayHoldOversize(out.maxGossipedPartBytes)) return
     const sent = new Set<number>()
     for (;;) {
-      const item = queue.takeOversize(out.maxPartBytes, out.limits, sent)
+      const item = queue.takeOversize(out.maxGossipedPartBytes, out.limits, sent)
       if (!item) return
       sent.add(item.id)
-      if (item.part.message.type !== 'user') continue
+      if (item.part.message.type !== 'user') {
+        if (item.sizeBytes <= out.maxPartBytes) out.send(to, [item.part.message], 'gossip')
+        continue
+      }
       out.push({
         kind: 'open-stream',
         exchange: this.#context.nextExchange(),

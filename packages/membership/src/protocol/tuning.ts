@@ -180,6 +180,8 @@ export const MAX_NAME_BYTES = 255
 export const MAX_META_BYTES = 512
 /** Smallest packet budget of a transport, in bytes: a member's announcement has to fit. */
 export const MIN_PACKET_BUDGET_BYTES = 512
+/** Largest `packetSizeBytes`: the largest payload of a UDP datagram over IPv4. */
+export const MAX_PACKET_SIZE_BYTES = 65_507
 /** Longest payload that the application can add to an ack, in bytes. It may also take at most half a packet. */
 export const MAX_PING_PAYLOAD_BYTES = 512
 /** Notifications that may wait for listeners and hooks. If there are more, the oldest is delivered at once. */

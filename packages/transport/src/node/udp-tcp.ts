@@ -18,11 +18,14 @@ import { type BindOptions, type BindSocket, type BoundSocket, bindChecks, Socket
 
 /** Options of {@link udpTcpTransport}. */
 export interface UdpTcpOptions extends BindOptions {
-  /** The largest packet that should be sent. Default 1400, which fits an Ethernet frame, also in a tunnel. */
+  /** The largest packet that should be sent. Default 1400, as in memberlist. Gossip fills less of it: see `packetSizeBytes` of a member. */
   readonly packetBudgetBytes?: number | undefined
   /** Size of the receive buffer to ask the system for. It is halved until the system accepts it. Default 2 MiB. */
   readonly receiveBufferBytes?: number | undefined
 }
+
+/** The default of `packetBudgetBytes` for UDP. */
+export const defaultUdpBudgetBytes = 1400
 
 const optionChecks: Checks<UdpTcpOptions> = {
   ...bindChecks,
@@ -49,7 +52,7 @@ class UdpTcpTransport extends SocketTransport {
 
   constructor(options: UdpTcpOptions) {
     super(options, optionChecks)
-    this.packetBudgetBytes = options.packetBudgetBytes ?? 1400
+    this.packetBudgetBytes = options.packetBudgetBytes ?? defaultUdpBudgetBytes
     this.#wantedBufferBytes = options.receiveBufferBytes ?? 2 * 1024 * 1024
   }
 
