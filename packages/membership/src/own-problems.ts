@@ -127,7 +127,9 @@ export class AdvertisedAddress {
     if (this.#reach === 'no-packets')
       return {
         code: 'HEARSAY_PACKETS_BLOCKED',
-        message: `other members connect to this one at ${advertised}, but their packets do not arrive; open the port for UDP too`,
+        message:
+          `other members connect to this one at ${advertised}, but their packets do not arrive; open the port for UDP too, ` +
+          "or give all members transport: 'tcp' (-memberlist.transport=tcp), which needs no UDP",
       }
     if (this.#reach === 'unknown')
       return {

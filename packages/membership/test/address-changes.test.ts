@@ -139,7 +139,10 @@ describe('the name of a member that left, announced from another address', () =>
     bench.hear(peer, moving(1))
     const goodbyes = sent(bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 }))
     expect(goodbyes).toEqual([
-      { to: endpoint(3), messages: [{ type: 'dead', incarnation: 1, node: 'me', from: 'me' }] },
+      {
+        to: endpoint(3),
+        messages: [{ type: 'dead', incarnation: 1, node: 'me', from: 'me' }, expect.objectContaining({ type: 'ping' })],
+      },
     ])
   })
 

@@ -80,7 +80,7 @@ describe('an encrypted cluster', () => {
     const version = protocolVersion === 1 ? 0 : 1
     for (const packet of packets) {
       expect(packet[0]).toBe(version)
-      expect(packet.length).toBeLessThanOrEqual(1400)
+      expect(packet.length).toBeLessThanOrEqual(1232)
       expect(Buffer.from(packet).includes('Node')).toBe(false)
       if (version === 0) expect((packet.length - 29) % 16).toBe(0)
     }
@@ -96,7 +96,7 @@ describe('an encrypted cluster', () => {
     await world.pass(500)
     const sizes = packets.map((packet) => packet.length)
     expect(Math.max(...sizes)).toBeLessThanOrEqual(1400)
-    expect(Math.max(...sizes)).toBeGreaterThan(1380)
+    expect(Math.max(...sizes)).toBeGreaterThan(1212)
   })
 
   it('replaces its key under traffic, without any suspicion', async () => {

@@ -168,7 +168,10 @@ describe('directGoodbye', () => {
     const told = goodbyes()
     expect(told.map(({ to }) => to).sort()).toEqual([2, 3, 4, 5].map(endpoint))
     for (const { messages: said } of told)
-      expect(said).toEqual([{ type: 'dead', incarnation: 1, node: 'me', from: 'me' }])
+      expect(said).toEqual([
+        { type: 'dead', incarnation: 1, node: 'me', from: 'me' },
+        expect.objectContaining({ type: 'ping', node: '' }),
+      ])
   })
 
   it('sends no more than MAX_DIRECT_LEAVE_MESSAGES', () => {

@@ -148,7 +148,7 @@ export type WarningCode =
   | 'HEARSAY_NAME_IN_USE'
   /**
    * Other members connect to this one, but their packets do not arrive. Fix: open the port for UDP as well as for
-   * TCP.
+   * TCP, or give all members `transport: 'tcp'`.
    */
   | 'HEARSAY_PACKETS_BLOCKED'
   /** The store refused a change of a partition ring. It is tried again. Fix: see `error`. */

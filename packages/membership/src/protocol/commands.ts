@@ -3,9 +3,11 @@ import type { BroadcastEnd } from './broadcast-queue.ts'
 import type { Context } from './context.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from './deadlines.ts'
 import type { Outcome, RequestId } from './inputs-effects.ts'
+import { LeaveNotices } from './leave-notices.ts'
 import type { LocalMember } from './local-member.ts'
 import { isLive, NO_PEER } from './members.ts'
-import { type AddressChanges, sendLeaveMessages } from './name-conflict.ts'
+import { type AddressChanges, leaveRecipients } from './name-conflict.ts'
+import type { PushPulls } from './push-pull.ts'
 import { MAX_INCARNATION, MAX_META_BYTES } from './tuning.ts'
 
 /** A request that waits until its announcement was gossiped. */
@@ -40,7 +42,8 @@ export class Commands {
   readonly #context: Context
   readonly #localMember: LocalMember
   readonly #addressChanges: AddressChanges
-  readonly #isExchanging: () => boolean
+  readonly #pushPulls: PushPulls
+  readonly #leaveNotices: LeaveNotices
   /** How the leave message ended; `undefined` before that. */
   #leaveResult: 'transmitted' | 'superseded' | undefined
   readonly #announcements = new Map<RequestId, Announcement>()
@@ -49,12 +52,12 @@ export class Commands {
   readonly #sends = new Map<number, RequestId>()
   readonly #deadlines: DeadlineHeap<Announcement | PendingPing>
 
-  /** `isExchanging`: whether a push/pull is under way. */
-  constructor(context: Context, localMember: LocalMember, addressChanges: AddressChanges, isExchanging: () => boolean) {
+  constructor(context: Context, localMember: LocalMember, addressChanges: AddressChanges, pushPulls: PushPulls) {
     this.#context = context
     this.#localMember = localMember
     this.#addressChanges = addressChanges
-    this.#isExchanging = isExchanging
+    this.#pushPulls = pushPulls
+    this.#leaveNotices = new LeaveNotices(context, pushPulls, () => this.#settleLeaves())
     this.#deadlines = new DeadlineHeap(context.deadlines, deadlineOrder.api)
   }
 
@@ -62,14 +65,16 @@ export class Commands {
   leave(request: RequestId, timeoutMs: number, now: number): void {
     const isFirst = !this.#localMember.hasLeft
     if (isFirst) this.#leaveResult = undefined
-    if (this.#leaveResult) return this.#settle(request, { type: 'leave', result: this.#leaveResult })
+    if (this.#leaveResult && !this.#leaveNotices.isPending)
+      return this.#settle(request, { type: 'leave', result: this.#leaveResult })
     // A member that exchanges states with this one just now must learn that it leaves. It has one probe timeout to show up.
     const wasAlone = this.#isAlone
     const waitMs = wasAlone ? Math.min(timeoutMs, this.#context.tuning.probe.timeoutMs) : timeoutMs
     this.#await({ request, type: 'leave', untilMs: now + timeoutMs, wasAlone }, now + waitMs)
     if (isFirst) {
       const message = this.#localMember.leave(now, (end) => this.#left(end))
-      if (this.#context.policy.directGoodbye) sendLeaveMessages(this.#context, this.#addressChanges, message)
+      if (this.#context.policy.directGoodbye)
+        this.#leaveNotices.send(leaveRecipients(this.#context, this.#addressChanges), message, now)
     }
     this.settleIfAlone()
   }
@@ -77,7 +82,9 @@ export class Commands {
   rejoin(request: RequestId, now: number): void {
     if (!this.#localMember.hasLeft) return this.#settle(request, { type: 'rejoin', result: 'not-left' })
     if (this.#localMember.isExhausted) return this.#settle(request, isExhausted)
+    this.#leaveNotices.stop()
     this.#localMember.rejoin(now)
+    this.#settleLeaves()
     this.#settle(request, { type: 'rejoin', result: 'done' })
   }
 
@@ -135,10 +142,10 @@ export class Commands {
     out.sendWithBroadcasts(address, this.#context.ping(node, seqNo), 'probe')
   }
 
-  /** True if the ack answers a ping of the application. */
+  /** True if the ack answers a ping of the application, or a leave message. */
   acked(seqNo: number, now: number): boolean {
     const ping = this.#pings.get(seqNo)
-    if (!ping) return false
+    if (!ping) return this.#leaveNotices.confirm(seqNo)
     this.#pings.delete(seqNo)
     this.#deadlines.remove(ping)
     this.#settle(ping.request, { type: 'ping', result: 'answered', rttMs: now - ping.sentAtMs })
@@ -157,10 +164,21 @@ export class Commands {
     this.#settle(request, { type: 'send', result, ...(failure ? { reason: failure.reason } : {}) })
   }
 
+  /** To be called when there are fewer live members. */
+  membersLost(): void {
+    this.settleIfAlone()
+    this.#leaveNotices.dropGone()
+  }
+
+  /** Members have not confirmed the leave message in time. */
+  expireLeaveNotices(now: number): void {
+    this.#leaveNotices.expire(now)
+  }
+
   /** Without other members, no announcement has to wait for gossip. */
   settleIfAlone(): void {
     if (this.#announcements.size === 0 || !this.#isAlone) return
-    const isExchanging = this.#isExchanging()
+    const isExchanging = this.#pushPulls.isUnderWay
     for (const { request, wasAlone } of [...this.#announcements.values()])
       if (!isExchanging || !wasAlone) this.#announced(request, 'no-peers')
   }
@@ -179,6 +197,7 @@ export class Commands {
   }
 
   stop(): void {
+    this.#leaveNotices.stop()
     this.#announcements.clear()
     this.#pings.clear()
     this.#sends.clear()
@@ -198,6 +217,12 @@ export class Commands {
 
   #left(end: BroadcastEnd): void {
     this.#leaveResult = resultOf(end)
+    this.#settleLeaves()
+  }
+
+  /** A leave is done when its gossip has ended and no member has to be told directly. */
+  #settleLeaves(): void {
+    if (!this.#leaveResult || this.#leaveNotices.isPending) return
     for (const { request, type } of [...this.#announcements.values()])
       if (type === 'leave') this.#announced(request, this.#leaveResult)
   }

@@ -19,6 +19,7 @@ export const deadlineOrder = {
   'catch-up': 14,
   'missing-seed': 15,
   'clusters-meet': 16,
+  'leave-notice': 17,
 } as const
 
 /** What a deadline is for. */

@@ -76,7 +76,7 @@ export class Machine {
     this.#pushPulls = new PushPulls(context, this.#changes, localState, hooks?.asksBeforeMerge ?? false)
     this.#rejoins = new Rejoins(context, this.#pushPulls)
     this.#missingSeeds = new MissingSeeds(context, this.#rejoins)
-    this.#commands = new Commands(context, this.#localMember, this.#addressChanges, () => this.#pushPulls.isUnderWay)
+    this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
   }
 
   /** Takes one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
@@ -87,7 +87,7 @@ export class Machine {
     const { table, queue, out } = this.#context
     const { liveCount } = table
     if (liveCount < this.#liveCount) {
-      this.#commands.settleIfAlone()
+      this.#commands.membersLost()
       this.#rejoins.wake(now)
       this.#missingSeeds.wake(now)
     }
@@ -303,6 +303,8 @@ export class Machine {
         return this.#missingSeeds.tick(now)
       case 'clusters-meet':
         return this.#clusterMerges.expire()
+      case 'leave-notice':
+        return this.#commands.expireLeaveNotices(now)
     }
   }
 

@@ -108,13 +108,16 @@ const askWhetherGone = (context: Context, node: string, incarnation: number, seq
   { type: 'dead', incarnation, node, from: node },
 ]
 
-/** Sends leave messages directly to alive members, and to those that wait for an address change. */
-export function sendLeaveMessages(context: Context, changes: AddressChanges, ...messages: PacketMessage[]): void {
-  const { out, table, random } = context
+/** The endpoints that get leave messages directly: alive members, and those that wait for an address change. */
+export function leaveRecipients({ table, random }: Context, changes: AddressChanges): string[] {
   const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)
   const members = pickPeers(table, MAX_DIRECT_LEAVE_MESSAGES, isAlive, random).map((peer) => table.endpoint(peer))
+  return [...members, ...changes.newEndpoints()]
+}
+
+function sendLeaveMessages(context: Context, changes: AddressChanges, ...messages: PacketMessage[]): void {
   // Sent like probes: where each packet needs a connection, few gossip packets can be sent at once.
-  for (const endpoint of [...members, ...changes.newEndpoints()]) out.send(endpoint, messages, 'probe')
+  for (const endpoint of leaveRecipients(context, changes)) context.out.send(endpoint, messages, 'probe')
 }
 
 /** Two living members have one name. */

@@ -27,7 +27,7 @@ export interface Policy {
   readonly provenTakeover: boolean
   /** A member with incompatible versions does not stop push/pulls between other members. */
   readonly lenientVersions: boolean
-  /** Sends the leave message directly to up to 128 members, since gossip may miss some. */
+  /** Sends the leave message directly to up to 128 members, since gossip may miss some; on a stream to those that do not acknowledge it. */
   readonly directGoodbye: boolean
   /** Checks after a join whether the other side accepted this member. */
   readonly confirmedJoin: boolean

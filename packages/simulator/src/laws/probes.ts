@@ -161,6 +161,9 @@ export class Probes {
         this.#round.relays.push(effect.to)
         if (message.nack) this.#round.expectedNacks++
       }
+      // A ping behind a leave message asks whether that has arrived.
+      const behind = message.type === 'dead' && input.kind === 'leave' ? effect.parts[1]?.message : undefined
+      if (behind?.type === 'ping') this.#remember(behind.seqNo, false, now)
       if (message.type !== 'ping') continue
       onBehalf ??= new Map()
       const isProbe =
