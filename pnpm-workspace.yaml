@@ -36,6 +36,7 @@ catalog:
   msgpackr: 2.1.3
   nats: 2.29.3
   pg: 8.23.1
+  pm2: 7.0.4
   pnpm: 10.34.9
   playwright-core: 1.65.1
   prom-client: 15.1.3

@@ -9,6 +9,24 @@ import { expect, it } from 'vitest'
 const root = join(import.meta.dirname, '..', '..')
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 
+it('the program for several processes names a valid range, and leaves before it exits', async () => {
+  const [, program = ''] = /```js\nimport { createNode } from '@hearsay\/node'\n([^`]*bindPortRange[^`]*)```/.exec(
+    read('docs/deployment.md'),
+  )!
+  let node: HearsayNode | undefined
+  const startInMemory = async (options: NodeOptions) => {
+    node = await createNode({ ...options, transport: memoryNetwork() })
+    return node
+  }
+  const onSignal = new Map<string, () => Promise<void>>()
+  const statusesAtExit: unknown[] = []
+  const worker = { once: onSignal.set.bind(onSignal), exit: () => statusesAtExit.push(node?.members()[0]?.status) }
+  const AsyncFunction = (async () => {}).constructor as FunctionConstructor
+  await AsyncFunction('createNode', 'process', program)(startInMemory, worker)
+  await onSignal.get('SIGINT')!()
+  expect(statusesAtExit).toEqual(['left'])
+})
+
 it('the program for Kubernetes joins the service of the manifest, and leaves', async () => {
   const [, program = ''] = /```js\nimport { createNode } from '@hearsay\/node'\n([\s\S]*?)```/.exec(
     read('docs/deployment.md'),

@@ -110,6 +110,8 @@ export {
   type MemoryNetwork,
   type MemoryNetworkOptions,
   memoryNetwork,
+  type PortRange,
+  portRangeProblems,
   type TlsOptions,
   type Transport,
   TransportError,

@@ -52,6 +52,7 @@ import {
   defaultPort,
   ipProblem,
   memoryNetwork,
+  portRangeProblems,
   type TcpOptions,
   type TlsOptions,
   type Transport,
@@ -86,7 +87,7 @@ export type HostSystem = NodeSystem & Partial<Pick<PersistenceSystem, 'disk' | '
 /** Options of {@link createNode}. */
 export interface NodeOptions
   extends JoinOptions,
-    Pick<BindOptions, 'bindAddress' | 'bindPort' | 'advertiseAddress' | 'advertisePort'>,
+    Pick<BindOptions, 'bindAddress' | 'bindPort' | 'bindPortRange' | 'advertiseAddress' | 'advertisePort'>,
     Pick<MemberlistOptions, 'packetSizeBytes'>,
     Pick<
       MemberlistOptions,
@@ -299,6 +300,7 @@ const checks: Checks<NodeOptions> = {
     for (const address of [value].flat()) ipAddress(problems, address, path)
   },
   bindPort: port,
+  bindPortRange: checkedLater,
   advertiseAddress: ipAddress,
   advertisePort: port,
   transport: must(
@@ -380,6 +382,7 @@ export function resolveOptions(options: NodeOptions): Settings {
   }
   throwIfInvalid([
     ...problems.all,
+    ...portRangeProblems(given),
     ...tlsOptionProblems(given.tls, settings.transport),
     ...memberlistProblems(withoutWrong(settings, problems)),
   ])

@@ -19,7 +19,7 @@ export function createTransport(settings: Settings, seedIps: () => Promise<reado
   if (typeof transport === 'object') return 'transport' in transport ? transport.transport() : transport
   const networks = new CidrList(allowedCidrs)
   const options = {
-    ...pick(settings, 'bindAddress', 'bindPort', 'advertiseAddress', 'advertisePort'),
+    ...pick(settings, 'bindAddress', 'bindPort', 'bindPortRange', 'advertiseAddress', 'advertisePort'),
     seedIps,
     ...(!networks.isEmpty && { allows: (ip: string) => networks.containsText(ip) }),
   }

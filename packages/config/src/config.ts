@@ -1,5 +1,13 @@
 /** The configuration: from flags, environment variables and a file to the options of the node. */
-import { type Logger, type NodeOptions, type Profile, profiles, tlsOptionProblems, unsupportedTls } from '@hearsay/node'
+import {
+  type Logger,
+  type NodeOptions,
+  type Profile,
+  portRangeProblems,
+  profiles,
+  tlsOptionProblems,
+  unsupportedTls,
+} from '@hearsay/node'
 import { nearest } from '@hearsay/runtime'
 import { Document, type Node } from 'yaml'
 import { noConfigFile, readConfigFile } from './config-file.ts'
@@ -305,6 +313,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
   ]
   return [
     ...tlsOptionProblems(optionsOf(config).tls, values['memberlist.transport']).map(flagProblem),
+    ...portRangeProblems(optionsOf(config)).map(flagProblem),
     ...rules.flatMap(([isBroken, flag, message]) => (isBroken ? [{ flag: `-${flag}`, message }] : [])),
   ]
 }
@@ -325,6 +334,9 @@ function optionsOf(config: Config): NodeOptions {
     advertiseAddress: values['memberlist.advertise-addr'] !== '',
     // Its default is Mimir's, which would leave out a host with IPv6 alone.
     bindAddress: given.has('memberlist.bind-addr'),
+    // Its default gives way to a range.
+    bindPort: given.has('memberlist.bind-port') || !given.has('memberlist.bind-port-range'),
+    bindPortRange: given.has('memberlist.bind-port-range'),
     advertisePort: hasOwnPort(config),
     packetSizeBytes: given.has('memberlist.packet-size'),
     dataDir: values['data-dir'] !== '',

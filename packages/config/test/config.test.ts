@@ -21,6 +21,39 @@ const problems = (...argv: string[]) => {
   return request.kind === 'invalid' ? request.problems : []
 }
 
+describe('-memberlist.bind-port-range', () => {
+  it('replaces the default port', () => {
+    const { bindPort, bindPortRange } = options('-memberlist.bind-port-range=8000-8015')
+    expect([bindPort, bindPortRange]).toEqual([undefined, { first: 8000, last: 8015 }])
+    expect(options()).not.toHaveProperty('bindPortRange')
+  })
+
+  it('is a key of a file, too', () => {
+    const file = join(scratch, 'range.yaml')
+    writeFileSync(file, 'memberlist:\n  bind_port_range: 8000-8015\n  packet_size: 1000\n')
+    expect(options(`-config.file=${file}`)).toMatchObject({
+      bindPortRange: { first: 8000, last: 8015 },
+      packetSizeBytes: 1000,
+    })
+  })
+
+  it.each([
+    ['must be two ports, such as', '8000'],
+    ['at most 256 ports', '8000-9000'],
+    ['must not end before it begins', '8001-8000'],
+    ['-memberlist.bind-port)', '8000-8015', '-memberlist.bind-port=8000'],
+  ])('is refused with "%s"', (message, range, ...others) => {
+    expect(problems(`-memberlist.bind-port-range=${range}`, ...others)).toEqual([
+      { flag: '-memberlist.bind-port-range', message: expect.stringContaining(message) },
+    ])
+  })
+})
+
+it('-memberlist.packet-size leaves the default to the transport', () => {
+  expect(options()).not.toHaveProperty('packetSizeBytes')
+  expect(options('-memberlist.packet-size=8000').packetSizeBytes).toBe(8000)
+})
+
 describe('profiles', () => {
   it('mimir has dskit’s defaults', () => {
     const { values } = config('-profile=mimir')

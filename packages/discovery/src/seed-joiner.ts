@@ -130,13 +130,13 @@ export class SeedJoiner {
 
   /** Tries every seed once, within `joinTimeoutMs`. Resolves with the failure when `requireJoin` asks for more members than were reached. */
   async joinFirst(): Promise<JoinFailure | undefined> {
-    if (this.#seeds.isEmpty) return
+    if (!this.#hasTargets) return
     const reachedCount = await this.#round()
     const isInUse = this.status().some(({ code }) => code === 'NAME_IN_USE')
     if (!this.#settings.requireJoin) return
-    if (isInUse || reachedCount < this.#settings.joinMinNodes) return this.#failure()
-    if (isAlone(this.#memberlist)) return
-    await pause(this.#system, NAMESAKE_MS, this.#stopped.signal)
+    // Without seeds, one member of a port range has to be the first.
+    if (isInUse || (!this.#seeds.isEmpty && reachedCount < this.#settings.joinMinNodes)) return this.#failure()
+    if (!isAlone(this.#memberlist)) await pause(this.#system, NAMESAKE_MS, this.#stopped.signal)
     const problem = this.#memberlist.problems().find(({ code }) => code === nameInUse.code)
     return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
   }
@@ -146,13 +146,18 @@ export class SeedJoiner {
     const { rejoinIntervalMs, rejoinEveryMs } = this.#settings
     this.#seeds.watch(() => void this.#round(), this.#stopped.signal)
     // mutant: joined-later
-    if (!this.#seeds.isEmpty && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
+    if (this.#hasTargets && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
     if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#regularly()
   }
 
   /** Ends the rounds, also one that is under way. */
   stop(): void {
     this.#stopped.abort()
+  }
+
+  /** Whether there is anything to join: seeds, or a port range on the own host. */
+  get #hasTargets(): boolean {
+    return !this.#seeds.isEmpty || this.#memberlist.portRange !== undefined
   }
 
   #failure(): JoinFailure {
@@ -218,7 +223,7 @@ export class SeedJoiner {
     let seeds: readonly string[] = []
     const result = await withTimeout(this.#system, joinTimeoutMs, this.#stopped.signal, async (signal) => {
       seeds = await list.ask(signal)
-      return seeds.length > 0 ? await this.#memberlist.join(seeds, { signal }) : undefined
+      return seeds.length > 0 || this.#memberlist.portRange ? await this.#memberlist.join(seeds, { signal }) : undefined
     }).catch((error: unknown) => {
       // When the time is over, each seed has a reason of its own.
       if (!this.#stopped.signal.aborted && (error as { code?: unknown }).code !== 'ABORTED')
@@ -251,7 +256,7 @@ export class SeedJoiner {
         reason: status.reason,
         code: 'HEARSAY_SEED_UNREACHABLE',
       })
-    if (isSelf && thisMachine.test(seed))
+    if (isSelf && !this.#memberlist.portRange && thisMachine.test(seed))
       this.#settings.logger?.warn('a seed without a port is this member itself: write HOST:PORT of another member', {
         seed,
         address: this.#memberlist.address,

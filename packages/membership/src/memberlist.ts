@@ -1,6 +1,6 @@
 /** `Memberlist`, the membership of one process: runs the machine, and connects it with the network and the application. */
 import { droppable } from '@hearsay/runtime'
-import type { Listening } from '@hearsay/transport'
+import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import { bytes, Calls, demandDelegate, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
 import { type Delegate, delegateHost, MergeDecisions } from './delegates.ts'
@@ -14,9 +14,10 @@ import { Network } from './io/network.ts'
 import { Counters, type MemberlistMetrics } from './metrics.ts'
 import { checkOptions, type MemberlistOptions, type MemberlistSettings } from './options.ts'
 import { AdvertisedAddress, type MemberProblem, OwnName } from './own-problems.ts'
+import { PortRangeJoiner } from './port-range.ts'
 import type { BroadcastEnd } from './protocol/broadcast-queue.ts'
 import { clockIncarnation } from './protocol/clock-incarnation.ts'
-import type { Effect, Input } from './protocol/inputs-effects.ts'
+import type { Effect, Input, SeedOutcome } from './protocol/inputs-effects.ts'
 import { ownEndpoints } from './protocol/local-member.ts'
 import { Machine } from './protocol/machine.ts'
 import { isLivePeer, type Member, type MemberEvent, NO_PEER } from './protocol/members.ts'
@@ -53,6 +54,7 @@ export class Memberlist {
   #machine: Machine | undefined
   #driver: MembershipDriver | undefined
   #listening: Listening | undefined
+  #rangeJoiner: PortRangeJoiner | undefined
   #isOwnEndpoint: (endpoint: string) => boolean = () => false
   #advertised: AdvertisedAddress | undefined
   readonly #ownName: OwnName
@@ -84,10 +86,11 @@ export class Memberlist {
     })
     this.#resolver = new SharedLookups(system.resolver)
     this.#seeds = new SeedMemory(settings, counters, {
-      isLive: (address) => this.#isLive(address),
+      isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),
       lookUp: (seed) => resolveSeed(seed, this.#seedPort, this.#resolver),
       onAddresses: (all) => {
-        const addresses = all.filter((address) => !this.#advertised?.isOutOfReachFrom(address))
+        const retried = this.#rangeJoiner?.retryAddresses(all) ?? all
+        const addresses = retried.filter((address) => !this.#advertised?.isOutOfReachFrom(address))
         this.#input({ kind: 'set-seeds', addresses })
       },
     })
@@ -119,6 +122,11 @@ export class Memberlist {
   get address(): string {
     if (!this.#listening) throw notStarted()
     return this.#listening.advertised
+  }
+
+  /** The range from which the transport took its port, if it has one. {@link join} then also contacts the range on this host. */
+  get portRange(): PortRange | undefined {
+    return this.#rangeJoiner?.range
   }
 
   /** The keys, which may change at any time. Nothing is encrypted while there are none; the first key turns encryption on. */
@@ -358,6 +366,15 @@ export class Memberlist {
     this.#listening = listening
     this.#isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
     this.#advertised = new AdvertisedAddress(listening.advertised, system, logger)
+    if (listening.portRange) {
+      const member = {
+        address: listening.advertised,
+        isOwnEndpoint: this.#isOwnEndpoint,
+        isLivePeer: (address: string) => this.#livePeerAt(address) !== undefined,
+        contact: (address: string) => this.#contact(address),
+      }
+      this.#rangeJoiner = new PortRangeJoiner(listening.portRange, member, system)
+    }
     const machine = this.#makeMachine(listening, incarnation, meta)
     this.#machine = machine
     const host = {
@@ -424,28 +441,27 @@ export class Memberlist {
       resolver: this.#resolver,
       defaultPort: this.#seedPort,
       resolved: (seed: string, addresses: readonly string[]) => this.#seeds.resolved(seed, addresses),
-      contact: async (address: string) => {
-        this.#running()
-        if (this.#advertised?.isOutOfReachFrom(address))
-          return {
-            address,
-            ok: false,
-            reason: `${address} was not asked: ${this.#advertised.loopbackProblem}`,
-          } as const
-        return (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
-      },
+      contact: (address: string) => this.#contact(address, signal),
     }
-    return this.#calls.during(joinSeeds(seeds, host, signal))
+    return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
+  }
+
+  async #contact(address: string, signal?: AbortSignal): Promise<SeedOutcome> {
+    this.#running()
+    if (this.#advertised?.isOutOfReachFrom(address))
+      return { address, ok: false, reason: `${address} was not asked: ${this.#advertised.loopbackProblem}` }
+    return (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
   }
 
   /** The port of seeds that name none. */
   get #seedPort(): number {
-    return this.#settings.seedPort ?? parseAddress(this.#listening!.bound)!.port
+    return this.#settings.seedPort ?? this.portRange?.first ?? parseAddress(this.#listening!.bound)!.port
   }
 
   /** Whether a seed of an earlier join is another living member by now, or has one among its addresses. */
   isSeedAlive(seed: string): boolean {
-    return this.#seeds.addressesOf(seed).some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))
+    const addresses = this.#seeds.addressesOf(seed).flatMap((address) => this.#rangeJoiner?.peersAt(address) ?? address)
+    return addresses.some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))
   }
 
   /** Whether a live member, or the local one, has an address. */

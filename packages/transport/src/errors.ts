@@ -7,6 +7,8 @@ export type TransportErrorCode =
    * Another process listens on the address. Fix: stop that process, or give another `bindPort`; 0 chooses a free one.
    */
   | 'ADDRESS_IN_USE'
+  /** Every port of `bindPortRange` is in use. Fix: widen the range to twice the number of processes on a host. */
+  | 'PORT_RANGE_FULL'
   /** This host does not have the address, or no IPv6. Fix: give a `bindAddress` of this host, or `0.0.0.0` for all. */
   | 'ADDRESS_NOT_AVAILABLE'
   /** The system does not let this process use the port. Fix: give a `bindPort` of 1024 or more, or the permission. */

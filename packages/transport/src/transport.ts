@@ -118,12 +118,22 @@ export interface TransportStream {
   keepOpen?(): void
 }
 
+/** Consecutive ports. */
+export interface PortRange {
+  /** The lowest port, at least 1. */
+  readonly first: number
+  /** The highest port, which is included. */
+  readonly last: number
+}
+
 /** The addresses of an open transport. */
 export interface Listening {
   /** The first bound address. */
   readonly bound: Address
   /** The address that peers should use. */
   readonly advertised: Address
+  /** Set if the port was taken from a range. A member then looks for others on all of its ports. */
+  readonly portRange?: PortRange
 }
 
 /**

@@ -2,6 +2,7 @@
 // Method: real processes; on our side a tap that writes packets down, or loses those of one peer.
 
 import { createHash } from 'node:crypto'
+import { observe } from '@hearsay/node'
 import { udpTcpTransport } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
@@ -129,6 +130,20 @@ describe.concurrent('between two members whose packets are lost', () => {
     expect(heard.events.filter(({ type }) => /suspect|fail|leave/.test(type))).toEqual([])
     expect(go.heard('leave', 'ts-1')).toBe(false)
     expect(go.logged(/Suspect ts-1|Refuting/)).toEqual([])
+  })
+
+  it('Go lists us as left, not as dead, when we leave', async () => {
+    const tap = tapped()
+    await using go = await MemberlistPeer.start({ name: 'go-1', ...times, pushPullIntervalMs: 600_000 })
+    await using node = await ourNode('ts-1', { ...common, transport: tap, join: [go.address] })
+    await waitFor('Go lists us', async () => (await go.members()).length === 2)
+    tap.mute(go.address)
+    await node.leave()
+    await waitFor('Go says that we are gone', () => go.heard('leave', 'ts-1'), detection)
+    // Go's event is the same for a failure; its state tells them apart.
+    const observation = await observe([go.address], { transport: 'udp' })
+    expect(observation.members().find(({ name }) => name === 'ts-1')?.status).toBe('left')
+    expect(go.logged(/Suspect ts-1|Marking ts-1/)).toEqual([])
   })
 
   it('each finds the other dead when pings by stream are off', async () => {

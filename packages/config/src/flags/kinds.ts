@@ -1,4 +1,5 @@
 /** The types of flags: how the text that a user writes becomes a value, and back. */
+import type { PortRange } from '@hearsay/node'
 
 /** A value, or what is wrong with the text. */
 export type Reading<T> = { readonly value: T } | { readonly problem: string }
@@ -66,6 +67,18 @@ export const port: Kind<number> = {
       ? { value: Number(given) }
       : invalid(given, 'must be a port from 0 to 65535'),
   show: String,
+}
+
+/** Consecutive ports: `FIRST-LAST`. */
+export const portRange: Kind<PortRange | undefined> = {
+  placeholder: 'first-last',
+  empty: undefined,
+  read(given) {
+    const [, first, last] = /^(\d{1,5})-(\d{1,5})$/.exec(given) ?? []
+    if (first === undefined) return invalid(given, 'must be two ports, such as 7946-7961')
+    return { value: { first: Number(first), last: Number(last) } }
+  },
+  show: (range) => (range ? `${range.first}-${range.last}` : ''),
 }
 
 /** One of a few words, of which the first is the default. */

@@ -11,6 +11,7 @@ import {
   list,
   oneOf,
   port,
+  portRange,
   secrets,
   tags,
   text,
@@ -85,6 +86,12 @@ const identity = flagGroup('Identity and addresses', {
     option: 'bindPort',
     default: 7946,
     help: 'Port to listen on; 0 picks a free one',
+  },
+  'memberlist.bind-port-range': {
+    kind: portRange,
+    option: 'bindPortRange',
+    defaultText: 'none',
+    help: 'Instead of one port: listen on the first free one of these, and join the members on all of them, on this host and on those of the seeds',
   },
   'memberlist.advertise-addr': {
     kind: text,

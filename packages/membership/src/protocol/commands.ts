@@ -166,8 +166,8 @@ export class Commands {
 
   /** To be called when there are fewer live members. */
   membersLost(): void {
-    this.settleIfAlone()
     this.#leaveNotices.dropGone()
+    this.settleIfAlone()
   }
 
   /** Members have not confirmed the leave message in time. */

@@ -13,6 +13,7 @@ import {
   formatAddress,
   type Lane,
   type Listening,
+  type PortRange,
   type Transport,
   type TransportHandler,
   type TransportStats,
@@ -28,6 +29,7 @@ import {
   isWildcard,
 } from './advertised-address.ts'
 import { InboundConnections } from './inbound-connections.ts'
+import { bindFirstFree, portRangeProblems } from './port-range.ts'
 import { dialTcp, SocketStream } from './tcp.ts'
 import { TcpListener } from './tcp-listener.ts'
 import type { TlsIdentity } from './tls.ts'
@@ -41,6 +43,11 @@ export interface BindOptions {
   readonly bindAddress?: string | readonly string[] | undefined
   /** Port to listen on. Default 7946; 0 picks a free one. */
   readonly bindPort?: number | undefined
+  /**
+   * Instead of `bindPort`, for several processes on one host: the member listens on the first free one of at most 256 ports, and joins the
+   * members on all of them, on its own host and on the hosts of its seeds. Default: none.
+   */
+  readonly bindPortRange?: PortRange | undefined
   /** IP address that peers should use. Default: the first bound one, or the one from which the seeds are reached, or one of an interface. */
   readonly advertiseAddress?: string | undefined
   /** Port that peers should use. Default: the bound one, as with 0. */
@@ -60,7 +67,7 @@ export interface BindOptions {
 }
 
 export const bindChecks: Checks<BindOptions> = {
-  ...each(['bindAddress', 'bindPort', 'advertiseAddress', 'advertisePort'], checkedLater),
+  ...each(['bindAddress', 'bindPort', 'bindPortRange', 'advertiseAddress', 'advertisePort'], checkedLater),
   maxInboundConnections: count(1),
   allows: callable,
   seedIps: callable,
@@ -126,6 +133,7 @@ export abstract class SocketTransport implements Transport {
     for (const [name, port] of Object.entries({ bindPort, advertisePort }))
       if (!(Number.isInteger(port) && port >= 0 && port <= 65535))
         throw invalid(`${name} must be a whole number from 0 to 65535, and ${port} is not.`)
+    for (const { path, message } of portRangeProblems(options)) throw invalid(`${path} ${message}.`)
     // A wrong address is reported before anything is opened.
     if (advertiseAddress) chooseAdvertiseIp({ advertiseAddress, bindAddress: this.#ips, interfaces: {} })
     this.#inbound = new InboundConnections(options.maxInboundConnections ?? 1024)
@@ -254,13 +262,15 @@ export abstract class SocketTransport implements Transport {
   }
 
   async #open(): Promise<Listening> {
-    const { bindPort = defaultPort, advertisePort = 0, advertiseAddress } = this.#options
+    const { bindPort = defaultPort, bindPortRange, advertisePort = 0, advertiseAddress } = this.#options
     const ips = this.#ips
     const isIpv6Only = (ip: string) => ip === '::' && ips.some((other) => isIPv4(other))
-    this.#sockets = await bindSharedPort(bindPort, [
+    const binds = [
       ...ips.map((ip) => (port: number) => this.#listenTcp(ip, port, isIpv6Only(ip))),
       ...ips.flatMap((ip) => this.bindMore(ip, isIpv6Only(ip))),
-    ])
+    ]
+    const bind = (port: number): Promise<BoundSocket[]> => bindSharedPort(port, binds)
+    this.#sockets = await (bindPortRange ? bindFirstFree(bindPortRange, bind) : bind(bindPort))
     this.bound(this.#sockets)
     const { port } = this.#sockets[0]!
     const first = ips[0]!
@@ -272,7 +282,11 @@ export abstract class SocketTransport implements Transport {
       defaultRouteIp: needsChoice ? await hostDefaultRouteIp() : undefined,
       seedRouteIps: needsChoice ? await this.#seedRouteIps() : [],
     })
-    return { bound: formatAddress(first, port), advertised: formatAddress(ip, advertisePort || port) }
+    return {
+      bound: formatAddress(first, port),
+      advertised: formatAddress(ip, advertisePort || port),
+      ...(bindPortRange && { portRange: { ...bindPortRange } }),
+    }
   }
 
   async #seedRouteIps(): Promise<string[]> {

@@ -1,0 +1,53 @@
+/** The option `bindPortRange`: what is wrong with it, and binding its first free port. */
+import { type OptionProblem, shown } from '@hearsay/runtime'
+import { TransportError } from '../errors.ts'
+import type { PortRange } from '../transport.ts'
+import type { BindOptions } from './socket-transport.ts'
+
+/** Ports in `bindPortRange`. A member that starts contacts each of them. */
+export const MAX_PORT_RANGE_SIZE = 256
+
+const isPort = (value: unknown): value is number =>
+  Number.isInteger(value) && Number(value) >= 1 && Number(value) <= 65_535
+
+/** What is wrong with `bindPortRange`, alone or together with the other ports; empty if nothing is. */
+export function portRangeProblems({ bindPortRange, bindPort, advertisePort }: BindOptions): readonly OptionProblem[] {
+  if (bindPortRange === undefined) return []
+  const problem = (message: string): OptionProblem[] => [{ path: 'bindPortRange', message }]
+  const { first, last, ...unknown } = Object(bindPortRange) as Partial<PortRange>
+  if (!isPort(first) || !isPort(last) || Object.keys(unknown).length > 0)
+    return problem(
+      `must be two ports from 1 to 65535, such as { first: 7946, last: 7961 }, not ${shown(bindPortRange)}`,
+    )
+  if (last < first) return problem(`must not end before it begins: ${last} is below ${first}`)
+  const size = last - first + 1
+  if (size > MAX_PORT_RANGE_SIZE) return problem(`must have at most ${MAX_PORT_RANGE_SIZE} ports, not ${size}`)
+  if (bindPort !== undefined) return problem('cannot be combined with a fixed port (bindPort, -memberlist.bind-port)')
+  if (!advertisePort) return []
+  return problem(
+    'cannot be combined with an advertised port (advertisePort, -memberlist.advertise-port): each member advertises the port that it takes',
+  )
+}
+
+/**
+ * Calls `bind` for one port after the other until one is free. Binding is the only test, so processes that start together need no
+ * coordination. Rejects with `PORT_RANGE_FULL`, or with any error of `bind` other than `ADDRESS_IN_USE`.
+ */
+export async function bindFirstFree<Bound>(
+  { first, last }: PortRange,
+  bind: (port: number) => Promise<Bound>,
+): Promise<Bound> {
+  let cause: unknown
+  for (let port = first; port <= last; port++) {
+    try {
+      return await bind(port)
+    } catch (error) {
+      if (!(error instanceof TransportError && error.code === 'ADDRESS_IN_USE')) throw error
+      cause = error
+    }
+  }
+  const message =
+    `All ports from ${first} to ${last} are in use: widen the range (bindPortRange, -memberlist.bind-port-range). ` +
+    'It needs a port for each process, and old and new processes overlap during a reload.'
+  throw new TransportError('PORT_RANGE_FULL', message, undefined, { cause })
+}

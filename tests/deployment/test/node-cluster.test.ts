@@ -1,0 +1,28 @@
+// Goal: workers of `node:cluster`, which share ports by default, each take their own. Method: real workers that start together and fill the range.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { expect, it } from 'vitest'
+import { freeRange } from '../src/ports.ts'
+import { buildWorker, expectCluster, reportsIn, type WorkerSettings } from '../src/workers.ts'
+
+it.each(['udp', 'tcp'] as const)(
+  'workers take a port each and become one cluster, with the transport %s',
+  async (transport) => {
+    const { directory, program } = await buildWorker()
+    const settings: WorkerSettings = { directory, bindPortRange: await freeRange(4), transport, forks: 4 }
+    const primary = spawn(process.execPath, [program], {
+      env: { WORKER_SETTINGS: JSON.stringify(settings) },
+      stdio: 'inherit',
+    })
+    const exited = once(primary, 'exit')
+    try {
+      const reports = await expectCluster(directory, 4)
+      const addresses = [0, 1, 2, 3].map((index) => `127.0.0.1:${settings.bindPortRange.first + index}`)
+      expect(reports.map(({ address }) => address).sort()).toEqual(addresses)
+    } finally {
+      primary.kill('SIGINT')
+      await exited
+    }
+    expect(reportsIn(directory).flatMap(({ complaints }) => complaints)).toEqual([])
+  },
+)
