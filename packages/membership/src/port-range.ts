@@ -62,7 +62,7 @@ export class PortRangeJoiner {
     await ownHost.catch((error: unknown) => {
       if (!signal?.aborted) throw error
     })
-    return { ...result, reachedCount: reached.size, ...(includesSelf && { includesSelf }) }
+    return { ...result, reachedCount: reached.size, ...(includesSelf ? { includesSelf } : {}) }
   }
 
   /** The other live members that the address of a seed stands for. */

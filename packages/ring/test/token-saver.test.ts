@@ -18,7 +18,7 @@ async function joinedWithFullDisk() {
     store: new VirtualStore(system),
     instance: { id: 'a', address: 'a:1' },
     system,
-    logger: { debug() {}, info() {}, warn, error: warn },
+    logger: { warn },
     tokenStore: { load: async () => undefined, save, remove: async () => {} },
   })
   await ring.join({ tokens: 4 })
