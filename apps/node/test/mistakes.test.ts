@@ -11,7 +11,7 @@ afterEach(() => vi.restoreAllMocks())
 const transport = memoryNetwork()
 
 it.each<[options: object, sentence: string]>([
-  [{ port: 7946 }, 'port: no such option; there are bindPort, advertisePort, '],
+  [{ port: 7946 }, 'port: no such option; there are bindPort, bindPortRange, advertisePort, '],
   [{ nodeName: 'a' }, 'nodeName: no such option; there are name, join, '],
   [{ joinTimeout: 5 }, 'joinTimeout: no such option; did you mean joinTimeoutMs?'],
   [{ seeds: ['a'] }, 'seeds: no such option; there are rejoinSeeds, join, '],

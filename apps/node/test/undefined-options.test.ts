@@ -29,7 +29,13 @@ function nothing(call: string): Record<string, undefined | object> {
 }
 
 /** Groups of `createNode` that are kept as they are, or have an effect by being there. */
-const groups = { joinRetry: undefined, propagationDelayTracker: undefined, tls: undefined, zoneAwareRouting: undefined }
+const groups = {
+  bindPortRange: undefined,
+  joinRetry: undefined,
+  propagationDelayTracker: undefined,
+  tls: undefined,
+  zoneAwareRouting: undefined,
+}
 
 const network = memoryNetwork()
 let node: HearsayNode
@@ -49,8 +55,8 @@ it('createNode', () => {
 it.each<[string, (options: object) => unknown]>([
   ['new KvStore(options)', (options) => new KvStore(options).close()],
   ['memoryNetwork(options)', (options) => memoryNetwork(options)],
-  ['tcpTransport(options)', (options) => tcpTransport({ ...options, tls: undefined })],
-  ['udpTcpTransport(options)', (options) => udpTcpTransport(options)],
+  ['tcpTransport(options)', (options) => tcpTransport({ ...options, bindPortRange: undefined, tls: undefined })],
+  ['udpTcpTransport(options)', (options) => udpTcpTransport({ ...options, bindPortRange: undefined })],
   ['observe(seeds, options)', (options) => observe([node.address], { ...options, tls: undefined, transport: network })],
   ['node.kv.update(key, type, fn, options)', (options) => node.kv.update('n', counter, (n) => n.add(1), options)],
   ['node.kv.cas(key, type, fn, options)', (options) => node.kv.cas('c', counter, (n) => n?.add(1), options)],

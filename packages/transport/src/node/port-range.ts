@@ -11,7 +11,11 @@ const isPort = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 1 && Number(value) <= 65_535
 
 /** What is wrong with `bindPortRange`, alone or together with the other ports; empty if nothing is. */
-export function portRangeProblems({ bindPortRange, bindPort, advertisePort }: BindOptions): readonly OptionProblem[] {
+export function portRangeProblems({
+  bindPortRange,
+  bindPort,
+  advertisePort,
+}: Pick<BindOptions, 'bindPortRange' | 'bindPort' | 'advertisePort'>): readonly OptionProblem[] {
   if (bindPortRange === undefined) return []
   const problem = (message: string): OptionProblem[] => [{ path: 'bindPortRange', message }]
   const { first, last, ...unknown } = Object(bindPortRange) as Partial<PortRange>
