@@ -2,7 +2,7 @@
 // virtual time.
 import type { NodeState } from '@hearsay/wire'
 import { describe, expect, it } from 'vitest'
-import { aliveOf, Bench, type BenchOptions, endpoint, quiet, stateOf, streams } from './harness.ts'
+import { aliveOf, Bench, type BenchOptions, endpoint, packets, quiet, stateOf, streams } from './harness.ts'
 
 const peer = endpoint(99)
 const node = (host: number, state = 0): NodeState => {
@@ -122,6 +122,9 @@ describe('many members that join at once', () => {
 it('a member that has left does not begin further push/pulls', () => {
   const bench = settled()
   exchange(bench, [node(5)])
-  bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 })
+  // Members that did not acknowledge the leave message would be told in a push/pull.
+  for (const { to, parts } of packets(bench.give({ kind: 'leave', request: 1, timeoutMs: 1000 })))
+    for (const { message } of parts)
+      if (message.type === 'ping') bench.hear(to, { type: 'ack', seqNo: message.seqNo, payload: null })
   expect(follow(bench, () => [])).toEqual([])
 })
