@@ -16,7 +16,7 @@ import {
   type ZoneRouting,
 } from '@hearsay/membership'
 import { startedAtMs } from '@hearsay/membership/internal'
-import { Messages, nameOf } from '@hearsay/messaging/internal'
+import { isBytes, Messages, nameOf } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
@@ -299,7 +299,7 @@ class ClusterNode implements HearsayNode {
     options: Abortable & { readonly key?: string; readonly to?: 'all' } = {},
   ): undefined | Promise<BroadcastResult> {
     if (options.to !== undefined) return this.#messages.sendToAll(body, options)
-    if (!(body instanceof Uint8Array))
+    if (!isBytes(body))
       throw new MemberlistError(
         'INVALID_ARGUMENT',
         `gossip carries bytes alone, such as new TextEncoder().encode(text), not ${shown(body)}; broadcast(body, { to: 'all' }) sends data`,

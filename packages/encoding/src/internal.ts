@@ -1,2 +1,3 @@
 /** For the other packages of hearsay. These names may change with any version. */
 export * from './msgpack.ts'
+export { asReceived } from './text.ts'

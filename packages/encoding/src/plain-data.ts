@@ -1,6 +1,7 @@
 /// <reference path="./msgpackr-no-eval.d.ts" />
 
 import { isUtf8 } from 'node:buffer'
+import { isDate, isUint8Array } from 'node:util/types'
 import { Packr, Unpackr } from 'msgpackr/index-no-eval'
 
 /** Makes the error for a value that is not plain data, so that each package throws its own class. */
@@ -9,8 +10,25 @@ export type InvalidData = (message: string) => Error
 /** The deepest nesting of arrays and maps. */
 export const MAX_VALUE_DEPTH = 64
 
-/** The most values in one message, keys included. */
+/** The most items, property names included, that every release decodes. The entries of a map, set or counter stay within it. */
 export const MAX_VALUE_ITEMS = 1_048_576
+
+/** The most properties and list elements in one value or message, at all depths together. Each takes memory when it is decoded. */
+export const MAX_VALUE_FIELDS = 4_194_304
+
+/** The most objects, lists, dates and byte arrays in one value or message. Each takes up to 200 bytes when it is decoded. */
+export const MAX_VALUE_OBJECTS = 1_048_576
+
+/** msgpackr passes longer strings to a `TextDecoder`, which drops a leading byte order mark. */
+const BOM_SAFE_TEXT_BYTES = 64
+const BOM = Uint8Array.of(0xef, 0xbb, 0xbf)
+
+/** The position of an encoded string: its header at `at`, its content from `start` to `end`. */
+interface TextSpan {
+  readonly at: number
+  readonly start: number
+  readonly end: number
+}
 
 /** The timestamp extension of the MessagePack specification, -1, and the only one accepted. */
 const TIMESTAMP_TYPE = 0xff
@@ -33,7 +51,11 @@ export class Scan {
   offset: number
   readonly #bytes: Uint8Array
   readonly #invalid: InvalidData
-  #itemsLeft = MAX_VALUE_ITEMS
+  /** The outermost value is not a field. */
+  #fieldsLeft = MAX_VALUE_FIELDS + 1
+  #objectsLeft = MAX_VALUE_OBJECTS
+  /** The strings from which the decoder would drop a byte order mark. */
+  textsWithBom: TextSpan[] | undefined
 
   constructor(bytes: Uint8Array, offset: number, invalid: InvalidData) {
     this.#invalid = invalid
@@ -49,12 +71,12 @@ export class Scan {
   /** One value of any kind. The cases are in the order of the MessagePack specification. */
   value(depth: number) {
     const at = this.offset
-    if (--this.#itemsLeft < 0) throw this.#refused(at, `more than ${MAX_VALUE_ITEMS} items`)
+    if (--this.#fieldsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_FIELDS} properties and list elements`)
     const token = this.#uint(1)
     if (token <= 0x7f || token >= 0xe0) return
     if (token <= 0x8f) return this.#map(token & 0x0f, depth)
     if (token <= 0x9f) return this.#array(token & 0x0f, depth)
-    if (token <= 0xbf) return this.#text(token & 0x1f)
+    if (token <= 0xbf) return this.#text(at, token & 0x1f)
     switch (token) {
       case 0xc0: // nil
       case 0xc2: // false
@@ -63,6 +85,7 @@ export class Scan {
       case 0xc4:
       case 0xc5:
       case 0xc6:
+        this.#countObject()
         return this.#skip(this.#uint(1 << (token - 0xc4))) // bytes
       case 0xc7:
         return this.#extension(this.#uint(1))
@@ -86,7 +109,7 @@ export class Scan {
       case 0xd9:
       case 0xda:
       case 0xdb:
-        return this.#text(this.#uint(1 << (token - 0xd9)))
+        return this.#text(at, this.#uint(1 << (token - 0xd9)))
       case 0xdc:
       case 0xdd:
         return this.#array(this.#uint(token === 0xdc ? 2 : 4), depth)
@@ -112,6 +135,7 @@ export class Scan {
   }
 
   #enter(depth: number, itemCount: number): void {
+    this.#countObject()
     if (depth >= MAX_VALUE_DEPTH) throw this.#refused(this.offset, `nested deeper than ${MAX_VALUE_DEPTH}`)
     // Each item takes at least one byte, so a greater count is wrong, and nothing is allocated for it.
     if (itemCount > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'ends too early')
@@ -119,26 +143,35 @@ export class Scan {
 
   #key(): void {
     const at = this.offset
-    if (--this.#itemsLeft < 0) throw this.#refused(at, `more than ${MAX_VALUE_ITEMS} items`)
     const token = this.#uint(1)
     const isShort = token >= 0xa0 && token <= 0xbf
     if (!isShort && !(token >= 0xd9 && token <= 0xdb)) throw this.#refused(at, 'a map key is not a string')
     const length = isShort ? token & 0x1f : this.#uint(1 << (token - 0xd9))
     const start = this.offset
-    this.#text(length)
+    this.#text(at, length)
     // The decoder would rename it.
     if (length === PROTO.length && PROTO.every((byte, i) => this.#bytes[start + i] === byte))
       throw this.#refused(at, '__proto__ is not allowed as a key')
   }
 
-  #text(length: number): void {
+  #text(at: number, length: number): void {
+    const bytes = this.#bytes
     const start = this.offset
     this.#skip(length)
-    if (!isShortAscii(this.#bytes, start, this.offset) && !isUtf8(this.#bytes.subarray(start, this.offset)))
-      throw this.#refused(start, 'a string is not UTF-8')
+    if (isShortAscii(bytes, start, this.offset)) return
+    if (!isUtf8(bytes.subarray(start, this.offset))) throw this.#refused(start, 'a string is not UTF-8')
+    if (length > BOM_SAFE_TEXT_BYTES && bytes[start] === BOM[0] && BOM.every((byte, i) => bytes[start + i] === byte)) {
+      this.textsWithBom ??= []
+      this.textsWithBom.push({ at, start, end: this.offset })
+    }
+  }
+
+  #countObject(): void {
+    if (--this.#objectsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_OBJECTS} objects, lists, dates and byte arrays`)
   }
 
   #extension(length: number): void {
+    this.#countObject()
     const at = this.offset
     const type = this.#uint(1)
     if (type !== TIMESTAMP_TYPE || (length !== 4 && length !== 8 && length !== 12))
@@ -164,6 +197,12 @@ export class Scan {
     this.offset += length
   }
 
+  #tooLarge(limit: string): Error {
+    return this.#invalid(
+      `the value is too large: it has more than ${limit}. Split it, or pass it as a string or bytes.`,
+    )
+  }
+
   #refused(offset: number, why: string): Error {
     return this.#invalid(`not an acceptable MessagePack value: ${why} (at byte ${offset})`)
   }
@@ -182,7 +221,7 @@ function isShortAscii(bytes: Uint8Array, start: number, end: number): boolean {
 
 /**
  * Plain data, as it can be stored and sent. Whole numbers beyond 2^53 are `bigint`, up to 64 bits.
- * Properties that are `undefined` are left out.
+ * Properties that are `undefined` are left out, and half a surrogate pair becomes U+FFFD.
  */
 export type PlainValue =
   | null
@@ -211,8 +250,8 @@ const scratch = new Uint8Array(1024)
 export function encodeData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
   // A copy, since the encoder returns a part of a large buffer that it uses again.
   const bytes = new Uint8Array(packr.pack(prepare(value, path, 0, invalid)))
-  // Each item has at least one byte, so that only a long value can have too many to be read.
-  if (bytes.length > MAX_VALUE_ITEMS) scanMsgpack(bytes, invalid)
+  // Each object and field has at least one byte, so that only a long value can have too many to be read.
+  if (bytes.length > MAX_VALUE_OBJECTS) scanMsgpack(bytes, invalid)
   return bytes
 }
 
@@ -220,8 +259,11 @@ export function encodeData(value: unknown, path: string, invalid: InvalidData): 
  * Decodes one MessagePack value. The result does not refer to `bytes`. Throws for everything but exactly one plain value, so it
  * is safe with bytes from any source.
  */
-export function decodeData(bytes: Uint8Array, invalid: InvalidData): PlainValue {
-  scanMsgpack(bytes, invalid)
+export function decodeData(encoded: Uint8Array, invalid: InvalidData): PlainValue {
+  const scan = new Scan(encoded, 0, invalid)
+  scan.value(0)
+  scan.end()
+  const bytes = scan.textsWithBom ? withDoubledBoms(encoded, scan.textsWithBom) : encoded
   if (bytes.length <= scratch.length) {
     scratch.set(bytes)
     return unpackr.unpack(scratch, bytes.length) as PlainValue
@@ -230,7 +272,33 @@ export function decodeData(bytes: Uint8Array, invalid: InvalidData): PlainValue 
   return unpackr.unpack(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)) as PlainValue
 }
 
-/** Checks that a value is plain, and replaces numbers that need 64 bits by `bigint`. Returns the same object when nothing differs. */
+/** A copy in which each of these strings begins with a second byte order mark, for the decoder to drop. */
+function withDoubledBoms(bytes: Uint8Array, texts: readonly TextSpan[]): Uint8Array {
+  const parts: Uint8Array[] = []
+  let copiedTo = 0
+  for (const { at, start, end } of texts) {
+    const header = Buffer.of(0xdb, 0, 0, 0, 0)
+    header.writeUInt32BE(BOM.length + end - start, 1)
+    parts.push(bytes.subarray(copiedTo, at), header, BOM)
+    copiedTo = start
+  }
+  parts.push(bytes.subarray(copiedTo))
+  return Buffer.concat(parts)
+}
+
+const LONE_SURROGATE = /\p{Surrogate}/u
+const LONE_SURROGATES = /\p{Surrogate}/gu
+
+/** A string as it is after encoding and decoding: UTF-8 cannot hold half a surrogate pair, so that becomes U+FFFD. */
+export const wellFormed = (text: string): string =>
+  LONE_SURROGATE.test(text) ? text.replace(LONE_SURROGATES, '\ufffd') : text
+
+/** Whether a prototype is `Object.prototype` of any realm. Jest, for one, runs each test file in a realm of its own. */
+const isObjectPrototype = (prototype: object): boolean =>
+  prototype === Object.prototype ||
+  (Object.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf'))
+
+/** Checks that a value is plain, and returns it in the form that the encoder writes correctly. The value itself is not changed. */
 function prepare(value: unknown, path: string, depth: number, invalid: InvalidData): unknown {
   switch (typeof value) {
     case 'boolean':
@@ -242,8 +310,7 @@ function prepare(value: unknown, path: string, depth: number, invalid: InvalidDa
         throw unfit(invalid, path, 'an integer beyond 64 bits')
       return value
     case 'string':
-      if (/\p{Surrogate}/u.test(value)) throw unfit(invalid, path, 'a string with half a surrogate pair')
-      return value
+      return wellFormed(value)
     case 'object':
       break
     default:
@@ -255,13 +322,19 @@ function prepare(value: unknown, path: string, depth: number, invalid: InvalidDa
     if (Number.isNaN(value.getTime())) throw unfit(invalid, path, 'an invalid Date')
     return value
   }
+  const isList = Array.isArray(value)
+  const prototype: object | null = isList ? null : Object.getPrototypeOf(value)
+  if (prototype !== null && prototype !== Object.prototype) {
+    // The encoder recognizes only the classes of this realm.
+    if (isUint8Array(value)) return new Uint8Array(value.buffer, value.byteOffset, value.length)
+    if (isDate(value)) return prepare(new Date(value.getTime()), path, depth, invalid)
+  }
   if (depth >= MAX_VALUE_DEPTH)
     throw unfit(invalid, path, `a value nested deeper than ${MAX_VALUE_DEPTH} (does it contain itself?)`)
-  if (Array.isArray(value)) return prepareArray(value, path, depth, invalid)
-  const prototype = Object.getPrototypeOf(value)
-  if (prototype !== Object.prototype && prototype !== null)
-    throw unfit(invalid, path, `an instance of ${(value as object).constructor?.name || 'a class'}`)
-  return prepareObject(value as Record<string, unknown>, path, depth, invalid)
+  if (isList) return prepareArray(value, path, depth, invalid)
+  if (prototype === null || isObjectPrototype(prototype))
+    return prepareObject(value as Record<string, unknown>, path, depth, invalid)
+  throw unfit(invalid, path, `an instance of ${(value as object).constructor?.name || 'a class'}`)
 }
 
 function prepareArray(
@@ -289,15 +362,17 @@ function prepareObject(
   invalid: InvalidData,
 ): Record<string, unknown> {
   const prepared: Record<string, unknown> = {}
-  let differs = false
-  for (const name of Object.keys(object)) {
-    const item = object[name]
-    if (name === '__proto__') throw unfit(invalid, path, 'a property called __proto__')
-    if (/\p{Surrogate}/u.test(name)) throw unfit(invalid, path, 'a property name with half a surrogate pair')
-    if (item !== undefined) prepared[name] = prepare(item, `${path}.${name}`, depth + 1, invalid)
-    if (item === undefined || prepared[name] !== item) differs = true
+  for (const given of Object.keys(object)) {
+    const item = object[given]
+    if (given === '__proto__') throw unfit(invalid, path, 'a property called __proto__')
+    if (item === undefined) continue
+    const name = wellFormed(given)
+    if (name !== given && (Object.hasOwn(object, name) || Object.hasOwn(prepared, name)))
+      throw unfit(invalid, path, 'two property names that differ only in half a surrogate pair')
+    prepared[name] = prepare(item, `${path}.${name}`, depth + 1, invalid)
   }
-  return differs ? prepared : object
+  // Always the copy: a getter could give the encoder something other than what was checked.
+  return prepared
 }
 
 /** Whole, safe, and beyond the 32 bits in which the encoder writes integers. */

@@ -17,6 +17,9 @@ export function encodeText(text: string): Uint8Array {
   return bytes
 }
 
+/** A string as its receiver decodes it: the same, unless it has lone surrogates that stand for no invalid byte. */
+export const asReceived = (text: string): string => (/\p{Surrogate}/u.test(text) ? decodeText(encodeText(text)) : text)
+
 /** As {@link encodeText}, into {@link textSize} bytes of `target` from `offset` on. Returns the offset behind them. */
 export function writeText(target: Uint8Array, offset: number, text: string): number {
   let at = offset

@@ -1,4 +1,5 @@
 // The codec of values: only plain data can be encoded and decoded, also when the bytes are hostile.
+import { MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS } from '@hearsay/encoding/plain-data'
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, it } from 'vitest'
@@ -59,9 +60,12 @@ describe('hostile MessagePack is refused', () => {
     expect(() => decodeValue(Buffer.concat([Buffer.alloc(100_000, 0x91), Buffer.of(0x01)]))).toThrowError(refusal)
   })
 
-  it('with more items than the bound', () => {
-    const items = 1_048_577
-    const bytes = Buffer.alloc(5 + items, 0x01)
+  it.each([
+    ['numbers', MAX_VALUE_FIELDS + 1, 0x01],
+    ['objects', MAX_VALUE_OBJECTS, 0x80],
+    ['lists', MAX_VALUE_OBJECTS, 0x90],
+  ])('with more %s than the bound', (_, items, token) => {
+    const bytes = Buffer.alloc(5 + items, token)
     bytes[0] = 0xdd
     bytes.writeUInt32BE(items, 1)
     expect(() => decodeValue(bytes)).toThrowError(refusal)
@@ -151,8 +155,7 @@ describe('plain data', () => {
     ['an instance', new (class Point {})(), '$: '],
     ['an invalid date', new Date(Number.NaN), '$: '],
     ['an integer beyond 64 bits', 2n ** 64n, '$: '],
-    ['half a surrogate pair', 'a\ud800', '$: '],
-    ['a name with half a surrogate pair', { '\ud800': 1 }, '$: '],
+    ['names that differ only in half a surrogate pair', { '\ud800': 1, '\ud801': 2 }, '$: '],
     ['__proto__', JSON.parse('{"__proto__": 1}'), '$: '],
   ])('is all that can be encoded; the error has the path: %s', (_, value, path) => {
     expect(() => encodeValue(value as PlainValue)).toThrowError(refusal)

@@ -1,4 +1,5 @@
 /** Calls of the application that the machine answers. Each becomes one request, and its outcome a result or an error. */
+import { isUint8Array } from 'node:util/types'
 import { shown, whenAborted } from '@hearsay/runtime'
 import { aborted, MemberlistError } from './errors.ts'
 import type { Input, Outcome, RequestId } from './protocol/inputs-effects.ts'
@@ -92,7 +93,7 @@ function demandDuration(value: unknown): void {
 
 export function bytes(value: unknown, name: string): Uint8Array {
   // Never a Buffer, whose slice() does not copy.
-  if (value instanceof Uint8Array) return new Uint8Array(value.buffer, value.byteOffset, value.length)
+  if (isUint8Array(value)) return new Uint8Array(value.buffer, value.byteOffset, value.length)
   throw invalid(`${name} must be a Uint8Array, such as new TextEncoder().encode(text)`, value)
 }
 

@@ -1,12 +1,20 @@
 /** Converts between the values of an application and the bodies of messages. */
+import { isUint8Array } from 'node:util/types'
 import { decodeData, encodeData, type InvalidData } from '@hearsay/encoding/plain-data'
 import { MessagingError } from './errors.ts'
 import { Format } from './frames.ts'
 import type { Body } from './requests.ts'
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
-const invalidArgument: InvalidData = (message) => new MessagingError('INVALID_ARGUMENT', message)
+/** The cause has the code with which the store refuses the same value. It tells a bad body from other invalid arguments. */
+const invalidArgument: InvalidData = (message) =>
+  new MessagingError('INVALID_ARGUMENT', message, {
+    cause: Object.assign(new Error(message), { code: 'VALUE_INVALID' }),
+  })
 const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID', message)
+
+/** Whether a body is sent as it is: a `Uint8Array` of any realm. Jest, for one, runs each test file in a realm of its own. */
+export const isBytes = (body: unknown): body is Uint8Array => isUint8Array(body)
 
 /**
  * Bytes are sent as they are, and plain data as MessagePack. Throws INVALID_ARGUMENT for anything else except `undefined`.
@@ -15,6 +23,7 @@ const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID'
  */
 export function encodeBody(value: unknown, what = 'body'): Body {
   if (value instanceof Uint8Array) return { format: Format.bytes, bytes: value }
+  if (isBytes(value)) return encodeBody(new Uint8Array(value.buffer, value.byteOffset, value.length))
   return value === undefined ? nothing : { format: Format.data, bytes: encodeData(value, what, invalidArgument) }
 }
 

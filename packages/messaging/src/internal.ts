@@ -1,5 +1,6 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
+export { isBytes } from './bodies.ts'
 export type {
   Abortable,
   BroadcastResult,

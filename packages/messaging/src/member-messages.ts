@@ -5,7 +5,7 @@
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
 import { droppableFailure, droppableIf, nodeClock, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
 import { abortSignal, assertOptions, type Checks, flag, must } from '@hearsay/runtime/internal'
-import { decodeBody, encodeBody } from './bodies.ts'
+import { decodeBody, encodeBody, isBytes } from './bodies.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { Format } from './frames.ts'
 import type { Abortable, BroadcastResult, NodeMessage, RequestHandler, RequestOptions } from './member-calls.ts'
@@ -189,7 +189,7 @@ export class Messages {
     }
     // It is needed again if the member knows only memberlist's protocol, and belongs to the caller after this turn.
     const isConnected = this.messaging.isConnected(to)
-    const again = isConnected ? undefined : body instanceof Uint8Array ? new Uint8Array(body) : body
+    const again = isConnected ? undefined : isBytes(body) ? new Uint8Array(body) : body
     const sending = new Sending(to, again, signal, this.#notTaken)
     this.messaging.post(to, encoded, sending, signal)
     return sending.promise
@@ -219,7 +219,7 @@ export class Messages {
   }
 
   #outgoing(body: unknown): Outgoing {
-    if (body instanceof Uint8Array) {
+    if (isBytes(body)) {
       const problem =
         body.length === 0 ? new MemberlistError('EMPTY', 'an empty message is not delivered') : this.#payloadError(body)
       if (problem) throw problem
@@ -320,7 +320,7 @@ function demandOptions<Options extends object>(options: Options, checks: Checks<
 }
 
 function bytesOnly(to: string, body: unknown): Uint8Array {
-  if (body instanceof Uint8Array) return body
+  if (isBytes(body)) return body
   throw new MessagingError(
     'NOT_SUPPORTED',
     `only bytes can be sent to ${to} this way: it is a Go program or an older release, or \`reliable\` is false`,

@@ -1,4 +1,5 @@
 /** Requests to other members, and the handlers that answer theirs. */
+import { asReceived } from '@hearsay/encoding/internal'
 import { OrderedMap, shown, whenAborted } from '@hearsay/runtime'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import {
@@ -133,11 +134,12 @@ export class Requests {
   handle(name: string, handler: RequestHandler): () => void {
     demandName(name)
     if (typeof handler !== 'function') throw invalid(`the handler must be a function, not ${shown(handler)}`)
-    if (this.#handlers.has(name))
+    const key = asReceived(name)
+    if (this.#handlers.has(key))
       throw new MessagingError('HANDLER_EXISTS', `there is a handler for ${shown(name)} already; end it first`)
-    this.#handlers.set(name, handler)
+    this.#handlers.set(key, handler)
     return () => {
-      if (this.#handlers.get(name) === handler) this.#handlers.delete(name)
+      if (this.#handlers.get(key) === handler) this.#handlers.delete(key)
     }
   }
 
@@ -306,7 +308,7 @@ export class Requests {
         this.#host.handlerFailed({ name, from: context.from, error: fault ?? new MessagingError(code, message) })
       return new Failure(code, cause, message)
     }
-    const handler = this.#handlers.get(name)
+    const handler = this.#handlers.get(asReceived(name))
     if (!handler) return failed('NO_HANDLER', `there is no handler for ${shown(name)}: call handle() with this name`)
     const sizeBytes = HANDLER_BYTES + body.bytes.length
     if (this.#handledBytes + sizeBytes > MAX_HANDLED_BYTES)
