@@ -37,7 +37,7 @@ const oldTests = RELEASES.flatMap((release) => {
 export default defineConfig({
   ...shared,
   test: {
-    include: ['samples.test.ts', ...oldTests],
+    include: ['samples.test.ts', 'values.test.ts', ...oldTests],
     testTimeout: usual.testTimeout,
     hookTimeout: usual.testTimeout,
     expect: usual.expect,

@@ -1,5 +1,5 @@
 /** Local edits, by compare-and-set: read the value, let the application change it, and write it unless it was written in between. */
-import { decodeText, encodeText } from '@hearsay/encoding'
+import { asReceived } from '@hearsay/encoding/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleState, demandCompatibleType } from './copies.ts'
 import { KvError } from './errors.ts'
@@ -8,6 +8,10 @@ import type { Entry } from './replication/entries.ts'
 import type { KvEffect, KvInput, KvOutcome } from './replication/inputs-effects.ts'
 import type { KvMachine } from './replication/machine.ts'
 import { type KvSystem, sleep } from './system.ts'
+import { Counter, counter } from './values/counter.ts'
+import { LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
+import { OrSet, orSet } from './values/or-set.ts'
+import { checkingEdits } from './values/unused-edits.ts'
 
 /** Attempts of `cas`, as in dskit. */
 export const DEFAULT_CAS_ATTEMPTS = 10
@@ -53,6 +57,8 @@ export interface EditedStore {
   /** Aborts when the store is closed. */
   readonly closing: AbortSignal
   readonly handle: (input: KvInput) => readonly KvEffect[]
+  /** The function of an edit made a new value, and neither returned nor read it. */
+  readonly onUnusedEdit: (key: string) => void
 }
 
 type Settled = Extract<KvEffect, { readonly kind: 'settled' }>
@@ -77,7 +83,7 @@ export class Edits {
       throw new KvError('VALUE_INVALID', `${quote(key)}: the function returned nothing; ${rule}`)
     }
     const decide: Decide<State> = (current) => {
-      const next = fn(current ?? type.empty())
+      const next = checkingEdits(fn, current ?? type.empty(), () => this.#store.onUnusedEdit(key))
       return next instanceof Promise ? next.then(demand) : demand(next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
@@ -90,7 +96,7 @@ export class Edits {
     }
     const decide: Decide<State> = (current) => {
       try {
-        const next = fn(current)
+        const next = checkingEdits(fn, current, () => this.#store.onUnusedEdit(key))
         return next instanceof Promise ? next.catch(fail) : next
       } catch (cause) {
         return fail(cause)
@@ -188,7 +194,11 @@ export class Edits {
   /** The last effect of a local edit says what it did. */
   #settle(input: Extract<KvInput, { readonly kind: 'write' | 'delete' }>): Settled {
     this.#store.closing.throwIfAborted()
-    if (input.kind === 'write') demandCompatibleState(this.#store.machine.type(input.codecId), input.state)
+    if (input.kind === 'write') {
+      const declared = this.#store.machine.type(input.codecId)
+      demandCompatibleState(declared, input.state)
+      demandStateClass(input.key, declared, input.state)
+    }
     return this.#store.handle(input).at(-1) as Settled
   }
 
@@ -224,6 +234,20 @@ export function demandType(key: string, entry: Entry | undefined, type: AnyValue
   demandCompatibleType(entry.type, type)
 }
 
+/** The classes of built-in states, by the `empty` method of their type. A register checks its states itself. */
+const stateClasses = new Map<unknown, abstract new () => object>([
+  [counter.empty, Counter],
+  [lastWriterMap.empty, LastWriterMap],
+  [orSet.empty, OrSet],
+])
+
+/** Throws VALUE_INVALID for a state of another class, which a merge could take for an empty one and so remove what is stored. */
+function demandStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
+  const stateClass = stateClasses.get(type?.empty)
+  if (type === undefined || stateClass === undefined || state instanceof stateClass) return
+  throw writeError(key, type.codecId, 'merge-failed', new Error('pass the result of an edit, such as set or add'))
+}
+
 /** Throws KEY_DELETED when a write would be purged with its key, and the type refuses that. */
 function demandLasting(key: string, entry: Entry | undefined): void {
   if (!entry?.deleted || !entry.type.refusesDeletedKeys) return
@@ -231,13 +255,16 @@ function demandLasting(key: string, entry: Entry | undefined): void {
   throw new KvError('KEY_DELETED', `${quote(key)} ${reason}`)
 }
 
-/** Throws KEY_EMPTY for what is no key, and KEY_INVALID for a string that UTF-8 cannot represent. */
+/** Throws KEY_EMPTY for what is no key. */
 function demandKey(key: unknown): void {
-  if (typeof key !== 'string' || key === '') throw writeError(String(key), '', 'empty-key', undefined)
-  // Keys of Go peers may be any bytes. They are decoded to strings that encode to the same bytes, with surrogates in them.
-  if (/[\ud800-\udfff]/.test(key) && decodeText(encodeText(key)) !== key)
-    throw new KvError('KEY_INVALID', `${quote(key)} has half of a surrogate pair in it`)
+  if (typeof key !== 'string' || key === '') throw writeError('', '', 'empty-key', undefined)
 }
+
+/**
+ * A key as other members decode it: half a surrogate pair becomes U+FFFD. U+DC80 to U+DCFF stay, since they stand for the bytes of a Go
+ * peer's key that are not UTF-8. What is not a string is returned as it is, for the caller to refuse.
+ */
+export const storedKey = (key: string): string => (typeof key === 'string' ? asReceived(key) : key)
 
 /** The error for a local edit that the store refused. */
 function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unknown): KvError {

@@ -5,10 +5,7 @@ import type { Propagation } from './propagation.ts'
 export type KvErrorCode =
   /** A key is not a string with at least one character. Fix: correct the key. */
   | 'KEY_EMPTY'
-  /**
-   * A key has half of a surrogate pair in it, so that it cannot be sent as it is. Fix: correct the key, for instance
-   * with `toWellFormed()`.
-   */
+  /** Not thrown by this version, which replaces half a surrogate pair in a key by U+FFFD. Fix: nothing to do. */
   | 'KEY_INVALID'
   /** Nothing is stored under the key. Fix: check the key, and whether this member has joined. */
   | 'KEY_UNKNOWN'

@@ -345,6 +345,17 @@ export function logStoreProblems(
   })
 }
 
+/** Returns a function that logs an update whose function discarded an edit: one line a minute. */
+export function logUnusedEdits(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): (key: string) => void {
+  const log = new ThrottledLogger(clock, logger)
+  return (key) =>
+    log.warn(
+      'unused edit',
+      'an update discarded the result of set, add, delete or clear, so that edit was not written: values are immutable, so return the result',
+      { key, code: 'HEARSAY_EDIT_DISCARDED' },
+    )
+}
+
 /** Logs what listeners of a store throw. It is then no uncaught exception. */
 export function logFaults(
   store: Pick<KvStore, 'on'>,

@@ -53,7 +53,7 @@ export {
 } from './replication/unmerged-pairs.ts'
 export { asUnixMs, type Disarm, type KvSystem, MAX_CLOCK_SKEW_MS, nodeSystem, type UnixMs } from './system.ts'
 export type { WriteOptions } from './values/common.ts'
-export { Counter, type CounterJson, counter } from './values/counter.ts'
+export { Counter, type CounterAddOptions, type CounterJson, counter } from './values/counter.ts'
 export {
   LastWriterMap,
   type LastWriterMapJson,

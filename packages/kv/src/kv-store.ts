@@ -3,7 +3,7 @@ import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
 import { type KvDelegate, type KvHost, type KvPeers, SentChanges } from './delegate.ts'
-import { type CasOptions, type Decide, demandType, Edits, type UpdateResult, WriteTurns } from './edits.ts'
+import { type CasOptions, type Decide, demandType, Edits, storedKey, type UpdateResult, WriteTurns } from './edits.ts'
 import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
 import {
@@ -13,6 +13,7 @@ import {
   type KvStoreEvents,
   logFaults,
   logStoreProblems,
+  logUnusedEdits,
   Subscribers,
   type WatchOptions,
 } from './events.ts'
@@ -97,12 +98,15 @@ export class KvStore {
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
+    // A simulated store does not speak for the process.
+    const { logger = options.system ? false : undefined } = options
     this.#edits = new Edits({
       system,
       counters: this.#counters,
       machine,
       closing: this.closing,
       handle: (input) => this.#driver.handle(input),
+      onUnusedEdit: logger === false ? () => {} : logUnusedEdits(loggerOf<'warn'>(logger), system),
     })
     this.#driver = new Driver<KvInput, KvEffect>(
       {
@@ -117,8 +121,6 @@ export class KvStore {
       system,
     )
     for (const type of [...(options.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
-    // A simulated store does not speak for the process.
-    const { logger = options.system ? false : undefined } = options
     if (logger !== false) logStoreProblems(this, loggerOf<'warn'>(logger), system)
     if (options.logger) logFaults(this, loggerOf<'warn'>(options.logger), system)
   }
@@ -148,14 +150,14 @@ export class KvStore {
   get(key: string): unknown
   get<State>(key: string, type: ValueType<State>): State | undefined
   get(key: string, type?: AnyValueType): unknown {
-    const entry = this.#machine.entry(key)
+    const entry = this.#machine.entry(storedKey(key))
     if (type !== undefined) demandType(key, entry, type)
     return entry?.isGone ? undefined : entry?.visible
   }
 
   /** Everything about a key. */
   entry(key: string): KvEntry | undefined {
-    const entry = this.#machine.entry(key)
+    const entry = this.#machine.entry(storedKey(key))
     return entry && { ...entryInfo(entry), type: entry.type, state: entry.state }
   }
 
@@ -192,7 +194,7 @@ export class KvStore {
   ): Promise<UpdateResult> {
     return this.#edit('CAS', () => {
       checkCallOptions(options, callChecks.update)
-      return this.#edits.update(key, type, fn, options)
+      return this.#edits.update(storedKey(key), type, fn, options)
     })
   }
 
@@ -204,13 +206,13 @@ export class KvStore {
   cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions = {}): Promise<UpdateResult> {
     return this.#edit('CAS', () => {
       checkCallOptions(options, callChecks.cas)
-      return this.#edits.cas(key, type, fn, options)
+      return this.#edits.cas(storedKey(key), type, fn, options)
     })
   }
 
   /** Merges a value into the stored one. It removes nothing. */
   mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
-    return this.#edit('CAS', () => this.#edits.mergeIn(key, type, state))
+    return this.#edit('CAS', () => this.#edits.mergeIn(storedKey(key), type, state))
   }
 
   /**
@@ -218,7 +220,7 @@ export class KvStore {
    * unknown or deleted.
    */
   delete(key: string): Promise<UpdateResult> {
-    return this.#edit('Delete', () => this.#edits.delete(key))
+    return this.#edit('Delete', () => this.#edits.delete(storedKey(key)))
   }
 
   /** An edit after the end of the store rejects, but a program that does not await it goes on. */
@@ -237,7 +239,7 @@ export class KvStore {
     checkCallOptions(options, callChecks.watch)
     const prefix = options.prefix ?? (name === '' || name.endsWith('/'))
     const maxKeys = prefix ? (this.#options.watchPrefixBufferSize ?? DEFAULT_WATCH_PREFIX_BUFFER_SIZE) : 1
-    const changes = this.#subscribers.watch(name, prefix, maxKeys, options.signal)
+    const changes = this.#subscribers.watch(storedKey(name), prefix, maxKeys, options.signal)
     return changes as AsyncIterableIterator<KvChange<State>>
   }
 
@@ -287,7 +289,7 @@ export class KvStore {
    * aborts or the store is closed; with NO_HOST; with KEY_UNKNOWN. A program that does not await it goes on.
    */
   whenPropagated(key: string, options: PropagationOptions = {}): Promise<Propagation> {
-    return droppable(this.#whenPropagated(key, options))
+    return droppable(this.#whenPropagated(storedKey(key), options))
   }
 
   async #whenPropagated(key: string, options: PropagationOptions): Promise<Propagation> {

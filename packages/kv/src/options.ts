@@ -95,6 +95,7 @@ export const callChecks = {
   watch: each(['signal', 'prefix'], checkedLater),
   whenPropagated: each(['fraction', 'change', 'exchange', 'signal'], checkedLater),
   write: each(['ttlMs'], checkedLater),
+  add: each(['ttlMs', 'windowMs'], checkedLater),
 }
 
 const methods = [

@@ -6,6 +6,7 @@
 import { droppable, EventStream } from '@hearsay/runtime'
 import { pause, type Timers } from '@hearsay/runtime/internal'
 import { type KvClient, prefixed } from './clients.ts'
+import { storedKey } from './edits.ts'
 import type { KvChange } from './events.ts'
 import type { KvStore } from './kv-store.ts'
 import { type LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
@@ -54,12 +55,12 @@ export class PublishedState {
 
   /** Readable here at once, and elsewhere when gossip gets there. Rejects with what the store rejects with. */
   publish(key: string, value: PlainValue): Promise<void> {
-    return this.#unlessClosed(this.#publish(key, value))
+    return this.#unlessClosed(this.#publish(storedKey(key), value))
   }
 
   /** Removes what this member publishes under a key. */
   unpublish(key: string): Promise<void> {
-    return this.#unlessClosed(this.#unpublish(key))
+    return this.#unlessClosed(this.#unpublish(storedKey(key)))
   }
 
   /** A timer of the application may publish once more after the end. That must not end the process as an unhandled rejection. */
@@ -121,7 +122,7 @@ export class PublishedState {
       },
     })
     if (this.#closing.signal.aborted) stream.end()
-    else if (!signal?.aborted) this.#streams.set(stream, key)
+    else if (!signal?.aborted) this.#streams.set(stream, storedKey(key))
     return stream.reader()
   }
 

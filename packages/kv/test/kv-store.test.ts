@@ -287,7 +287,6 @@ describe('a call from plain JavaScript with a wrong argument', () => {
     ['a number for a key to delete', () => store.delete(5 as never), 'KEY_EMPTY'],
     ['no type', () => store.update('k', undefined as never, set('a')), 'CODEC_UNKNOWN'],
     ['a function that returns nothing', () => store.update('k', mapType, (() => {}) as never), 'VALUE_INVALID'],
-    ['a key with half of a character', () => store.update('a\ud83d', mapType, set('a')), 'KEY_INVALID'],
     ['a value instead of a register', () => store.update('k', register, (() => 5) as never), 'VALUE_INVALID'],
     ['a map instead of a register', () => store.mergeIn('k', register, mapType.empty() as never), 'VALUE_INVALID'],
     ['one that promises nothing', () => store.update('k', mapType, (async () => {}) as never), 'VALUE_INVALID'],

@@ -1,4 +1,5 @@
 // Everything that reading refuses is refused when it is written, with the limit in the message. So nothing is accepted and then lost.
+import { MAX_VALUE_FIELDS } from '@hearsay/encoding/plain-data'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'
@@ -39,8 +40,8 @@ describe('a value with more parts than can be read', () => {
   })
 
   it('is refused in a register', () => {
-    const list = new Array<number>(MAX_VALUE_ITEMS).fill(1)
-    expect(() => register.empty().set(list)).toThrow(limit)
+    const list = new Array<number>(MAX_VALUE_FIELDS + 1).fill(1)
+    expect(() => register.empty().set(list)).toThrow(`more than ${MAX_VALUE_FIELDS} properties and list elements`)
     expect(() => register.empty().set(list.slice(1))).not.toThrow()
   })
 
@@ -55,6 +56,7 @@ describe('a value with more parts than can be read', () => {
           expect(state.itemCount + 1).toBe(itemsOf(decodeValue(type.encode(state))))
         }
       })
+    const elementOf = (name: string): PlainValue => ({ b: { x: 1, y: 2 }, c: { y: 2, x: 1 } })[name] ?? name
     const ttl = (how: string) => (how === 'ttl' ? { ttlMs: 1e6 } : {})
     fc.assert(
       counts(lastWriterMap, (map: ReturnType<typeof lastWriterMap.empty>, name, how) =>
@@ -63,7 +65,7 @@ describe('a value with more parts than can be read', () => {
     )
     fc.assert(
       counts(orSet, (set: ReturnType<typeof orSet.empty>, name, how) =>
-        how === 'remove' ? set.delete(name) : set.add(name, ttl(how)),
+        how === 'remove' ? set.delete(elementOf(name)) : set.add(elementOf(name), ttl(how)),
       ),
     )
   })

@@ -114,7 +114,7 @@ describe('malformed bytes', () => {
         ]),
       ),
     ).toThrowError(refusal)
-    expect(() => map.decode(encodeValue([[1, 1, '', null]]))).toThrowError(refusal)
+    expect(() => map.decode(encodeValue([[1, '', null]]))).toThrowError(refusal)
     expect(() => map.decode(encodeValue([7]))).toThrowError(refusal)
   })
 })
@@ -127,7 +127,7 @@ describe('JSON', () => {
     [{ entries: { a: {} } }, '$.entries["a"].value'],
     [{ entries: { a: { value: 1, deleted: true } } }, '$.entries["a"]'],
     [{ entries: { a: { value: 1, timestampMs: -1 } } }, '$.entries["a"].timestampMs'],
-    [{ entries: { a: { value: { x: ['\ud800'] } } } }, '$.entries["a"].value.x[0]'],
+    [{ entries: { a: { value: { x: [Number.POSITIVE_INFINITY] } } } }, '$.entries["a"].value.x[0]'],
     [{ entries: { a: { value: 1, writer: 7 } } }, '$.entries["a"].writer'],
   ])('is refused with the path of the problem: %j', (json, path) => {
     expect(() => map.fromJson(json)).toThrowError(path)
@@ -222,9 +222,9 @@ describe('a value from JSON', () => {
       expect(() => read(deep(text))).not.toThrow()
   })
 
-  it('is refused with the path of a name that is no text', () => {
+  it('has U+FFFD for half a surrogate pair in a name', () => {
     const json = JSON.parse('{"entries":{"\\ud800":{"value":1}}}')
-    expect(() => lastWriterMap.fromJson(json)).toThrow('$.entries["\\ud800"]: a name with half a surrogate pair')
+    expect([...lastWriterMap.fromJson(json)]).toEqual([['\ufffd', 1]])
   })
 })
 

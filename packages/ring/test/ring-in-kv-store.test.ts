@@ -64,10 +64,8 @@ describe('rings in the store of @hearsay/kv', () => {
   it('try a key once that cannot hold a ring', async () => {
     const store = new KvStore({ types: [ringDesc] })
     await store.mergeIn('taken', orSet, orSet.empty().add('x'))
-    for (const [key, why] of Object.entries({ taken: 'CODEC_MISMATCH', 'half of \ud83d': 'KEY_INVALID' })) {
-      const ring = new Ring({ key, store, instance: { id: 'a', address: 'a:1' } })
-      await expect(ring.join()).rejects.toMatchObject({ code: 'JOIN_FAILED', cause: { code: why } })
-    }
+    const ring = new Ring({ key: 'taken', store, instance: { id: 'a', address: 'a:1' } })
+    await expect(ring.join()).rejects.toMatchObject({ code: 'JOIN_FAILED', cause: { code: 'CODEC_MISMATCH' } })
     expect(store.metrics().casAttempts).toBeLessThanOrEqual(2)
     store.close()
   })

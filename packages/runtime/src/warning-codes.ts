@@ -291,3 +291,8 @@ export type WarningCode =
    * detail of the warning.
    */
   | 'HEARSAY_VALUE_TYPE_FAILED'
+  /**
+   * The function of an update called `set`, `add`, `delete` or `clear` and discarded the result, so that edit was not
+   * written. Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
+   */
+  | 'HEARSAY_EDIT_DISCARDED'

@@ -6,6 +6,7 @@ import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts'
 import type { KvMachineOptions } from '../options.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { writerName } from '../values/common.ts'
 import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
 import {
   type Entry,
@@ -86,7 +87,7 @@ export class KvMachine {
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
     this.#maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
     this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, (key) => this.entry(key))
-    this.#writer = options.writer ?? ''
+    this.#writer = writerName(String(options.writer ?? ''))
     this.#maySend = options.maySend ?? (() => true)
     this.#entries = new EntryTable(purgeAfterMs)
     this.#fullStates = new FullStates(this.#entries, this.#stateSize, this.#maySend)

@@ -1,4 +1,7 @@
 /** What the value types in this folder have in common: writers and times, the time to live, and parts of their encodings. */
+import { hash } from 'node:crypto'
+import { wellFormed } from '@hearsay/encoding/plain-data'
+import { shown } from '@hearsay/runtime'
 import { KvError } from '../errors.ts'
 import { callChecks, checkCallOptions } from '../options.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
@@ -10,6 +13,20 @@ export const MAX_TIMESTAMP_MS = 8.64e15
 /** The longest name of a writer, in characters. */
 export const MAX_WRITER_LENGTH = 512
 
+/** Longer writer names are shortened. It leaves room for the prefix of the lines that record a `clear` of a counter. */
+const UNSHORTENED_WRITER_LENGTH = 480
+
+/** The name under which a store writes: one that every reader accepts and decodes unchanged. Different names stay different. */
+export function writerName(name: string): string {
+  if (name.length <= UNSHORTENED_WRITER_LENGTH && wellFormed(name) === name) return name
+  const suffix = `#${hash('sha256', JSON.stringify(name), 'hex').slice(0, 16)}`
+  return wellFormed(name.slice(0, UNSHORTENED_WRITER_LENGTH - suffix.length)) + suffix
+}
+
+/** Whether a writer's name from JSON is one that every reader accepts and decodes unchanged. */
+export const isWriter = (name: unknown): name is string =>
+  typeof name === 'string' && name.length <= MAX_WRITER_LENGTH && wellFormed(name) === name
+
 /** Options for writing a part of a value. */
 export interface WriteOptions {
   /** It disappears everywhere after this time, unless it is written again. Default: it stays. */
@@ -19,10 +36,21 @@ export interface WriteOptions {
 /** Whole milliseconds to live. Throws VALUE_INVALID for less than one, and OPTION_INVALID for any other option. */
 export function lifetimeOf(options: WriteOptions): UnixMs | undefined {
   checkCallOptions(options, callChecks.write)
-  const { ttlMs } = options
-  if (ttlMs === undefined) return undefined
-  if (ttlMs >= 1 && ttlMs <= MAX_TIMESTAMP_MS) return asUnixMs(Math.floor(ttlMs))
-  throw new KvError('VALUE_INVALID', `ttlMs: must be at least 1 millisecond, not ${ttlMs}`)
+  return durationOf(options.ttlMs, 'ttlMs')
+}
+
+/** An optional duration in whole milliseconds. Throws VALUE_INVALID for less than one. */
+export function durationOf(given: unknown, option: string): UnixMs | undefined {
+  if (given === undefined) return undefined
+  const ms = numberOf(given)
+  if (ms >= 1 && ms <= MAX_TIMESTAMP_MS) return asUnixMs(Math.floor(ms))
+  throw new KvError('VALUE_INVALID', `${option}: must be at least 1 millisecond, not ${shown(given)}`)
+}
+
+/** A number, or a numeric string such as an environment variable gives. `NaN` for anything else. */
+export function numberOf(given: unknown): number {
+  if (typeof given === 'number') return given
+  return typeof given === 'string' && given.trim() !== '' ? Number(given) : Number.NaN
 }
 
 /** When something expires that is written now. */

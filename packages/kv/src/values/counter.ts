@@ -1,22 +1,28 @@
+import { shown } from '@hearsay/runtime'
 import { brandValue } from '@hearsay/runtime/internal'
 import type { Merged, Trimmed, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
+import { callChecks, checkCallOptions } from '../options.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
 import {
   callable,
   decodeNumbers,
+  durationOf,
   encodeNumbers,
   expiryOf,
   inOrder,
   isTimestamp,
+  isWriter,
   jsonObject,
-  lifetimeOf,
+  MAX_WRITER_LENGTH,
   malformedJson,
+  numberOf,
   timeAfter,
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
-import { decodeValue, encodeValue, type PlainValue } from './msgpack.ts'
+import { decodeValue, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
+import { editResult } from './unused-edits.ts'
 
 /** What one writer has counted. Only the writer itself raises it, so two of one writer are merged by taking the greater of each number. */
 interface Count {
@@ -41,10 +47,29 @@ interface PendingCount {
   readonly subtracted: number
   /** How long the count lives after it; `undefined`: as long as before. */
   readonly ttlMs: number | undefined
+  /** The count lives at least until the current window of this length ends. */
+  readonly windowMs?: number | undefined
 }
 
+/** Options of {@link Counter.add}. */
+export interface CounterAddOptions extends WriteOptions {
+  /**
+   * Counts in fixed windows of this length: the counter returns to 0 at each multiple of it in Unix time, on all members together.
+   * Not together with `ttlMs`, which each `add` extends.
+   */
+  readonly windowMs?: number | undefined
+}
+
+/** Windows are aligned to Unix time, so that members agree on their ends without communicating. */
+const windowEnd = (windowMs: number, wallNow: UnixMs): UnixMs =>
+  expiryOf(windowMs - (Math.floor(wallNow) % windowMs), wallNow)
+
+const longer = (a: number | undefined, b: number | undefined): number | undefined =>
+  a === undefined || b === undefined ? (a ?? b) : Math.max(a, b)
+
 /** The next count of a writer. If the last one was reset or has expired, it begins at 0. */
-function countMore(last: Count | undefined, { added, subtracted, ttlMs }: PendingCount, wallNow: UnixMs): Count {
+function countMore(last: Count | undefined, pending: PendingCount, wallNow: UnixMs): Count {
+  const { added, subtracted, ttlMs, windowMs } = pending
   const current = last && checkExpiry(last, wallNow)
   const isNew = !current || !isLive(current)
   const base = isNew ? { added: 0, subtracted: 0, expiresAtMs: 0 } : current
@@ -53,7 +78,11 @@ function countMore(last: Count | undefined, { added, subtracted, ttlMs }: Pendin
     added: sum(base.added, added),
     subtracted: sum(base.subtracted, subtracted),
     // Edits never make it expire earlier, so that members agree whichever edits they know.
-    expiresAtMs: ttlMs === undefined ? base.expiresAtMs : Math.max(base.expiresAtMs, expiryOf(ttlMs, wallNow)),
+    expiresAtMs: Math.max(
+      base.expiresAtMs,
+      ttlMs ? expiryOf(ttlMs, wallNow) : 0,
+      windowMs ? windowEnd(windowMs, wallNow) : 0,
+    ),
     resetAtMs: 0,
     isExpired: false,
   }
@@ -117,26 +146,35 @@ export class Counter {
 
   /**
    * Adds a whole number, which may be negative. With a time to live, what this store has counted expires that long after the last time it
-   * counted. Throws VALUE_INVALID.
+   * counted; with `windowMs`, when the current window ends. Throws VALUE_INVALID.
    */
-  add(amount: number, options: WriteOptions = {}): Counter {
-    const ttlMs = lifetimeOf(options)
-    if (!isAmount(Math.abs(amount)))
-      throw new KvError('VALUE_INVALID', `a counter counts whole numbers up to 2^53 − 1, not ${amount}`)
-    if (amount === 0 && ttlMs === undefined) return this
-    const { added = 0, subtracted = 0, ttlMs: before } = this.pending ?? {}
-    return new Counter(this.counts, {
-      added: added + Math.max(0, amount),
-      subtracted: subtracted + Math.max(0, -amount),
-      ttlMs: ttlMs === undefined ? before : Math.max(before ?? 0, ttlMs),
+  add(amount: number, options: CounterAddOptions = {}): Counter {
+    checkCallOptions(options, callChecks.add)
+    const ttlMs = durationOf(options.ttlMs, 'ttlMs')
+    const windowMs = durationOf(options.windowMs, 'windowMs')
+    if (ttlMs && windowMs) throw new KvError('VALUE_INVALID', 'ttlMs and windowMs exclude each other: give one of them')
+    const step = numberOf(amount)
+    if (!Number.isSafeInteger(step))
+      throw new KvError('VALUE_INVALID', `a counter counts whole numbers up to 2^53 − 1, not ${shown(amount)}`)
+    if (step === 0 && !ttlMs && !windowMs) return this
+    const { pending } = this
+    const next = new Counter(this.counts, {
+      added: (pending?.added ?? 0) + Math.max(0, step),
+      subtracted: (pending?.subtracted ?? 0) + Math.max(0, -step),
+      ttlMs: longer(pending?.ttlMs, ttlMs),
+      windowMs: longer(pending?.windowMs, windowMs),
     })
+    return editResult(this, next, READ_FIELDS)
   }
 
-  /** This counter at 0. What others have counted in the meantime, and this store does not know yet, is lost, too. */
+  /** This counter at 0. It removes the counts that this store knows: what others add concurrently stays. */
   clear(): Counter {
-    return this.counts.size === 0 && !this.pending ? this : empty
+    return this.counts.size === 0 && !this.pending ? this : editResult(this, new Counter(), READ_FIELDS)
   }
 }
+
+/** Every use of a counter reads one of these fields. */
+const READ_FIELDS = ['counts', 'value'] as const
 
 type CountJson = Partial<Omit<Count, 'isExpired'>>
 
@@ -147,6 +185,8 @@ export interface CounterJson {
   /** Of an edit: the number to add, and how long what this store has counted lives. */
   readonly add?: number
   readonly ttlMs?: number
+  /** Of an edit, in place of `ttlMs`: the length of a fixed window. */
+  readonly windowMs?: number
 }
 
 const empty = new Counter()
@@ -166,6 +206,86 @@ const withCounts = (state: Counter, changed: Counts): Merged<Counter> =>
     ? { state, change: undefined }
     : { state: new Counter(new Map([...state.counts, ...changed])), change: new Counter(changed) }
 
+/*
+ * A reset removes a writer's whole count, including what the writer adds concurrently. Every release merges that way, so the part that a
+ * `clear` did not see is restored by further lines, which all releases store, forward and add up like those of any writer:
+ *
+ * - `cleared` is a tombstone that each `clear` writes: the amounts that it saw.
+ * - `reached` is a tombstone that exists only after a conflict: the highest amounts of that count. The writer's own line cannot keep them,
+ *   since the next `add` replaces it.
+ * - `kept` is live, and is `reached` minus `cleared`.
+ *
+ * The last two follow from the other lines and only ever grow, so any member may derive them.
+ */
+type LineKind = 'cleared' | 'reached' | 'kept'
+
+/** The count of one writer from one epoch on. */
+interface CountId {
+  readonly writer: string
+  readonly epochMs: number
+}
+
+const lineName = (kind: LineKind, { epochMs, writer }: CountId): string => `~${kind}/${epochMs}/${writer}`
+
+/** The count that a line is about; `undefined` if the line is of another kind. */
+function countIdOf(kind: LineKind, name: string): CountId | undefined {
+  const match = name.startsWith('~') ? /^~(\w+)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
+  return match?.[1] === kind ? { epochMs: Number(match[2]), writer: match[3]! } : undefined
+}
+
+/** A sum that readers accept. A merge must not throw, as {@link sum} does. */
+const cappedSum = (a: number, b: number): number => Math.min(a + b, Number.MAX_SAFE_INTEGER)
+
+/** Adds to `news` the lines that restore what was added concurrently with a `clear`. */
+function keepConcurrentAdds(state: Counter, incoming: Counter, news: Map<string, Count>, wallNow: UnixMs): void {
+  const line = (name: string): Count | undefined => news.get(name) ?? state.counts.get(name)
+  const raise = (name: string, count: Count): void => {
+    const before = line(name)
+    const next = checkExpiry(count, wallNow)
+    const joined = before ? joinCounts(before, next, wallNow) : next
+    if (joined !== before) news.set(name, joined)
+  }
+  const clears = new Map<string, CountId>()
+  for (const names of [state.counts.keys(), news.keys()])
+    for (const name of names) {
+      const id = countIdOf('cleared', name)
+      if (id) clears.set(name, id)
+    }
+  for (const [name, id] of clears) {
+    const cleared = line(name)!
+    const { resetAtMs } = cleared
+    if (resetAtMs === 0) continue
+    for (const count of [state.counts.get(id.writer), incoming.counts.get(id.writer)])
+      if (count?.epochMs === id.epochMs && (count.added > cleared.added || count.subtracted > cleared.subtracted))
+        raise(lineName('reached', id), { ...count, resetAtMs })
+    if (line(lineName('reached', id)) === undefined) continue
+    raise(lineName('reached', id), cleared)
+    const reached = line(lineName('reached', id))!
+    const kept = line(lineName('kept', id))
+    const isAllCleared = reached.added === cleared.added && reached.subtracted === cleared.subtracted
+    if (isAllCleared && !(kept && isLive(kept))) continue
+    raise(lineName('kept', id), {
+      // A later `clear` resets this line, and begins a new epoch of it for what that one did not see.
+      epochMs: resetAtMs,
+      added: cappedSum(reached.added, cleared.subtracted),
+      subtracted: cappedSum(reached.subtracted, cleared.added),
+      expiresAtMs: reached.expiresAtMs,
+      resetAtMs: 0,
+      isExpired: false,
+    })
+  }
+}
+
+/** The `cleared` line for the reset of a live line; `undefined` if no concurrent add can be restored. */
+function clearedLine({ counts }: Counter, name: string, count: Count, wallNow: UnixMs): [string, Count] | undefined {
+  const keptOf = countIdOf('kept', name)
+  const seen = keptOf ? counts.get(lineName('reached', keptOf)) : count
+  const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
+  if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
+  // The time is the epoch of the next `kept` line, which has to replace the one that is reset now.
+  return [cleared, { ...seen, resetAtMs: timeAfter(keptOf ? count.epochMs : 0, wallNow) }]
+}
+
 function merge(state: Counter, incoming: Counter, wallNow: UnixMs, writer = ''): Merged<Counter> {
   const news = new Map<string, Count>()
   for (const [name, count] of incoming.counts) {
@@ -175,15 +295,21 @@ function merge(state: Counter, incoming: Counter, wallNow: UnixMs, writer = ''):
     const joined = ours === undefined ? theirs : joinCounts(ours, theirs, wallNow)
     if (joined !== ours) news.set(name, joined)
   }
+  keepConcurrentAdds(state, incoming, news, wallNow)
   const { pending } = incoming
   if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, wallNow))
   return withCounts(state, news)
 }
 
 function replace(state: Counter, next: Counter, wallNow: UnixMs, writer = ''): Merged<Counter> {
-  const resets = changedCounts(state, (count, name) =>
-    isLive(count) && !next.counts.has(name) ? { ...count, resetAtMs: Math.floor(wallNow) } : undefined,
-  )
+  const resets = new Map<string, Count>()
+  const { counts } = next
+  for (const [name, count] of state.counts) {
+    if (!isLive(count) || counts.has(name)) continue
+    resets.set(name, { ...count, resetAtMs: Math.floor(wallNow) })
+    const cleared = clearedLine(state, name, count, wallNow)
+    if (cleared) resets.set(...cleared)
+  }
   const reset = withCounts(state, resets)
   const merged = merge(reset.state, next, wallNow, writer)
   if (reset.change === undefined || merged.change === undefined)
@@ -253,18 +379,24 @@ function countOf(numbers: { readonly [name in keyof CountJson]?: unknown }, path
 }
 
 function fromJson(json: unknown): Counter {
-  const { counts, add, ttlMs } = jsonObject(json, '$')
+  const { counts, add, ttlMs, windowMs } = jsonObject(json, '$')
   if (counts === undefined && add === undefined) throw malformedJson('$', 'neither counts nor add')
-  if (add !== undefined && !isAmount(Math.abs(add as number))) throw malformedJson('$.add', 'not a whole number')
+  if (add !== undefined && !Number.isSafeInteger(numberOf(add))) throw malformedJson('$.add', 'not a whole number')
   if (ttlMs !== undefined && !(add !== undefined && isTimestamp(ttlMs)))
     throw malformedJson('$.ttlMs', 'not a number of milliseconds, or without add')
+  if (windowMs !== undefined && !(add !== undefined && ttlMs === undefined && isTimestamp(windowMs)))
+    throw malformedJson('$.windowMs', 'not a number of milliseconds, without add, or with ttlMs')
   const entries = Object.entries(jsonObject(counts ?? {}, '$.counts')).map(([writer, count]): [string, Count] => {
     const path = `$.counts[${JSON.stringify(writer)}]`
+    if (!isWriter(writer)) throw malformedJson(path, 'not the name of a writer')
     return [writer, countOf(jsonObject(count, path), path)]
   })
   const state = entries.length === 0 ? empty : new Counter(new Map(entries))
-  return add === undefined ? state : state.add(add as number, ttlMs === undefined ? {} : { ttlMs: ttlMs as number })
+  return add === undefined ? state : state.add(add as number, { ttlMs, windowMs } as CounterAddOptions)
 }
+
+/** The most MessagePack items of one line: its list, the writer and five numbers. */
+const ITEMS_PER_LINE = 7
 
 const type: ValueType<Counter, CounterJson> = {
   codecId: 'hearsay.counter',
@@ -274,8 +406,12 @@ const type: ValueType<Counter, CounterJson> = {
   merge,
   replace,
   names: ({ counts }) => [...counts.keys()],
+  tooLarge: ({ counts }) =>
+    counts.size * ITEMS_PER_LINE >= MAX_VALUE_ITEMS
+      ? `a counter with ${counts.size} writers cannot be read by other members: delete the key, and count with ttlMs or windowMs`
+      : undefined,
   dropTombstones,
-  // A count that began before is removed with everything that was counted since, as with `clear`.
+  // A count has no times of single adds, so one that began before is removed with everything that was counted since.
   writtenAfter: (state, time) => keep(state, ({ epochMs }) => epochMs > time),
   nextExpiry,
   expire: (state, wallNow) =>

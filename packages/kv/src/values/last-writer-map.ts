@@ -1,12 +1,21 @@
+import { wellFormed } from '@hearsay/encoding/plain-data'
+import { shown } from '@hearsay/runtime'
 import { brandValue } from '@hearsay/runtime/internal'
 import type { ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { isPlausible } from '../system.ts'
 import type { ChunkedMap } from './chunked-map.ts'
-import { callable, jsonObject, malformedJson, type WriteOptions } from './common.ts'
-import { decodeValue, type PlainValue } from './msgpack.ts'
+import { callable, jsonObject, type WriteOptions } from './common.ts'
+import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
+import { editResult } from './unused-edits.ts'
 import { Written, type WrittenJson } from './written.ts'
+
+/** A name as other members decode it. Plain JavaScript may look up any value, and finds nothing. */
+const storedName = (name: string): string => (typeof name === 'string' ? wellFormed(name) : name)
+
+const withEntry = <T>(map: LastWriterMap<T>, name: string, written: Written<T> | undefined): LastWriterMap<T> =>
+  editResult(map, withParts<Written<T>, LastWriterMap<T>>(map, [[storedName(name), written]]), ['parts', 'size'])
 
 /** Named values; of each the last writer wins. Immutable: `set` and `delete` return another map, which shares the rest. */
 export class LastWriterMap<T> extends PartMap<Written<T>> {
@@ -21,12 +30,12 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /** The value of a name, frozen; `undefined` if there is none. */
   get(name: string): T | undefined {
-    return this.parts.get(name)?.value
+    return this.parts.get(storedName(name))?.value
   }
 
   /** Whether a name has a value. */
   has(name: string): boolean {
-    return this.parts.get(name)?.isVisible ?? false
+    return this.parts.get(storedName(name))?.isVisible ?? false
   }
 
   /** Names and values, in the order in which the names were added. */
@@ -41,13 +50,18 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
 
   /** This map with another value, plain data only. The same object when it has that value, which does not expire. Throws VALUE_INVALID. */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
+    if (typeof name !== 'string')
+      throw new KvError(
+        'VALUE_INVALID',
+        `the name of a map entry must be a string, not ${shown(name)}: use String(name)`,
+      )
     const next = Written.edit(value, options)
-    return this.parts.get(name)?.isSameAs(next) ? this : withParts<Written<T>, LastWriterMap<T>>(this, [[name, next]])
+    return this.parts.get(storedName(name))?.isSameAs(next) ? this : withEntry(this, name, next)
   }
 
   /** This map without a name. */
   delete(name: string): LastWriterMap<T> {
-    return this.has(name) ? withParts<Written<T>, LastWriterMap<T>>(this, [[name, undefined]]) : this
+    return this.has(name) ? withEntry(this, name, undefined) : this
   }
 }
 
@@ -68,17 +82,22 @@ function decode(bytes: Uint8Array): Any {
   const rows = decodeValue(bytes)
   if (!Array.isArray(rows)) throw new KvError('VALUE_INVALID', 'not a last-writer map')
   const entries = new Map<string, Part>()
+  const misnamed: [string, Part][] = []
   for (const row of rows) {
     const [name, ...fields] = Array.isArray(row) ? row : []
-    if (typeof name !== 'string') throw new KvError('VALUE_INVALID', 'a last-writer map entry without a name')
+    if (name === undefined) throw new KvError('VALUE_INVALID', 'a last-writer map entry without a name')
     if (entries.has(name)) throw new KvError('VALUE_INVALID', 'a last-writer map with a name twice')
-    entries.set(name, Written.decode(fields))
+    if (typeof name === 'string') entries.set(name, Written.decode(fields))
+    else misnamed.push([JSON.stringify(toJsonValue(name)), Written.decode(fields)])
   }
+  // Earlier releases accept `set(42, value)`. Refusing that entry would lose the whole map, so it is read as '42'.
+  for (const [name, part] of misnamed)
+    if (part.timestampMs > (entries.get(name)?.timestampMs ?? 0)) entries.set(name, part)
   return withParts<Part, Any>(empty, [...entries])
 }
 
 const type: LastWriterMapType<PlainValue> = {
-  ...partMapMethods<Part, Any>(empty, (name, written) => [name, ...written.encode()], decode),
+  ...partMapMethods<Part, Any>(empty, (name, written) => [[name, ...written.encode()]], decode),
   codecId: 'hearsay.lastWriterMap',
   implausible: ({ parts, latestWriteMs }, wallNow) =>
     isPlausible(latestWriteMs, wallNow)
@@ -96,14 +115,10 @@ const type: LastWriterMapType<PlainValue> = {
   }),
   fromJson: (json) => {
     const entries = Object.entries(jsonObject(Object(json).entries, '$.entries'))
-    return withParts<Part, Any>(
-      empty,
-      entries.map(([name, entry]) => {
-        const path = `$.entries[${JSON.stringify(name)}]`
-        if (/\p{Surrogate}/u.test(name)) throw malformedJson(path, 'a name with half a surrogate pair')
-        return [name, Written.fromJson(entry, path)]
-      }),
-    )
+    const parts = new Map<string, Part>()
+    for (const [name, entry] of entries)
+      parts.set(storedName(name), Written.fromJson(entry, `$.entries[${JSON.stringify(name)}]`))
+    return withParts<Part, Any>(empty, [...parts])
   },
 }
 

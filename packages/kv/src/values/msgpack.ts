@@ -9,7 +9,7 @@ export const invalidValue: InvalidData = (message) => new KvError('VALUE_INVALID
 /**
  * Encodes plain data as standard MessagePack. The only extension is the timestamp; whole numbers beyond 32 bits are 64-bit integers, since
  * other languages do not accept floats for them. Throws VALUE_INVALID, with the path, for what is not plain data: functions, symbols,
- * instances of classes, `undefined` outside of a property, lone surrogates, integers beyond 64 bits, nesting beyond 64.
+ * instances of classes, `undefined` outside of a property, integers beyond 64 bits, nesting beyond 64. Half a surrogate pair becomes U+FFFD.
  */
 export function encodeValue(value: PlainValue): Uint8Array {
   return encodeValueAt(value, '$')
@@ -42,6 +42,14 @@ function demandFinite(value: unknown, path: string): void {
   if (Array.isArray(value)) for (const [index, item] of value.entries()) demandFinite(item, `${path}[${index}]`)
   else if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array))
     for (const [name, item] of Object.entries(value)) demandFinite(item, `${path}.${name}`)
+}
+
+/** A decoded value with the properties of its objects in sorted order, so that equal values are encoded as equal bytes. */
+export function withSortedProperties(value: PlainValue): PlainValue {
+  if (typeof value !== 'object' || value === null || value instanceof Uint8Array || value instanceof Date) return value
+  if (Array.isArray(value)) return value.map(withSortedProperties)
+  const properties = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+  return Object.fromEntries(properties.map(([name, item]) => [name, withSortedProperties(item as PlainValue)]))
 }
 
 /** Freezes a value deeply, except for bytes, which cannot be frozen. */

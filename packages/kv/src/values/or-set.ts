@@ -1,3 +1,5 @@
+import { compareBytes } from '@hearsay/encoding'
+import { wellFormed } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
 import type { ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
@@ -10,6 +12,7 @@ import {
   expiryOf,
   inOrder,
   isTimestamp,
+  isWriter,
   jsonObject,
   lifetimeOf,
   malformedJson,
@@ -17,14 +20,38 @@ import {
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
-import { decodeValue, encodeJsonAt, encodeValue, freeze, type PlainValue, toJsonValue } from './msgpack.ts'
+import {
+  decodeValue,
+  encodeJsonAt,
+  encodeValue,
+  freeze,
+  type PlainValue,
+  toJsonValue,
+  withSortedProperties,
+} from './msgpack.ts'
 import { type Part, PartMap, partMapMethods, withParts } from './part-map.ts'
+import { editResult } from './unused-edits.ts'
+
+/**
+ * An encoding of an element other than the canonical one, typically with its properties in another order. Earlier releases identify an element
+ * by its bytes, so each addition, and its removal, is sent with the bytes that it was made with.
+ */
+interface Variant {
+  readonly bytes: Uint8Array
+  /** See {@link nameOfBytes}. */
+  readonly name: string
+}
+
+/** The key of a writer's addition in an element. */
+const keyOf = (writer: string, variant: Variant | undefined): string => (variant ? `${variant.name} ${writer}` : writer)
+
+const writerOf = (key: string, { variant }: Addition): string => (variant ? key.slice(variant.name.length + 1) : key)
 
 /**
  * The last addition of one writer to one element, in milliseconds. Its additions are numbered by its clock, and a removal says up to which of
  * them it had seen, so an addition that the remover did not know stays. Two of one writer are merged by taking the later of each pair.
  */
-interface Addition {
+interface AdditionTimes {
   /** Always later than the addition before. */
   readonly addedAtMs: number
   /** When that addition expires; 0: never. */
@@ -34,6 +61,13 @@ interface Addition {
   /** When it was removed, or expired; 0: it was not. */
   readonly buriedAtMs: number
 }
+
+interface Addition extends AdditionTimes {
+  readonly variant?: Variant
+}
+
+const withVariant = (times: AdditionTimes, variant: Variant | undefined): Addition =>
+  variant ? { ...times, variant } : times
 
 const noAddition: Addition = { addedAtMs: 0, expiresAtMs: 0, removedUpToMs: 0, buriedAtMs: 0 }
 
@@ -46,28 +80,53 @@ function expireAddition(addition: Addition, wallNow: UnixMs): Addition {
   return { ...addition, removedUpToMs: addedAtMs, buriedAtMs: expiresAtMs }
 }
 
+const lasts = ({ expiresAtMs }: Addition): number => (expiresAtMs === 0 ? Number.POSITIVE_INFINITY : expiresAtMs)
+
 /** Both together. The same object as `a` when there is nothing new in `b`. */
 function join(a: Addition, b: Addition): Addition {
-  const lasts = ({ expiresAtMs }: Addition) => (expiresAtMs === 0 ? Number.POSITIVE_INFINITY : expiresAtMs)
   const isAddedLater = b.addedAtMs > a.addedAtMs || (b.addedAtMs === a.addedAtMs && lasts(b) > lasts(a))
   const isRemovedLater =
     b.removedUpToMs > a.removedUpToMs || (b.removedUpToMs === a.removedUpToMs && b.buriedAtMs > a.buriedAtMs)
   if (!isAddedLater && !isRemovedLater) return a
   const { addedAtMs, expiresAtMs } = isAddedLater ? b : a
   const { removedUpToMs, buriedAtMs } = isRemovedLater ? b : a
-  return { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs }
+  return withVariant({ addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs }, a.variant)
 }
 
 /** An addition that the store has not stamped yet. */
 interface PendingAddition {
   readonly ttlMs: number | undefined
+  readonly variant: Variant | undefined
+}
+
+/** The additions of one encoding of an element, by writer. */
+interface Row {
+  readonly variant: Variant | undefined
+  readonly additions: ReadonlyMap<string, Addition>
+}
+
+function rowsOf(additions: ReadonlyMap<string, Addition>): readonly Row[] {
+  if (!hasVariant(additions)) return [{ variant: undefined, additions }]
+  const rows = new Map<string | undefined, Row & { readonly additions: Map<string, Addition> }>()
+  for (const [key, addition] of additions) {
+    const { variant } = addition
+    const row = rows.get(variant?.name) ?? { variant, additions: new Map<string, Addition>() }
+    row.additions.set(writerOf(key, addition), addition)
+    rows.set(variant?.name, row)
+  }
+  return [...rows.values()]
+}
+
+function hasVariant(additions: ReadonlyMap<string, Addition>): boolean {
+  for (const { variant } of additions.values()) if (variant) return true
+  return false
 }
 
 /** One element of a set, there or removed. */
 class Element implements Part<Element> {
-  /** The encoded value. */
+  /** The canonical encoding of the value. */
   readonly bytes: Uint8Array
-  /** By writer. */
+  /** By writer; see {@link keyOf}. */
   readonly additions: ReadonlyMap<string, Addition>
   readonly pending: PendingAddition | undefined
   readonly isVisible: boolean
@@ -85,7 +144,7 @@ class Element implements Part<Element> {
     this.additions = additions
     this.pending = pending
     let tombstoneCount = 0
-    let itemCount = 2
+    let itemCount = hasVariant(additions) ? 2 * rowsOf(additions).length : 2
     let oldest = Number.POSITIVE_INFINITY
     let expiry = Number.POSITIVE_INFINITY
     let earliest = Number.POSITIVE_INFINITY
@@ -105,9 +164,15 @@ class Element implements Part<Element> {
     this.itemCount = itemCount
   }
 
+  /** The encoding in which the element is in the set; `undefined`: the canonical one. */
+  get variant(): Variant | undefined {
+    for (const addition of this.additions.values()) if (isLive(addition)) return addition.variant
+    return this.pending?.variant
+  }
+
   /** The value, frozen. The same object each time. */
   get value(): PlainValue {
-    this.#value ??= { value: freeze(decodeValue(this.bytes)) }
+    this.#value ??= { value: freeze(decodeValue(this.variant?.bytes ?? this.bytes)) }
     return this.#value.value
   }
 
@@ -120,11 +185,18 @@ class Element implements Part<Element> {
       if (joined !== ours) news = (news ?? new Map<string, Addition>()).set(from, joined)
     }
     if (this.pending) {
-      const last = news?.get(writer) ?? current?.additions.get(writer) ?? noAddition
-      const { ttlMs } = this.pending
+      const { ttlMs, variant } = this.pending
+      const own = keyOf(writer, variant)
+      const last = news?.get(own) ?? current?.additions.get(own) ?? withVariant(noAddition, variant)
       const addedAtMs = timeAfter(Math.max(last.addedAtMs, last.removedUpToMs), wallNow)
-      const expiresAtMs = ttlMs === undefined ? 0 : expiryOf(ttlMs, wallNow)
-      news = (news ?? new Map<string, Addition>()).set(writer, { ...last, addedAtMs, expiresAtMs })
+      const added = { ...last, addedAtMs, expiresAtMs: ttlMs === undefined ? 0 : expiryOf(ttlMs, wallNow) }
+      news ??= new Map<string, Addition>()
+      // The new addition replaces those that it has seen and outlasts. Otherwise each process that ever added the element would stay in it.
+      for (const [key, ours] of current?.additions ?? []) {
+        const seen = news.get(key) ?? ours
+        if (isLive(seen) && lasts(seen) <= lasts(added)) news.set(key, remove(seen, wallNow))
+      }
+      news.set(own, added)
     }
     return news && new Element(this.bytes, news)
   }
@@ -185,11 +257,32 @@ const remove = (addition: Addition, wallNow: UnixMs): Addition => ({
   buriedAtMs: Math.floor(wallNow),
 })
 
-/** The name of an element: a string is its own name, other values go by their bytes. */
-const nameOf = (value: unknown, bytes?: Uint8Array): string =>
-  typeof value === 'string'
-    ? value
-    : `\u0000${Buffer.from(bytes ?? encodeValue(value as PlainValue)).toString('base64')}`
+const nameOfBytes = (bytes: Uint8Array): string => `\u0000${Buffer.from(bytes).toString('base64')}`
+
+/** What identifies an element. */
+interface Identity {
+  /** A string is its own name. Other values go by their canonical encoding. */
+  readonly name: string
+  /** The canonical encoding, in which properties are sorted. */
+  readonly bytes: Uint8Array
+  /** The encoding that was given, if it differs. */
+  readonly variant: Variant | undefined
+}
+
+/** The identity of an encoded value. Throws VALUE_INVALID for bytes that are none. */
+function identify(given: Uint8Array): Identity {
+  const value = decodeValue(given)
+  if (typeof value === 'string') return { name: value, bytes: given, variant: undefined }
+  const bytes = encodeValue(withSortedProperties(value))
+  const variant = compareBytes(bytes, given) === 0 ? undefined : { bytes: given, name: nameOfBytes(given) }
+  return { name: nameOfBytes(bytes), bytes, variant }
+}
+
+const nameOf = (value: unknown): string =>
+  typeof value === 'string' ? wellFormed(value) : identify(encodeValue(value as PlainValue)).name
+
+const withElement = <T>(set: OrSet<T>, name: string, element: Element | undefined): OrSet<T> =>
+  editResult(set, withParts<Element, OrSet<T>>(set, [[name, element]]), ['parts', 'size'])
 
 /**
  * A set in which an addition wins over a removal by a member that did not know of it: an observed-remove set (Shapiro and others, 2011).
@@ -205,7 +298,7 @@ export class OrSet<T> extends PartMap<Element> {
     return this.parts
   }
 
-  /** Whether a value is in the set. */
+  /** Whether a value is in the set. The order of properties does not matter. */
   has(value: T): boolean {
     return this.parts.get(nameOf(value))?.isVisible ?? false
   }
@@ -225,17 +318,18 @@ export class OrSet<T> extends PartMap<Element> {
    * not know of the second addition. Use {@link has} to avoid that. Throws VALUE_INVALID.
    */
   add(value: T, options: WriteOptions = {}): OrSet<T> {
-    const pending = { ttlMs: lifetimeOf(options) }
-    const bytes = encodeValue(value as PlainValue)
-    const name = nameOf(value, bytes)
+    const ttlMs = lifetimeOf(options)
+    const { name, bytes, variant } = identify(encodeValue(value as PlainValue))
     const before = this.parts.get(name)
-    const next = new Element(before?.bytes ?? bytes, before?.additions, pending)
-    return withParts<Element, OrSet<T>>(this, [[name, next]])
+    // An element keeps its encoding, or earlier releases would see a second one.
+    const pending = { ttlMs, variant: before?.isVisible ? before.variant : variant }
+    return withElement(this, name, new Element(before?.bytes ?? bytes, before?.additions, pending))
   }
 
   /** This set without a value. */
   delete(value: T): OrSet<T> {
-    return this.has(value) ? withParts<Element, OrSet<T>>(this, [[nameOf(value), undefined]]) : this
+    const name = nameOf(value)
+    return this.parts.get(name)?.isVisible ? withElement(this, name, undefined) : this
   }
 }
 
@@ -244,7 +338,7 @@ export interface OrSetJson {
   readonly elements: {
     readonly [name: string]: {
       readonly value?: unknown
-      readonly additions?: { readonly [writer: string]: Partial<Addition> }
+      readonly additions?: { readonly [writer: string]: Partial<AdditionTimes> }
       /** Of an edit: how long the element lives. */
       readonly ttlMs?: number
     }
@@ -258,12 +352,41 @@ type Any = OrSet<PlainValue>
 
 const empty: Any = new OrSet()
 
-function itemOf(_name: string, { bytes, additions, pending }: Element): PlainValue {
+function itemsOf(_name: string, { bytes, additions, pending }: Element): readonly PlainValue[] {
   if (pending) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
-  const rows = inOrder(additions).map(([writer, { addedAtMs, removedUpToMs, buriedAtMs, expiresAtMs }]) =>
-    encodeNumbers(writer, [addedAtMs, removedUpToMs, buriedAtMs, expiresAtMs]),
-  )
-  return [bytes, ...rows]
+  return rowsOf(additions).map((row) => [
+    row.variant?.bytes ?? bytes,
+    ...inOrder(row.additions).map(([writer, { addedAtMs, removedUpToMs, buriedAtMs, expiresAtMs }]) =>
+      encodeNumbers(writer, [addedAtMs, removedUpToMs, buriedAtMs, expiresAtMs]),
+    ),
+  ])
+}
+
+/** Builds a set from rows, of which several may be encodings of one element. */
+class SetBuilder {
+  readonly #elements = new Map<
+    string,
+    { readonly bytes: Uint8Array; readonly additions: Map<string, Addition>; pending: PendingAddition | undefined }
+  >()
+
+  add(
+    { name, bytes, variant }: Identity,
+    byWriter: Iterable<readonly [string, Addition]>,
+    pending?: PendingAddition,
+  ): void {
+    const element = this.#elements.get(name) ?? { bytes, additions: new Map<string, Addition>(), pending }
+    for (const [writer, times] of byWriter) element.additions.set(keyOf(writer, variant), withVariant(times, variant))
+    element.pending ??= pending
+    this.#elements.set(name, element)
+  }
+
+  build(): Any {
+    const parts = Array.from(
+      this.#elements,
+      ([name, { bytes, additions, pending }]) => [name, new Element(bytes, additions, pending)] as const,
+    )
+    return withParts<Element, Any>(empty, parts)
+  }
 }
 
 function decodeAddition(row: PlainValue | undefined): [writer: string, Addition] {
@@ -277,26 +400,32 @@ function decodeAddition(row: PlainValue | undefined): [writer: string, Addition]
 function decode(bytes: Uint8Array): Any {
   const rows = decodeValue(bytes)
   if (!Array.isArray(rows)) throw new KvError('VALUE_INVALID', 'not a set')
-  const elements = new Map<string, Element>()
+  const set = new SetBuilder()
+  const encodings = new Set<string>()
   for (const row of rows as readonly PlainValue[]) {
     const [value, ...fields] = Array.isArray(row) ? (row as readonly PlainValue[]) : []
     if (!(value instanceof Uint8Array)) throw new KvError('VALUE_INVALID', 'an element of a set without a value')
     const additions = new Map(fields.map(decodeAddition))
     if (fields.length === 0 || additions.size < fields.length)
       throw new KvError('VALUE_INVALID', 'an element of a set without a writer, or with one twice')
-    const element = new Element(value, additions)
-    const name = nameOf(element.value, value)
-    if (elements.has(name)) throw new KvError('VALUE_INVALID', 'a set with an element twice')
-    elements.set(name, element)
+    const identity = identify(value)
+    const encoding = identity.variant?.name ?? identity.name
+    if (encodings.has(encoding)) throw new KvError('VALUE_INVALID', 'a set with an element twice')
+    encodings.add(encoding)
+    set.add(identity, additions)
   }
-  return withParts<Element, Any>(empty, [...elements])
+  return set.build()
 }
 
 function toJson({ parts }: Any): OrSetJson {
-  const elements = Array.from(parts.entries(), ([name, { value, additions }]) => {
-    const byWriter = Array.from(additions, ([writer, addition]) => [writer, withoutZeros(addition)])
-    return [name, { ...(value === name ? {} : { value: toJsonValue(value) }), additions: Object.fromEntries(byWriter) }]
-  })
+  const elements = [...parts.entries()].flatMap(([name, element]) =>
+    rowsOf(element.additions).map(({ variant, additions }) => {
+      const value = decodeValue(variant?.bytes ?? element.bytes)
+      const byWriter = Array.from(additions, ([writer, { variant: _, ...times }]) => [writer, withoutZeros(times)])
+      const json = { ...(value === name ? {} : { value: toJsonValue(value) }), additions: Object.fromEntries(byWriter) }
+      return [variant?.name ?? name, json]
+    }),
+  )
   return { elements: Object.fromEntries(elements) }
 }
 
@@ -310,31 +439,32 @@ function additionFromJson(json: unknown, path: string): Addition {
   return addition
 }
 
-function elementFromJson(name: string, json: unknown): [string, Element] {
+function addFromJson(set: SetBuilder, name: string, json: unknown): void {
   const path = `$.elements[${JSON.stringify(name)}]`
   const { value = name, additions, ttlMs } = jsonObject(json, path)
-  const bytes = encodeJsonAt(value, `${path}.value`)
+  const identity = identify(encodeJsonAt(value, `${path}.value`))
   if (additions === undefined) {
     if (ttlMs !== undefined && !isTimestamp(ttlMs)) throw malformedJson(`${path}.ttlMs`, 'not a number of milliseconds')
-    return [nameOf(value, bytes), new Element(bytes, new Map(), { ttlMs })]
+    return set.add(identity, [], { ttlMs, variant: identity.variant })
   }
   const byWriter = Object.entries(jsonObject(additions, `${path}.additions`)).map(
     ([writer, each]) => [writer, additionFromJson(each, `${path}.additions[${JSON.stringify(writer)}]`)] as const,
   )
   if (byWriter.length === 0) throw malformedJson(`${path}.additions`, 'empty')
-  return [nameOf(value, bytes), new Element(bytes, new Map(byWriter))]
+  if (!byWriter.every(([writer]) => isWriter(writer)))
+    throw malformedJson(`${path}.additions`, 'not the name of a writer')
+  set.add(identity, byWriter)
 }
 
 const type: OrSetType<PlainValue> = {
-  ...partMapMethods<Element, Any>(empty, itemOf, decode),
+  ...partMapMethods<Element, Any>(empty, itemsOf, decode),
   codecId: 'hearsay.orSet',
   toJson,
   fromJson: (json) => {
     const elements = Object.entries(jsonObject(Object(json).elements, '$.elements'))
-    return withParts<Element, Any>(
-      empty,
-      elements.map(([name, element]) => elementFromJson(name, element)),
-    )
+    const set = new SetBuilder()
+    for (const [name, element] of elements) addFromJson(set, name, element)
+    return set.build()
   },
 }
 

@@ -174,10 +174,10 @@ function withoutTombstones<P extends Part<P>>({ tombstones }: PartMap<P>, olderT
 /** Entries that are decoded at a time, which takes about a millisecond. */
 const ENTRIES_PER_STEP = 512
 
-/** The methods of a value type whose states are maps of parts, encoded as a list with one item for each. */
+/** The methods of a value type whose states are maps of parts, encoded as one list of the items of all parts. */
 export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
   empty: State,
-  itemOf: (name: string, part: P) => PlainValue,
+  itemsOf: (name: string, part: P) => readonly PlainValue[],
   decode: (bytes: Uint8Array) => State,
 ) {
   /** The state with some news in it, and the news as a state. */
@@ -235,8 +235,13 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     return withParts(state, changes)
   }
 
-  const encodeParts = (entries: readonly (readonly [string, P])[]): Uint8Array =>
-    encodeValue(entries.map(([name, part]) => itemOf(name, part)))
+  const allItems = (entries: readonly (readonly [string, P])[]): PlainValue[] => {
+    const items: PlainValue[] = []
+    for (const [name, part] of entries) for (const item of itemsOf(name, part)) items.push(item)
+    return items
+  }
+
+  const encodeParts = (entries: readonly (readonly [string, P])[]): Uint8Array => encodeValue(allItems(entries))
 
   return {
     empty: () => empty,
@@ -257,7 +262,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     *digestInSteps({ parts }: State, hash: (bytes: Uint8Array) => number): Generator<unknown, number> {
       let digest = 0
       const digestParts = (entries: readonly (readonly [string, P])[]): number =>
-        entries.reduce((sum, [name, part]) => addDigests(sum, hash(encodeValue(itemOf(name, part)))), 0)
+        allItems(entries).reduce<number>((sum, item) => addDigests(sum, hash(encodeValue(item))), 0)
       for (const each of parts.ofChunks(chunkDigests, digestParts)) {
         digest = addDigests(digest, each)
         yield

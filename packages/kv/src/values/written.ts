@@ -8,6 +8,7 @@ import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import {
   expiryOf,
   isTimestamp,
+  isWriter,
   jsonObject,
   lifetimeOf,
   MAX_WRITER_LENGTH,
@@ -191,7 +192,7 @@ export class Written<T> implements Part<Written<T>> {
     demand(deleted === undefined || deleted === true, '.deleted', 'not true')
     demand(!deleted || value === undefined, '', 'both deleted and a value')
     demand(deleted === true || value !== undefined, '.value', 'missing')
-    demand(typeof writer === 'string' && writer.length <= MAX_WRITER_LENGTH, '.writer', 'not a name')
+    demand(isWriter(writer), '.writer', 'not a name')
     demand(isEdit || isTimestamp(timestampMs), '.timestampMs', 'not a time')
     demand(
       expiresAtMs === undefined || (!isEdit && isTimestamp(expiresAtMs)),

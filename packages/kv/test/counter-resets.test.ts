@@ -1,0 +1,150 @@
+// How counts end: by clear(), by the deletion of the key, and with a fixed window.
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { runs } from '../../../vitest.runs.ts'
+import type { KvStore } from '../src/kv-store.ts'
+import { asUnixMs } from '../src/system.ts'
+import { type Counter, type CounterAddOptions, counter } from '../src/values/counter.ts'
+import { Stores } from './stores.ts'
+
+const add = (store: KvStore, amount: number, options?: CounterAddOptions) =>
+  store.update('k', counter, (c) => c.add(amount, options))
+const clear = (store: KvStore) => store.update('k', counter, (c) => c.clear())
+const values = (...stores: KvStore[]): number[] => stores.map((store) => store.get('k', counter)?.value ?? 0)
+
+describe('clear() concurrent with add(100)', () => {
+  it.each(['a', 'b', 'ab'])('gives 100 when %s counted before', async (counted) => {
+    const stores = new Stores()
+    const [a, b] = [stores.start('a'), stores.start('b')]
+    if (counted.includes('a')) await add(a, 5)
+    if (counted.includes('b')) await add(b, 7)
+    await stores.exchange(a, b)
+    await clear(a)
+    await add(b, 100)
+    await stores.exchange(a, b)
+    expect(values(a, b, stores.restart(a, 'c'))).toEqual([100, 100, 100])
+    // The result outlasts the tombstones.
+    await stores.system.advance(3_600_000)
+    await add(b, 1)
+    await stores.exchange(a, b)
+    expect(values(a, b)).toEqual([101, 101])
+    await clear(a)
+    await stores.exchange(a, b)
+    expect(values(a, b)).toEqual([0, 0])
+  })
+
+  it('leaves exactly the adds that no clear has seen, in any order of edits and exchanges', () => {
+    const step = fc.record({
+      does: fc.constantFrom('add', 'add', 'clear', 'hear', 'hear', 'hear'),
+      who: fc.nat(2),
+      from: fc.nat(2),
+      amount: fc.integer({ min: -99, max: 99 }),
+      skewMs: fc.nat(30),
+    })
+    const property = fc.property(fc.array(step, { maxLength: 50, size: 'max' }), (steps) => {
+      const replicas = [0, 1, 2].map(() => ({ state: counter.empty(), seen: new Set<number>() }))
+      const cleared = new Set<number>()
+      const hear = (who: number, from: number): void => {
+        const [to, sender] = [replicas[who]!, replicas[from]!]
+        to.state = counter.merge(to.state, counter.decode(counter.encode(sender.state)), asUnixMs(1e12)).state
+        for (const index of sender.seen) to.seen.add(index)
+      }
+      for (const [index, { does, who, from, amount, skewMs }] of steps.entries()) {
+        const replica = replicas[who]!
+        const edit = (change: (visible: Counter) => Counter): void => {
+          const next = change(counter.dropTombstones(replica.state, undefined).state)
+          replica.state = counter.replace(replica.state, next, asUnixMs(1e12 + index + skewMs), `w${who}`).state
+        }
+        if (does === 'hear') hear(who, from)
+        else if (does === 'add') {
+          edit((c) => c.add(amount))
+          replica.seen.add(index)
+        } else {
+          edit((c) => c.clear())
+          for (const seen of replica.seen) cleared.add(seen)
+        }
+      }
+      for (const from of [0, 1, 2, 0]) for (const who of [0, 1, 2]) hear(who, from)
+      const left = steps.filter(({ does }, index) => does === 'add' && !cleared.has(index))
+      const sum = left.reduce((total, { amount }) => total + amount, 0)
+      expect(replicas.map(({ state }) => state.value)).toEqual([sum, sum, sum])
+      expect(new Set(replicas.map(({ state }) => counter.encode(state).join())).size).toBe(1)
+    })
+    fc.assert(property, { numRuns: runs(1000) })
+  })
+})
+
+it('kv.delete removes the concurrent add of a member that had counted before, and of no other', async () => {
+  const stores = new Stores()
+  const [a, b, c] = [stores.start('a'), stores.start('b'), stores.start('c')]
+  await add(b, 5)
+  await stores.exchange(a, b, c)
+  await a.delete('k')
+  await stores.system.advance(10)
+  await add(b, 100)
+  await add(c, 1)
+  await stores.exchange(a, b, c)
+  expect(values(a, b, c)).toEqual([1, 1, 1])
+})
+
+describe('a fixed window', () => {
+  const windowMs = 60_000
+
+  it('ends on all members together, however late each one counted', async () => {
+    const stores = new Stores()
+    const { system } = stores
+    const [a, b] = [stores.start('a'), stores.start('b')]
+    await system.advance(windowMs - (system.wallNow() % windowMs))
+    await add(a, 1, { windowMs })
+    await system.advance(windowMs - 10)
+    await add(a, 2, { windowMs })
+    await b.mergeIn('k', counter, counter.fromJson({ add: 4, windowMs }))
+    await stores.exchange(a, b)
+    await system.advance(9)
+    expect(values(a, b)).toEqual([7, 7])
+    await system.advance(1)
+    expect(values(a, b)).toEqual([0, 0])
+    await add(a, 8, { windowMs })
+    await stores.exchange(a, b)
+    expect(values(a, b)).toEqual([8, 8])
+  })
+
+  it('also ends what was added concurrently with a clear', async () => {
+    const stores = new Stores()
+    const [a, b] = [stores.start('a'), stores.start('b')]
+    await add(b, 5, { windowMs })
+    await stores.exchange(a, b)
+    await clear(a)
+    await add(b, 100, { windowMs })
+    await stores.exchange(a, b)
+    expect(values(a, b)).toEqual([100, 100])
+    await stores.system.advance(windowMs)
+    expect(values(a, b)).toEqual([0, 0])
+  })
+
+  it('is refused together with ttlMs, and without a length', () => {
+    expect(() => counter.empty().add(1, { windowMs, ttlMs: 5 })).toThrow('exclude each other')
+    expect(() => counter.empty().add(1, { windowMs: 0 })).toThrow('windowMs: must be at least 1 millisecond')
+    expect(() => counter.fromJson({ add: 1, windowMs, ttlMs: 5 })).toThrow('$.windowMs')
+  })
+})
+
+it('a counter grows with each process, and shrinks when one member clears it and adds its value', async () => {
+  const stores = new Stores()
+  let store = stores.start('first')
+  for (let start = 0; start < 100; start++) {
+    store = stores.restart(store, `api-0/${String(start).padStart(36, '0')}`)
+    await add(store, 1)
+  }
+  expect(store.entry('k')!.sizeBytes / 100).toBeCloseTo(60, -1)
+  const other = stores.restart(store, 'other')
+  await add(other, 1)
+  await stores.exchange(store, other)
+  await store.update('k', counter, (c) => c.clear().add(c.value))
+  await add(other, 1000)
+  await stores.exchange(store, other)
+  await stores.system.advance(3_600_000)
+  await add(store, 1)
+  expect(values(store)).toEqual([1102])
+  expect(store.entry('k')!.sizeBytes).toBeLessThan(200)
+})

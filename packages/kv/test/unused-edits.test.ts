@@ -1,0 +1,107 @@
+// An update that discards the result of an edit is reported, and one that decides to change nothing is not.
+import { describe, expect, it } from 'vitest'
+import type { AnyValueType } from '../src/contract.ts'
+import type { KvStore } from '../src/kv-store.ts'
+import { type Counter, counter } from '../src/values/counter.ts'
+import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'
+import { type OrSet, orSet } from '../src/values/or-set.ts'
+import { type Register, register } from '../src/values/register.ts'
+import { Stores } from './stores.ts'
+
+type AnyMap = LastWriterMap<unknown>
+const map: AnyValueType = lastWriterMap
+const warning = [{ key: 'k', code: 'HEARSAY_EDIT_DISCARDED' }]
+
+const contents = new Map<AnyValueType, unknown>([
+  [register, register.empty().set(1)],
+  [lastWriterMap, lastWriterMap.empty().set('old', 1)],
+  [orSet, orSet.empty().add('old')],
+  [counter, counter.empty().add(1)],
+])
+
+/** The warnings of what `act` does to a store in which 'k' has something of the type. */
+async function warningsOf(type: AnyValueType, act: (store: KvStore) => Promise<unknown>): Promise<unknown[]> {
+  const warnings: unknown[] = []
+  const store = new Stores().start('a', { logger: { warn: (_message, fields) => void warnings.push(fields) } })
+  await store.mergeIn('k', type, contents.get(type))
+  await act(store)
+  return warnings
+}
+
+describe.each<[string, AnyValueType, (state: never) => unknown]>([
+  ['register.set', register, (r: Register<number>) => r.set(2)],
+  ['register.clear', register, (r: Register<number>) => r.clear()],
+  ['map.set', lastWriterMap, (m: AnyMap) => m.set('a', 1).set('b', 2)],
+  ['map.delete', lastWriterMap, (m: AnyMap) => m.delete('old')],
+  ['set.add', orSet, (s: OrSet<string>) => s.add('a').add('b')],
+  ['set.delete', orSet, (s: OrSet<string>) => s.delete('old')],
+  ['counter.add', counter, (c: Counter) => c.add(1).add(2)],
+  ['counter.clear', counter, (c: Counter) => c.clear()],
+])('the result of %s', (_, type, edit) => {
+  const discard = (state: unknown): unknown => {
+    edit(state as never)
+    return state
+  }
+  const later = (fn: (state: never) => unknown) => (state: unknown) => Promise.resolve(state as never).then(fn)
+
+  it('is reported when the function returns its input instead, at once or later', async () => {
+    for (const fn of [discard, later(discard)])
+      expect(await warningsOf(type, (store) => store.update('k', type, fn))).toMatchObject(warning)
+  })
+
+  it('is reported when the function returns nothing', async () => {
+    const fn = (state: unknown): undefined => void edit(state as never)
+    const refused = (store: KvStore) => expect(store.update('k', type, fn)).rejects.toThrow('returned nothing')
+    expect(await warningsOf(type, refused)).toMatchObject(warning)
+    expect(await warningsOf(type, (store) => store.cas('k', type, fn))).toMatchObject(warning)
+  })
+
+  it('is not reported when it is returned', async () => {
+    for (const fn of [(state: unknown) => edit(state as never), later(edit)])
+      expect(await warningsOf(type, (store) => store.update('k', type, fn))).toEqual([])
+  })
+})
+
+it('a discarded edit is reported when another one is returned', async () => {
+  const fn = (m: AnyMap): AnyMap => {
+    m.set('a', 1)
+    return m.set('b', 2)
+  }
+  expect(await warningsOf(map, (store) => store.update('k', map, fn))).toMatchObject(warning)
+})
+
+describe('no warning is logged', () => {
+  const unlessTooMany = (c: Counter): Counter => {
+    const next = c.add(1)
+    return next.value > 1 ? c : next
+  }
+  const unlessTooLarge = (m: AnyMap): AnyMap => {
+    const next = m.set('a', 1)
+    return next.size > 1 ? m : next
+  }
+
+  it.each<[string, AnyValueType, (state: never) => unknown]>([
+    ['returning the input', map, (m: AnyMap) => m],
+    ['setting the same value', map, (m: AnyMap) => m.set('old', 1)],
+    ['deleting what is not there', orSet, (s: OrSet<string>) => s.delete('none')],
+    ['adding 0', counter, (c: Counter) => c.add(0)],
+    ['deciding against a count', counter, unlessTooMany],
+    ['deciding against an entry', map, unlessTooLarge],
+  ])('for %s', async (_, type, fn) => {
+    const unchanged = (store: KvStore) =>
+      expect(store.update('k', type, (state) => fn(state as never))).resolves.toMatchObject({ changed: false })
+    expect(await warningsOf(type, unchanged)).toEqual([])
+  })
+
+  it('for the edit of another update of the same value', async () => {
+    const slowly = async (m: AnyMap): Promise<AnyMap> => {
+      await null
+      const next = m.set('a', 1)
+      for (let turn = 0; turn < 10; turn++) await null
+      return next
+    }
+    const both = (store: KvStore) =>
+      Promise.all([store.update('k', map, async (m) => m), store.update('k', map, slowly)])
+    expect(await warningsOf(map, both)).toEqual([])
+  })
+})

@@ -1,0 +1,127 @@
+// Goal: stores of the released commits and of today agree on counters, sets and maps. Method: each release's own store, built from git history.
+import { existsSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { buildSync } from 'esbuild'
+import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import * as today from '../../packages/kv/src/index.ts'
+import { checkoutRoot, intoPlace, packagesAt, RELEASED_COMMITS } from './sources.ts'
+
+type Kv = typeof today
+
+function kvAt(commit: string): Promise<Kv> {
+  const folder = packagesAt(commit)
+  const file = join(folder, 'kv.mjs')
+  if (!existsSync(file)) {
+    const { outputFiles } = buildSync({
+      stdin: { contents: "export * from '@hearsay/kv'", resolveDir: folder },
+      nodePaths: [join(checkoutRoot(), 'packages', 'kv', 'node_modules')],
+      bundle: true,
+      platform: 'node',
+      format: 'esm',
+      conditions: ['@hearsay/source'],
+      write: false,
+    })
+    intoPlace(file, (fresh) => writeFileSync(fresh, outputFiles[0]!.contents))
+  }
+  return import(pathToFileURL(file).href)
+}
+
+/** A store with the value types of its own version. */
+class Member {
+  readonly kv: Kv
+  readonly store: today.KvStore
+
+  constructor(kv: Kv) {
+    this.kv = kv
+    this.store = new kv.KvStore()
+    onTestFinished(() => this.store.close())
+  }
+
+  count(edit: (count: today.Counter) => today.Counter): Promise<unknown> {
+    return this.store.update('count', this.kv.counter, edit)
+  }
+
+  editSet(edit: (set: today.OrSet<unknown>) => today.OrSet<unknown>): Promise<unknown> {
+    return this.store.update('set', this.kv.orSet<unknown>(), edit)
+  }
+
+  get value(): number | undefined {
+    return this.store.get('count', this.kv.counter)?.value
+  }
+
+  get set(): today.OrSet<today.PlainValue> {
+    return this.store.get('set', this.kv.orSet)!
+  }
+}
+
+async function exchange(...members: readonly Member[]): Promise<void> {
+  for (const { store: from } of [...members, ...members])
+    for (const { store: to } of members) {
+      to.delegate().mergeRemoteState(from.delegate().localState(false), false, { from: 'peer', channel: 'stream' })
+      await to.idle()
+    }
+}
+
+describe.each(Object.entries(RELEASED_COMMITS))('with a store of %s', (_, commit) => {
+  let released: Kv
+  beforeAll(async () => {
+    released = await kvAt(commit)
+  })
+
+  it.each(['today', 'released'])('an add on a member of %s survives a concurrent clear everywhere', async (version) => {
+    const [old, clearer] = [new Member(released), new Member(today)]
+    const adder = new Member(version === 'today' ? today : released)
+    const all = [old, adder, clearer]
+    await adder.count((c) => c.add(5))
+    await exchange(...all)
+    await clearer.count((c) => c.clear())
+    await adder.count((c) => c.add(100))
+    // The two changes meet on the old member first.
+    await exchange(old, clearer)
+    await exchange(...all)
+    expect(all.map(({ value }) => value)).toEqual([100, 100, 100])
+    await adder.count((c) => c.add(1))
+    await exchange(...all)
+    expect(all.map(({ value }) => value)).toEqual([101, 101, 101])
+    await old.count((c) => c.clear())
+    await exchange(...all)
+    expect(all.map(({ value }) => value)).toEqual([0, 0, 0])
+  })
+
+  it('its clear removes a concurrent add everywhere', async () => {
+    const [old, adder] = [new Member(released), new Member(today)]
+    await adder.count((c) => c.add(5))
+    await exchange(old, adder)
+    await old.count((c) => c.clear())
+    await adder.count((c) => c.add(100))
+    await exchange(old, adder)
+    expect([old.value, adder.value]).toEqual([0, 0])
+  })
+
+  it('an element that it holds in two orders is one here, and deleting it removes both there', async () => {
+    const [old, member] = [new Member(released), new Member(today)]
+    await old.editSet((set) => set.add({ c: 3, b: 2, a: 1 }).add({ b: 2, a: 1, c: 3 }))
+    await exchange(old, member)
+    expect([old.set.size, member.set.size, member.set.has({ a: 1, b: 2, c: 3 })]).toEqual([2, 1, true])
+    await member.editSet((set) => set.delete({ a: 1, c: 3, b: 2 }))
+    await exchange(old, member)
+    expect([old.set.size, member.set.size]).toEqual([0, 0])
+  })
+
+  it('it finds and deletes an element in the order in which it was added here', async () => {
+    const [old, member] = [new Member(released), new Member(today)]
+    await member.editSet((set) => set.add({ port: 1, host: 'h' }))
+    await exchange(old, member)
+    await old.editSet((set) => set.delete({ port: 1, host: 'h' }))
+    await exchange(old, member)
+    expect([old.set.size, member.set.size]).toEqual([0, 0])
+  })
+
+  it('its snapshot of a map with a number as a name opens whole', async () => {
+    const [old, member] = [new Member(released), new Member(today)]
+    await old.store.update('map', released.lastWriterMap, (map) => map.set('a', 1).set(42 as never, 2))
+    member.store.restore(old.store.snapshot())
+    expect(Object.fromEntries(member.store.get('map', today.lastWriterMap) ?? [])).toEqual({ a: 1, 42: 2 })
+  })
+})
