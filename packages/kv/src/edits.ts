@@ -11,6 +11,7 @@ import { type KvSystem, sleep } from './system.ts'
 import { Counter, counter } from './values/counter.ts'
 import { LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
 import { OrSet, orSet } from './values/or-set.ts'
+import { Register, register } from './values/register.ts'
 import { checkingEdits } from './values/unused-edits.ts'
 
 /** Attempts of `cas`, as in dskit. */
@@ -83,7 +84,7 @@ export class Edits {
       throw new KvError('VALUE_INVALID', `${quote(key)}: the function returned nothing; ${rule}`)
     }
     const decide: Decide<State> = (current) => {
-      const next = checkingEdits(fn, current ?? type.empty(), () => this.#store.onUnusedEdit(key))
+      const next = this.#call(key, type, fn, current ?? type.empty())
       return next instanceof Promise ? next.then(demand) : demand(next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
@@ -96,7 +97,7 @@ export class Edits {
     }
     const decide: Decide<State> = (current) => {
       try {
-        const next = checkingEdits(fn, current, () => this.#store.onUnusedEdit(key))
+        const next = this.#call(key, type, fn, current)
         return next instanceof Promise ? next.catch(fail) : next
       } catch (cause) {
         return fail(cause)
@@ -119,6 +120,16 @@ export class Edits {
     handle({ kind: 'use-hints', key })
     const settled = this.#settle({ kind: 'delete', key })
     return resultOf(settled, machine.entry(key)?.type.codecId ?? '', 1)
+  }
+
+  /** Calls the function of an edit. A type of the application may hold results of edits unread inside its state, so it gets no warning. */
+  #call<Input, Output>(
+    key: string,
+    type: AnyValueType,
+    fn: (input: Input) => Output | Promise<Output>,
+    input: Input,
+  ): Output | Promise<Output> {
+    return checkingEdits(fn, input, stateClasses.has(type.empty) ? () => this.#store.onUnusedEdit(key) : undefined)
   }
 
   async #compareAndSet<State>(
@@ -234,11 +245,12 @@ export function demandType(key: string, entry: Entry | undefined, type: AnyValue
   demandCompatibleType(entry.type, type)
 }
 
-/** The classes of built-in states, by the `empty` method of their type. A register checks its states itself. */
+/** The classes of built-in states, by the `empty` method of their type. */
 const stateClasses = new Map<unknown, abstract new () => object>([
   [counter.empty, Counter],
   [lastWriterMap.empty, LastWriterMap],
   [orSet.empty, OrSet],
+  [register.empty, Register],
 ])
 
 /** Throws VALUE_INVALID for a state of another class, which a merge could take for an empty one and so remove what is stored. */

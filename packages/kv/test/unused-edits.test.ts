@@ -93,6 +93,20 @@ describe('no warning is logged', () => {
     expect(await warningsOf(type, unchanged)).toEqual([])
   })
 
+  it('for a type of the application that holds a counter in its state', async () => {
+    const boxed: AnyValueType = {
+      ...counter,
+      codecId: 'boxed',
+      empty: () => counter.empty(),
+      merge: (state, incoming, wallNow, writer) => counter.merge(state, incoming.box, wallNow, writer),
+    }
+    const act = (store: KvStore) => {
+      store.declare(boxed)
+      return store.update('other', boxed, (c: Counter) => ({ box: c.add(1) }))
+    }
+    expect(await warningsOf(counter, act)).toEqual([])
+  })
+
   it('for the edit of another update of the same value', async () => {
     const slowly = async (m: AnyMap): Promise<AnyMap> => {
       await null

@@ -164,17 +164,14 @@ export class Counter {
       ttlMs: longer(pending?.ttlMs, ttlMs),
       windowMs: longer(pending?.windowMs, windowMs),
     })
-    return editResult(this, next, READ_FIELDS)
+    return editResult(this, next)
   }
 
   /** This counter at 0. It removes the counts that this store knows: what others add concurrently stays. */
   clear(): Counter {
-    return this.counts.size === 0 && !this.pending ? this : editResult(this, new Counter(), READ_FIELDS)
+    return this.counts.size === 0 && !this.pending ? this : editResult(this, new Counter())
   }
 }
-
-/** Every use of a counter reads one of these fields. */
-const READ_FIELDS = ['counts', 'value'] as const
 
 type CountJson = Partial<Omit<Count, 'isExpired'>>
 

@@ -15,7 +15,7 @@ import { Written, type WrittenJson } from './written.ts'
 const storedName = (name: string): string => (typeof name === 'string' ? wellFormed(name) : name)
 
 const withEntry = <T>(map: LastWriterMap<T>, name: string, written: Written<T> | undefined): LastWriterMap<T> =>
-  editResult(map, withParts<Written<T>, LastWriterMap<T>>(map, [[storedName(name), written]]), ['parts', 'size'])
+  editResult(map, withParts<Written<T>, LastWriterMap<T>>(map, [[storedName(name), written]]))
 
 /** Named values; of each the last writer wins. Immutable: `set` and `delete` return another map, which shares the rest. */
 export class LastWriterMap<T> extends PartMap<Written<T>> {

@@ -282,7 +282,7 @@ const nameOf = (value: unknown): string =>
   typeof value === 'string' ? wellFormed(value) : identify(encodeValue(value as PlainValue)).name
 
 const withElement = <T>(set: OrSet<T>, name: string, element: Element | undefined): OrSet<T> =>
-  editResult(set, withParts<Element, OrSet<T>>(set, [[name, element]]), ['parts', 'size'])
+  editResult(set, withParts<Element, OrSet<T>>(set, [[name, element]]))
 
 /**
  * A set in which an addition wins over a removal by a member that did not know of it: an observed-remove set (Shapiro and others, 2011).
@@ -362,31 +362,18 @@ function itemsOf(_name: string, { bytes, additions, pending }: Element): readonl
   ])
 }
 
-/** Builds a set from rows, of which several may be encodings of one element. */
-class SetBuilder {
-  readonly #elements = new Map<
-    string,
-    { readonly bytes: Uint8Array; readonly additions: Map<string, Addition>; pending: PendingAddition | undefined }
-  >()
-
-  add(
-    { name, bytes, variant }: Identity,
-    byWriter: Iterable<readonly [string, Addition]>,
-    pending?: PendingAddition,
-  ): void {
-    const element = this.#elements.get(name) ?? { bytes, additions: new Map<string, Addition>(), pending }
-    for (const [writer, times] of byWriter) element.additions.set(keyOf(writer, variant), withVariant(times, variant))
-    element.pending ??= pending
-    this.#elements.set(name, element)
-  }
-
-  build(): Any {
-    const parts = Array.from(
-      this.#elements,
-      ([name, { bytes, additions, pending }]) => [name, new Element(bytes, additions, pending)] as const,
-    )
-    return withParts<Element, Any>(empty, parts)
-  }
+/** Adds a row to the elements of a set that is being read. Several rows may be encodings of one element. */
+function addRow(
+  elements: Map<string, Element>,
+  { name, bytes, variant }: Identity,
+  byWriter: ReadonlyMap<string, Addition>,
+  pending?: PendingAddition,
+): void {
+  const before = elements.get(name)
+  if (!before && !variant) return void elements.set(name, new Element(bytes, byWriter, pending))
+  const additions = new Map(before?.additions)
+  for (const [writer, times] of byWriter) additions.set(keyOf(writer, variant), withVariant(times, variant))
+  elements.set(name, new Element(bytes, additions, pending ?? before?.pending))
 }
 
 function decodeAddition(row: PlainValue | undefined): [writer: string, Addition] {
@@ -400,8 +387,7 @@ function decodeAddition(row: PlainValue | undefined): [writer: string, Addition]
 function decode(bytes: Uint8Array): Any {
   const rows = decodeValue(bytes)
   if (!Array.isArray(rows)) throw new KvError('VALUE_INVALID', 'not a set')
-  const set = new SetBuilder()
-  const encodings = new Set<string>()
+  const elements = new Map<string, Element>()
   for (const row of rows as readonly PlainValue[]) {
     const [value, ...fields] = Array.isArray(row) ? (row as readonly PlainValue[]) : []
     if (!(value instanceof Uint8Array)) throw new KvError('VALUE_INVALID', 'an element of a set without a value')
@@ -409,12 +395,11 @@ function decode(bytes: Uint8Array): Any {
     if (fields.length === 0 || additions.size < fields.length)
       throw new KvError('VALUE_INVALID', 'an element of a set without a writer, or with one twice')
     const identity = identify(value)
-    const encoding = identity.variant?.name ?? identity.name
-    if (encodings.has(encoding)) throw new KvError('VALUE_INVALID', 'a set with an element twice')
-    encodings.add(encoding)
-    set.add(identity, additions)
+    for (const { variant } of elements.get(identity.name)?.additions.values() ?? [])
+      if (variant?.name === identity.variant?.name) throw new KvError('VALUE_INVALID', 'a set with an element twice')
+    addRow(elements, identity, additions)
   }
-  return set.build()
+  return withParts<Element, Any>(empty, [...elements])
 }
 
 function toJson({ parts }: Any): OrSetJson {
@@ -439,13 +424,13 @@ function additionFromJson(json: unknown, path: string): Addition {
   return addition
 }
 
-function addFromJson(set: SetBuilder, name: string, json: unknown): void {
+function addFromJson(elements: Map<string, Element>, name: string, json: unknown): void {
   const path = `$.elements[${JSON.stringify(name)}]`
   const { value = name, additions, ttlMs } = jsonObject(json, path)
   const identity = identify(encodeJsonAt(value, `${path}.value`))
   if (additions === undefined) {
     if (ttlMs !== undefined && !isTimestamp(ttlMs)) throw malformedJson(`${path}.ttlMs`, 'not a number of milliseconds')
-    return set.add(identity, [], { ttlMs, variant: identity.variant })
+    return addRow(elements, identity, new Map(), { ttlMs, variant: identity.variant })
   }
   const byWriter = Object.entries(jsonObject(additions, `${path}.additions`)).map(
     ([writer, each]) => [writer, additionFromJson(each, `${path}.additions[${JSON.stringify(writer)}]`)] as const,
@@ -453,7 +438,7 @@ function addFromJson(set: SetBuilder, name: string, json: unknown): void {
   if (byWriter.length === 0) throw malformedJson(`${path}.additions`, 'empty')
   if (!byWriter.every(([writer]) => isWriter(writer)))
     throw malformedJson(`${path}.additions`, 'not the name of a writer')
-  set.add(identity, byWriter)
+  addRow(elements, identity, new Map(byWriter))
 }
 
 const type: OrSetType<PlainValue> = {
@@ -461,10 +446,10 @@ const type: OrSetType<PlainValue> = {
   codecId: 'hearsay.orSet',
   toJson,
   fromJson: (json) => {
-    const elements = Object.entries(jsonObject(Object(json).elements, '$.elements'))
-    const set = new SetBuilder()
-    for (const [name, element] of elements) addFromJson(set, name, element)
-    return set.build()
+    const elements = new Map<string, Element>()
+    for (const [name, element] of Object.entries(jsonObject(Object(json).elements, '$.elements')))
+      addFromJson(elements, name, element)
+    return withParts<Element, Any>(empty, [...elements])
   },
 }
 

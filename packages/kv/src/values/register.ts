@@ -10,9 +10,6 @@ import { Written, type WrittenJson } from './written.ts'
 /** The name of the only part of a register. */
 const NAME = 'value'
 
-/** Every use of a register reads this field. */
-const READ_FIELDS = ['written'] as const
-
 /** One value, of which the last writer wins. Immutable: `set` and `clear` return another register. */
 export class Register<T> {
   static {
@@ -35,12 +32,12 @@ export class Register<T> {
   /** This register with another value, plain data only. The same object when it has that value, which does not expire. Throws VALUE_INVALID. */
   set(value: T, options: WriteOptions = {}): Register<T> {
     const next = Written.edit(value, options)
-    return this.written?.isSameAs(next) ? this : editResult(this, new Register(next), READ_FIELDS)
+    return this.written?.isSameAs(next) ? this : editResult(this, new Register(next))
   }
 
   /** This register without a value. */
   clear(): Register<T> {
-    return this.written === undefined ? this : editResult(this, new Register<T>(), READ_FIELDS)
+    return this.written === undefined ? this : editResult(this, new Register<T>())
   }
 }
 

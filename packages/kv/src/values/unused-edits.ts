@@ -6,7 +6,7 @@
 /** One call of an update's function. */
 interface Call {
   /** Results of its edits that nothing has read yet. */
-  readonly unused: Set<object>
+  unusedCount: number
 }
 
 /** The call that is executing synchronously. */
@@ -15,7 +15,7 @@ let running: Call | undefined
 /** The asynchronous calls in progress, by the value that they were given. It attributes the edits that follow an `await`. */
 const suspended = new WeakMap<object, Set<Call>>()
 
-/** The call in which each result was made. */
+/** The call of each result that was made after an `await`. */
 const origins = new WeakMap<object, Call>()
 
 function callEditing(value: object): Call | undefined {
@@ -26,53 +26,61 @@ function callEditing(value: object): Call | undefined {
   return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
-/**
- * Registers the result of an edit of `from`, and returns it. Outside of an update it does nothing.
- *
- * @param fields Every use of the result reads at least one of these.
- */
-export function editResult<Value extends object>(from: object, result: Value, fields: readonly (keyof Value)[]): Value {
+/** Notes the first read of any property. Accessors on the result itself would double the cost of an update. */
+class FirstRead<Value extends object> implements ProxyHandler<Value> {
+  #call: Call | undefined
+
+  constructor(call: Call) {
+    this.#call = call
+    call.unusedCount++
+  }
+
+  get(result: Value, property: string | symbol): unknown {
+    if (this.#call) this.#call.unusedCount--
+    this.#call = undefined
+    return result[property as keyof Value]
+  }
+}
+
+/** What an edit of `from` returns: the result, and within an update a transparent proxy of it. */
+export function editResult<Value extends object>(from: object, result: Value): Value {
   const call = callEditing(from)
   if (call === undefined) return result
-  call.unused.add(result)
-  if (running === undefined) origins.set(result, call)
-  for (const field of fields) {
-    const value = result[field]
-    const get = (): unknown => {
-      call.unused.delete(result)
-      return value
-    }
-    Object.defineProperty(result, field, { get })
-  }
-  return result
+  const watched = new Proxy(result, new FirstRead<Value>(call))
+  if (running === undefined) origins.set(watched, call)
+  return watched
 }
 
 /** Promises of other realms and libraries are not instances of `Promise`. */
 const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>
   typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 
-/** Returns `fn(input)`, as a native promise if it is asynchronous. Calls `onUnused` if `fn` succeeded and left an edit unused. */
+/**
+ * Returns `fn(input)`, as a native promise if it is asynchronous.
+ *
+ * @param onUnused Called if `fn` succeeded and left an edit unused. Without it, edits are not tracked.
+ */
 export function checkingEdits<Input, Output>(
   fn: (input: Input) => Output | PromiseLike<Output>,
   input: Input,
-  onUnused: () => void,
+  onUnused: (() => void) | undefined,
 ): Output | Promise<Output> {
-  const call: Call = { unused: new Set() }
+  const call: Call = { unusedCount: 0 }
   const finish = (output: Output): Output => {
-    call.unused.delete(output as object)
-    if (call.unused.size > 0) onUnused()
+    // The output counts as read by now: it was asked for `then`, below or by the promise that it resolved.
+    if (call.unusedCount > 0) onUnused?.()
     return output
   }
   const outer = running
   let output: Output | PromiseLike<Output>
-  running = call
+  running = onUnused && call
   try {
     output = fn(input)
   } finally {
     running = outer
   }
   if (!isThenable(output)) return finish(output)
-  if (typeof input !== 'object' || input === null) return Promise.resolve(output).then(finish)
+  if (!onUnused || typeof input !== 'object' || input === null) return Promise.resolve(output).then(finish)
   const calls = suspended.get(input) ?? new Set<Call>()
   suspended.set(input, calls.add(call))
   return Promise.resolve(output)
