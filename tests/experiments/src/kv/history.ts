@@ -20,6 +20,12 @@ export interface KvSetting {
   readonly stickyKeys: ReadonlySet<string>
 }
 
+/** Adding an element to a set removes the earlier additions of other writers, with the same change that shows the element. */
+const isReplacedIn =
+  ({ marks }: Contents) =>
+  ({ name }: Mark): boolean =>
+    marks.some((mark) => mark.name === name)
+
 /** The memory of a run. It observes before any law. */
 export class RunHistory implements KvObserver {
   readonly setting: KvSetting
@@ -47,7 +53,7 @@ export class RunHistory implements KvObserver {
   }
 
   edited({ key, change, removes, store }: Edit): void {
-    if (removes) this.#remove(key, change)
+    this.#remove(key, removes ? change : { ...change, removals: change.removals.filter(isReplacedIn(change)) })
     for (const mark of change.marks) {
       if (mark.expiresAtMs === undefined) continue
       const line = lineOf(key, mark)
