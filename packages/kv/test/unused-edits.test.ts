@@ -102,7 +102,7 @@ describe('no warning is logged', () => {
     }
     const act = (store: KvStore) => {
       store.declare(boxed)
-      return store.update('other', boxed, (c: Counter) => ({ box: c.add(1) }))
+      return store.update('other', boxed, (c: Counter) => ({ box: c.add(1) }) as never)
     }
     expect(await warningsOf(counter, act)).toEqual([])
   })
