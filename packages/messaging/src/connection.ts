@@ -1,6 +1,6 @@
 /** One open connection: what waits to be written, what the other side has not confirmed, and which requests are under way. */
 import { Fifo } from '@hearsay/runtime'
-import { BatchWriter, type Frame, frameRoom, type ReceivedFrame } from './frames.ts'
+import { awaitsAnswer, BatchWriter, type Frame, frameRoom, type ReceivedFrame } from './frames.ts'
 
 /** Frames are gathered into batches of about this size. A larger frame has a batch of its own. */
 export const MAX_GATHERED_BYTES = 64 * 1024
@@ -32,6 +32,8 @@ interface Batch<Call> {
   readonly writer: BatchWriter
   /** To be told when the other side has taken the batch. */
   readonly calls: Call[]
+  /** Those of the calls that are requests awaiting an answer. */
+  readonly requests: Call[]
 }
 
 /** What is handed on, and how much is not. */
@@ -122,14 +124,15 @@ export class Connection<Call> {
   add(frame: Frame, call: Call | undefined, now: number): void {
     const room = frameRoom(frame)
     if (this.#open && this.#open.writer.length + room > MAX_GATHERED_BYTES) this.#fill(this.#open)
-    this.#open ??= { writer: new BatchWriter(Math.max(room, FIRST_BATCH_BYTES)), calls: [] }
-    const { writer, calls } = this.#open
+    this.#open ??= { writer: new BatchWriter(Math.max(room, FIRST_BATCH_BYTES)), calls: [], requests: [] }
+    const { writer, calls, requests } = this.#open
     const before = writer.length
     if (this.#epoch !== undefined) writer.write({ kind: 'epoch', count: this.#epoch }) // mutant: tell-epoch
     this.#epoch = undefined
     writer.write(frame)
     this.#waitingBytes += writer.length - before
     if (call !== undefined) calls.push(call)
+    if (call !== undefined && awaitsAnswer(frame)) requests.push(call)
     this.usedAtMs = now
   }
 
@@ -266,13 +269,16 @@ export class Connection<Call> {
     }
   }
 
-  /** Everybody who waits for a frame. The connection is lost. */
-  lost(): readonly Call[] {
+  /** The connection is lost. Returns the requests that were never written, and everybody else who waits for a frame. */
+  lost(): { readonly unsentRequests: readonly Call[]; readonly calls: readonly Call[] } {
     const calls: Call[] = []
+    const unsent = new Set<Call>()
+    if (this.#open) this.#fill(this.#open)
     for (let batch = this.#unconfirmed.shift(); batch; batch = this.#unconfirmed.shift()) calls.push(...batch.calls)
-    for (let batch = this.#full.shift(); batch; batch = this.#full.shift()) calls.push(...batch.calls)
-    if (this.#open) calls.push(...this.#open.calls)
-    this.#open = undefined
-    return calls
+    for (let batch = this.#full.shift(); batch; batch = this.#full.shift()) {
+      for (const call of batch.requests) unsent.add(call)
+      calls.push(...batch.calls.filter((call) => !unsent.has(call)))
+    }
+    return { unsentRequests: [...unsent], calls }
   }
 }

@@ -5,6 +5,7 @@
 import type { DeadlineInput } from '@hearsay/runtime'
 import { Connection, MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from './connection.ts'
 import {
+  awaitsAnswer,
   type Frame,
   frameRoom,
   isInOrder,
@@ -379,7 +380,8 @@ export class Connections<Call> {
     const peer = this.#peer(member)
     peer.open.delete(connection)
     if (peer.current === connection) this.#changeCurrent(peer)
-    const calls = connection.lost()
+    const { unsentRequests, calls } = connection.lost()
+    this.#notSent(peer, unsentRequests, problem)
     this.#notTaken(peer, calls, problem, '') // mutant: tell-lost
     if (asked.size + answering.size > 0)
       this.#effects.push({ kind: 'lost', connection: id, member, isGone: problem === 'gone', asked, answering })
@@ -393,6 +395,11 @@ export class Connections<Call> {
     if (peer === undefined) return
     for (const connection of Array.from(peer.open)) this.#close(connection, 'gone')
     peer.attempt = undefined
+    const unsentRequests = peer.waiting.flatMap(({ frame, call }) =>
+      call !== undefined && awaitsAnswer(frame) ? [call] : [],
+    )
+    this.#notSent(peer, unsentRequests, 'gone')
+    peer.waiting = peer.waiting.filter(({ frame }) => !awaitsAnswer(frame))
     this.#failWaiting(peer, 'gone', '')
     this.#forget(member)
   }
@@ -439,6 +446,12 @@ export class Connections<Call> {
     peer.waiting = []
     peer.waitingBytes = 0
     this.#notTaken(peer, calls, problem, detail)
+  }
+
+  /** Fails requests that never left this process, with a problem that says so: they can safely be sent elsewhere. */
+  #notSent(peer: Peer<Call>, calls: readonly Call[], cause: 'connection-lost' | 'gone'): void {
+    if (cause === 'gone') this.#notTaken(peer, calls, 'unknown-member', '')
+    else this.#notTaken(peer, calls, 'unreachable', 'the connection broke before the request was sent')
   }
 
   #notTaken({ name: member }: Peer<Call>, calls: readonly Call[], problem: SendProblem, detail: string): void {

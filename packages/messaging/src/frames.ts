@@ -370,3 +370,6 @@ function readTexts(bytes: Uint8Array, start: number, end: number): string[] | un
 
 export const uint32 = (bytes: Uint8Array, at: number): number =>
   ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0
+
+/** Whether a frame is a request other than a notification. */
+export const awaitsAnswer = (frame: Frame): boolean => frame.kind === 'request' && frame.id !== 0

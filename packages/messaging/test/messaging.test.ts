@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MAX_WAITING_BYTES } from '../src/connection.ts'
+import { MAX_UNCONFIRMED_BYTES, MAX_WAITING_BYTES } from '../src/connection.ts'
 import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
 import { each, Members, text, textOf } from './members.ts'
 
@@ -169,6 +169,32 @@ describe('messages', () => {
     await expect(other).rejects.toMatchObject({ code: 'MEMBER_GONE' })
     await a.send('b', text('third'))
     expect(members.received('b').map(([, each]) => each)).toEqual(['first', 'second', 'third'])
+  })
+})
+
+describe('a request that was never written', () => {
+  it('says so when the member dies while the connection is being opened', async () => {
+    const a = members.add('a')
+    members.add('b')
+    const asked = a.request('b', 'x', text('x'))
+    a.memberGone('b')
+    await expect(asked).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER' })
+  })
+
+  it.each([
+    ['the member dies', 'MEMBER_GONE', 'UNKNOWN_MEMBER'],
+    ['the connection breaks', 'CONNECTION_LOST', 'UNREACHABLE'],
+  ])('says so when %s, unlike one that was written before it', async (_, writtenCode, queuedCode) => {
+    const a = members.add('a')
+    members.add('b')
+    await a.send('b', text('first'))
+    members.links[0]!.far.stalled = true
+    // The first request fills the window of unacknowledged bytes, so the second one stays in the queue.
+    const asked = [text('x'.repeat(MAX_UNCONFIRMED_BYTES)), text('x')].map((body) => a.request('b', 'x', body))
+    const outcomes = Promise.allSettled(asked)
+    if (writtenCode === 'MEMBER_GONE') a.memberGone('b')
+    else members.links[0]!.far.destroy()
+    expect(await outcomes).toMatchObject([{ reason: { code: writtenCode } }, { reason: { code: queuedCode } }])
   })
 })
 
