@@ -1,10 +1,11 @@
 /**
  * State that a member publishes, and that others can read while that member is in the cluster. The store has one map for each key, with an
  * entry for each member. Reading leaves out the members that are dead, so that one that was declared dead by mistake has its state back with
- * its next sign of life.
+ * its next sign of life. Entries have no time to live, which a jump of any member's wall clock could end: the living remove those of members
+ * that are gone, and a member writes its own again if it finds it removed.
  */
 import { droppable, EventStream } from '@hearsay/runtime'
-import { pause, type Timers } from '@hearsay/runtime/internal'
+import { type Clock, pause, watchClockJumps } from '@hearsay/runtime/internal'
 import { type KvClient, prefixed } from './clients.ts'
 import { storedKey } from './edits.ts'
 import type { KvChange } from './events.ts'
@@ -23,33 +24,46 @@ interface Publisher {
 
 /** The keys of the store that hold published state begin with it. */
 const PUBLISHED_PREFIX = 'hearsay/published/'
-/** State that its member does not renew for so long is removed from the store. */
-const TTL_MS = 15 * 60_000
+/** State is removed from the store when its member was found to be gone for so long. */
+const RETENTION_MS = 10 * 60_000
+/** Interval between searches for the state of members that are gone. */
+const SWEEP_INTERVAL_MS = 2 * 60_000
 
 /** One member's state, and the run of its process that published it. */
 interface Publication {
   readonly boot: string
   readonly value: PlainValue
+  /** Makes each write differ from the last, so that it gets a new timestamp. Older releases leave it out. */
+  readonly revision?: number
 }
 
+type Publications = LastWriterMap<Publication>
+
 const type = lastWriterMap<Publication>()
+
+const isLive = (status: string): boolean => status === 'alive' || status === 'suspect'
 
 /** Publishes state of this member, and reads that of others. */
 export class PublishedState {
   readonly #node: Publisher
-  readonly #timers: Timers
+  readonly #clock: Omit<Clock, 'random'>
   /** The store with the published keys only. */
   readonly #store: KvClient
-  readonly #own = new Map<string, PlainValue>()
+  /** What this member publishes, by key, including writes in flight. */
+  readonly #own = new Map<string, { readonly value: PlainValue }>()
+  /** The keys that have entries, each with the monotonic time since which each of their members is known to be gone. */
+  readonly #goneSince = new Map<string, ReadonlyMap<string, number>>()
   /** The key that each stream watches. */
   readonly #streams = new Map<{ push(): void; end(): void }, string>()
   #membersChanged = false
   readonly #closing = new AbortController()
-  #isRenewing = false
+  #revision = 0
+  #isSweeping = false
+  #stopWatchingClock: (() => void) | undefined
 
-  constructor(node: Publisher, timers: Timers) {
+  constructor(node: Publisher, clock: Omit<Clock, 'random'>) {
     this.#node = node
-    this.#timers = timers
+    this.#clock = clock
     this.#store = prefixed(node.kv, PUBLISHED_PREFIX)
   }
 
@@ -69,15 +83,26 @@ export class PublishedState {
   }
 
   async #publish(key: string, value: PlainValue): Promise<void> {
-    await this.#write(key, value)
-    this.#own.set(key, value)
-    // mutant: published-renewed
-    if (!this.#isRenewing) void this.#renew()
+    const former = this.#own.get(key)
+    const next = { value }
+    this.#own.set(key, next)
+    // After a jump backwards, members that join would refuse what was written before as coming from the future.
+    if (!this.#closing.signal.aborted)
+      this.#stopWatchingClock ??= watchClockJumps(this.#clock, () => this.#rewriteAll())
+    try {
+      await this.#store.update(key, type, (map) => this.#withOwn(map, next))
+    } catch (error) {
+      if (this.#own.get(key) === next) {
+        if (former) this.#own.set(key, former)
+        else this.#own.delete(key)
+      }
+      throw error
+    }
   }
 
   async #unpublish(key: string): Promise<void> {
     this.#own.delete(key)
-    await this.#store.update(key, type, (map) => map.delete(this.#node.name))
+    await this.#store.update(key, type, (map) => this.#withOwn(map, undefined))
   }
 
   async unpublishAll(): Promise<void> {
@@ -91,7 +116,7 @@ export class PublishedState {
     if (map === undefined || map.size === 0) return found
     for (const { name, status } of this.#node.members()) {
       // mutant: published-by-live
-      const publication = status === 'alive' || status === 'suspect' ? map.get(name) : undefined
+      const publication = isLive(status) ? map.get(name) : undefined
       if (publication !== undefined) found.set(name, publication.value as T)
     }
     return found
@@ -137,45 +162,81 @@ export class PublishedState {
   }
 
   /** For every change of the store. */
-  storeChanged({ key: fullKey, value }: KvChange): void {
+  storeChanged({ key: fullKey }: KvChange): void {
     if (!fullKey.startsWith(PUBLISHED_PREFIX)) return
     const key = fullKey.slice(PUBLISHED_PREFIX.length)
     for (const [stream, watched] of this.#streams) if (watched === key) stream.push()
+    if (!this.#goneSince.has(key)) this.#goneSince.set(key, new Map())
+    if (!this.#isSweeping) void this.#sweepRegularly()
     // mutant: published-by-former
-    void this.#replaceFormer(key, value as LastWriterMap<Publication>)
+    void this.#repair(key)
   }
 
-  /** Stops renewing, and ends all streams. */
+  /** Stops the timers, and ends all streams. */
   close(): void {
     // mutant: published-closed
     this.#closing.abort()
+    this.#stopWatchingClock?.()
     for (const stream of [...this.#streams.keys()]) stream.end()
   }
 
-  #write(key: string, value: PlainValue) {
+  #withOwn(map: Publications, own: { readonly value: PlainValue } | undefined): Publications {
     const { name, bootId: boot } = this.#node
-    return this.#store.update(key, type, (map) => map.set(name, { boot, value }, { ttlMs: TTL_MS }))
+    if (own === undefined) return map.delete(name)
+    const publication: Publication = { boot, value: own.value, revision: ++this.#revision }
+    return map.set(name, publication) // mutant: published-lasts
   }
 
-  async #renew(): Promise<void> {
+  /** Writes this member's entry as it should be. If the store refuses that, the next sweep repairs it. */
+  async #rewrite(key: string): Promise<void> {
+    await this.#store.update(key, type, (map) => this.#withOwn(map, this.#own.get(key))).catch(() => {})
+  }
+
+  #rewriteAll(): void {
+    for (const key of this.#own.keys()) void this.#rewrite(key)
+  }
+
+  /** Restores this member's entry if others have removed it, and removes or replaces that of a former process of the same name. */
+  async #repair(key: string): Promise<void> {
+    if (this.#closing.signal.aborted) return
+    const { name, bootId } = this.#node
+    const publication = this.#stored(key)?.get(name)
+    if (publication === undefined ? this.#own.has(key) : publication.boot !== bootId) await this.#rewrite(key)
+  }
+
+  async #sweepRegularly(): Promise<void> {
     const { signal } = this.#closing
-    this.#isRenewing = true
+    this.#isSweeping = true
     while (!signal.aborted) {
-      await pause(this.#timers, TTL_MS / 3, signal, false)
+      await pause(this.#clock, SWEEP_INTERVAL_MS, signal, false)
       if (signal.aborted) return
-      for (const [key, value] of this.#own) await this.#write(key, value).catch(() => {})
+      const live = new Set(this.#node.members().flatMap(({ name, status }) => (isLive(status) ? [name] : [])))
+      for (const key of [...this.#goneSince.keys()]) await this.#sweep(key, live)
     }
   }
 
-  /** Removes or replaces what a former process of the same name has published. */
-  async #replaceFormer(key: string, map: LastWriterMap<Publication>): Promise<void> {
-    const { name, bootId } = this.#node
-    const publication = map.get(name)
-    if (publication === undefined || publication.boot === bootId || this.#closing.signal.aborted) return
-    const value = this.#own.get(key)
-    const replaced =
-      value === undefined ? this.#store.update(key, type, (state) => state.delete(name)) : this.#write(key, value)
-    await replaced.catch(() => {})
+  /** Removes the entries of members that have been gone for the retention time. */
+  async #sweep(key: string, live: ReadonlySet<string>): Promise<void> {
+    const now = this.#clock.now()
+    const before = this.#goneSince.get(key)
+    const names = Array.from(this.#stored(key) ?? [], ([name]) => name)
+    const gone = names.filter((name) => !live.has(name)).map((name) => [name, before?.get(name) ?? now] as const)
+    if (names.length === 0 && !this.#own.has(key)) this.#goneSince.delete(key)
+    else this.#goneSince.set(key, new Map(gone))
+    const due = gone.filter(([, since]) => now - since >= RETENTION_MS)
+    const withoutDue = (map: Publications): Publications => due.reduce((rest, [name]) => rest.delete(name), map)
+    // A refused removal is tried again by the next sweep.
+    if (due.length > 0) await this.#store.update(key, type, withoutDue).catch(() => {})
+    await this.#repair(key)
+  }
+
+  /** `undefined` also if a peer has put a value of another type under the key, which must not end this process. */
+  #stored(key: string): Publications | undefined {
+    try {
+      return this.#store.get(key, type)
+    } catch {
+      return undefined
+    }
   }
 
   /** Equal for two views with the same members, each with the same time of writing. */

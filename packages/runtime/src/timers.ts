@@ -105,3 +105,24 @@ export class TimeLimit {
     return Promise.race(outcomes).finally(() => stopTimer.abort())
   }
 }
+
+/** Interval between comparisons of the wall clock with the monotonic clock. No event reports a jump. */
+const CLOCK_CHECK_MS = 500
+/** A smaller step of the wall clock is ordinary time synchronisation. */
+const MIN_CLOCK_JUMP_MS = 2000
+
+/**
+ * Calls back soon after the wall clock has jumped in either direction, as when a machine wakes from sleep. Returns a function that stops
+ * watching. Does not keep the process alive.
+ */
+export function watchClockJumps(clock: Omit<Clock, 'random'>, onJump: () => void): () => void {
+  let offsetMs = clock.wallNow() - clock.now()
+  const check = (): void => {
+    const formerMs = offsetMs
+    offsetMs = clock.wallNow() - clock.now()
+    disarm = clock.arm(CLOCK_CHECK_MS, check, false)
+    if (Math.abs(offsetMs - formerMs) >= MIN_CLOCK_JUMP_MS) onJump()
+  }
+  let disarm = clock.arm(CLOCK_CHECK_MS, check, false)
+  return () => disarm()
+}
