@@ -15,12 +15,11 @@ import {
   type SpreadResult,
   type ZoneRouting,
 } from '@hearsay/membership'
-import { startedAtMs } from '@hearsay/membership/internal'
 import { isBytes, Messages, nameOf } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
-import { PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
-import { DeadMembers, DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
+import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
+import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
 import { messageOf, pick, TimeLimit, uuid } from '@hearsay/runtime/internal'
 import { SerfMember } from '@hearsay/serf/internal'
@@ -120,7 +119,6 @@ class ClusterNode implements HearsayNode {
   readonly #delays: DelayTracker | undefined
   readonly #routing: ZoneRouting | undefined
   readonly #rings: Rings
-  readonly #partitionRings = new Map<string, PartitionRing>()
   readonly #listeners: NodeListeners
   #leaving: Promise<void> | undefined
   #closing: Promise<void> | undefined
@@ -166,11 +164,9 @@ class ClusterNode implements HearsayNode {
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
     this.#listeners = new NodeListeners(this.#memberlist, ({ payload }) => settings.kvTraffic && isStorePair(payload))
-    const deadMembers = new DeadMembers((incarnation) => startedAtMs(incarnation) !== undefined)
-    this.#rings = new Rings(this, this.#memberlist, settings, deadMembers, this.#dataDir)
+    this.#rings = new Rings(this, this.#memberlist, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
     this.#memberlist.on('member', (event) => {
-      deadMembers.memberChanged(event)
       this.#published.memberChanged()
       diagnostics['hearsay:member'].publish({ node: this, event })
     })
@@ -260,10 +256,7 @@ class ClusterNode implements HearsayNode {
   }
 
   partitionRing(key: string): PartitionRing {
-    const { logger } = this.#settings
-    const known = this.#partitionRings.get(key) ?? new PartitionRing({ key, store: this.kv, logger })
-    this.#partitionRings.set(key, known)
-    return known
+    return this.#rings.partitionRing(key)
   }
 
   publish(key: string, value: PlainValue): Promise<void> {
@@ -418,7 +411,7 @@ class ClusterNode implements HearsayNode {
     this.#seeds.stop()
     this.#published.close()
     this.#delays?.close()
-    for (const ring of this.#rings.all()) await ring.close()
+    await this.#rings.close()
     await this.kv.close()
     this.#messages.messaging.close()
     await this.#memberlist.close()

@@ -1,9 +1,11 @@
 /** The hash rings of a node. */
 import type { Memberlist } from '@hearsay/membership'
+import { startedAtMs } from '@hearsay/membership/internal'
+import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
-import { type DeathWatch, type RingOptions as FullRingOptions, Ring } from '@hearsay/ring'
-import { memberOfInstance } from '@hearsay/ring/internal'
+import { type RingOptions as FullRingOptions, PartitionRing, Ring } from '@hearsay/ring'
+import { RingCache, RingMembers } from '@hearsay/ring/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import { type Settings, withUnixTime } from './options.ts'
@@ -11,54 +13,49 @@ import { type Settings, withUnixTime } from './options.ts'
 /** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
 const FORGET_AFTER_TIMEOUTS = 10
 
-/** One ring object for each key and options. */
-export class Rings {
-  readonly #node: Pick<HearsayNode, 'name' | 'address' | 'kv' | 'request'>
-  readonly #memberlist: Pick<Memberlist, 'member' | 'members'>
-  readonly #settings: Settings
-  readonly #deadMembers: DeathWatch
-  readonly #dataDir: DataDir | undefined
-  /** By key and options. */
-  readonly #rings = new Map<string, Ring>()
-  /** The newest ring of each key. */
-  readonly #latest = new Map<string, Ring>()
+type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'request'>
 
-  constructor(
-    node: Pick<HearsayNode, 'name' | 'address' | 'kv' | 'request'>,
-    memberlist: Pick<Memberlist, 'member' | 'members'>,
-    settings: Settings,
-    deadMembers: DeathWatch,
-    dataDir: DataDir | undefined,
-  ) {
+export class Rings {
+  readonly #node: RingNode
+  readonly #settings: Settings
+  readonly #members: RingMembers
+  readonly #dataDir: DataDir | undefined
+  readonly #rings = new RingCache()
+  readonly #partitionRings = new Map<string, PartitionRing>()
+
+  constructor(node: RingNode, memberlist: Memberlist, settings: Settings, dataDir: DataDir | undefined) {
     this.#dataDir = dataDir
     this.#node = node
-    this.#memberlist = memberlist
     this.#settings = settings
-    this.#deadMembers = deadMembers
+    this.#members = new RingMembers({
+      memberlist,
+      store: node.kv,
+      request: (...request) => node.request(...request),
+      unreachable: (message) => new MessagingError('UNREACHABLE', message),
+      runsHearsay: (incarnation) => startedAtMs(incarnation) !== undefined,
+      writesMarks: settings.allowForeignCodecs,
+      system: withUnixTime(settings),
+    })
   }
 
-  /** Without options, the ring of that key in which we take part, or else the newest one. */
   get(key: string, options: RingOptions): Ring {
-    const given = Object.entries(options).filter(([, value]) => value !== undefined)
-    const usual = given.length === 0 ? this.#usual(key) : undefined
-    if (usual) return usual
-    const id = JSON.stringify([key, given.sort(([a], [b]) => (a < b ? -1 : 1))])
-    const known = this.#rings.get(id)
-    if (known) return known
-    const ring = new Ring(this.#fullOptions(key, options))
-    this.#rings.set(id, ring)
-    this.#latest.set(key, ring)
-    return ring
+    return this.#rings.get(key, options, () => new Ring(this.#fullOptions(key, options)))
+  }
+
+  partitionRing(key: string): PartitionRing {
+    const options = { key, store: this.#node.kv, logger: this.#settings.logger, system: withUnixTime(this.#settings) }
+    const known = this.#partitionRings.get(key) ?? new PartitionRing(options)
+    this.#partitionRings.set(key, known)
+    return known
   }
 
   all(): readonly Ring[] {
-    return [...this.#rings.values()]
+    return this.#rings.all()
   }
 
-  #usual(key: string): Ring | undefined {
-    const latest = this.#latest.get(key)
-    if (latest === undefined || latest.isJoined) return latest
-    return this.all().find((ring) => ring.key === key && ring.isJoined) ?? latest
+  async close(): Promise<void> {
+    this.#members.close()
+    for (const ring of this.all()) await ring.close()
   }
 
   #fullOptions(key: string, options: RingOptions): FullRingOptions {
@@ -87,9 +84,8 @@ export class Rings {
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       key,
       store: kv,
-      deaths: this.#deadMembers,
-      ask: (instance, request, body, time) =>
-        this.#node.request(memberOfInstance(instance, this.#memberlist), request, body, time),
+      deaths: this.#members,
+      ask: (...request) => this.#members.ask(...request),
       instance: { id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system: withUnixTime(this.#settings),

@@ -1,8 +1,6 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
-export { DeadMembers } from './dead-members.ts'
 export { type DelayMetrics, DelayTracker, type DelayTrackerOptions, delayTrackerChecks } from './delay-tracker.ts'
-export { memberOfInstance } from './instance-member.ts'
 export { decodeRing, MAX_RING_BYTES, MAX_RING_INSTANCES } from './instances/decode.ts'
 export { bytesOf, encodeRing, encodeRingMessage } from './instances/encode.ts'
 export { tokenList } from './instances/instance-desc.ts'
@@ -11,6 +9,7 @@ export { movedRanges } from './lookup/key-ranges.ts'
 export { extendsIn, servesIn } from './lookup/replicas.ts'
 export { reduceSeed } from './lookup/shuffle-shards.ts'
 export type { NamedInstance } from './lookup/topology.ts'
+export { RingMembers } from './members/ring-members.ts'
 export { dskitCodecIds, MAX_BEACONS_BYTES, MAX_REPLICA_BYTES } from './other-dskit-values.ts'
 export { mergePartitionRings } from './partitions/merge-and-tombstones.ts'
 export {
@@ -21,6 +20,7 @@ export {
   partitionStateNumber,
 } from './partitions/partition-ring-desc.ts'
 export { MAX_PARTITION_SHARDS } from './partitions/partition-ring-view.ts'
+export { RingCache } from './ring-cache.ts'
 export { endable } from './ring-changes.ts'
 export { nodeSystem } from './system.ts'
 export {

@@ -3,7 +3,9 @@ import { RingError } from './errors.ts'
 import { InstanceState, type InstanceStateName, sameTokens } from './instances/instance-desc.ts'
 import { type MovedRange, movedRanges } from './lookup/key-ranges.ts'
 import { type Operation, operations, servesIn } from './lookup/replicas.ts'
-import type { InstanceView, RingView } from './lookup/ring-view.ts'
+import { type InstanceView, type RingView, tokenOf } from './lookup/ring-view.ts'
+import { firstWhere } from './lookup/token-index.ts'
+import type { MemberMarks } from './members/marks.ts'
 import { nodeSystem, type RingSystem } from './system.ts'
 
 /** What changes in a ring between two moments, and the stream of such changes. */
@@ -16,6 +18,8 @@ export interface DeathWatch {
   isDead(instance: InstanceView): boolean
   /** Calls back whenever `version` has grown; returns a function that stops that. */
   watch(onChange: () => void): () => void
+  /** Ties instances to the members that run them. The rings of a node have it. */
+  readonly marks?: MemberMarks | undefined
 }
 
 /** Leaves instances that are known to be dead out of rings, and remembers the results. */
@@ -91,6 +95,24 @@ export class RingChange {
   /** The keys that this instance owned before and does not own now. */
   get lost(): readonly MovedRange[] {
     return this.moved.filter(({ from }) => from === this.#self)
+  }
+
+  /** Whether a key is in {@link gained}. */
+  hasGained(key: string | number): boolean {
+    return this.moveOf(key)?.to === this.#self
+  }
+
+  /** Whether a key is in {@link lost}. */
+  hasLost(key: string | number): boolean {
+    return this.moveOf(key)?.from === this.#self
+  }
+
+  /** The range of {@link moved} that has a key, with its old and new owner; `undefined` if the key has not moved. */
+  moveOf(key: string | number): MovedRange | undefined {
+    const token = tokenOf(key)
+    const { moved } = this
+    const range = moved[firstWhere(moved.length, (at) => moved[at]!.end >= token)]
+    return range !== undefined && range.start <= token ? range : undefined
   }
 }
 

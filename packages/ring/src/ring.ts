@@ -80,7 +80,7 @@ export class Ring {
   #last: Registration | undefined
   /** Calls of {@link leave}. */
   #leaves = 0
-  #viewed: { readonly ring: RingDesc; readonly view: RingView } | undefined
+  #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
 
   /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
   constructor(options: RingOptions) {
@@ -192,13 +192,16 @@ export class Ring {
     const ring = this.#options.store.get(this.key, ringDesc) ?? RingDesc.empty
     const wallNow = this.#system.wallNow()
     const viewed = this.#viewed
-    const isCurrent = viewed?.ring === ring && wallNow >= viewed.view.wallNow && wallNow < viewed.view.validUntil
-    const view = isCurrent ? viewed.view : new RingView(ring, wallNow, this.#viewOptions, viewed?.view)
-    if (!isCurrent) this.#viewed = { ring, view }
+    const marks = this.#options.deaths?.marks
+    const version = marks ? this.#options.deaths!.version : 0
+    const isSame = viewed?.ring === ring && viewed.version === version
+    const isCurrent = isSame && wallNow >= viewed.view.wallNow && wallNow < viewed.view.validUntil
+    const view = isCurrent ? viewed.view : new RingView(ring, wallNow, { ...this.#viewOptions, marks }, viewed?.view)
+    if (!isCurrent) this.#viewed = { ring, version, view }
     if (reading === undefined) return view
     const { followsMembership, ...rules } = reading
     const deaths = followsMembership ? this.#options.deaths : undefined
-    return new RingView(ring, wallNow, { ...this.#viewOptions, ...rules, deaths }, view)
+    return new RingView(ring, wallNow, { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks }, view)
   }
 
   /**

@@ -1,16 +1,21 @@
 // Goal: the instances of a ring follow the members in whose processes they run. Method: events of members, and instances as daemons and Go
 // programs register them.
 import { expect, it } from 'vitest'
-import { DeadMembers } from '../src/dead-members.ts'
+import { DeadMembers } from '../src/members/dead-members.ts'
+import { markOfMember } from '../src/members/marks.ts'
+import { VirtualSystem } from './virtual-store.ts'
 
 const OURS = 220_000_000
 function membership() {
-  const members = new DeadMembers((incarnation) => incarnation === OURS)
+  const system = new VirtualSystem()
+  const members = new DeadMembers((incarnation) => incarnation === OURS, system)
   return {
-    isDead: (id: string, address: string) => members.isDead({ id, address }),
+    isDead: (id: string, address: string, memberMark?: number, heartbeatAtMs = system.epoch) =>
+      members.isDead({ id, address, memberMark, heartbeatAtMs }),
     tell: (type: string, name: string, address: string, incarnation = OURS) =>
       members.memberChanged({ type, member: { name, address, incarnation } }),
     members,
+    system,
   }
 }
 
@@ -57,8 +62,28 @@ it('only changes that matter to rings wake them', () => {
   tell('join', 'a', '10.0.0.1:1')
   tell('suspect', 'a', '10.0.0.1:1')
   tell('alive', 'a', '10.0.0.1:1')
-  expect([calls, members.version]).toEqual([0, 0])
+  expect([calls, members.version]).toEqual([0, 1])
   tell('fail', 'a', '10.0.0.1:1')
   tell('join', 'a', '10.0.0.1:1')
-  expect([calls, members.version]).toEqual([2, 2])
+  expect([calls, members.version]).toEqual([2, 3])
+})
+
+it('an instance with the name of a dead member is not that of its successor, until the successor writes a heartbeat', () => {
+  const { tell, isDead, system } = membership()
+  tell('join', 'a', '10.0.0.1:7946')
+  tell('join', 'b', '10.0.0.1:7946')
+  tell('fail', 'a', '10.0.0.1:7946')
+  expect(isDead('a', '10.0.0.1:7946')).toBe(true)
+  expect(isDead('a', '10.0.0.1:7946', undefined, system.epoch + 1000)).toBe(false)
+})
+
+it('a marked instance of an unknown member lives while its heartbeat is fresh, and again when the member joins', async () => {
+  const { tell, isDead, members, system } = membership()
+  const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })
+  const answers = [isDead('x', 'app:80', mark)]
+  members.watch(() => answers.push(isDead('x', 'app:80', mark)))
+  await system.advance(5000)
+  tell('join', 'a', '10.0.0.1:7946')
+  expect(answers).toEqual([false, true, false])
+  expect(system.armed).toBe(0)
 })

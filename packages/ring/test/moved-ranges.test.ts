@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
 import { movedRanges } from '../src/lookup/key-ranges.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
+import { RingChange } from '../src/ring-changes.ts'
 import { anyRing, at, I, NOW, ring } from './rings.ts'
 
 const view = (entries: Parameters<typeof ring>[0]) => new RingView(ring(entries), at(1000))
@@ -28,6 +29,26 @@ describe('moved ranges', () => {
         }
       }),
       { numRuns: runs(2000) },
+    )
+  })
+
+  it('tell of each key, string or number, whether it was gained or lost', () => {
+    fc.assert(
+      fc.property(anyRing, anyRing, fc.string(), (a, b, text) => {
+        const [before, after] = [new RingView(a, NOW), new RingView(b, NOW)]
+        for (const { id } of [...before.instances, ...after.instances]) {
+          const ids = { joined: [], left: [], changed: [] }
+          const change = new RingChange({ view: before, alive: before }, { view: after, alive: after }, id, ids)
+          for (const key of [...keys, text]) {
+            const [from, to] = [before.preferred(key)[0]?.id, after.preferred(key)[0]?.id]
+            const move = change.moveOf(key)
+            expect(move && [move.from, move.to]).toEqual(from === to ? undefined : [from, to])
+            expect(change.hasGained(key)).toBe(to === id && from !== id)
+            expect(change.hasLost(key)).toBe(from === id && to !== id)
+          }
+        }
+      }),
+      { numRuns: runs(200) },
     )
   })
 

@@ -18,6 +18,8 @@ export type LifecyclerInput =
   | { readonly kind: 'edited'; readonly ring: RingDesc }
   /** The store refused the edit; `isFinal`: and always will. */
   | { readonly kind: 'edit-failed'; readonly cause: unknown; readonly isFinal: boolean }
+  /** The wall clock has jumped: to readers the last heartbeat looks too old, or comes from the future. */
+  | { readonly kind: 'clock-jumped' }
   /** Change to this state, a number of `InstanceState`. */
   | { readonly kind: 'set-state'; readonly state: number }
   /** Whether new data shall go to other instances; only shuffle shards look at it. */
@@ -160,6 +162,9 @@ export class BasicLifecycler implements Lifecycler {
       case 'edit-failed':
         this.#isEditing = false
         this.#editFailed(input.cause, input.isFinal)
+        break
+      case 'clock-jumped':
+        if (this.nextDeadline()?.reason !== 'retry' && this.#heartbeatAt !== undefined) this.#write()
         break
       case 'set-state':
         if (!this.#isLeaving) this.#setState(input.state)

@@ -297,8 +297,16 @@ export const tokensPersistency = (saved: Uint32Array, state: number, next: Lifec
 /**
  * Removes instances whose last heartbeat is more than `periodMs` ago, with each of our heartbeats. When all but ours, `id`, are silent, we may
  * have been suspended or cut off: then none is removed until we have seen that for half of the period.
+ *
+ * @param witness A second opinion that does not depend on the wall clock. It returns the instances that were silent for more than a time,
+ *   and only these are removed. Default: the wall clock alone decides.
  */
-export const autoForget = (id: string, periodMs: number, next: LifecyclerDelegate): LifecyclerDelegate => {
+export const autoForget = (
+  id: string,
+  periodMs: number,
+  next: LifecyclerDelegate,
+  witness?: { silentFor(durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> },
+): LifecyclerDelegate => {
   /** Since when all others are silent, and when we last looked. */
   let aloneSince: number | undefined
   let lookedAt = Number.NEGATIVE_INFINITY
@@ -312,7 +320,11 @@ export const autoForget = (id: string, periodMs: number, next: LifecyclerDelegat
     if (!isAlone) aloneSince = undefined
     else if (aloneSince === undefined || wasSuspended) aloneSince = wallNow
     const isUncertain = aloneSince !== undefined && wallNow - aloneSince < periodMs / 2
-    const forgotten = isUncertain ? [] : silence.filter(({ ms }) => ms > periodMs)
+    // Half of the period, since the witness sees a heartbeat only with our next one.
+    const confirmed = witness?.silentFor(periodMs / 2, ring, wallNow)
+    const forgotten = isUncertain
+      ? []
+      : silence.filter(({ name, ms }) => ms > periodMs && (confirmed?.has(name) ?? true))
     const remaining = ring.with(forgotten.map(({ name }) => [name, undefined]))
     return next.heartbeat?.(remaining, wallNow) ?? remaining
   }

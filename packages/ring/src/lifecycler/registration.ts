@@ -7,9 +7,11 @@ import {
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
+import { watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
+import { type MemberMarks, withMark } from '../members/marks.ts'
 import {
   DEFAULT_TOKENS,
   heartbeatPeriodOf,
@@ -31,6 +33,7 @@ import {
   leaveOnStopping,
   tokensPersistency,
 } from './own-entry.ts'
+import { SilenceWatch } from './silence-watch.ts'
 import { TokenSaver } from './token-saver.ts'
 
 /** Counted since the instance joined. */
@@ -70,6 +73,8 @@ export class Registration {
   readonly #logger: Pick<ProblemLogger, 'warn'>
   readonly #warnings: ThrottledLogger
   readonly #tokenSaver: TokenSaver | undefined
+  readonly #claim: ReturnType<MemberMarks['claim']> | undefined
+  #stopWatchingClock: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
   #isLeaving = false
@@ -88,6 +93,7 @@ export class Registration {
       new TokenSaver(options.tokenStore, options.system ?? nodeSystem, (error) =>
         this.#warn('the tokens could not be saved', { error: String(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
       )
+    this.#claim = options.deaths?.marks?.claim(options.key, options.instance.id)
     this.joined = this.#joining.promise
     this.#started = this.#start()
   }
@@ -156,10 +162,11 @@ export class Registration {
       type: ringDesc,
       store,
       system,
-      machine: lifecyclerOf(this.#options, this.#join, savedTokens ?? new Uint32Array(0)),
+      machine: lifecyclerOf(this.#options, this.#join, savedTokens ?? new Uint32Array(0), this.#claim?.mark),
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
+    this.#stopWatchingClock = watchClockJumps(system, () => this.#driver?.input({ kind: 'clock-jumped' }))
     this.#driver.input({ kind: this.#isLeaving ? 'leave' : 'start' })
   }
 
@@ -278,6 +285,8 @@ export class Registration {
   #end(error: RingError | undefined): void {
     if (this.isOver) return
     this.#driver?.stop()
+    this.#stopWatchingClock?.()
+    this.#claim?.release()
     this.#ended = error ?? new RingError('NOT_JOINED', `${this.#options.instance.id} left ${this.#options.key}`)
     this.#joining.reject(this.#ended)
     this.#requests.end(this.#ended)
@@ -296,18 +305,25 @@ export class Registration {
 export const notLeaving = (id: string, key: string): RingError =>
   new RingError('INSTANCE_HEALTHY', `instance ${id} of ${key} is not LEAVING, so its tokens cannot be claimed`)
 
-function lifecyclerOf(options: RingOptions, join: JoinOptions, savedTokens: Uint32Array): Lifecycler {
-  const { instance, system = nodeSystem, autoForgetAfterMs } = options
+function lifecyclerOf(
+  options: RingOptions,
+  join: JoinOptions,
+  savedTokens: Uint32Array,
+  mark: number | undefined,
+): Lifecycler {
+  const { instance, system = nodeSystem, autoForgetAfterMs, deaths } = options
   const { tokens: tokenCount = DEFAULT_TOKENS, state = 'ACTIVE' } = join
   const common = {
     ...join,
-    instance,
+    instance: mark === undefined ? instance : { ...instance, versions: withMark(instance.versions, mark) },
     tokenCount,
     heartbeatPeriodMs: heartbeatPeriodOf(options),
     generator: join.generator ?? randomTokens(() => system.random()),
   }
   const wrap = (next: LifecyclerDelegate) =>
-    autoForgetAfterMs === undefined ? next : autoForget(instance.id, autoForgetAfterMs, next)
+    autoForgetAfterMs === undefined
+      ? next
+      : autoForget(instance.id, autoForgetAfterMs, next, new SilenceWatch(system, deaths?.marks))
   if (join.lifecycler === 'classic') return new ClassicLifecycler({ ...common, savedTokens, wrap })
   const register = tokensPersistency(savedTokens, InstanceState.ACTIVE, instanceRegister(stateNumber(state)!))
   return new BasicLifecycler({ ...common, delegate: leaveOnStopping(wrap(atMostTokens(tokenCount, register))) })

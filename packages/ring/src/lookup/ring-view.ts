@@ -7,6 +7,7 @@ import { demandCompatible, invalidOptions, RingError } from '../errors.ts'
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
 import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
+import { type MemberMarks, markIn, withMark } from '../members/marks.ts'
 import { type OwnershipShare, replicaRanges, type TokenRanges } from './key-ranges.ts'
 import {
   type Operation,
@@ -224,6 +225,7 @@ export class RingView {
         wallNow: this.wallNow,
         timeoutMs: this.#rules.heartbeatTimeoutMs,
         deaths: this.#rules.deaths,
+        marks: this.#rules.marks,
       }),
     }
   }
@@ -270,10 +272,12 @@ export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000
 export interface ViewOptions extends RingViewOptions {
   /** Knows whose process is dead: such an instance counts as one without a recent heartbeat. Default: heartbeats alone decide. */
   readonly deaths?: { isDead(instance: InstanceView): boolean } | undefined
+  /** Knows whose member is alive: a wrong clock does not make such an instance unhealthy. Default: heartbeats alone decide. */
+  readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
 }
 
 /** The options, each with its value. */
-export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'deaths'>
+export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'deaths' | 'marks'>
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function viewRules(options: ViewOptions): ViewRules {
@@ -286,6 +290,7 @@ export function viewRules(options: ViewOptions): ViewRules {
     excludedZones: options.excludedZones ?? [],
     strategy: options.strategy ?? quorumReplication,
     deaths: options.deaths,
+    marks: options.marks,
   }
 }
 
@@ -310,7 +315,7 @@ export class InstanceView {
   readonly heartbeatAtMs: number
   /** Wall-clock milliseconds of the first registration; 0 is unknown. */
   readonly registeredAtMs: number
-  /** Whether the last heartbeat is recent, and not dated in the far future. False if `isDead`. */
+  /** Whether the last heartbeat is recent and not dated in the far future, or only a wrong clock says otherwise. False if `isDead`. */
   readonly isHeartbeatHealthy: boolean
   /** Whether its process is known to be dead. Only a view that follows membership tells. */
   readonly isDead: boolean
@@ -320,6 +325,7 @@ export class InstanceView {
   readonly readOnlyUpdatedAtMs: number
   /** Application component id to version. */
   readonly versions: ReadonlyMap<bigint, bigint>
+  readonly #memberMark: number | undefined
 
   constructor(id: string, entry: InstanceDesc, tokens: Uint32Array, isHeartbeatHealthy: boolean, isDead = false) {
     this.id = id
@@ -334,7 +340,13 @@ export class InstanceView {
     this.isDead = isDead
     this.isReadOnly = entry.readOnly
     this.readOnlyUpdatedAtMs = Number(entry.readOnlyUpdatedTimestamp) * 1000
-    this.versions = entry.versions
+    this.#memberMark = markIn(entry.versions)
+    this.versions = this.#memberMark === undefined ? entry.versions : withMark(entry.versions, undefined)
+  }
+
+  /** An opaque number for the hearsay member that runs the instance; `undefined` if its entry does not say. */
+  get memberMark(): number | undefined {
+    return this.#memberMark
   }
 
   /** Whether it can serve an operation: by its state and its heartbeat. */
@@ -393,11 +405,15 @@ export class Roster {
     return this.#moment.deaths ? this.at(position).isHeartbeatHealthy : this.#hasHeartbeat(position)
   }
 
-  /** Whether the last heartbeat is recent, and not dated in the far future. */
+  /** Whether the last heartbeat is recent and not dated in the far future, or only a wrong clock says otherwise. */
   #hasHeartbeat(position: number): boolean {
-    const { timestamp } = this.#entry(position)
-    const { wallNow, timeoutMs } = this.#moment
-    return wallNow - Number(timestamp) * 1000 <= timeoutMs && isPlausible(timestamp, wallNow)
+    const { timestamp, versions } = this.#entry(position)
+    const { wallNow, timeoutMs, marks } = this.#moment
+    const ageMs = wallNow - Number(timestamp) * 1000
+    if (ageMs <= timeoutMs && isPlausible(timestamp, wallNow)) return true
+    const mark = markIn(versions)
+    const isClockAtFault = Math.abs(ageMs) > SUSPECTED_WITHIN_MS
+    return isClockAtFault && mark !== undefined && marks?.isAlive(mark) === true
   }
 
   #entry(position: number): InstanceDesc {
@@ -405,16 +421,23 @@ export class Roster {
   }
 }
 
+/**
+ * Membership suspects a silent process within this time. If a heartbeat looks older and its member is not suspect, a clock is wrong. Until
+ * then a short heartbeat timeout decides, since it may be the first to notice a crash.
+ */
+const SUSPECTED_WITHIN_MS = 30_000
+
 interface Moment {
   readonly topology: Topology
   readonly live: readonly NamedInstance[]
   readonly wallNow: UnixMs
   readonly timeoutMs: number
   readonly deaths: ViewRules['deaths']
+  readonly marks: ViewRules['marks']
 }
 
-/** The next moment at which a heartbeat times out, or at which one from the far future becomes plausible. */
-function healthChangesAt({ live, wallNow, timeoutMs }: Moment): number {
+/** The next moment at which a heartbeat times out, at which one from the far future becomes plausible, or at which membership may excuse one. */
+function healthChangesAt({ live, wallNow, timeoutMs, marks }: Moment): number {
   let earliest = Number.POSITIVE_INFINITY
   for (let position = 0; position < live.length; position++) {
     const heartbeatAtMs = Number(live[position]![1].timestamp) * 1000
@@ -422,6 +445,8 @@ function healthChangesAt({ live, wallNow, timeoutMs }: Moment): number {
     const timesOutAfter = heartbeatAtMs + timeoutMs
     if (plausibleAt > wallNow) earliest = Math.min(earliest, plausibleAt)
     else if (timesOutAfter >= wallNow) earliest = Math.min(earliest, timesOutAfter)
+    else if (marks && heartbeatAtMs + SUSPECTED_WITHIN_MS >= wallNow)
+      earliest = Math.min(earliest, heartbeatAtMs + SUSPECTED_WITHIN_MS)
   }
   return earliest
 }

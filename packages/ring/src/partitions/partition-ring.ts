@@ -47,21 +47,25 @@ export class PartitionRing {
   readonly editor: PartitionRingEditor
   readonly #store: RingStore
   readonly #logger: RingLogger | false | undefined
+  readonly #system: RingSystem | undefined
   readonly #owners: PartitionOwner[] = []
   #viewed: { readonly ring: PartitionRingDesc; readonly view: PartitionRingView } | undefined
 
-  constructor(options: PartitionRingOptions) {
+  /** `system` has the clocks and timers of the editor and the owners. Default: those of Node. */
+  constructor(options: PartitionRingOptions & { readonly system?: RingSystem | undefined }) {
     demandStore(options)
-    const { key, store, logger } = options
+    const { key, store, logger, system } = options
     this.key = key
     this.#store = store
     this.#logger = logger
-    this.editor = new PartitionRingEditor({ key, store })
+    this.#system = system
+    this.editor = new PartitionRingEditor({ key, store, system })
   }
 
   /** Makes an instance an owner of a partition, from now on; see {@link PartitionOwner}. */
   own(options: Omit<PartitionOwnerOptions, 'key' | 'store'>): PartitionOwner {
-    const owner = new PartitionOwner({ logger: this.#logger, ...options, key: this.key, store: this.#store })
+    const { system = this.#system } = options
+    const owner = new PartitionOwner({ logger: this.#logger, ...options, system, key: this.key, store: this.#store })
     this.#owners.push(owner)
     return owner
   }

@@ -28,7 +28,7 @@ const DEFAULT_TIMEOUT_MS = 30_000
 /** Until the ring is looked at again after a failure. */
 const RETRY_MS = 50
 
-/** How long an instance may take to add its handler after it has joined the ring. */
+/** How long an instance may take to add its handler, from its first NO_HANDLER. A restarted process gives up its keys sooner, if it does not join. */
 const HANDLER_WAIT_MS = 1000
 
 /** With these the request did not reach the instance. */
@@ -68,8 +68,8 @@ async function askUntilAnswered(
 ): Promise<unknown> {
   assertOptions(options, checks, invalidOptions())
   const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, repeatable = false } = options
-  const begunAt = system.now()
-  const until = begunAt + timeoutMs
+  const until = system.now() + timeoutMs
+  let unhandled: { readonly id: string; readonly since: number } | undefined
   for (;;) {
     const instance = owner()
     const leftMs = until - system.now()
@@ -82,7 +82,9 @@ async function askUntilAnswered(
         return await ask(instance, { timeoutMs: Math.max(0, leftMs), ...(signal && { signal }) })
       } catch (error) {
         const code = codeOf(error)!
-        const isEarly = code === 'NO_HANDLER' && system.now() - begunAt < HANDLER_WAIT_MS
+        if (code !== 'NO_HANDLER') unhandled = undefined
+        else if (unhandled?.id !== instance.id) unhandled = { id: instance.id, since: system.now() }
+        const isEarly = unhandled !== undefined && system.now() - unhandled.since < HANDLER_WAIT_MS
         const mayRepeat = isEarly || notSent.includes(code) || (repeatable && uncertain.includes(code))
         if (!mayRepeat) throw error
         failure = error

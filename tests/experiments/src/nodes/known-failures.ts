@@ -13,30 +13,6 @@ export interface KnownFailure {
 
 export const knownFailures: readonly KnownFailure[] = [
   {
-    law: 'one-owner',
-    after: 'restart-new-name',
-    seed: 8,
-    cause: 'A live member at the address of a dead instance counts as that instance, until its heartbeat times out.',
-  },
-  {
-    law: 'one-owner',
-    after: 'replacement',
-    seed: 3,
-    cause: 'A member that joins after a crash never learns of the death, and routes keys to the dead instance.',
-  },
-  {
-    law: 'one-owner',
-    after: 'clock-jump',
-    seed: 1,
-    cause: 'All heartbeats look an hour old, so the ring is empty until the next ones are written.',
-  },
-  {
-    law: 'published-state',
-    after: 'clock-jump',
-    seed: 6,
-    cause: 'The state of living members expires by the wall clock, and is renewed by a timer up to five minutes later.',
-  },
-  {
     law: 'stays-deleted',
     after: 'long-absence',
     seed: 9,

@@ -15,14 +15,14 @@ export const publishingMutants: readonly Mutant[] = [
     change: drop,
   },
   {
-    name: 'state not renewed',
+    name: 'state expires',
     wrong: 'published state expires while its member lives',
-    at: 'published-renewed',
-    change: drop,
+    at: 'published-lasts',
+    change: code('map.set(name, publication, { ttlMs: 900_000 })'),
   },
   {
-    name: 'renewal outlives the node',
-    wrong: 'the timer that renews published state stays after the node has left',
+    name: 'sweep outlives the node',
+    wrong: 'the timer that sweeps published state stays after the node has left',
     at: 'published-closed',
     change: drop,
   },
@@ -34,6 +34,12 @@ export const ringMutants: readonly Mutant[] = [
     wrong: 'a crashed instance keeps its keys until its heartbeat times out',
     at: 'death-noted',
     change: code("type === 'leave'"),
+  },
+  {
+    name: 'earlier crash not noted',
+    wrong: 'a member that joins after a crash routes keys to the dead instance',
+    at: 'unknown-is-dead',
+    change: code('false'),
   },
 ]
 

@@ -1,0 +1,180 @@
+/** Which member runs an instance of a ring, and whether that member is dead. */
+import type { InstanceView } from '../lookup/ring-view.ts'
+import type { Disarm, RingSystem } from '../system.ts'
+import { ENDED_MARK, markOfMember } from './marks.ts'
+
+/** The part of a membership event that matters here. */
+export interface MemberEvent {
+  readonly type: string
+  readonly member: { readonly name: string; readonly address: string; readonly incarnation: number }
+}
+
+type Instance = Pick<InstanceView, 'id' | 'address' | 'heartbeatAtMs' | 'memberMark'>
+type Status = 'alive' | 'suspect' | 'dead'
+
+/** Dead members that are remembered. The heartbeats of the oldest have ended long ago. */
+const MAX_DEAD_MEMBERS = 10_000
+/** What a default name has after the name of the host. */
+const RANDOM_SUFFIX = /-[0-9a-f]{8}$/
+/** The entry of a new member can arrive before the gossip about that member. A heartbeat this recent counts as proof of life. */
+const NEW_MEMBER_GRACE_MS = 4000
+
+interface Known {
+  readonly name: string
+  readonly address: string
+  readonly mark: number
+  readonly status: Status
+  /** Wall-clock time of the event that reported the status. */
+  readonly sinceMs: number
+  /** Whether it runs hearsay. A Go program may keep its ring alive in another process. */
+  readonly isOurs: boolean
+}
+
+/**
+ * Tells rings which members are dead or have left. Membership knows it seconds later, while heartbeats in a ring time out after a minute.
+ *
+ * An instance with a mark belongs to the member with that mark, and is dead unless that member is known to live. The member of any other
+ * instance (of a Go program, an older release or the profile `mimir`) is inferred from names and addresses, and must be known to be dead.
+ */
+export class DeadMembers {
+  /** Not 0, which tells rings that no instance can be dead: an instance may have died before this member joined. */
+  version = 1
+  /** By name, the latest change last. */
+  readonly #members = new Map<string, Known>()
+  readonly #byHost = new Map<string, Set<Known>>()
+  readonly #byMark = new Map<number, Known>()
+  readonly #watchers = new Set<() => void>()
+  readonly #runsHearsay: (incarnation: number) => boolean
+  readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
+  #deadCount = 0
+  /** Whether an answer since the last version depends on a member being unknown or unsuspected. Joins and suspicions matter only then. */
+  #dependsOnLiving = false
+  #graceTimer: { readonly endsAtMs: number; readonly disarm: Disarm } | undefined
+  #isClosed = false
+
+  /** `runsHearsay` tells members of hearsay from Go programs by their incarnation. */
+  constructor(runsHearsay: (incarnation: number) => boolean, system: Pick<RingSystem, 'wallNow' | 'arm'>) {
+    this.#runsHearsay = runsHearsay
+    this.#system = system
+  }
+
+  /** For every change of a member. */
+  memberChanged({ type, member }: MemberEvent): void {
+    // mutant: death-noted
+    const isDead = type === 'fail' || type === 'leave'
+    if (!isDead && type !== 'join' && type !== 'alive' && type !== 'suspect') return
+    const { name, address, incarnation } = member
+    const former = this.#members.get(name)
+    this.#forget(former)
+    const known: Known = {
+      name,
+      address,
+      mark: former?.address === address ? former.mark : markOfMember(member),
+      status: isDead ? 'dead' : type === 'suspect' ? 'suspect' : 'alive',
+      sinceMs: this.#system.wallNow(),
+      isOurs: this.#runsHearsay(incarnation),
+    }
+    const host = hostOf(address)
+    const neighbours = this.#byHost.get(host) ?? new Set()
+    const mayMatter = this.#dependsOnLiving || isDead || former?.status === 'dead' || [...neighbours].some(hasDied)
+    this.#members.set(name, known)
+    this.#byMark.set(known.mark, known)
+    this.#byHost.set(host, neighbours.add(known))
+    this.#deadCount += Number(isDead)
+    if (this.#deadCount > MAX_DEAD_MEMBERS) this.#forget([...this.#members.values()].find(hasDied))
+    if (mayMatter) this.#changed()
+  }
+
+  isDead(instance: Instance): boolean {
+    const { memberMark } = instance
+    if (memberMark === undefined) return this.#deadCount > 0 && this.#seemsDead(instance)
+    if (memberMark === ENDED_MARK) return true
+    const known = this.#byMark.get(memberMark)
+    if (known) return hasDied(known)
+    this.#dependsOnLiving = true
+    return !this.#isInGrace(instance) // mutant: unknown-is-dead
+  }
+
+  /** Whether the member with this mark is alive and not suspect. */
+  isAlive(mark: number): boolean {
+    this.#dependsOnLiving = true
+    return this.#byMark.get(mark)?.status === 'alive'
+  }
+
+  /** The name of the member that takes the requests for an instance. The id of the instance if none is known. */
+  memberOf({ id, address, memberMark }: Instance): string {
+    if (memberMark !== undefined) return this.#byMark.get(memberMark)?.name ?? id
+    const named = this.#members.get(id)
+    if (named && !hasDied(named)) return id
+    const onHost = this.#onHostOf(address).filter((member) => !hasDied(member))
+    return (
+      (onHost.find((each) => each.address === address) ?? (onHost.length === 1 ? onHost[0] : undefined))?.name ?? id
+    )
+  }
+
+  watch(onChange: () => void): () => void {
+    this.#watchers.add(onChange)
+    return () => this.#watchers.delete(onChange)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#graceTimer?.disarm()
+  }
+
+  /**
+   * An instance without a mark often has another port than its member, and another name. It belongs to the member with its address, or else
+   * to those of hearsay on its host: the one with its name, or all of them.
+   */
+  #seemsDead({ id, address, heartbeatAtMs }: Instance): boolean {
+    const here = this.#onHostOf(address)
+    // A successor at the same address does not run the instance, unless it has written a heartbeat since the death.
+    const namesake = here.find(({ name, isOurs }) => isOurs && name === id)
+    if (namesake && hasDied(namesake) && heartbeatAtMs <= namesake.sinceMs) return true
+    const atAddress = here.filter((member) => member.address === address)
+    if (atAddress.length > 0) return atAddress.every(hasDied)
+    const named = here.filter(({ name, isOurs }) => isOurs && (name === id || name.replace(RANDOM_SUFFIX, '') === id))
+    if (named.length > 0) return named.every(hasDied)
+    return here.length > 0 && here.every((member) => member.isOurs && hasDied(member))
+  }
+
+  /** Whether the heartbeat of an instance is recent enough to stand in for its unknown member. Rings are told when that ends. */
+  #isInGrace({ heartbeatAtMs }: Instance): boolean {
+    const wallNow = this.#system.wallNow()
+    if (Math.abs(wallNow - heartbeatAtMs) >= NEW_MEMBER_GRACE_MS) return false
+    const endsAtMs = heartbeatAtMs + NEW_MEMBER_GRACE_MS
+    if (!this.#isClosed && (this.#graceTimer === undefined || endsAtMs < this.#graceTimer.endsAtMs)) {
+      this.#graceTimer?.disarm()
+      this.#graceTimer = { endsAtMs, disarm: this.#system.arm(endsAtMs - wallNow, () => this.#changed()) }
+    }
+    return true
+  }
+
+  /** Rings ask again about every instance after this, so what was noted about earlier answers is dropped. */
+  #changed(): void {
+    this.#graceTimer?.disarm()
+    this.#graceTimer = undefined
+    this.#dependsOnLiving = false
+    this.version++
+    for (const watcher of this.#watchers) watcher()
+  }
+
+  #onHostOf(address: string): Known[] {
+    return [...(this.#byHost.get(hostOf(address)) ?? [])]
+  }
+
+  #forget(known: Known | undefined): void {
+    if (!known) return
+    const host = hostOf(known.address)
+    const neighbours = this.#byHost.get(host)
+    neighbours?.delete(known)
+    if (neighbours?.size === 0) this.#byHost.delete(host)
+    this.#members.delete(known.name)
+    this.#byMark.delete(known.mark)
+    this.#deadCount -= Number(hasDied(known))
+  }
+}
+
+const hasDied = ({ status }: Known): boolean => status === 'dead'
+
+const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))

@@ -1,0 +1,41 @@
+/**
+ * A mark in a ring entry says which member runs the instance, since neither its id nor its address does. It is one item of the entry's
+ * `versions`, which dskit and older releases pass on unchanged and replace when they take an entry over.
+ */
+import { createHash } from 'node:crypto'
+
+type Versions = ReadonlyMap<bigint, bigint>
+
+/** The component id in `versions`: "hear" in ASCII. Mimir numbers its own components from 0. */
+const MARK_COMPONENT = 0x6865_6172n
+/** Short enough to be exact as a JSON number. */
+const MARK_BYTES = 6
+
+/** The mark of an instance whose process has ended, while its member lives on in another process. */
+export const ENDED_MARK = 0
+
+/** The mark of a member. The address is part of it, so that two members with one name never claim each other's instances. */
+export const markOfMember = ({ name, address }: { readonly name: string; readonly address: string }): number =>
+  createHash('sha256').update(`${address} ${name}`).digest().readUIntBE(0, MARK_BYTES) || 1
+
+/** The mark in the `versions` of an entry. */
+export function markIn(versions: Versions): number | undefined {
+  const mark = versions.size === 0 ? undefined : versions.get(MARK_COMPONENT)
+  return mark === undefined ? undefined : Number(mark)
+}
+
+/** `versions` with another mark, or with none. */
+export function withMark(versions: Versions | undefined, mark: number | undefined): Versions {
+  const next = new Map(versions)
+  if (mark === undefined) next.delete(MARK_COMPONENT)
+  else next.set(MARK_COMPONENT, BigInt(mark))
+  return next
+}
+
+/** What a ring needs to write and read marks. */
+export interface MemberMarks {
+  /** Whether the member with this mark is alive and not suspect. */
+  isAlive(mark: number): boolean
+  /** Declares that this process runs an instance until `release` is called. `mark` belongs in its entry. */
+  claim(key: string, id: string): { readonly mark: number | undefined; readonly release: () => void }
+}

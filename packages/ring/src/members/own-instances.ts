@@ -1,0 +1,89 @@
+/**
+ * The instances that this process runs. Other members take the local member's life for that of each instance with its mark, so this process
+ * corrects the marks of those that it does not run: nobody else can tell them from the rest.
+ */
+import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
+import type { RingDesc } from '../instances/ring-desc.ts'
+import type { RingStore } from '../ring-options.ts'
+import type { Disarm, RingSystem } from '../system.ts'
+import { ENDED_MARK, type MemberMarks, markIn, withMark } from './marks.ts'
+
+/** Delay between a change of a ring and its check. A process that restarts and joins within it keeps its keys throughout. */
+const CHECK_DELAY_MS = 500
+
+export class OwnInstances {
+  readonly #store: RingStore
+  readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
+  readonly #ownMark: () => number | undefined
+  /** By ring and id: the number of open claims. 0: this process ran the instance earlier. */
+  readonly #claims = new Map<string, number>()
+  /** Keys of rings. */
+  readonly #toCheck = new Set<string>()
+  #disarm: Disarm | undefined
+  #isClosed = false
+
+  /** `ownMark` returns `undefined` while the member has no address, and if it writes no marks. */
+  constructor(store: RingStore, system: Pick<RingSystem, 'wallNow' | 'arm'>, ownMark: () => number | undefined) {
+    this.#store = store
+    this.#system = system
+    this.#ownMark = ownMark
+  }
+
+  /** See {@link MemberMarks.claim}. */
+  claim(key: string, id: string): ReturnType<MemberMarks['claim']> {
+    const name = claimName(key, id)
+    const count = (change: number): void => void this.#claims.set(name, (this.#claims.get(name) ?? 0) + change)
+    count(1)
+    const release = (): void => {
+      count(-1)
+      this.checkSoon(key)
+    }
+    return { mark: this.#ownMark(), release }
+  }
+
+  /** For every change of a ring. */
+  checkSoon(key: string): void {
+    if (this.#isClosed) return
+    this.#toCheck.add(key)
+    this.#disarm ??= this.#system.arm(CHECK_DELAY_MS, () => this.#check())
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#disarm?.()
+  }
+
+  #check(): void {
+    const keys = [...this.#toCheck]
+    this.#toCheck.clear()
+    this.#disarm = undefined
+    // A refused correction is tried again with the next change of the ring, such as any heartbeat.
+    for (const key of keys) this.#correct(key).catch(() => {})
+  }
+
+  async #correct(key: string): Promise<void> {
+    const ring = this.#store.get(key, ringDesc)
+    if (ring === undefined || this.#corrections(key, ring).length === 0) return
+    await this.#store.update(key, ringDesc, (current) => current.with(this.#corrections(key, current)))
+  }
+
+  #corrections(key: string, ring: RingDesc): [id: string, entry: InstanceDesc][] {
+    const ownMark = this.#ownMark()
+    const corrections: [string, InstanceDesc][] = []
+    if (ownMark === undefined) return corrections
+    ring.forEach((id, entry) => {
+      if (entry.isTombstone || markIn(entry.versions) !== ownMark) return
+      const claimCount = this.#claims.get(claimName(key, id))
+      if (claimCount) return
+      // An instance of a former process is dead. One that was stopped here times out, as any without a mark.
+      const versions = withMark(entry.versions, claimCount === undefined ? ENDED_MARK : undefined)
+      // The smallest step that wins: the current time would look like a heartbeat.
+      const timestamp = Math.min(Number(entry.timestamp) + 1, nextSecond(entry.timestamp, this.#system.wallNow()))
+      corrections.push([id, entry.with({ versions, timestamp })])
+    })
+    return corrections
+  }
+}
+
+const claimName = (key: string, id: string): string => JSON.stringify([key, id])

@@ -1,0 +1,127 @@
+// Goal: rings and published state do not depend on a steady wall clock. Method: whole nodes in the simulator, whose hosts' clocks jump.
+import { InstanceDesc, lastWriterMap, partitionRingDesc, ringDesc } from '@hearsay/node'
+import { describe, expect, it } from 'vitest'
+import { RingCluster } from './ring-cluster.ts'
+
+const MINUTE_MS = 60_000
+const HOUR_MS = 60 * MINUTE_MS
+const NAMES = ['w0', 'w1', 'w2']
+
+async function started(): Promise<RingCluster> {
+  const cluster = await RingCluster.of((host) => ({ name: `w${host}` }))
+  for (const { node } of cluster.running) await cluster.finish(node.publish('load', node.name))
+  await cluster.advance(1000)
+  return cluster
+}
+
+function expectWhole(cluster: RingCluster, names = NAMES): void {
+  expect(cluster.misownedKeys()).toEqual([])
+  for (const { node, ring } of cluster.running) {
+    expect(ring.working().map(({ id }) => id)).toEqual(names)
+    expect(ring.replicas('key').instances).toHaveLength(3)
+    expect([...node.published('load').values()].sort()).toEqual(names)
+  }
+}
+
+describe.each([1, 24, -1, -24])('a jump by %i hours', (hours) => {
+  it.each([
+    ['all members', [0, 1, 2]],
+    ['one member', [1]],
+  ])('on %s, and back, leaves the ring and published state whole', async (_, hosts) => {
+    const cluster = await started()
+    // The first period is longer than silent instances are kept, and the second longer than the heartbeat timeout.
+    for (const [byMs, watchedMs] of [
+      [hours * HOUR_MS, 11 * MINUTE_MS],
+      [-hours * HOUR_MS, 1.5 * MINUTE_MS],
+    ] as const) {
+      for (const host of hosts) cluster.hosts[host]!.jumpClock(byMs)
+      for (let atMs = 0; atMs < watchedMs; ) {
+        expectWhole(cluster)
+        const stepMs = atMs < 2000 ? 100 : 7000
+        await cluster.advance(stepMs)
+        atMs += stepMs
+      }
+    }
+  })
+
+  it('is followed within a second by heartbeats and published state that a new member accepts', async () => {
+    const cluster = await started()
+    for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
+    await cluster.advance(1000)
+    const { node, ring } = await cluster.start(3, { name: 'w3', works: false })
+    // As dskit reads the ring: by heartbeats alone.
+    expect(ring.view({}).instances.map(({ isHeartbeatHealthy }) => isHeartbeatHealthy)).toEqual([true, true, true])
+    expect([...node.published('load').keys()].sort()).toEqual(NAMES)
+  })
+
+  it('does not keep a member that crashes afterwards in the ring', async () => {
+    const cluster = await started()
+    for (const host of cluster.hosts) host.jumpClock(hours * HOUR_MS)
+    cluster.crash(2)
+    await cluster.membershipSettled()
+    await cluster.advance(100)
+    expect(cluster.misownedKeys()).toEqual([])
+  })
+})
+
+it.each([
+  ['all members', [0, 1, 2]],
+  ['one member', [1]],
+])('an instance of another program is not forgotten when the clock jumps on %s', async (_, hosts) => {
+  const cluster = await started()
+  const { node, process } = cluster.workers.get(0)!
+  const heartbeat = () => {
+    const timestamp = Math.floor(process.options.system.wallNow() / 1000)
+    const entry = new InstanceDesc({ addr: '10.0.9.9:9095', timestamp, tokens: [7] })
+    return cluster.finish(node.kv.update('workers', ringDesc, (ring) => ring.with([['ingester-1', entry]])))
+  }
+  await heartbeat()
+  await cluster.advance(20_000)
+  for (const host of hosts) cluster.hosts[host]!.jumpClock(HOUR_MS)
+  for (let count = 0; count < 24; count++) {
+    await cluster.advance(30_000)
+    for (const { ring } of cluster.running) expect(ring.instances().map(({ id }) => id)).toContain('ingester-1')
+    await heartbeat()
+  }
+})
+
+describe('published state', () => {
+  const stored = (cluster: RingCluster): string[][] =>
+    cluster.running.map(({ node }) =>
+      Array.from(node.kv.get('hearsay/published/load', lastWriterMap)!, ([name]) => name).sort(),
+    )
+
+  it('of a crashed member leaves the store within a quarter of an hour', async () => {
+    const cluster = await started()
+    cluster.crash(2)
+    await cluster.advance(15 * MINUTE_MS + 30_000)
+    expect(stored(cluster)).toEqual([NAMES.slice(0, 2), NAMES.slice(0, 2)])
+  })
+
+  it('is back at once when its member returns after others have removed it', async () => {
+    const cluster = await started()
+    cluster.workers.get(2)!.process.pause(16 * MINUTE_MS)
+    await cluster.advance(16 * MINUTE_MS - 1)
+    expect(stored(cluster)[0]).toEqual(['w0', 'w1'])
+    await cluster.advance(1)
+    await cluster.membershipSettled()
+    await cluster.advance(5000)
+    expectWhole(cluster)
+  })
+
+  it('stays removed when unpublish follows a publish that was not awaited', async () => {
+    const cluster = await started()
+    const { node } = cluster.workers.get(2)!
+    await cluster.finish(Promise.all([node.publish('load', 1), node.unpublish('load')]))
+    await cluster.advance(6 * MINUTE_MS)
+    expect([...node.published('load').keys()].sort()).toEqual(['w0', 'w1'])
+  })
+})
+
+it('a partition ring uses the clock of its node', async () => {
+  const cluster = new RingCluster()
+  const { node, process } = await cluster.start(0, { name: 'w0' })
+  await cluster.finish(node.partitionRing('partitions').own({ partition: 1, instanceId: 'w0' }).joined)
+  const { owners } = partitionRingDesc.toJson(node.kv.get('partitions', partitionRingDesc)!)
+  expect(Math.abs(Number(owners.w0!.updatedTimestamp) - process.options.system.wallNow() / 1000)).toBeLessThan(60)
+})
