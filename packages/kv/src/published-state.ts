@@ -28,6 +28,8 @@ const PUBLISHED_PREFIX = 'hearsay/published/'
 const RETENTION_MS = 10 * 60_000
 /** Interval between searches for the state of members that are gone. */
 const SWEEP_INTERVAL_MS = 2 * 60_000
+/** Least time between two repairs of one entry. Two members with one name would otherwise overwrite each other without pause. */
+const REPAIR_INTERVAL_MS = 1000
 
 /** One member's state, and the run of its process that published it. */
 interface Publication {
@@ -57,6 +59,8 @@ export class PublishedState {
   readonly #streams = new Map<{ push(): void; end(): void }, string>()
   #membersChanged = false
   readonly #closing = new AbortController()
+  /** Keys whose entry of this member is being repaired. */
+  readonly #repairing = new Set<string>()
   #revision = 0
   #isSweeping = false
   #stopWatchingClock: (() => void) | undefined
@@ -187,7 +191,7 @@ export class PublishedState {
     return map.set(name, publication) // mutant: published-lasts
   }
 
-  /** Writes this member's entry as it should be. If the store refuses that, the next sweep repairs it. */
+  /** Writes this member's entry as it should be. If the store refuses that, a missing entry is repaired later. */
   async #rewrite(key: string): Promise<void> {
     await this.#store.update(key, type, (map) => this.#withOwn(map, this.#own.get(key))).catch(() => {})
   }
@@ -198,10 +202,20 @@ export class PublishedState {
 
   /** Restores this member's entry if others have removed it, and removes or replaces that of a former process of the same name. */
   async #repair(key: string): Promise<void> {
-    if (this.#closing.signal.aborted) return
+    const { signal } = this.#closing
+    if (this.#repairing.has(key)) return
+    this.#repairing.add(key)
+    while (!signal.aborted && this.#needsRepair(key)) {
+      await this.#rewrite(key)
+      await pause(this.#clock, REPAIR_INTERVAL_MS, signal, false)
+    }
+    this.#repairing.delete(key)
+  }
+
+  #needsRepair(key: string): boolean {
     const { name, bootId } = this.#node
     const publication = this.#stored(key)?.get(name)
-    if (publication === undefined ? this.#own.has(key) : publication.boot !== bootId) await this.#rewrite(key)
+    return publication === undefined ? this.#own.has(key) : publication.boot !== bootId
   }
 
   async #sweepRegularly(): Promise<void> {
@@ -227,7 +241,7 @@ export class PublishedState {
     const withoutDue = (map: Publications): Publications => due.reduce((rest, [name]) => rest.delete(name), map)
     // A refused removal is tried again by the next sweep.
     if (due.length > 0) await this.#store.update(key, type, withoutDue).catch(() => {})
-    await this.#repair(key)
+    void this.#repair(key)
   }
 
   /** `undefined` also if a peer has put a value of another type under the key, which must not end this process. */

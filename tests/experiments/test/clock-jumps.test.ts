@@ -109,6 +109,23 @@ describe('published state', () => {
     expectWhole(cluster)
   })
 
+  it('is restored at most once a second when another member keeps removing it', async () => {
+    const cluster = await started()
+    const { kv } = cluster.workers.get(0)!.node
+    const key = 'hearsay/published/load'
+    let removals = 0
+    const remove = (): void => {
+      if (!kv.get(key, lastWriterMap)?.has('w2')) return
+      removals++
+      void kv.update(key, lastWriterMap, (map) => map.delete('w2'))
+    }
+    kv.on('change', remove)
+    remove()
+    await cluster.advance(5000)
+    expect(removals).toBeGreaterThan(1)
+    expect(removals).toBeLessThanOrEqual(7)
+  })
+
   it('stays removed when unpublish follows a publish that was not awaited', async () => {
     const cluster = await started()
     const { node } = cluster.workers.get(2)!

@@ -1,5 +1,5 @@
 // Goal: after a crash every key has one live owner, and requests that were never sent reach it. Method: whole nodes in the simulator.
-import { ringDesc } from '@hearsay/node'
+import { createNode, ringDesc } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { KEYS, RingCluster, type WorkerOptions } from './ring-cluster.ts'
 
@@ -186,4 +186,23 @@ it('under the profile mimir, entries have no mark and a restart under a new name
   expect(cluster.misownedKeys()).toEqual([])
   const entries = [...cluster.running[0]!.node.kv.get('workers', ringDesc)!]
   expect(entries.map(([, { versions }]) => versions.size)).toEqual([0, 0, 0, 0])
+})
+
+it('an instance in the snapshot of a former process is dead, even if the node starts slowly and the ring never changes', async () => {
+  const cluster = new RingCluster()
+  const options = { name: 'w0', node: { dataDir: '/data', snapshotIntervalMs: 1000 } }
+  await cluster.start(0, options)
+  await cluster.advance(3000)
+  cluster.crash(0)
+  const process = cluster.hosts[0]!.spawn()
+  const { transport } = process.options
+  const listen = transport.listen.bind(transport)
+  transport.listen = async (handler) => {
+    await new Promise<void>((resolve) => process.options.system.arm(2000, resolve))
+    return listen(handler)
+  }
+  const node = await cluster.finish(createNode({ ...options.node, ...process.options, name: 'w0', logger: false }))
+  await cluster.advance(2000)
+  const ring = node.ring('workers')
+  expect([ring.instances().length, ring.working().length]).toEqual([1, 0])
 })

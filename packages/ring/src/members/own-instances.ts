@@ -44,8 +44,13 @@ export class OwnInstances {
 
   /** For every change of a ring. */
   checkSoon(key: string): void {
-    if (this.#isClosed) return
     this.#toCheck.add(key)
+    this.resume()
+  }
+
+  /** Checks the rings that changed before the member had an address. */
+  resume(): void {
+    if (this.#isClosed || this.#toCheck.size === 0) return
     this.#disarm ??= this.#system.arm(CHECK_DELAY_MS, () => this.#check())
   }
 
@@ -55,9 +60,10 @@ export class OwnInstances {
   }
 
   #check(): void {
+    this.#disarm = undefined
+    if (this.#ownMark() === undefined) return
     const keys = [...this.#toCheck]
     this.#toCheck.clear()
-    this.#disarm = undefined
     // A refused correction is tried again with the next change of the ring, such as any heartbeat.
     for (const key of keys) this.#correct(key).catch(() => {})
   }

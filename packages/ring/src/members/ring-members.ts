@@ -44,7 +44,10 @@ export class RingMembers extends DeadMembers implements DeathWatch {
       return self && markOfMember(self)
     })
     this.marks = { isAlive: (mark) => this.isAlive(mark), claim: (key, id) => this.#own.claim(key, id) }
-    memberlist.on('member', (event) => this.memberChanged(event))
+    memberlist.on('member', (event) => {
+      this.memberChanged(event)
+      if (event.member.name === memberlist.name) this.#own.resume()
+    })
     if (writesMarks) store.on('change', ({ key, value }) => value instanceof RingDesc && this.#own.checkSoon(key))
   }
 
