@@ -210,10 +210,8 @@ it('an instance that has another name than its member is asked, too', async () =
   b!.handle('who', () => 'b')
   const ring = a!.ring('jobs')
   await soon(() => expect(ring.owner('x')?.instance.id).toBe('worker-0'))
-  // Neither its id nor its address says which member it is.
-  await expect(ring.request('x', 'who', undefined, { timeoutMs: 100 })).rejects.toMatchObject({
-    code: 'UNKNOWN_MEMBER',
-  })
+  // Neither its id nor its address says which member it is, but the mark in its entry does.
+  expect(await ring.request('x', 'who')).toBe('b')
   await b!.ring('others', { instanceId: 'worker-0' }).join({ tokens: 1 })
   const other = a!.ring('others')
   await soon(() => expect(other.owner('x')?.instance.id).toBe('worker-0'))
