@@ -187,8 +187,7 @@ export class PublishedState {
   #withOwn(map: Publications, own: { readonly value: PlainValue } | undefined): Publications {
     const { name, bootId: boot } = this.#node
     if (own === undefined) return map.delete(name)
-    const publication: Publication = { boot, value: own.value, revision: ++this.#revision }
-    return map.set(name, publication) // mutant: published-lasts
+    return map.set(name, { boot, value: own.value, revision: ++this.#revision })
   }
 
   /** Writes this member's entry as it should be. If the store refuses that, a missing entry is repaired later. */

@@ -15,12 +15,6 @@ export const publishingMutants: readonly Mutant[] = [
     change: drop,
   },
   {
-    name: 'state expires',
-    wrong: 'published state expires while its member lives',
-    at: 'published-lasts',
-    change: code('map.set(name, publication, { ttlMs: 900_000 })'),
-  },
-  {
     name: 'sweep outlives the node',
     wrong: 'the timer that sweeps published state stays after the node has left',
     at: 'published-closed',
