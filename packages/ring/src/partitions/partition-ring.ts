@@ -34,6 +34,11 @@ export interface PartitionRingOptions {
   readonly logger?: RingLogger | false | undefined
 }
 
+interface ClockedPartitionRingOptions extends PartitionRingOptions {
+  /** Clocks and timers of the editor and the owners. Default: those of Node. */
+  readonly system?: RingSystem | undefined
+}
+
 /** A partition ring before and after a change. */
 export interface PartitionRingChange {
   readonly before: PartitionRingView
@@ -51,8 +56,7 @@ export class PartitionRing {
   readonly #owners: PartitionOwner[] = []
   #viewed: { readonly ring: PartitionRingDesc; readonly view: PartitionRingView } | undefined
 
-  /** `system` has the clocks and timers of the editor and the owners. Default: those of Node. */
-  constructor(options: PartitionRingOptions & { readonly system?: RingSystem | undefined }) {
+  constructor(options: ClockedPartitionRingOptions) {
     demandStore(options)
     const { key, store, logger, system } = options
     this.key = key
