@@ -38,8 +38,8 @@ export type KvErrorCode =
   /** The bytes are not a snapshot of a store. Fix: restore another snapshot. Other members have the values, too. */
   | 'SNAPSHOT_DAMAGED'
   /**
-   * The store has its maximum number of keys, or of bytes; the message says which. Fix: delete keys, or keep large
-   * values elsewhere.
+   * The store has its maximum number of keys, or of bytes; the message says which. Fix: write short-lived data with
+   * `ttlMs`, delete keys, or keep large values elsewhere.
    */
   | 'STORE_FULL'
   /**

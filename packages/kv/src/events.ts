@@ -74,7 +74,7 @@ export interface KvStoreEvents {
   rejected: [rejection: KvRejection]
   /** A peer sent entries from the far future. Emitted each time they arrive. */
   implausible: [found: KvImplausible]
-  /** A deleted key was purged. Watchers are not told. */
+  /** A key that was deleted, emptied or has expired was removed from memory. Watchers are not told again. */
   purged: [key: string]
   /** A value type threw. The value stays as it is. */
   'type-failed': [failure: KvTypeFailure]

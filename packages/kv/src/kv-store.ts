@@ -24,7 +24,7 @@ import { DirectReplicator } from './peers/direct-replicator.ts'
 import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
 import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
 import { decodeSnapshot, encodeSnapshot } from './replication/codec.ts'
-import { entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
+import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
 import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
 import { KvMachine } from './replication/machine.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
@@ -144,31 +144,48 @@ export class KvStore {
   }
 
   /**
-   * The value of a key without tombstones; `undefined` when the key is unknown or deleted. Values of dskit's types, such as rings, can be
+   * The value of a key without tombstones; `undefined` when the key is unknown, deleted or has expired as a whole. Values of dskit's types, such as rings, can be
    * read until the deleted key is purged. With a type, throws CODEC_MISMATCH when the value has another.
    */
   get(key: string): unknown
   get<State>(key: string, type: ValueType<State>): State | undefined
   get(key: string, type?: AnyValueType): unknown {
-    const entry = this.#machine.entry(storedKey(key))
+    const entry = this.#read(storedKey(key))
     if (type !== undefined) demandType(key, entry, type)
     return entry?.isGone ? undefined : entry?.visible
   }
 
-  /** Everything about a key. */
+  /** Everything about a key; `undefined` when it is unknown or has expired as a whole. */
   entry(key: string): KvEntry | undefined {
-    const entry = this.#machine.entry(storedKey(key))
+    const entry = this.#read(storedKey(key))
     return entry && { ...entryInfo(entry), type: entry.type, state: entry.state }
   }
 
-  /** Keys that begin with `prefix`. Deleted ones are included until they are purged. */
+  /** Keys that begin with `prefix`. Deleted ones are included until they are purged; those whose entries have all expired or been removed are not. */
   keys(prefix = ''): string[] {
-    return Array.from(this.#machine.entries(), (entry) => entry.key).filter((key) => key.startsWith(prefix))
+    return this.#listed(prefix).map((entry) => entry.key)
   }
 
-  /** Every key, without its value. */
+  /** Every key of {@link keys}, without its value. */
   entries(): KvEntryInfo[] {
-    return Array.from(this.#machine.entries(), entryInfo)
+    return this.#listed('').map(entryInfo)
+  }
+
+  #read(key: string): Entry | undefined {
+    const stored = this.#machine.entry(key)
+    // Most reads need no clock.
+    const entry = stored?.expiresAt === undefined ? stored : stored.at(this.#system.wallNow())
+    return entry?.isExpired ? undefined : entry
+  }
+
+  #listed(prefix: string): Entry[] {
+    const wallNow = this.#system.wallNow()
+    const listed: Entry[] = []
+    for (const stored of this.#machine.entries()) {
+      const entry = stored.key.startsWith(prefix) ? stored.at(wallNow) : undefined
+      if (entry && !entry.isEmpty) listed.push(entry)
+    }
+    return listed
   }
 
   /** Values of peers whose types are not declared here. */

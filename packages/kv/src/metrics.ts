@@ -41,7 +41,7 @@ export interface KvMetrics {
   readonly casAttempts: number
   readonly casSuccesses: number
   readonly casFailures: number
-  /** Keys, deleted ones included. */
+  /** Keys in memory: deleted, emptied and expired ones count until they are purged. */
   readonly storeCount: number
   readonly keysPurged: number
   /** Tombstones inside values, by key. */

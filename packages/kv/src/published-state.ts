@@ -10,6 +10,7 @@ import { type KvClient, prefixed } from './clients.ts'
 import { storedKey } from './edits.ts'
 import type { KvChange } from './events.ts'
 import type { KvStore } from './kv-store.ts'
+import { PUBLISHED_PREFIX } from './replication/reserves.ts'
 import { type LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
 import type { PlainValue } from './values/msgpack.ts'
 
@@ -22,8 +23,6 @@ interface Publisher {
   members(): readonly { readonly name: string; readonly status: string }[]
 }
 
-/** The keys of the store that hold published state begin with it. */
-const PUBLISHED_PREFIX = 'hearsay/published/'
 /** State is removed from the store when its member was found to be gone for so long. */
 const RETENTION_MS = 10 * 60_000
 /** Interval between searches for the state of members that are gone. */

@@ -46,13 +46,14 @@ describe('a value with a time to live', () => {
         5,
       ])
     await system.advance(1)
-    for (const store of [a, b]) expect(seen(store)).toEqual([undefined, [['y', 2]], ['y'], 0])
-    expect(system.armedTimers).toBe(0)
+    for (const store of [a, b]) expect(seen(store)).toEqual([undefined, [['y', 2]], ['y'], undefined])
     // Their states are the same.
     const versions = () => b.entries().map(({ version }) => version)
     const before = versions()
     await tell(a, b)
     expect(versions()).toEqual(before)
+    await system.advance(5 * 60_000 + 1)
+    expect(system.armedTimers).toBe(0)
   })
 
   it('lives longer when it is written again', async () => {

@@ -85,7 +85,8 @@ describe('merging', () => {
     const peer = new Peer({ leftIngestersTimeoutMs: MINUTE })
     peer.write('k', stateOf({ a: [undefined, 0], b: 0 }))
     expect([...peer.machine.tombstones()]).toEqual([['k', { remainingCount: 1, removedTotal: 0 }]])
-    peer.advance(2 * MINUTE)
+    // The timer that would drop them is late.
+    peer.now += 2 * MINUTE
     expect(contents(peer.machine.entry('k')?.state)).toEqual({ a: GONE, b: 'v' })
     peer.write('k', stateOf({ c: MINUTE }))
     expect(contents(peer.machine.entry('k')?.state)).toEqual({ b: 'v', c: 'v' })

@@ -46,7 +46,7 @@ describe('a type that throws', () => {
     await add('bad', broken)
     await add('good', orSet<string>())
     await peer.system.advance(60_000)
-    expect(peer.store.get('good', orSet<string>())!.size).toBe(0)
+    expect(peer.store.get('good', orSet<string>())).toBeUndefined()
     expect(peer.store.get('bad', broken)!.size).toBe(1)
     expect(failed).toEqual(['bad broken Error: a fault of the type'])
     expect(peer.store.metrics().typeErrors).toBe(1)

@@ -3,6 +3,8 @@ import { compareBytes } from '@hearsay/encoding'
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { encodePair, valueIn } from './codec.ts'
+import { DueKeys } from './due-keys.ts'
+import { MAX_RESERVED_KEYS, RESERVED_SHARE, type Reserve, reserveOf } from './reserves.ts'
 
 /** The deletion time of an entry that was never deleted. */
 export const NEVER: UnixMs = asUnixMs(0)
@@ -20,6 +22,8 @@ interface EntryFields {
   readonly deletedAt: UnixMs
   /** The local wall clock at the last merge that changed something. */
   readonly updatedAt: UnixMs
+  /** If nothing is visible in `state`, the key counts as expired. Otherwise an edit has emptied it, and readers get the empty value. */
+  readonly isExpired?: boolean | undefined
 }
 
 /** One version of one key. Immutable, so its bytes and its visible value are computed once. */
@@ -31,6 +35,10 @@ export class Entry implements EntryFields {
   readonly deleted: boolean
   readonly deletedAt: UnixMs
   readonly updatedAt: UnixMs
+  /** The last part of the value has expired, or nothing but tombstones of it ever arrived. Never true for a dskit type. */
+  readonly isExpired: boolean
+  /** It has expired, or only tombstones are left although it is not deleted. Never true for a dskit type. */
+  readonly isEmpty: boolean
   /** When the first part of the value expires; `undefined`: none does. */
   readonly expiresAt: UnixMs | undefined
   #visible: { readonly state: unknown } | undefined
@@ -45,6 +53,9 @@ export class Entry implements EntryFields {
     this.deleted = fields.deleted
     this.deletedAt = fields.deletedAt
     this.updatedAt = fields.updatedAt
+    const isBlank = fields.type.writtenAfter !== undefined && hasOnlyTombstones(fields.type, fields.state)
+    this.isExpired = isBlank && fields.isExpired === true
+    this.isEmpty = this.isExpired || (isBlank && !fields.deleted)
     this.expiresAt = fields.type.nextExpiry?.(fields.state)
   }
 
@@ -56,7 +67,23 @@ export class Entry implements EntryFields {
 
   /** Whether readers and writers see no such key. A deleted value of a dskit type stays readable until the purge. */
   get isGone(): boolean {
-    return this.deleted && this.type.writtenAfter !== undefined
+    return this.isExpired || (this.deleted && this.type.writtenAfter !== undefined)
+  }
+
+  /** The entry as readers see it at a time. The timer that expires it may be late, or the wall clock may have jumped. */
+  at(wallNow: UnixMs): Entry {
+    if (this.expiresAt === undefined || this.expiresAt > wallNow) return this
+    try {
+      const last = previews.get(this) ?? this
+      const merged = (last.expiresAt ?? NONE) > wallNow ? undefined : this.type.expire?.(last.state, wallNow)
+      if (merged?.change === undefined) return last
+      const preview = afterExpiry(this, merged.state, wallNow)
+      previews.set(this, preview)
+      return preview
+    } catch {
+      // The sweep reports it.
+      return this
+    }
   }
 
   /** The encoded pair, the same array each time. Throws if the type cannot encode its state. */
@@ -102,6 +129,11 @@ export class Entry implements EntryFields {
   }
 }
 
+/** The results of {@link Entry.at}, so that repeated reads do not repeat the work. */
+const previews = new WeakMap<Entry, Entry>()
+
+const NONE = Number.POSITIVE_INFINITY
+
 /** A pair with the flags of `entry` and a value that may be only a change. */
 export const encodeEntryPair = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Array): Uint8Array =>
   encodePair({ key, value, codecId: type.codecId, deleted, updateTimeMs: deletedAt })
@@ -109,6 +141,15 @@ export const encodeEntryPair = ({ key, type, deleted, deletedAt }: Entry, value:
 /** Whether there is anything but tombstones in a state. */
 export const hasVisible = (type: AnyValueType, state: unknown): boolean =>
   state !== undefined && !isEmpty(type, type.dropTombstones(state, undefined).state)
+
+function hasOnlyTombstones(type: AnyValueType, state: unknown): boolean {
+  try {
+    return !hasVisible(type, state)
+  } catch {
+    // Whoever reads the value is told.
+    return false
+  }
+}
 
 const isEmpty = (type: AnyValueType, state: unknown): boolean =>
   type.isEmpty ? type.isEmpty(state) : type.names(state).length === 0
@@ -160,47 +201,89 @@ export interface TombstoneCount {
   readonly removedCount: number
 }
 
-/** What expired in an entry, or why its type could not say so. */
-export type Expired =
-  | { readonly entry: Entry; readonly change: unknown }
-  | { readonly entry: Entry; readonly cause: unknown }
+/** What a sweep did to a key. */
+export type Swept =
+  /** `change`: what expired; `undefined` if only old tombstones were dropped. */
+  | { readonly kind: 'changed'; readonly entry: Entry; readonly change: unknown }
+  /** Nothing was left of the value, so the key was removed. */
+  | { readonly kind: 'purged'; readonly entry: Entry }
+  /** The type threw. The value is not tried again until it changes. */
+  | { readonly kind: 'failed'; readonly entry: Entry; readonly cause: unknown }
 
-/** The shortest wait for an expiry: a wall clock that jumps back must not make the store look again at once, forever. */
+/** The shortest wait for a sweep, so that a type that expires nothing when it said it would cannot keep the store busy. */
 const LEAST_WAIT_MS = 1
 
-/** The entries of a store by key. Deleted ones stay until they are purged. */
+/** The longest wait for a sweep. Expiry is by the wall clock and timers are not, so a jump of the clock is noticed within this time. */
+const CLOCK_CHECK_MS = 1000
+
+/** Keys that are swept in one turn of the event loop, which takes a few milliseconds. */
+const MAX_SWEPT_KEYS = 512
+
+/** Tombstones that a faster clock has dated outlast their sweep. The wait for the next one doubles, beginning with this. */
+const FIRST_RETRY_MS = 1000
+
+/**
+ * The entries of a store by key. Deleted ones stay until they are purged.
+ *
+ * Values of types with `writtenAfter` are swept: their old tombstones are dropped without another write, and the key goes with the last
+ * one. That is no deletion and nothing is sent, so it cannot remove a write that this store does not know of. A copy that arrives later
+ * consists of old tombstones, or turns into them when it is merged, and does not create the key again.
+ */
 export class EntryTable {
   readonly byKey = new Map<string, Entry>()
   /** Of each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
+  /** The keys that may use each reserve. */
+  readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
   /** Grows with each entry that is stored or purged. */
   revision = 0
-  /** Monotonic time of the next {@link expire}, and of the next {@link purge}. */
-  expiryAt: number | undefined
+  /** Monotonic time of the next {@link purge}. */
   purgeAt: number | undefined
-  /** Monotonic times. */
-  readonly #expiresAt = new Map<string, number>()
+  /** By the wall-clock time of their next sweep. A key is in at most one of the two. */
+  readonly #due = new DueKeys()
+  readonly #evictable = new DueKeys()
+  /** Monotonic time before which no sweep follows one that was cut short. */
+  #resumeAt = Number.NEGATIVE_INFINITY
   readonly #deletedKeys = new Set<string>()
   readonly #purgeAfterMs: number
+  readonly #retentionOf: (type: AnyValueType) => number
 
-  /** Deleted keys are purged after this time; 0: never. */
-  constructor(purgeAfterMs: number) {
+  /** Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their type; 0: never. */
+  constructor(purgeAfterMs: number, retentionOf: (type: AnyValueType) => number) {
     this.#purgeAfterMs = purgeAfterMs
+    this.#retentionOf = retentionOf
   }
 
+  /** Stores the result of a merge. */
   set(entry: Entry, tombstones: TombstoneCount | undefined, now: number, wallNow: UnixMs): void {
-    const { key, expiresAt } = entry
-    this.revision++
-    this.byKey.set(key, entry)
-    if (entry.deleted && this.#purgeAfterMs > 0) {
-      this.#deletedKeys.add(key)
-      this.purgeAt ??= now + this.#purgeAfterMs
+    // Not for each expired key that a new member is sent: these counts are metrics with the key as a label.
+    if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
+    this.#put(entry, now)
+    this.#schedule(entry, tombstones?.remainingCount ?? 0, wallNow)
+  }
+
+  /** Whether the reserve of a new key, if it has one, can take it. */
+  hasReserveFor({ key, type }: Entry): boolean {
+    const reserve = reserveOf(key, type.codecId)
+    return reserve !== undefined && this.reserved[reserve].size < MAX_RESERVED_KEYS
+  }
+
+  get canEvict(): boolean {
+    return this.#evictable.first !== undefined
+  }
+
+  /**
+   * Removes the key that expired first, other than `needed`, before its retention time is over, and returns it. A late copy of an expired
+   * value expires by itself, so its tombstones are expendable. Those of a removal are not: a key in which a merge has left any is kept.
+   */
+  evict(needed: string): string | undefined {
+    if (this.#evictable.first === needed) {
+      this.#due.set(needed, this.#evictable.firstAt)
+      this.#evictable.delete(needed)
     }
-    if (tombstones) this.#countTombstones(key, tombstones)
-    if (expiresAt === undefined) return this.#expiresNever(key)
-    const at = now + Math.max(LEAST_WAIT_MS, expiresAt - wallNow)
-    this.#expiresAt.set(key, at)
-    this.expiryAt = Math.min(at, this.expiryAt ?? at)
+    const key = this.#evictable.first
+    if (key !== undefined) this.#remove(key)
+    return key
   }
 
   /**
@@ -216,40 +299,111 @@ export class EntryTable {
       if (!entry?.deleted) this.#deletedKeys.delete(key)
       else if (wallNow - deletionTime(entry, wallNow) > this.#purgeAfterMs) purged.push(key)
     }
-    for (const key of purged) {
-      this.revision++
-      this.byKey.delete(key)
-      this.tombstones.delete(key)
-      this.#deletedKeys.delete(key)
-      this.#expiresNever(key)
-    }
+    for (const key of purged) this.#remove(key)
     this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
     return purged
   }
 
-  /** Turns what has expired into tombstones. A value whose type threw is not tried again until it changes. */
-  expire(now: number, wallNow: UnixMs): readonly Expired[] {
-    const due = [...this.#expiresAt].filter(([, at]) => at <= now)
-    for (const [key] of due) this.#expiresAt.delete(key)
-    this.expiryAt = undefined
-    for (const at of this.#expiresAt.values()) this.expiryAt = Math.min(at, this.expiryAt ?? at)
-    return due.flatMap(([key]): Expired[] => {
-      const before = this.byKey.get(key)!
-      try {
-        const merged = before.type.expire?.(before.state, wallNow)
-        if (merged === undefined) return []
-        const { state, change } = merged
-        const entry = change === undefined ? new Entry({ ...before, state }) : afterExpiry(before, state, wallNow)
-        this.set(entry, undefined, now, wallNow)
-        return change === undefined ? [] : [{ entry, change }]
-      } catch (cause) {
-        return [{ entry: before, cause }]
-      }
-    })
+  /** Monotonic time of the next {@link sweep}, by the two clocks as they are now. */
+  sweepAt(now: number, wallNow: UnixMs): number | undefined {
+    const waitMs = Math.min(this.#due.firstAt, this.#evictable.firstAt) - wallNow
+    if (waitMs === NONE) return undefined
+    return waitMs <= 0 ? Math.max(now, this.#resumeAt) : now + Math.min(Math.max(waitMs, LEAST_WAIT_MS), CLOCK_CHECK_MS)
   }
 
-  #expiresNever(key: string): void {
-    if (this.#expiresAt.delete(key) && this.#expiresAt.size === 0) this.expiryAt = undefined
+  /** Turns what has expired into tombstones, drops old tombstones, and removes the keys of which nothing is left. */
+  sweep(now: number, wallNow: UnixMs): readonly Swept[] {
+    const swept: Swept[] = []
+    for (let count = 0; count < MAX_SWEPT_KEYS; count++) {
+      const queue = this.#due.firstAt <= this.#evictable.firstAt ? this.#due : this.#evictable
+      if (queue.firstAt > wallNow) return swept
+      this.#sweep(this.byKey.get(queue.first!)!, now, wallNow, swept)
+    }
+    this.#resumeAt = now + LEAST_WAIT_MS
+    return swept
+  }
+
+  /** Sweeps one key ahead of the timer, if something in it has expired. */
+  sweepKey(key: string, now: number, wallNow: UnixMs): readonly Swept[] {
+    const entry = this.byKey.get(key)
+    const swept: Swept[] = []
+    if (entry !== undefined && entry.at(wallNow) !== entry) this.#sweep(entry, now, wallNow, swept)
+    return swept
+  }
+
+  #sweep(before: Entry, now: number, wallNow: UnixMs, swept: Swept[]): void {
+    const { key, type } = before
+    try {
+      const isDue = (before.expiresAt ?? NONE) <= wallNow
+      const { state = before.state, change } = (isDue ? type.expire?.(before.state, wallNow) : undefined) ?? {}
+      const retentionMs = this.#retentionOfSwept(before)
+      const left = retentionMs > 0 ? type.dropTombstones(state, asUnixMs(wallNow - retentionMs)) : undefined
+      const kept = left ? left.state : state
+      // A key that has just expired stays for the retention time even after a jump of the clock, so that watchers can read the change.
+      if (left && change === undefined && isEmpty(type, kept)) {
+        this.#remove(key)
+        swept.push({ kind: 'purged', entry: before })
+        return
+      }
+      let entry = before
+      if (change !== undefined) entry = afterExpiry(before, kept, wallNow)
+      else if (kept !== before.state) entry = new Entry({ ...before, state: kept })
+      if (left && this.tombstones.has(key)) this.#countTombstones(key, left)
+      if (entry !== before) {
+        this.#put(entry, now)
+        swept.push({ kind: 'changed', entry, change })
+      }
+      this.#schedule(entry, left?.remainingCount ?? 0, wallNow)
+    } catch (cause) {
+      this.#unschedule(key)
+      swept.push({ kind: 'failed', entry: before, cause })
+    }
+  }
+
+  /** 0 where sweeps drop nothing: dskit drops tombstones only in merges, and a deleted key is purged as a whole. */
+  #retentionOfSwept({ type, deleted }: Entry): number {
+    return deleted || type.writtenAfter === undefined ? 0 : this.#retentionOf(type)
+  }
+
+  /** Plans the next sweep of a key: at its next expiry, or when the tombstones of its last change are old enough to be dropped. */
+  #schedule(entry: Entry, tombstoneCount: number, wallNow: UnixMs): void {
+    const { key, expiresAt = NONE } = entry
+    const retentionMs = tombstoneCount > 0 || entry.isEmpty ? this.#retentionOfSwept(entry) : 0
+    const oldAt = retentionMs > 0 ? entry.updatedAt + retentionMs + 1 : NONE
+    const dropAt = oldAt > wallNow ? oldAt : wallNow + Math.min(Math.max(wallNow - oldAt, FIRST_RETRY_MS), retentionMs)
+    const at = Math.min(Math.max(expiresAt, wallNow + LEAST_WAIT_MS), dropAt)
+    if (at === NONE) return this.#unschedule(key)
+    const isEvictable = entry.isExpired && !this.tombstones.has(key)
+    const [queue, other] = isEvictable ? [this.#evictable, this.#due] : [this.#due, this.#evictable]
+    other.delete(key)
+    queue.set(key, at)
+  }
+
+  #unschedule(key: string): void {
+    this.#due.delete(key)
+    this.#evictable.delete(key)
+  }
+
+  #put(entry: Entry, now: number): void {
+    const { key, type } = entry
+    this.revision++
+    this.byKey.set(key, entry)
+    const reserve = reserveOf(key, type.codecId)
+    if (reserve) this.reserved[reserve].add(key)
+    if (entry.deleted && this.#purgeAfterMs > 0) {
+      this.#deletedKeys.add(key)
+      this.purgeAt ??= now + this.#purgeAfterMs
+    }
+  }
+
+  #remove(key: string): void {
+    this.revision++
+    this.byKey.delete(key)
+    this.tombstones.delete(key)
+    this.#deletedKeys.delete(key)
+    this.reserved.rings.delete(key)
+    this.reserved.published.delete(key)
+    this.#unschedule(key)
   }
 
   #countTombstones(key: string, { remainingCount, removedCount }: TombstoneCount): void {
@@ -263,7 +417,14 @@ export class EntryTable {
 function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
   const { type, deletedAt, version } = entry
   const deleted = entry.deleted || (type.writtenAfter !== undefined && deletedAt > NEVER && !hasVisible(type, state))
-  return new Entry({ ...entry, state, version: version + 1, deleted, updatedAt: wallNow })
+  return new Entry({
+    ...entry,
+    state,
+    version: version + 1,
+    deleted,
+    updatedAt: wallNow,
+    isExpired: entry.isExpired || !entry.deleted,
+  })
 }
 
 /**
@@ -285,16 +446,16 @@ const LENGTH_BYTES = 4
  */
 export class StateSize {
   readonly maxBytes: number
-  readonly #entry: (key: string) => Entry | undefined
+  readonly #entries: EntryTable
   /** By key. No pair is larger. */
   readonly #bounds = new Map<string, number>()
   readonly #unmeasured = new Set<string>()
   /** The state of the store is not larger. */
   totalBytes = 0
 
-  constructor(maxBytes: number, entry: (key: string) => Entry | undefined) {
+  constructor(maxBytes: number, entries: EntryTable) {
     this.maxBytes = maxBytes
-    this.#entry = entry
+    this.#entries = entries
   }
 
   /** Whether there is room for an entry that a change of `addedBytes` leads to. Throws what its type throws. */
@@ -302,8 +463,18 @@ export class StateSize {
     if (this.totalBytes + addedBytes + LENGTH_BYTES <= this.maxBytes) return true
     for (const key of this.#unmeasured) this.#measure(key)
     this.#unmeasured.clear()
-    const before = this.#bounds.get(entry.key) ?? 0
-    return this.totalBytes - before + entry.pair.length + LENGTH_BYTES <= this.maxBytes
+    const growth = entry.pair.length + LENGTH_BYTES - this.boundOf(entry.key)
+    if (this.totalBytes + growth <= this.maxBytes) return true
+    const reserve = reserveOf(entry.key, entry.type.codecId)
+    if (reserve === undefined) return false
+    let reservedBytes = growth
+    for (const key of this.#entries.reserved[reserve]) reservedBytes += this.boundOf(key)
+    return reservedBytes <= RESERVED_SHARE * this.maxBytes
+  }
+
+  /** A sweep has changed an entry, which is probably smaller now. */
+  swept(key: string): void {
+    if (this.#bounds.has(key)) this.#unmeasured.add(key)
   }
 
   /** No pair of the key is larger; 0: it is not sent. */
@@ -325,7 +496,7 @@ export class StateSize {
 
   #measure(key: string): void {
     try {
-      const entry = this.#entry(key)
+      const entry = this.#entries.byKey.get(key)
       if (entry) this.#set(key, entry.pair.length + LENGTH_BYTES)
     } catch {
       // A value that cannot be encoded is not sent.

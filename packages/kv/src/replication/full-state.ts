@@ -2,6 +2,7 @@
 import { encodeFullState, fullStateBytes } from './codec.ts'
 import type { Entry, EntryTable, StateSize } from './entries.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
+import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
 /** Called with a key that cannot be encoded. */
 type OnSkipped = (key: string, cause: unknown) => void
@@ -24,18 +25,33 @@ export class FullStates {
 
   /**
    * Entries that cannot be encoded are left out and reported to `onSkipped`. So are those that do not fit: members that write at the same time may
-   * exceed the limit together, and a peer would refuse all of the state. The next state begins with them.
+   * exceed the limit together, and a peer would refuse all of the state. The next state begins with them. Rings and published state are
+   * in every state, so that a new member has them when it has joined.
    */
   encode(onSkipped?: OnSkipped): Uint8Array {
-    const pairs = this.encodable(onSkipped).map((entry) => entry.pair)
+    const entries = this.encodable(onSkipped)
+    const all = entries.map((entry) => entry.pair)
     const { maxBytes } = this.#size
-    if (fullStateBytes(pairs) <= maxBytes) return encodeFullState(pairs)
+    if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)
     const fitting: Uint8Array[] = []
+    const pairs: Uint8Array[] = []
     let left = maxBytes
+    const shares = { rings: RESERVED_SHARE * maxBytes, published: RESERVED_SHARE * maxBytes }
+    for (const { key, type, pair } of entries) {
+      const reserve = reserveOf(key, type.codecId)
+      const sizeBytes = fullStateBytes([pair])
+      if (reserve === undefined || sizeBytes > shares[reserve]) pairs.push(pair)
+      else {
+        shares[reserve] -= sizeBytes
+        left -= sizeBytes
+        fitting.push(pair)
+      }
+    }
+    const roomBytes = left
     for (let count = pairs.length; count > 0; count--) {
       const pair = pairs[this.#cutAt % pairs.length]!
       const sizeBytes = fullStateBytes([pair])
-      if (sizeBytes > left && sizeBytes <= maxBytes) break
+      if (sizeBytes > left && sizeBytes <= roomBytes) break
       this.#cutAt = (this.#cutAt + 1) % pairs.length
       if (sizeBytes > left) continue
       left -= sizeBytes

@@ -17,6 +17,7 @@ import {
   MAX_SENT_STATE_BYTES,
   NEVER,
   StateSize,
+  type Swept,
 } from './entries.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, KvOutcome } from './inputs-effects.ts'
@@ -47,6 +48,11 @@ export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 /** In this order the deadlines are handled that are due at the same time. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints']
 
+/** The remedies in the message of STORE_FULL. */
+const FEWER_KEYS =
+  'Write short-lived data with ttlMs, group small values in a lastWriterMap, or delete keys; a deleted key counts until obsoleteEntriesTimeoutMs has passed.'
+const FEWER_BYTES = 'Delete values, write short-lived data with ttlMs, or keep large values in a database.'
+
 type RemotePair = Extract<KvInput, { readonly kind: 'remote-pair' }>
 
 interface Result {
@@ -69,6 +75,7 @@ export class KvMachine {
   readonly #fullStates: FullStates
   readonly #pendingChanges = new PendingChanges(Number.POSITIVE_INFINITY)
   #notifyAt: number | undefined
+  #sweepAt: number | undefined
   #stopped = false
   /** Of the input that is being handled. */
   #now = 0
@@ -86,10 +93,10 @@ export class KvMachine {
     this.#tombstoneTimeoutMs = tombstoneTimeoutMs
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
     this.#maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
-    this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, (key) => this.entry(key))
     this.#writer = writerName(String(options.writer ?? ''))
     this.#maySend = options.maySend ?? (() => true)
-    this.#entries = new EntryTable(purgeAfterMs)
+    this.#entries = new EntryTable(purgeAfterMs, () => this.#tombstoneTimeoutMs)
+    this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, this.#entries)
     this.#fullStates = new FullStates(this.#entries, this.#stateSize, this.#maySend)
     this.#deletions = new Deletions(purgeAfterMs)
     const memoryMs = Math.min(tombstoneTimeoutMs || Number.POSITIVE_INFINITY, purgeAfterMs || Number.POSITIVE_INFINITY)
@@ -102,6 +109,9 @@ export class KvMachine {
     this.#now = now
     this.#wallNow = wallNow
     this.#effects = effects
+    // An edit begins with `use-hints`. Neither it nor a merge may find what has expired, however late the timer is.
+    const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
+    if (key !== undefined) this.#report(this.#entries.sweepKey(key, now, wallNow))
     switch (input.kind) {
       case 'declare':
         this.#declare(input.type)
@@ -128,13 +138,14 @@ export class KvMachine {
         this.#stopped = true
         break
     }
+    this.#sweepAt = this.#entries.sweepAt(now, wallNow)
     return effects
   }
 
   /** When to send a `deadline` input, and what for. */
   nextDeadline(): KvDeadline | undefined {
     let next: KvDeadline | undefined
-    const times = [this.#notifyAt, this.#entries.expiryAt, this.#entries.purgeAt, this.#snapshot.useAt]
+    const times = [this.#notifyAt, this.#sweepAt, this.#entries.purgeAt, this.#snapshot.useAt]
     for (let index = 0; index < times.length; index++) {
       const at = times[index]
       if (at !== undefined && (next === undefined || at < next.at)) next = { at, reason: deadlineReasons[index]! }
@@ -354,8 +365,6 @@ export class KvMachine {
     isWhole = true,
   ): Result {
     const current = this.entry(key)
-    if (current === undefined && this.size >= this.#maxKeys)
-      return { outcome: 'store-full', cause: new Error(`it has ${this.#maxKeys} keys, which is the maximum`) }
     let merged: ReturnType<typeof mergeEntry>
     try {
       const dated = current === undefined ? this.#deletions.applyBefore(key, incoming, this.#wallNow) : incoming
@@ -369,6 +378,8 @@ export class KvMachine {
       if (current === undefined && incoming.deleted) this.#deletions.add(key, incoming.deletedAt, this.#wallNow)
       return { outcome: merged }
     }
+    const noKey = current === undefined ? this.#admit(merged.entry) : undefined
+    if (noKey) return noKey
     if (current === undefined && received) merged = this.#deletions.applyAfter(merged, this.#wallNow)
     let payload: Uint8Array | undefined
     try {
@@ -381,6 +392,7 @@ export class KvMachine {
     const { entry, names, change, outcome } = merged
     const refusal = payload && !received ? this.#storeFull(merged, payload.length) : undefined
     if (refusal) return refusal
+    if (payload && received && this.#entries.canEvict) this.#makeRoom(entry, payload.length)
     if (payload) this.#stateSize.grew(key, payload.length)
     this.#store(merged, received ? 'remote' : 'local')
     if (payload !== undefined) {
@@ -397,11 +409,68 @@ export class KvMachine {
     try {
       if (entry.deleted || this.#stateSize.hasRoom(entry, addedBytes) || !hasVisible(entry.type, change))
         return undefined
+      if (this.#makeRoom(entry, addedBytes)) return undefined
       const { maxBytes } = this.#stateSize
-      const cause = new Error(`all values together may have ${maxBytes} bytes, which is what other members accept`)
+      const cause = new Error(
+        `all values together may have ${maxBytes} bytes, which is what other members accept. ${FEWER_BYTES}`,
+      )
       return { outcome: 'store-full', cause }
     } catch (cause) {
       return { outcome: 'encode-failed', cause }
+    }
+  }
+
+  /** Makes room for a new key. Returns the result of the merge if it is not to be stored. */
+  #admit(entry: Entry): Result | undefined {
+    const isFull = this.size >= this.#maxKeys
+    // Tombstones of an unknown key are not worth the room of another key, or a warning.
+    if (entry.isExpired) return isFull || !this.#fits(entry) ? { outcome: 'unchanged' } : undefined
+    if (!isFull || this.#evict(entry.key) || this.#entries.hasReserveFor(entry)) return undefined
+    return {
+      outcome: 'store-full',
+      cause: new Error(`it has ${this.#maxKeys} keys, which is the maximum. ${FEWER_KEYS}`),
+    }
+  }
+
+  /** Removes expired keys until the bytes of an entry fit. False: they still do not. */
+  #makeRoom(entry: Entry, addedBytes: number): boolean {
+    while (!this.#fits(entry, addedBytes)) if (!this.#evict(entry.key)) return false
+    return true
+  }
+
+  /** `addedBytes`: the size of the change; by default all of the entry. */
+  #fits(entry: Entry, addedBytes?: number): boolean {
+    try {
+      return this.#stateSize.hasRoom(entry, addedBytes ?? entry.pair.length)
+    } catch {
+      // A value that cannot be encoded is not sent, so it takes no room.
+      return true
+    }
+  }
+
+  /** Makes room by removing an expired key other than `needed`. False: there is none. */
+  #evict(needed: string): boolean {
+    const key = this.#entries.evict(needed)
+    if (key !== undefined) this.#purged(key)
+    return key !== undefined
+  }
+
+  #purged(key: string): void {
+    this.#stateSize.delete(key)
+    this.#effects.push({ kind: 'purged', key })
+  }
+
+  /** Values expire at the same time everywhere, so only watchers are told. */
+  #report(results: readonly Swept[]): void {
+    for (const swept of results) {
+      const { key, type } = swept.entry
+      if (swept.kind === 'purged') this.#purged(key)
+      else if (swept.kind === 'failed')
+        this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
+      else {
+        this.#stateSize.swept(key)
+        if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
+      }
     }
   }
 
@@ -467,20 +536,9 @@ export class KvMachine {
           this.#effects.push({ kind: 'notify', note })
         return
       case 'expiry':
-        // Values expire at the same time everywhere, so only watchers are told.
-        for (const expired of this.#entries.expire(this.#now, this.#wallNow))
-          if ('change' in expired) this.#notify(expired.entry, expired.change, 'expiry')
-          else {
-            const { key, type } = expired.entry
-            const failure = { key, codecId: type.codecId, cause: expired.cause }
-            this.#effects.push({ kind: 'type-failed', failure })
-          }
-        return
+        return this.#report(this.#entries.sweep(this.#now, this.#wallNow))
       case 'purge':
-        for (const key of this.#entries.purge(this.#now, this.#wallNow)) {
-          this.#stateSize.delete(key)
-          this.#effects.push({ kind: 'purged', key })
-        }
+        for (const key of this.#entries.purge(this.#now, this.#wallNow)) this.#purged(key)
         return
       case 'hints':
         for (const pair of this.#snapshot.takeHints()) this.#restore(pair)

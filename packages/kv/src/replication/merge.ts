@@ -70,7 +70,9 @@ export function mergeEntry(
   const recentNames = changed.length === 0 ? [] : recent === joined.change ? changed : type.names(recent)
 
   const version = (current?.version ?? 0) + 1 // mutant: raise-version
-  const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt: wallNow })
+  // Tombstones alone do not make a key appear.
+  const isExpired = current?.isExpired ?? !deleted
+  const entry = new Entry({ key, type, state, version, deleted, deletedAt, updatedAt: wallNow, isExpired })
   if (recentNames.length === 0 && !isDeletionNew) {
     if (current === undefined || !hides(type, current, joined.change)) return 'unchanged'
     return { outcome: 'shrunk', entry, change: joined.change, names: changed, told: joined.change, tombstones }
@@ -148,16 +150,18 @@ const joinStates = (type: AnyValueType, base: unknown, incoming: Incoming, mayRe
     ? type.replace(base, incoming.state, wallNow, incoming.writer)
     : type.merge(base, incoming.state, wallNow, incoming.writer)
 
-/** Both states as values of one type. Of two types the one whose value was deleted completely gives way. */
+/** Both states as values of one type. Of two types the one whose value was deleted, removed or has expired completely gives way. */
 function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedAt: UnixMs, wallNow: UnixMs) {
   const { type, state } = incoming
   if (current === undefined) return { type, before: type.empty(), incoming: state }
   if (current.type.codecId === type.codecId) return { type: current.type, before: current.state, incoming: state }
-  if (current.type.writtenAfter === undefined || deletedAt === NEVER) return undefined
+  if (current.type.writtenAfter === undefined) return undefined
   const hasRest = (of: AnyValueType, value: unknown) => hasVisible(of, remaining(of, value, deletedAt, wallNow))
-  if (!hasRest(current.type, current.state)) return { type, before: type.empty(), incoming: state }
-  if (!hasRest(type, state)) return { type: current.type, before: current.state, incoming: current.type.empty() }
-  return undefined
+  // The incoming side first: if neither has anything left, two members would otherwise swap types without end.
+  const live = incoming.writer === undefined ? (type.expire?.(state, wallNow).state ?? state) : state
+  const isSpent = incoming.writer === undefined && !hasRest(type, live)
+  if (isSpent) return { type: current.type, before: current.state, incoming: current.type.empty() }
+  return hasRest(current.type, current.state) ? undefined : { type, before: type.empty(), incoming: state }
 }
 
 /** What a deletion leaves of a state. */

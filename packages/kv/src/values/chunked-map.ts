@@ -1,7 +1,11 @@
-/** An immutable map whose versions share most of their memory, so that work on a new version follows the change and not the size. */
+/**
+ * An immutable map whose versions share most of their memory, so that work on a new version follows the change and not the size. Entries
+ * are kept in chunks, which are the leaves of a radix tree over their slots. A write copies one path of the tree.
+ */
 
-/** Entries in one chunk. A write copies a chunk: for one changed entry of 1000 that takes 0.08 µs, and copying a Map 48 µs. */
-const CHUNK_SIZE = 32
+/** Entries in one chunk, and children of one inner node: 2 to the power of this. */
+const BITS = 5
+const CHUNK_SIZE = 1 << BITS
 
 /** The position of each name. It is shared by all versions of a map, and names are only ever added. */
 interface NameIndex {
@@ -9,57 +13,103 @@ interface NameIndex {
   readonly names: string[]
 }
 
-type Chunk<V> = readonly (V | undefined)[]
+/** Times of an entry by which it can be found without a scan; `Infinity` or missing: it has none. */
+interface Times {
+  readonly earliestExpiryMs?: number
+  readonly oldestTombstoneMs?: number
+}
+
+/** A node of the tree, with the minimum of each time below it. `NaN` marks a copy that `with` is still writing to. */
+interface TreeNode {
+  /** Entries in a chunk, otherwise nodes. */
+  readonly items: (object | undefined)[]
+  earliestExpiryMs: number
+  oldestTombstoneMs: number
+}
+
+const NONE = Number.POSITIVE_INFINITY
+
+const emptyNode: TreeNode = { items: [], earliestExpiryMs: NONE, oldestTombstoneMs: NONE }
 
 /** Iterates in the order in which names were added first, to this version or to one that shares its index. */
 export class ChunkedMap<V extends object> {
   readonly size: number
   readonly #index: NameIndex
-  readonly #chunks: readonly Chunk<V>[]
+  readonly #root: TreeNode
+  /** The bits of a slot below those that select an item of the root; 0: the root is a chunk. */
+  readonly #shift: number
   /** Slots of this version. The shared index may have more, which other versions added; those are empty here. */
   readonly #slotCount: number
 
-  private constructor(size: number, index: NameIndex, chunks: readonly Chunk<V>[], slotCount: number) {
+  private constructor(size: number, index: NameIndex, root: TreeNode, shift: number, slotCount: number) {
     this.size = size
     this.#index = index
-    this.#chunks = chunks
+    this.#root = root
+    this.#shift = shift
     this.#slotCount = slotCount
   }
 
   static empty<V extends object>(): ChunkedMap<V> {
-    return new ChunkedMap<V>(0, { slots: new Map(), names: [] }, [], 0)
+    return new ChunkedMap<V>(0, { slots: new Map(), names: [] }, emptyNode, 0, 0)
+  }
+
+  /** The minimum of the entries; `Infinity` if none has one. */
+  get earliestExpiryMs(): number {
+    return this.#root.earliestExpiryMs
+  }
+
+  /** The minimum of the entries; `Infinity` if none has one. */
+  get oldestTombstoneMs(): number {
+    return this.#root.oldestTombstoneMs
   }
 
   get(name: string): V | undefined {
     const slot = this.#index.slots.get(name)
-    return slot === undefined || slot >= this.#slotCount ? undefined : this.#at(slot)
+    return slot === undefined || slot >= this.#slotCount
+      ? undefined
+      : (this.#chunkOf(slot).items[slot % CHUNK_SIZE] as V)
   }
 
   *entries(): IterableIterator<[string, V]> {
-    for (let slot = 0; slot < this.#slotCount; slot++) {
-      const value = this.#at(slot)
-      if (value !== undefined) yield [this.#index.names[slot]!, value]
-    }
+    for (let first = 0; first < this.#slotCount; first += CHUNK_SIZE)
+      yield* this.#entriesOf(this.#chunkOf(first), first)
   }
 
-  /** The entries that another version does not have, or has with another value. What both share is skipped, a chunk at a time. */
+  /** The entries in which something expires by `wallNow`. */
+  expiredBy(wallNow: number): [string, V][] {
+    return this.#select(({ earliestExpiryMs = NONE }) => earliestExpiryMs <= wallNow)
+  }
+
+  /** The entries with a tombstone from before a time. */
+  withTombstonesBefore(time: number): [string, V][] {
+    return this.#select(({ oldestTombstoneMs = NONE }) => oldestTombstoneMs < time)
+  }
+
+  /** The entries that another version does not have, or has with another value. Subtrees that both share are skipped. */
   *entriesUnlike(other: ChunkedMap<V>): IterableIterator<[string, V]> {
     // A map from another copy of this package has other private members.
     if (!(#index in other) || this.#index !== other.#index) {
       for (const entry of this.entries()) if ((other as ChunkedMap<V>).get(entry[0]) !== entry[1]) yield entry
       return
     }
-    for (const [at, chunk] of this.#chunks.entries()) {
-      const theirs = other.#chunks[at]
-      if (chunk === undefined || chunk === theirs) continue
-      for (const [place, value] of chunk.entries())
-        if (value !== undefined && value !== theirs?.[place]) yield [this.#index.names[at * CHUNK_SIZE + place]!, value]
+    const found: [string, V][] = []
+    const visit = (node: TreeNode, shift: number, first: number): void => {
+      const theirs = other.#nodeAt(first, shift)
+      if (node === theirs) return
+      for (let place = 0; place < node.items.length; place++) {
+        const item = node.items[place]
+        if (item === undefined || item === theirs.items[place]) continue
+        if (shift === 0) found.push([this.#index.names[first + place]!, item as V])
+        else visit(item as TreeNode, shift - BITS, first + (place << shift))
+      }
     }
+    visit(this.#root, this.#shift, 0)
+    yield* found
   }
 
   /** What `join` makes of the entries of each chunk. A chunk keeps it, so that another version only does it for what has changed. */
   joined(join: (entries: readonly (readonly [string, V])[]) => Uint8Array): Uint8Array[] {
-    return this.#chunks.length > 1 ? [...this.joinedInSteps(join)] : [join([...this.entries()])]
+    return this.#shift > 0 ? [...this.joinedInSteps(join)] : [join(this.#entriesOf(this.#root, 0))]
   }
 
   /** The same as {@link joined}, chunk by chunk. */
@@ -72,13 +122,12 @@ export class ChunkedMap<V extends object> {
     known: WeakMap<object, Result>,
     compute: (entries: readonly (readonly [string, V])[]) => Result,
   ): Generator<Result> {
-    for (const [at, chunk] of this.#chunks.entries()) {
+    for (let first = 0; first < this.#slotCount; first += CHUNK_SIZE) {
+      const chunk = this.#chunkOf(first)
+      if (chunk === emptyNode) continue
       let result = known.get(chunk)
       if (result === undefined) {
-        const entries: [string, V][] = []
-        for (const [place, value] of chunk.entries())
-          if (value !== undefined) entries.push([this.#index.names[at * CHUNK_SIZE + place]!, value])
-        result = compute(entries)
+        result = compute(this.#entriesOf(chunk, first))
         known.set(chunk, result)
       }
       yield result
@@ -90,8 +139,8 @@ export class ChunkedMap<V extends object> {
     let { size } = this
     let index = this.#index
     let slotCount = this.#slotCount
-    let chunks: (V | undefined)[][] | undefined
-    const copied = new Set<number>()
+    let root = this.#root
+    let rootShift = this.#shift
     for (const [name, value] of changes) {
       let slot = index.slots.get(name)
       if (slot === undefined || slot >= slotCount) {
@@ -108,31 +157,90 @@ export class ChunkedMap<V extends object> {
         }
         slotCount = slot + 1
       }
-      chunks ??= this.#chunks.slice() as (V | undefined)[][]
-      const at = Math.floor(slot / CHUNK_SIZE)
-      if (!copied.has(at)) {
-        while (chunks.length < at) chunks.push([])
-        chunks[at] = chunks[at]?.slice() ?? []
-        copied.add(at)
+      for (; slot >>> rootShift >= CHUNK_SIZE; rootShift += BITS) root = draftOf([root])
+      root = writable(root)
+      let node = root
+      for (let shift = rootShift; shift > 0; shift -= BITS) {
+        const place = (slot >>> shift) % CHUNK_SIZE
+        const child = writable((node.items[place] as TreeNode | undefined) ?? emptyNode)
+        node.items[place] = child
+        node = child
       }
-      const chunk = chunks[at]!
-      const before = chunk[slot % CHUNK_SIZE]
-      size += (value === undefined ? 0 : 1) - (before === undefined ? 0 : 1)
-      chunk[slot % CHUNK_SIZE] = value
+      size += (value === undefined ? 0 : 1) - (node.items[slot % CHUNK_SIZE] === undefined ? 0 : 1)
+      node.items[slot % CHUNK_SIZE] = value
     }
-    if (chunks === undefined) return this
-    const next = new ChunkedMap(size, index, chunks, slotCount)
+    if (root === this.#root) return this
+    finishDraft(root, rootShift)
+    const next = new ChunkedMap<V>(size, index, root, rootShift, slotCount)
     // Names are never removed from a shared index, so a map that shrank gets a new one.
     return slotCount > 2 * CHUNK_SIZE && size < slotCount / 2 ? ChunkedMap.empty<V>().with(next.entries()) : next
   }
 
-  #at(slot: number): V | undefined {
-    return this.#chunks[Math.floor(slot / CHUNK_SIZE)]?.[slot % CHUNK_SIZE]
+  #chunkOf(slot: number): TreeNode {
+    return this.#nodeAt(slot, 0)
+  }
+
+  /** The node on the path to a slot at one level of the tree; the empty node if there is none. */
+  #nodeAt(slot: number, level: number): TreeNode {
+    if (level > this.#shift || slot >= this.#slotCount) return emptyNode
+    let node = this.#root
+    for (let shift = this.#shift; shift > level; shift -= BITS)
+      node = (node.items[(slot >>> shift) % CHUNK_SIZE] as TreeNode | undefined) ?? emptyNode
+    return node
+  }
+
+  #entriesOf({ items }: TreeNode, first: number): [string, V][] {
+    const entries: [string, V][] = []
+    for (let place = 0; place < items.length; place++)
+      if (items[place] !== undefined) entries.push([this.#index.names[first + place]!, items[place] as V])
+    return entries
+  }
+
+  /** The entries that match, in the subtrees whose minimum matches. */
+  #select(matches: (times: Times) => boolean): [string, V][] {
+    const found: [string, V][] = []
+    const visit = ({ items }: TreeNode, shift: number, first: number): void => {
+      for (let place = 0; place < items.length; place++) {
+        const item = items[place]
+        if (item === undefined || !matches(item)) continue
+        if (shift === 0) found.push([this.#index.names[first + place]!, item as V])
+        else visit(item as TreeNode, shift - BITS, first + (place << shift))
+      }
+    }
+    visit(this.#root, this.#shift, 0)
+    return found
   }
 }
 
 /** See {@link ChunkedMap.joined}. */
 const joinedChunks = new WeakMap<object, Uint8Array>()
+
+const draftOf = (items: TreeNode['items']): TreeNode => ({
+  items,
+  earliestExpiryMs: Number.NaN,
+  oldestTombstoneMs: Number.NaN,
+})
+
+const isDraft = (node: TreeNode): boolean => Number.isNaN(node.earliestExpiryMs)
+
+/** The node itself if this write has copied it already, otherwise a copy. An array that is pushed to from empty would reserve 17 items. */
+const writable = (node: TreeNode): TreeNode =>
+  isDraft(node) ? node : draftOf(node === emptyNode ? [undefined] : node.items.slice())
+
+/** Computes the times of a draft and of the drafts below it. */
+function finishDraft(node: TreeNode, shift: number): void {
+  let expiry = NONE
+  let tombstone = NONE
+  for (const item of node.items) {
+    if (item === undefined) continue
+    if (shift > 0 && isDraft(item as TreeNode)) finishDraft(item as TreeNode, shift - BITS)
+    const { earliestExpiryMs = NONE, oldestTombstoneMs = NONE }: Times = item
+    if (earliestExpiryMs < expiry) expiry = earliestExpiryMs
+    if (oldestTombstoneMs < tombstone) tombstone = oldestTombstoneMs
+  }
+  node.earliestExpiryMs = expiry
+  node.oldestTombstoneMs = tombstone
+}
 
 function copyIndex(index: NameIndex, slotCount: number): NameIndex {
   const names = index.names.slice(0, slotCount)

@@ -35,16 +35,10 @@ export interface Part<Self> {
 }
 
 /** What is known of all parts together, so that not each has to be looked at. */
-interface Totals<P extends object> {
+interface Totals {
   /** Number of visible parts. */
   readonly size: number
   readonly tombstoneCount: number
-  /** The parts that have some. */
-  readonly tombstones: ChunkedMap<P>
-  /** No tombstone is older. */
-  readonly oldestTombstoneMs: number
-  /** Nothing expires earlier. */
-  readonly earliestExpiryMs: number
   /** Nothing was written earlier, or later. */
   readonly earliestWriteMs: number
   readonly latestWriteMs: number
@@ -52,44 +46,43 @@ interface Totals<P extends object> {
   readonly itemCount: number
 }
 
-const noTotals = {
+const noTotals: Totals = {
   size: 0,
   tombstoneCount: 0,
-  oldestTombstoneMs: Number.POSITIVE_INFINITY,
-  earliestExpiryMs: Number.POSITIVE_INFINITY,
   earliestWriteMs: Number.POSITIVE_INFINITY,
   latestWriteMs: 0,
   itemCount: 0,
 }
 
 /** An immutable map of parts. */
-export class PartMap<P extends Part<P>> implements Totals<P> {
+export class PartMap<P extends Part<P>> implements Totals {
   /** Every part, tombstones included. */
   readonly parts: ChunkedMap<P>
   /** Number of visible parts. */
   readonly size: number
   readonly tombstoneCount: number
-  readonly tombstones: ChunkedMap<P>
-  readonly oldestTombstoneMs: number
-  readonly earliestExpiryMs: number
   readonly earliestWriteMs: number
   readonly latestWriteMs: number
   readonly itemCount: number
 
   /** Use `empty()` of the type, and the methods that return another value. */
-  constructor(
-    parts: ChunkedMap<P> = ChunkedMap.empty(),
-    totals: Totals<P> = { ...noTotals, tombstones: ChunkedMap.empty() },
-  ) {
+  constructor(parts: ChunkedMap<P> = ChunkedMap.empty(), totals: Totals = noTotals) {
     this.parts = parts
     this.size = totals.size
     this.tombstoneCount = totals.tombstoneCount
-    this.tombstones = totals.tombstones
-    this.oldestTombstoneMs = totals.oldestTombstoneMs
-    this.earliestExpiryMs = totals.earliestExpiryMs
     this.earliestWriteMs = totals.earliestWriteMs
     this.latestWriteMs = totals.latestWriteMs
     this.itemCount = totals.itemCount
+  }
+
+  /** `Infinity` without tombstones. */
+  get oldestTombstoneMs(): number {
+    return this.parts.oldestTombstoneMs
+  }
+
+  /** `Infinity` when nothing expires. */
+  get earliestExpiryMs(): number {
+    return this.parts.earliestExpiryMs
   }
 }
 
@@ -102,8 +95,8 @@ type News<P> = (readonly [name: string, part: P])[]
 const makeLike = <P extends Part<P>, State extends PartMap<P>>(
   state: State,
   parts: ChunkedMap<P>,
-  totals: Totals<P>,
-): State => new (state.constructor as new (parts: ChunkedMap<P>, totals: Totals<P>) => State)(parts, totals)
+  totals: Totals,
+): State => new (state.constructor as new (parts: ChunkedMap<P>, totals: Totals) => State)(parts, totals)
 
 /** The map with other parts; those that are `undefined` are removed. All new versions are made here, so that the totals are right. */
 export function withParts<P extends Part<P>, State extends PartMap<P>>(
@@ -111,37 +104,29 @@ export function withParts<P extends Part<P>, State extends PartMap<P>>(
   changes: News<P | undefined>,
 ): State {
   if (changes.length === 0) return state
-  let { size, tombstoneCount, oldestTombstoneMs, earliestExpiryMs, earliestWriteMs, latestWriteMs, itemCount } = state
-  const buried: News<P | undefined> = []
+  let { size, tombstoneCount, earliestWriteMs, latestWriteMs, itemCount } = state
   for (const [name, next] of changes) {
     const before = state.parts.get(name)
     size += Number(next?.isVisible ?? false) - Number(before?.isVisible ?? false)
     tombstoneCount += (next?.tombstoneCount ?? 0) - (before?.tombstoneCount ?? 0)
     itemCount += (next?.itemCount ?? 0) - (before?.itemCount ?? 0)
-    if (next?.tombstoneCount) buried.push([name, next])
-    else if (before?.tombstoneCount) buried.push([name, undefined])
     if (next === undefined) continue
-    oldestTombstoneMs = Math.min(oldestTombstoneMs, next.oldestTombstoneMs)
-    earliestExpiryMs = Math.min(earliestExpiryMs, next.earliestExpiryMs)
     earliestWriteMs = Math.min(earliestWriteMs, next.earliestWriteMs)
     latestWriteMs = Math.max(latestWriteMs, next.latestWriteMs)
   }
-  if (tombstoneCount === 0) oldestTombstoneMs = Number.POSITIVE_INFINITY
-  const tombstones = buried.length === 0 ? state.tombstones : state.tombstones.with(buried)
   const next = makeLike(state, state.parts.with(changes), {
     size,
     tombstoneCount,
-    tombstones,
-    oldestTombstoneMs,
-    earliestExpiryMs,
     earliestWriteMs,
     latestWriteMs,
     itemCount,
   })
   // Readers get a version without tombstones. It is carried on, and not made again from all of them.
   const visible = state.tombstoneCount === 0 ? state : visibleVersions.get(state)
-  if (tombstoneCount > 0 && visible && changes.length < state.size) {
-    const shown = changes.map(([name, part]) => [name, part?.withoutTombstones(Number.POSITIVE_INFINITY)] as const)
+  if (tombstoneCount > 0 && visible && changes.length < state.parts.size) {
+    const shown = changes
+      .map(([name, part]) => [name, part?.withoutTombstones(Number.POSITIVE_INFINITY)] as const)
+      .filter(([name, part]) => part !== (visible as State).parts.get(name))
     visibleVersions.set(next, withParts(visible as State, shown))
   }
   return next
@@ -162,13 +147,9 @@ function visibleVersion<P extends Part<P>, State extends PartMap<P>>(state: Stat
 }
 
 /** The parts that have tombstones older than a time, without these. */
-function withoutTombstones<P extends Part<P>>({ tombstones }: PartMap<P>, olderThan: number): News<P | undefined> {
-  const changes: News<P | undefined> = []
-  for (const [name, part] of tombstones.entries()) {
-    const kept = part.withoutTombstones(olderThan)
-    if (kept !== part) changes.push([name, kept])
-  }
-  return changes
+function withoutTombstones<P extends Part<P>>({ parts }: PartMap<P>, olderThan: number): News<P | undefined> {
+  if (parts.oldestTombstoneMs >= olderThan) return []
+  return parts.withTombstonesBefore(olderThan).map(([name, part]) => [name, part.withoutTombstones(olderThan)])
 }
 
 /** Entries that are decoded at a time, which takes about a millisecond. */
@@ -283,7 +264,10 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     isEmpty: ({ parts }: State) => parts.size === 0,
     names: ({ parts }: State) => Array.from(parts.entries(), ([name]) => name),
     dropTombstones: (state: State, olderThan: UnixMs | undefined): Trimmed<State> => {
-      const kept = olderThan === undefined ? visibleVersion<P, State>(state) : withoutOld(state, olderThan)
+      const kept =
+        olderThan === undefined
+          ? visibleVersion<P, State>(state)
+          : withParts<P, State>(state, withoutTombstones(state, olderThan))
       const remainingCount = kept.tombstoneCount
       return { state: kept, removedCount: state.tombstoneCount - remainingCount, remainingCount }
     },
@@ -296,25 +280,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
       return makeLike<P, State>(kept, kept.parts, { ...kept, earliestWriteMs, latestWriteMs })
     },
     nextExpiry: ({ earliestExpiryMs: at }: State) => (at === Number.POSITIVE_INFINITY ? undefined : asUnixMs(at)),
-    expire: (state: State, wallNow: UnixMs): Merged<State> => {
-      if (state.earliestExpiryMs > wallNow) return { state, change: undefined }
-      const { state: left, change } = update(state, state.parts.entries(), (part) => part.expiryAt(wallNow))
-      let earliestExpiryMs = Number.POSITIVE_INFINITY
-      for (const [, part] of left.parts.entries()) earliestExpiryMs = Math.min(earliestExpiryMs, part.earliestExpiryMs)
-      return { state: makeLike<P, State>(left, left.parts, { ...left, earliestExpiryMs }), change }
-    },
+    expire: (state: State, wallNow: UnixMs): Merged<State> =>
+      update(state, state.parts.expiredBy(wallNow), (part) => part.expiryAt(wallNow)),
   }
-}
-
-/** The state without tombstones that are older than a time. */
-function withoutOld<P extends Part<P>, State extends PartMap<P>>(state: State, olderThan: UnixMs): State {
-  if (state.oldestTombstoneMs >= olderThan) return state
-  const kept = withParts<P, State>(state, withoutTombstones(state, olderThan))
-  let oldestTombstoneMs = Number.POSITIVE_INFINITY
-  for (const [, part] of kept.tombstones.entries())
-    oldestTombstoneMs = Math.min(oldestTombstoneMs, part.oldestTombstoneMs)
-  const exact = makeLike<P, State>(kept, kept.parts, { ...kept, oldestTombstoneMs })
-  const visible = visibleVersions.get(kept)
-  if (visible) visibleVersions.set(exact, visible)
-  return exact
 }

@@ -24,12 +24,6 @@ export const knownFailures: readonly KnownFailure[] = [
     seed: 8,
     cause: 'A connection that carries nothing is given up only after 30 s.',
   },
-  {
-    law: 'bounded',
-    after: 'expiring-keys',
-    seed: 3,
-    cause: 'A key whose value has expired is never removed.',
-  },
 ]
 
 export const explains = ({ law, after }: KnownFailure, violation: NodesViolation): boolean =>
