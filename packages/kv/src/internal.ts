@@ -2,6 +2,7 @@
 
 export { type ChangeNote, rejectionOf } from './events.ts'
 export { flushBeforeLeaving } from './final-flush.ts'
+export { storedEntry } from './kv-store.ts'
 export { Histogram } from './metrics.ts'
 export { valueTypeProblems } from './options.ts'
 export { PROOF_ROUND_MS } from './propagation.ts'

@@ -37,11 +37,21 @@ import { register } from './values/register.ts'
 /** Peers that are asked for their state when a type is declared late. */
 const DECLARE_PUSH_PULL_PEERS = 2
 
+/** A key as it is in memory, also one that has expired and that `entry` hides. For checkers of invariants. */
+export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
+
+const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
+  entry && { ...entryInfo(entry), type: entry.type, state: entry.state }
+
 /**
  * A key-value store of mergeable values that are replicated by gossip. Reads are local; writes are merged and sent to the other members.
  * Give its {@link delegate} to a memberlist. Errors are of class KvError.
  */
 export class KvStore {
+  static {
+    storedEntry = (store, key) => describeEntry(store.#machine.entry(key))
+  }
+
   readonly #options: KvStoreOptions
   readonly #system: KvSystem
   readonly #machine: KvMachine
@@ -157,8 +167,7 @@ export class KvStore {
 
   /** Everything about a key; `undefined` when it is unknown or has expired as a whole. */
   entry(key: string): KvEntry | undefined {
-    const entry = this.#read(storedKey(key))
-    return entry && { ...entryInfo(entry), type: entry.type, state: entry.state }
+    return describeEntry(this.#read(storedKey(key)))
   }
 
   /** Keys that begin with `prefix`. Deleted ones are included until they are purged; those whose entries have all expired or been removed are not. */

@@ -41,8 +41,10 @@ export class Entry implements EntryFields {
   readonly isEmpty: boolean
   /** When the first part of the value expires; `undefined`: none does. */
   readonly expiresAt: UnixMs | undefined
-  #visible: { readonly state: unknown } | undefined
-  #encoded: { readonly pair: Uint8Array; readonly sizeBytes: number } | undefined
+  #visible: unknown
+  #pair: Uint8Array | undefined
+  /** Of the value in `#pair`. */
+  #sizeBytes = 0
 
   /** Throws what the type throws. */
   constructor(fields: EntryFields) {
@@ -61,8 +63,8 @@ export class Entry implements EntryFields {
 
   /** The value that readers get: the state without tombstones. */
   get visible(): unknown {
-    this.#visible ??= { state: this.type.dropTombstones(this.state, undefined).state }
-    return this.#visible.state
+    this.#visible ??= this.type.dropTombstones(this.state, undefined).state
+    return this.#visible
   }
 
   /** Whether readers and writers see no such key. A deleted value of a dskit type stays readable until the purge. */
@@ -88,7 +90,7 @@ export class Entry implements EntryFields {
 
   /** The encoded pair, the same array each time. Throws if the type cannot encode its state. */
   get pair(): Uint8Array {
-    return this.#encode().pair
+    return this.#encode()
   }
 
   /** The encoded value, a view of {@link pair}. Throws as that does. */
@@ -98,12 +100,13 @@ export class Entry implements EntryFields {
 
   /** Size of the encoded value. Throws as {@link pair} does. */
   get sizeBytes(): number {
-    return this.#encode().sizeBytes
+    this.#encode()
+    return this.#sizeBytes
   }
 
   /** Encodes the pair in steps, if its type can do that. */
   *encodeInSteps(): Generator<unknown, void> {
-    if (this.#encoded) return
+    if (this.#pair) return
     try {
       const steps = this.type.encodeInSteps?.(this.state)
       while (steps && !steps.next().done) yield
@@ -116,16 +119,17 @@ export class Entry implements EntryFields {
 
   /** Whether these bytes are known to be the encoded value. It is never encoded for that. */
   isEncodedAs(value: Uint8Array): boolean {
-    if (this.#encoded?.sizeBytes !== value.length || value.length === 0) return false
-    return compareBytes(valueIn(this.#encoded.pair, this.key, value.length), value) === 0
+    if (this.#pair === undefined || this.#sizeBytes !== value.length || value.length === 0) return false
+    return compareBytes(valueIn(this.#pair, this.key, value.length), value) === 0
   }
 
-  #encode() {
-    if (this.#encoded === undefined) {
+  #encode(): Uint8Array {
+    if (this.#pair === undefined) {
       const value = this.type.encode(this.state)
-      this.#encoded = { pair: encodeEntryPair(this, value), sizeBytes: value.length }
+      this.#pair = encodeEntryPair(this, value)
+      this.#sizeBytes = value.length
     }
-    return this.#encoded
+    return this.#pair
   }
 }
 

@@ -1,6 +1,7 @@
 /** The stores of a run: one for each process, the driver of production on the virtual time of that process. */
 import { setMaxListeners } from 'node:events'
 import { asUnixMs, type KvPeers, KvStore, type KvSystem } from '@hearsay/kv'
+import { storedEntry } from '@hearsay/kv/internal'
 import type { Delegate } from '@hearsay/membership'
 import { ringDesc } from '@hearsay/ring'
 import { isUp, type SimNode, type SimProcess } from '@hearsay/simulator'
@@ -81,7 +82,7 @@ export class SimStore implements StoreView {
   }
 
   read(key: string): Reading | undefined {
-    const entry = this.store.entry(key)
+    const entry = storedEntry(this.store, key)
     return entry && new EntryReading(entry)
   }
 
