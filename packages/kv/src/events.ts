@@ -214,9 +214,10 @@ export class Subscribers {
     this.#emit('type-failed', failure)
   }
 
-  /** The change with the newest value; `undefined` when the key was purged, or its type threw. */
-  #read({ key, type, change, origin }: ChangeNote): KvChange | undefined {
-    const entry = this.#entry(key)
+  /** The change with the newest value; `undefined` when a deleted key was purged, or its type threw. */
+  #read(note: ChangeNote): KvChange | undefined {
+    const { key, type, change, origin } = note
+    const entry = this.#entry(key) ?? emptied(note)
     if (entry === undefined || entry.type !== type) return undefined
     const { version, deleted } = entry
     const { codecId } = type
@@ -226,6 +227,23 @@ export class Subscribers {
       this.#typeFailed({ key, codecId, cause })
       return undefined
     }
+  }
+}
+
+/** Stands for a key that became empty and was forgotten before a slow watcher read the change, which it must still get. */
+function emptied({
+  type,
+  version,
+  deleted,
+}: ChangeNote): Pick<Entry, 'type' | 'version' | 'deleted' | 'visible'> | undefined {
+  if (deleted || type.writtenAfter === undefined) return undefined
+  return {
+    type,
+    version,
+    deleted,
+    get visible() {
+      return type.empty()
+    },
   }
 }
 

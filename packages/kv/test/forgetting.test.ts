@@ -203,6 +203,20 @@ describe('an edit', () => {
   })
 })
 
+describe('a slow watcher', () => {
+  it('gets the expiry of a key that has left memory since', async () => {
+    const { system, start } = cluster()
+    const a = start()
+    await kinds.counter.write(a, ttl)
+    const changes = a.watch('k')
+    await system.advance(2001 + RETENTION_MS)
+    expect(held(a)).toEqual(nothing)
+    const read = changes.next()
+    a.close()
+    expect((await read).value).toMatchObject({ key: 'k', origin: 'expiry', value: { value: 0 } })
+  })
+})
+
 describe('tombstones in a value that is never written again', () => {
   it.each([
     ['are dropped, without a new version', lastWriterMap, 1],
@@ -252,6 +266,7 @@ describe('a full store', () => {
       await ring(a)
       await ring(a, 'b')
       await publish(a)
+      expect(await kinds.counter.write(a, {}, 'a/0000')).toMatchObject({ changed: true })
       const reserved = ['ring', `${PUBLISHED_PREFIX}load`]
       for (let round = 0; round < 3; round++) {
         const state = stateOf(a)

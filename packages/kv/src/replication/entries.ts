@@ -468,7 +468,8 @@ export class StateSize {
     for (const key of this.#unmeasured) this.#measure(key)
     this.#unmeasured.clear()
     const growth = entry.pair.length + LENGTH_BYTES - this.boundOf(entry.key)
-    if (this.totalBytes + growth <= this.maxBytes) return true
+    // The reserves may have taken the total above the limit, which must not stop an edit that needs no more room.
+    if (growth <= 0 || this.totalBytes + growth <= this.maxBytes) return true
     const reserve = reserveOf(entry.key, entry.type.codecId)
     if (reserve === undefined) return false
     let reservedBytes = growth
