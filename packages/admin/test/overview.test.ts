@@ -4,7 +4,7 @@ import { register } from '@hearsay/kv'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { apply, emptyState, reset, type State } from '../page/state.ts'
-import { FieldMemory, MAX_REMEMBERED_FIELDS } from '../src/overview/changes.ts'
+import { FieldMemory, MAX_REMEMBERED_FIELDS, MAX_REMEMBERED_KEYS } from '../src/overview/changes.ts'
 import { difference, type OverviewJson, type UpdateJson } from '../src/overview/overview.ts'
 import { PIECES } from '../src/overview/ring-picture.ts'
 import { halves, member, setUp } from './fake-node.ts'
@@ -71,6 +71,14 @@ describe('the previous value of a field', () => {
     expect(memory.learn('ring', entry('ACTIVE', { read_only: true }))).toEqual([
       { path: 'ingesters.a.read_only', after: 'true' },
     ])
+  })
+
+  it('is kept for a bounded number of keys', () => {
+    const memory = new FieldMemory()
+    for (let index = 0; index < MAX_REMEMBERED_KEYS; index++) memory.skip(`hits/${index}`)
+    memory.learn('one more', { a: 1 })
+    // Nothing is known of the first key any more, not even that it existed.
+    expect(memory.learn('hits/0', { a: 1 })).toEqual([{ path: 'a', after: '1' }])
   })
 
   it('is forgotten first for the keys that changed longest ago', () => {

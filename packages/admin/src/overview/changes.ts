@@ -10,6 +10,8 @@ export const MAX_SHOWN_FIELDS = 20
 export const MAX_SHOWN_CHANGES = 60
 /** Fields that are remembered over all keys. The keys that changed longest ago are forgotten first. */
 export const MAX_REMEMBERED_FIELDS = 100_000
+/** Keys that are remembered, with or without their fields. Short-lived keys would otherwise add up for ever. */
+export const MAX_REMEMBERED_KEYS = 100_000
 /** Longer strings are cut. */
 const MAX_TEXT_LENGTH = 120
 /** Longer lists are shown as their length and a digest. */
@@ -65,6 +67,7 @@ export class Changes {
   add(kv: AdminKv, { key, codecId, change, origin, deleted }: KvChange, at: number): ChangeJson | undefined {
     const type = kv.type(codecId)
     const fields = type ? this.#memory.learn(key, type.toJson(change)) : []
+    if (kv.get(key) === undefined) this.#memory.delete(key)
     if (fields.length === 0 && !deleted) return undefined
     const added: ChangeJson = {
       id: String(++this.#count),
@@ -105,6 +108,12 @@ export class FieldMemory {
     this.#keys.set(key, { fields: new Map(), entries: new Set() })
   }
 
+  /** Forgets a key that no longer exists. */
+  delete(key: string): void {
+    this.#size -= this.#keys.get(key)?.fields.size ?? 0
+    this.#keys.delete(key)
+  }
+
   /** Remembers a value, or a part of it. Returns the fields that are new or different. */
   learn(key: string, json: unknown): readonly FieldJson[] {
     const known = this.#keys.get(key) ?? { fields: new Map(), entries: undefined }
@@ -130,6 +139,11 @@ export class FieldMemory {
   }
 
   #forget(): void {
+    for (const key of this.#keys.keys()) {
+      if (this.#keys.size <= MAX_REMEMBERED_KEYS) break
+      this.delete(key)
+    }
+    if (this.#size <= MAX_REMEMBERED_FIELDS) return
     for (const [key, { fields }] of [...this.#keys]) {
       if (this.#size <= MAX_REMEMBERED_FIELDS) return
       this.#size -= fields.size
