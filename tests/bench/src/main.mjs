@@ -3,6 +3,7 @@
 //   npm run bench [-- --only lzw[,encryption]] [-- --quick] [-- --json] [-- --write]
 //   npm run bench -- --growth [--quick] [--only shard]
 //   npm run bench -- --large-state
+//   npm run bench -- --store [--only expiry]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
 //                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
@@ -19,6 +20,7 @@ import { measurePackages } from './packages.mjs'
 import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
 import { propagation } from './propagation/main.mjs'
+import { storeCost } from './store-cost.mjs'
 import { terminalTable } from './table.mjs'
 
 /** In the order of the table. */
@@ -69,6 +71,7 @@ async function main() {
   const options = optionsOf(process.argv.slice(2))
   const { only, quick, json, write, growth: isGrowth } = options
   if (options['large-state']) return largeState()
+  if (options.store) return storeCost(options)
   if (options.messaging) return messaging(options)
   if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
@@ -121,6 +124,7 @@ function optionsOf(args) {
       write: { type: 'boolean', default: false },
       growth: { type: 'boolean', default: false },
       'large-state': { type: 'boolean', default: false },
+      store: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       propagation: { type: 'boolean', default: false },
       members: { type: 'string' },

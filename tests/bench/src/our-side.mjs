@@ -12,6 +12,7 @@ const entries = {
   node: 'processes/node.ts',
   traffic: 'processes/traffic.ts',
   largeState: 'processes/large-state.ts',
+  storeCost: 'processes/store-cost.ts',
 }
 
 /** Bundles; the items, and how to time one of ours. */
