@@ -80,6 +80,11 @@ export class PartMap<P extends Part<P>> implements Totals {
     return this.parts.oldestTombstoneMs
   }
 
+  /** @deprecated The parts that have tombstones, collected on each read. Filter {@link parts} instead. */
+  get tombstones(): ChunkedMap<P> {
+    return ChunkedMap.empty<P>().with(this.parts.withTombstonesBefore(Number.POSITIVE_INFINITY))
+  }
+
   /** `Infinity` when nothing expires. */
   get earliestExpiryMs(): number {
     return this.parts.earliestExpiryMs
