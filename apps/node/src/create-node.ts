@@ -210,6 +210,7 @@ class ClusterNode implements HearsayNode {
     await this.kv.idle()
     // Without other members, none can have newer values than an old snapshot.
     if (this.members().length === 1) this.kv.useHints()
+    this.kv.finishJoin()
     this.#delays?.start()
     this.#seeds.start()
     diagnostics['hearsay:start'].publish({ node: this })

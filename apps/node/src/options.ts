@@ -165,7 +165,7 @@ export interface NodeOptions
   readonly values?: readonly AnyValueType[] | undefined
   /** Send values that dskit's members do not know. Default: false under `mimir`, else true. */
   readonly allowForeignCodecs?: boolean | undefined
-  /** How long a deleted key is remembered. Default 30 000 under `mimir`, as in dskit, else 300 000: well above the push/pull interval. */
+  /** How long tombstones of keys, entries and counts are kept. Default 30 000 under `mimir`, as in dskit, else 300 000: well above the push/pull interval. */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
   /** How long `leave` waits until local changes are sent, in milliseconds; 0: without limit. Default 10 000. */
   readonly flushTimeoutMs?: number | undefined

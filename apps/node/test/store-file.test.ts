@@ -139,7 +139,7 @@ describe('a node with dataDir', () => {
     expect(await readdir(dataDir)).not.toContain('store.snapshot.new')
   })
 
-  it('uses old values when it is alone, and newer ones of other members otherwise', async () => {
+  it('uses old values when it is alone, and keeps those that no member has deleted otherwise', async () => {
     const dataDir = await directory()
     const old = new KvStore({ system: longAgo() })
     await old.update('k', lastWriterMap, (map) => map.set('old', 1))
@@ -147,10 +147,9 @@ describe('a node with dataDir', () => {
     const other = await start({ name: 'other', transport: network })
     await writeFile(fileOf(dataDir), old.snapshot())
     const joined = await start({ name: 'a', transport: network, dataDir, join: [other.address] })
-    expect(names(joined)).toEqual([])
-    expect(joined.kv.hints().map(({ key }) => key)).toEqual(['k'])
+    expect(names(joined)).toEqual(['old'])
     await set(other, 'new')
-    await expect.poll(() => names(joined)).toEqual(['new'])
+    await expect.poll(() => names(joined)).toEqual(['old', 'new'])
     await joined.close()
     await writeFile(fileOf(dataDir), old.snapshot())
     const alone = await start({ name: 'a', transport: memoryNetwork(), dataDir })

@@ -28,6 +28,19 @@ export interface ImplausibleEntry {
   readonly timestampMs: number
 }
 
+/** The removal of a part of a value, as the deletion log keeps it. Two of one part are joined by taking the greater of each number. */
+export interface Removal {
+  /** Names what was removed, within its key. The log keeps only a hash of it. */
+  readonly part: string
+  /** How much was removed, as a whole number of at least 0: usually the time of the last write that is gone. */
+  readonly upTo: number
+  /** When it was removed, in Unix milliseconds. */
+  readonly atMs: number
+}
+
+/** Looks up the removal of a part in the deletion log. */
+export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
+
 /**
  * A mergeable value type. States are immutable: no method changes its arguments.
  *
@@ -96,6 +109,18 @@ export interface ValueType<State, Json = unknown> {
   isEmpty?(state: State): boolean
   /** Drops tombstones that are older than `olderThan`; all of them when it is `undefined`. */
   dropTombstones(state: State, olderThan: UnixMs | undefined): Trimmed<State>
+  /**
+   * What `incoming` removes when it is merged into `before`, for the deletion log. With this method, {@link tombstonesFor} and
+   * {@link writtenAfter}, removed parts do not come back with a member that was away for longer than tombstones are kept.
+   */
+  removals?(incoming: State, before: State): Iterable<Removal>
+  /** The change that removes the visible parts of a state that the deletion log covers; `undefined`: there are none. */
+  tombstonesFor?(state: State, find: FindRemoval): State | undefined
+  /**
+   * Parts change without becoming later for {@link writtenAfter}, as counts do. The deletion of a key then logs the {@link removals} of its parts,
+   * too, so that {@link tombstonesFor} can keep what was added to them elsewhere.
+   */
+  readonly changesInPlace?: true
   /** When the first entry of a state expires, or earlier; `undefined`: none does. Needs {@link expire}. */
   nextExpiry?(state: State): UnixMs | undefined
   /** Turns what has expired by `wallNow` into tombstones. Every member does the same, so the change is not sent. */

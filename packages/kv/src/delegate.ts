@@ -75,6 +75,8 @@ export interface KvDelegate {
   peersChanged?(): void
   /** Whether a member is kept up to date over a connection, so that periodic push/pulls with it need not carry the store's state. */
   keepsUp?(member: string): boolean
+  /** Whether the store has only an old snapshot so far, so that a join should ask each seed for its state: some may have no more than that. */
+  needsState?(): boolean
 }
 
 /** Members that get the full state when gossip is too slow. In a small cluster these are all; in a large one they pass it on. */

@@ -9,6 +9,7 @@ import { KvError } from './errors.ts'
 import type { KvStore } from './kv-store.ts'
 import type { Entry } from './replication/entries.ts'
 import type { KvEffect, KvOutcome, PairChannel } from './replication/inputs-effects.ts'
+import type { UnknownDeletions } from './replication/stale-data.ts'
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from './system.ts'
 
 /**
@@ -372,6 +373,24 @@ export function logUnusedEdits(logger: Pick<ProblemLogger, 'warn'>, clock: { now
       'an update discarded the result of set, add, delete or clear, so that edit was not written: values are immutable, so return the result',
       { key, code: 'HEARSAY_EDIT_DISCARDED' },
     )
+}
+
+const unknownDeletionMessages: Readonly<Record<UnknownDeletions, string>> = {
+  'log-overflow':
+    'the deletion log is full, so a member that has been away since before `logBeginsAt` can bring deleted data back: empty its dataDir and restart it before it rejoins, and use ttlMs for short-lived data',
+  'snapshot-older-than-log':
+    'the saved store is older than the deletion log of the cluster, so data that was deleted before `logBeginsAt` may be back: delete it again',
+  'member-without-log':
+    'the saved store is old, and a member runs a release without a deletion log, so data that was deleted meanwhile may be back: delete it again, and upgrade all members',
+}
+
+/** Logs that deleted data may return. */
+export function logUnknownDeletions(
+  logger: Pick<ProblemLogger, 'warn'> | undefined,
+  { reason, horizonMs }: Extract<KvEffect, { readonly kind: 'deletions-unknown' }>,
+): void {
+  const horizon = horizonMs > 0 ? { logBeginsAt: new Date(horizonMs).toISOString() } : {}
+  logger?.warn(unknownDeletionMessages[reason], { reason, ...horizon, code: 'HEARSAY_DELETIONS_UNKNOWN' })
 }
 
 /** Logs what listeners of a store throw. It is then no uncaught exception. */

@@ -6,7 +6,7 @@ export {
   type MultiClientOptions,
   prefixed,
 } from './clients.ts'
-export type { AnyValueType, ImplausibleEntry, Merged, Trimmed, ValueType } from './contract.ts'
+export type { AnyValueType, FindRemoval, ImplausibleEntry, Merged, Removal, Trimmed, ValueType } from './contract.ts'
 export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './delegate.ts'
 export * from './deprecated.ts'
 export {

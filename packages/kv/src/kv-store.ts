@@ -1,4 +1,4 @@
-import { Driver, droppable, loggerOf } from '@hearsay/runtime'
+import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
@@ -13,6 +13,7 @@ import {
   type KvStoreEvents,
   logFaults,
   logStoreProblems,
+  logUnknownDeletions,
   logUnusedEdits,
   Subscribers,
   type WatchOptions,
@@ -23,8 +24,8 @@ import { callChecks, checkCallOptions, checkStoreOptions, type KvStoreOptions, v
 import { DirectReplicator } from './peers/direct-replicator.ts'
 import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
 import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
-import { decodeSnapshot, encodeSnapshot } from './replication/codec.ts'
-import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
+import { decodeSnapshot, encodeFullState, encodeSnapshot } from './replication/codec.ts'
+import { type Entry, entryInfo, type KvEntry, type KvEntryInfo, MAX_SENT_STATE_BYTES } from './replication/entries.ts'
 import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
 import { KvMachine } from './replication/machine.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
@@ -70,6 +71,7 @@ export class KvStore {
   readonly #writeTurns: WriteTurns
   readonly #subscribers: Subscribers
   readonly #driver: Driver<KvInput, KvEffect>
+  readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
   #isQuiesced = false
   /** The last messages that were sent and received, if the option `messageHistoryBytes` is set. */
   readonly history: MessageHistory
@@ -106,6 +108,7 @@ export class KvStore {
       // Gossip brings most changes several times. Each time is proof that its sender has it.
       mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
+      mergeLog: (log) => this.#driver.handle({ kind: 'remote-log', log }),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
     // A simulated store does not speak for the process.
@@ -131,7 +134,8 @@ export class KvStore {
       system,
     )
     for (const type of [...(options.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
-    if (logger !== false) logStoreProblems(this, loggerOf<'warn'>(logger), system)
+    this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
+    if (this.#logger) logStoreProblems(this, this.#logger, system)
     if (options.logger) logFaults(this, loggerOf<'warn'>(options.logger), system)
   }
 
@@ -295,10 +299,11 @@ export class KvStore {
       },
       peersChanged: () => this.#peers?.membersChanged(),
       keepsUp: (member) => this.#peers?.isReplicatedDirectly(member) ?? false,
+      needsState: () => this.#machine.staleData.isWithheld(this.#system.now()),
       onMessage: (payload, { member }) => {
         if (!this.closing.aborted) this.#receiver.broadcast(payload, member && propagations.processOf(member))
       },
-      localState: () => (this.closing.aborted ? new Uint8Array(0) : this.#localState()),
+      localState: (join) => (this.closing.aborted ? new Uint8Array(0) : this.#localState(join)),
       mergeRemoteState: (state, _join, { member }) => {
         if (this.closing.aborted) return
         if (member) this.#sent.answered(member)
@@ -342,9 +347,9 @@ export class KvStore {
   }
 
   /**
-   * Takes a snapshot of an earlier process; throws SNAPSHOT_DAMAGED. It is merged at once unless it is older than tombstones are kept. Entries
-   * that were removed since would then come back, so its keys are only {@link hints}: they are merged when no peer has sent the key within
-   * `hintGraceMs`, or when it is written here.
+   * Takes a snapshot of an earlier process; throws SNAPSHOT_DAMAGED. Registers, maps, sets and counters are merged at once, and the deletion
+   * log of the other members removes what was deleted since. The log does not cover other types, such as rings. If the snapshot is older than
+   * tombstones are kept, those are only {@link hints}: they are merged when no peer has sent the key within `hintGraceMs`, or when it is written here.
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
@@ -361,6 +366,14 @@ export class KvStore {
   useHints(): void {
     this.closing.throwIfAborted()
     this.#driver.handle({ kind: 'use-hints', key: undefined })
+  }
+
+  /**
+   * Call it when each seed has been tried. Until then, full states leave out the registers, maps, sets and counters of an old snapshot, unless
+   * a peer has sent its own or `hintGraceMs` has passed.
+   */
+  finishJoin(): void {
+    this.#machine.staleData.release()
   }
 
   /** Grows with each change of what is stored. */
@@ -436,12 +449,26 @@ export class KvStore {
     this.close()
   }
 
-  #localState(): Uint8Array {
-    const state = this.#machine.fullState(() => this.#counters.messagesToBroadcastDropped++)
+  #localState(join: boolean): Uint8Array {
+    const isWithheld = this.#machine.staleData.isWithheld(this.#system.now())
+    const state = this.#machine.fullState(() => this.#counters.messagesToBroadcastDropped++, isWithheld)
     this.#counters.statePulls++
     this.#counters.statePullsBytes += state.length
     if (this.history.isOn) this.history.sentState(this.#machine.sendable(), this.#system.wallNow())
-    return state
+    // Comparisons keep the logs of connected members equal, so only a member that joins needs all of it.
+    return !isWithheld && (join || this.#peers === undefined) ? this.#withLog(state) : state
+  }
+
+  /** Puts the deletion log first, so that it is in effect before the values are merged. If it does not fit, a comparison brings it. */
+  #withLog(state: Uint8Array): Uint8Array {
+    const { maySend, maxStateBytes = MAX_SENT_STATE_BYTES } = this.#options
+    const pair = maySend?.(register.codecId) === false ? undefined : this.#machine.staleData.pair()
+    const log = pair && encodeFullState([pair])
+    if (log === undefined || log.length + state.length > maxStateBytes) return state
+    const both = new Uint8Array(log.length + state.length)
+    both.set(log)
+    both.set(state, log.length)
+    return both
   }
 
   #connect(host: KvHost, peers: KvPeers): void {
@@ -452,6 +479,7 @@ export class KvStore {
         return machine.revision
       },
       entries: () => machine.entries(),
+      log: machine.staleData.log,
       types: () => machine.types().filter((type) => maySend(type.codecId)),
     }
     this.#peers = new DirectReplicator({
@@ -466,6 +494,7 @@ export class KvStore {
         const source = isWhole ? 'repair' : isRouted ? 'routed' : 'unrouted'
         this.#receiver.pairs(pairs, { source, member: this.#propagations.processOf(name), onMerged })
       },
+      mergeLog: (log) => this.#driver.handle({ kind: 'remote-log', log }),
       idle: () => this.idle(),
       gossip: (item) => this.#sent.send(item),
       isGossipSaturated: () => this.#sent.isSaturated,
@@ -476,6 +505,7 @@ export class KvStore {
   /** Returns whether all of the pair is stored now, or was before. */
   #merge(item: QueuedPair, content?: Content, isPart?: boolean): boolean {
     const { pair, channel, source, member, message } = item
+    if (item.appliesLog) return this.#driver.handle({ kind: 'apply-log', key: pair.key }).every(isTaken)
     if (source === 'unrouted' && message) this.#peers?.dissemination.heardByGossip(message)
     const effects = this.#driver.handle({
       kind: 'remote-pair',
@@ -488,6 +518,11 @@ export class KvStore {
       isPart,
     })
     if (this.history.isOn && !isPart) this.history.received({ pair, channel }, effects, this.#system.wallNow())
+    for (const effect of effects) {
+      if (effect.kind !== 'correction') continue
+      if (this.#peers) this.#peers.correct(member && this.#propagations.memberOf(member), effect.codecId, effect.item)
+      else this.#sent.send(effect.item)
+    }
     return effects.every(isTaken)
   }
 
@@ -500,7 +535,9 @@ export class KvStore {
       // Without a host nobody asks for the state.
       if (this.#sent.host && this.#machine.isLarge) this.#encodeAhead.changed()
       if (this.history.isOn) this.history.sent(effect.item, this.#system.wallNow())
-    } else if (effect.kind === 'received' && effect.report && this.#propagations.isWaitedFor(effect.key))
+    } else if (effect.kind === 'log-changed') this.#receiver.applyLog(effect.keys)
+    else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
+    else if (effect.kind === 'received' && effect.report && this.#propagations.isWaitedFor(effect.key))
       this.#propagations.check(effect.report)
   }
 }

@@ -15,9 +15,15 @@ import type { KvSystem } from './system.ts'
 
 /** Options of the store's state machine. Times are in milliseconds. */
 export interface KvMachineOptions {
-  /** Age at which tombstones inside values are dropped; 0 keeps them. Default 5 minutes. */
+  /**
+   * Age at which tombstones inside rings and other values of dskit are dropped; 0 keeps them. When it is above its default, it is also the
+   * minimum for tombstones inside registers, maps, sets and counters. Default 5 minutes.
+   */
   readonly leftIngestersTimeoutMs?: number | undefined
-  /** Age at which deleted keys are purged; 0: never. It must be well above the push/pull interval. Default 5 minutes. */
+  /**
+   * Age at which deleted keys, and tombstones inside registers, maps, sets and counters, are purged; 0: never. It must be well above the
+   * push/pull interval. Default 5 minutes.
+   */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
   /** Collect changes for this long before watchers get them. Default 0: they get them at once. */
   readonly notifyIntervalMs?: number | undefined
@@ -28,7 +34,7 @@ export interface KvMachineOptions {
    * which is what members accept; they accept 20 MiB where streams are encrypted.
    */
   readonly maxStateBytes?: number | undefined
-  /** How long peers have to send a key before an old snapshot of it is used. Default 60 s. */
+  /** How long peers have to send a ring, or another value that the deletion log does not cover, before an old snapshot of it is used. Default 60 s. */
   readonly hintGraceMs?: number | undefined
   /** The name of the writer in local edits. No other store may have it, nor this one after a restart. Default: random. */
   readonly writer?: string | undefined

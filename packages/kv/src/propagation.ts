@@ -127,6 +127,11 @@ export class Propagations {
     return `${this.host?.incarnationOf?.(member) ?? 0} ${member}`
   }
 
+  /** The inverse of {@link processOf}. */
+  memberOf(process: string): string {
+    return process.slice(process.indexOf(' ') + 1)
+  }
+
   /** Resolves when enough members have proven to have the value; without other members at once. */
   async wait(wanted: Wanted, { fraction = 1, exchange = true, signal }: PropagationOptions): Promise<Propagation> {
     if (!(fraction > 0 && fraction <= 1))

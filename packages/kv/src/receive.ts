@@ -8,6 +8,7 @@ import type { KvRejection } from './events.ts'
 import type { Counters } from './metrics.ts'
 import { decodePair, FullStateReader, type KvPair, MAX_STATE_PAIRS } from './replication/codec.ts'
 import { digestOf } from './replication/digests.ts'
+import { NEVER } from './replication/entries.ts'
 import type { ChangeSource, Content, PairChannel } from './replication/inputs-effects.ts'
 import type { Reading } from './replication/reading.ts'
 import type { KvSystem } from './system.ts'
@@ -43,6 +44,8 @@ export interface ReceiverOptions {
    * stored now, or was before.
    */
   readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
+  /** Merges the deletion log in a full state. The bytes are lent. */
+  readonly mergeLog?: ((log: Uint8Array) => void) | undefined
   /** Called for bytes that are no pairs. */
   readonly reject: (rejection: KvRejection) => void
 }
@@ -129,6 +132,7 @@ export class Receiver {
       sizeBytes,
       arrivals,
       onPair: (pair) => {
+        if (pair.deletionLog) return this.#options.mergeLog?.(pair.deletionLog)
         if (onKeys) keys.add(pair.key)
         if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, arrivals }))
           this.#counters.statePairsSkipped++
@@ -191,6 +195,16 @@ export class Receiver {
         this.#reject('broadcast', 'malformed', `byte ${fault.offset} of ${sizeBytes}: ${fault.detail}`)
       },
     })
+  }
+
+  /** Queues keys to which the deletion log has to be applied. They are handled in slices, and {@link idle} waits for them. */
+  applyLog(keys: readonly string[]): void {
+    const value = new Uint8Array(0)
+    for (const key of keys) {
+      const pair = { key, value, codecId: '', deleted: false, updateTimeMs: NEVER }
+      if (!this.#queue({ pair, channel: 'full-state', member: undefined, arrivals: this.#arrivals, appliesLog: true }))
+        this.#counters.statePairsSkipped++
+    }
   }
 
   /** Most states are read completely here. */
@@ -353,6 +367,8 @@ export interface QueuedPair {
   readonly member: string | undefined
   /** The broadcast that the pair was decoded from. */
   readonly message?: Uint8Array | undefined
+  /** The pair has only a key, to which the deletion log is applied. */
+  readonly appliesLog?: true
   /** Only for the {@link Receiver}. */
   readonly arrivals?: Arrivals
   /** Of a pair that came over a connection. It gets whether all of the pair is stored. */

@@ -88,7 +88,7 @@ describe('a value with a time to live', () => {
   })
 
   it('does not come back from a store that was away for longer than tombstones are kept', async () => {
-    const peer = new Peer({ leftIngestersTimeoutMs: 60_000 })
+    const peer = new Peer({ obsoleteEntriesTimeoutMs: 60_000 })
     const old = stateOf({ x: 0 }).set('y', 1, { ttlMs: 1000 })
     const away = new Peer()
     away.write('k', old)

@@ -82,7 +82,7 @@ describe('merging', () => {
   })
 
   it('drops old tombstones with the next change, and counts them', () => {
-    const peer = new Peer({ leftIngestersTimeoutMs: MINUTE })
+    const peer = new Peer({ obsoleteEntriesTimeoutMs: MINUTE })
     peer.write('k', stateOf({ a: [undefined, 0], b: 0 }))
     expect([...peer.machine.tombstones()]).toEqual([['k', { remainingCount: 1, removedTotal: 0 }]])
     // The timer that would drop them is late.

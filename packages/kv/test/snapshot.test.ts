@@ -1,6 +1,7 @@
 // Snapshots: a damaged one is refused, a recent one is merged, and an old one brings nothing back that was removed.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import type { AnyValueType } from '../src/contract.ts'
 import type { KvError } from '../src/errors.ts'
 import { KvStore } from '../src/kv-store.ts'
 import { decodeSnapshot, encodePair, encodeSnapshot } from '../src/replication/codec.ts'
@@ -18,9 +19,9 @@ const options = {
   hintGraceMs: GRACE_MS,
 }
 
-function stores() {
+function stores(types: readonly AnyValueType[] = []) {
   const system = new VirtualSystem()
-  const make = (more: object = {}) => new KvStore({ system, ...options, ...more })
+  const make = (more: object = {}) => new KvStore({ system, types, ...options, ...more })
   const tell = async (from: KvStore, to: KvStore) => {
     to.delegate().mergeRemoteState(from.delegate().localState(false), false, { from: 'x', channel: 'stream' })
     await system.settle()
@@ -174,9 +175,11 @@ describe('a snapshot', () => {
   })
 })
 
-describe('a snapshot older than tombstones are kept', () => {
+describe('a snapshot older than tombstones are kept, of a type that the deletion log does not cover', () => {
+  const { removals: _, ...unlogged } = lastWriterMap
+
   async function old() {
-    const made = stores()
+    const made = stores([unlogged])
     const [a, b] = [made.make(), made.make()]
     await set(a, 'stays')
     await set(a, 'goes')

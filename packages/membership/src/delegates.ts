@@ -75,6 +75,8 @@ export interface Delegate {
   mergeRemoteState?(state: Uint8Array, join: boolean, source: MessageSource): void
   /** Whether the application keeps a member's state up to date itself. Then periodic push/pulls with it carry only members. */
   keepsUp?(member: string): boolean
+  /** Whether the application still waits for a current state. A join then exchanges it with each seed, not with one of each cluster. */
+  needsState?(): boolean
   /** Whether to believe an `alive` message. Called for each one, also for stale ones; never for the local member. */
   alive?(member: Member): boolean
   /**
@@ -144,6 +146,8 @@ export class Delegates {
       tellsPings: this.has('onPing'),
       asksBeforeMerge: this.has('merge'),
       keepsUp: (member) => this.#keepsUp(member),
+      needsState: () =>
+        this.#all.some((delegate) => callGuarded((each) => each.needsState?.(), delegate, this.#failed) === true),
     }
   }
 
@@ -266,6 +270,8 @@ export interface MachineHooks {
   readonly tellsPings?: boolean
   /** Whether a member needs no state of the application in periodic push/pulls. Default: each does. */
   readonly keepsUp?: (member: string) => boolean
+  /** Whether a join exchanges the application's state with each seed. Default: with one of each cluster. */
+  readonly needsState?: () => boolean
   /** Emit `merge-ask` before the members of a join exchange are merged. Default false. */
   readonly asksBeforeMerge?: boolean
 }

@@ -40,6 +40,11 @@ export type WarningCode =
    * stop one of them, or give each its own directory.
    */
   | 'HEARSAY_DATA_DIR_TAKEN'
+  /**
+   * Deleted data may return, because the deletion log has overflowed or a member runs a release without one. Fix:
+   * delete it again. Empty a `dataDir` that is older than `logBeginsAt` before you use it.
+   */
+  | 'HEARSAY_DELETIONS_UNKNOWN'
   /** The hook `onDrain` of a ring threw. The instance leaves all the same. Fix: correct the hook; see `error`. */
   | 'HEARSAY_DRAIN_HOOK_FAILED'
   /**

@@ -5,10 +5,12 @@
  */
 import type { AnyValueType } from '../contract.ts'
 import { encodeFullState } from '../replication/codec.ts'
+import type { DeletionLog } from '../replication/deletion-log.ts'
 import { type BucketSums, bucketOf, digestOf, selectEntries, sumBuckets, totalOf } from '../replication/digests.ts'
 import type { Entry } from '../replication/entries.ts'
 import { asUnixMs, randomBelow, type UnixMs } from '../system.ts'
 import { addDigests } from '../values/common.ts'
+import { LOG_CODEC } from './log-sync.ts'
 import {
   type BucketKeys,
   type BucketsMessage,
@@ -55,6 +57,8 @@ export interface ComparedStore {
   readonly revision: number
   /** Types whose values may be sent. */
   types(): readonly AnyValueType[]
+  /** Only its digest is sent from here: see `log-sync.ts`. */
+  readonly log?: DeletionLog | undefined
 }
 
 type Question = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
@@ -297,6 +301,7 @@ export class AntiEntropy {
       case undefined: {
         const totals = new Map<number, number>()
         for (const [codec, sums] of yield* this.#sums()) totals.set(codec, totalOf(sums))
+        if (this.#store.log) totals.set(LOG_CODEC, totalOf(this.#store.log.sums()))
         return this.#send(member, { kind: 'totals', totals })
       }
       case 'totals': {
@@ -326,7 +331,8 @@ export class AntiEntropy {
     const { revision } = this.#store
     const codecIds = this.#store.types().map(({ codecId }) => codecId)
     if (this.#summed?.revision === revision && this.#summed.sums.size === codecIds.length) return this.#summed.sums
-    const byCodec = yield* sumBuckets(this.#store.entries(), codecIds.slice(0, MAX_COMPARED_TYPES))
+    // One place is for the deletion log.
+    const byCodec = yield* sumBuckets(this.#store.entries(), codecIds.slice(0, MAX_COMPARED_TYPES - 1))
     const sums = new Map([...byCodec].map(([codecId, buckets]) => [digestOf(codecId), buckets]))
     this.#summed = { revision, sums }
     return sums

@@ -9,12 +9,15 @@ import type { KvBroadcast } from '../replication/inputs-effects.ts'
 import type { KvSystem } from '../system.ts'
 import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
 import { Dissemination, type OnSettled } from './dissemination.ts'
+import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
 import {
   decodeStoreMessage,
   encodeStoreMessage,
+  type LogBucketsMessage,
   MAX_PAIR_BYTES,
   type PairsMessage,
   type StoreMessage,
+  type TotalsMessage,
 } from './messages.ts'
 import { PeerLinks } from './peer-links.ts'
 
@@ -36,6 +39,8 @@ export interface DirectReplicatorOptions {
   readonly maySend: (codecId: string) => boolean
   /** Merges what came from a member. The bytes are kept. */
   readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
+  /** Merges a part of a member's deletion log, which is lent; `undefined`: the member's release keeps none. */
+  readonly mergeLog: (log: Uint8Array | undefined) => void
   /** Resolves when everything that was received so far is merged. */
   readonly idle: () => Promise<void>
   /** Queues a change for gossip. */
@@ -120,7 +125,22 @@ export class DirectReplicator {
     if (message === undefined) counters.peerMessagesInvalid++
     else if (message.kind === 'pairs') this.#takePairs({ ...message, pairs: new Uint8Array(message.pairs) }, member)
     else if ('receipt' in message) this.#links.receiptArrived(member, message)
-    else this.#comparisonDriver.input({ kind: 'message', member, message })
+    else if (message.kind === 'log-records') this.#options.mergeLog(message.records)
+    else if (message.kind === 'log-buckets') this.#sendLog(member, message)
+    else {
+      if (message.kind === 'totals') this.#compareLogs(member, message)
+      this.#comparisonDriver.input({ kind: 'message', member, message })
+    }
+  }
+
+  /**
+   * Sends a correction to the member that sent deleted data. An unknown sender that has connections gets it after its next comparison, so
+   * that a returning member does not make the whole cluster gossip about every key that it has missed.
+   */
+  correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
+    if (member !== undefined && this.isReplicatedDirectly(member))
+      this.ask([member], { key: item.key, codecId, payload: item.payload }, () => {})
+    else if (member !== undefined || this.#links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 
   /** Resolves when none of the local changes so far is queued or in flight, or the signal aborts. True: none is, and none was dropped. */
@@ -156,6 +176,20 @@ export class DirectReplicator {
     this.dissemination.close()
     this.#comparisonDriver.stop()
     this.#checkSent()
+  }
+
+  #compareLogs(member: string, { totals }: TotalsMessage): void {
+    const { store, mergeLog } = this.#options
+    const total = totals.get(LOG_CODEC)
+    if (total === undefined) return mergeLog(undefined)
+    const answer = store.log && answerLogTotal(store.log, total)
+    if (answer) this.#post(member, encodeStoreMessage(answer))
+  }
+
+  /** A message that is lost is made up for by the next comparison. */
+  #sendLog(member: string, message: LogBucketsMessage): void {
+    const { log } = this.#options.store
+    if (log) for (const answer of answerLogBuckets(log, message)) this.#post(member, encodeStoreMessage(answer))
   }
 
   #checkSent(): void {

@@ -7,7 +7,17 @@ import { BUCKETS, type BucketSums } from '../replication/digests.ts'
 import type { NameRange } from './overlay.ts'
 
 /** The kinds of messages. */
-const Kind = { pairs: 1, receipt: 2, totals: 3, buckets: 4, keys: 5, differences: 6, relayed: 7 } as const
+const Kind = {
+  pairs: 1,
+  receipt: 2,
+  totals: 3,
+  buckets: 4,
+  keys: 5,
+  differences: 6,
+  relayed: 7,
+  'log-buckets': 8,
+  'log-records': 9,
+} as const
 
 /** The largest pair that goes over a connection. Stores with a larger one also exchange full states. */
 export const MAX_PAIR_BYTES = 16 * 1024 * 1024
@@ -79,6 +89,20 @@ export interface DifferencesMessage {
   readonly places: ReadonlySet<number>
 }
 
+/** The digests of the buckets of a deletion log. The receiver sends its records of those that differ. */
+export interface LogBucketsMessage {
+  readonly kind: 'log-buckets'
+  /** It answers such a message, and is not answered with another one. */
+  readonly isAnswer: boolean
+  readonly sums: BucketSums
+}
+
+/** A part of a deletion log. */
+export interface LogRecordsMessage {
+  readonly kind: 'log-records'
+  readonly records: Uint8Array
+}
+
 /** Everything that one store says to another. */
 export type StoreMessage =
   | PairsMessage
@@ -87,6 +111,8 @@ export type StoreMessage =
   | BucketsMessage
   | KeysMessage
   | DifferencesMessage
+  | LogBucketsMessage
+  | LogRecordsMessage
 
 /** The flags of a {@link PairsMessage}. */
 const WHOLE = 1
@@ -161,6 +187,13 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
     case 'differences':
       for (const place of message.places) out.u32(place)
       break
+    case 'log-buckets':
+      out.u8(message.isAnswer ? 1 : 0)
+      for (const sum of message.sums) writeDigest(out, sum)
+      break
+    case 'log-records':
+      out.bytes(message.records)
+      break
   }
   return out.finish()
 }
@@ -191,6 +224,12 @@ export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefine
     }
     case Kind.differences:
       return { kind: 'differences', places: new Set(readAll(reader, () => reader.u32())) }
+    case Kind['log-buckets']: {
+      const isAnswer = reader.u8() !== 0
+      return { kind: 'log-buckets', isAnswer, sums: Float64Array.from({ length: BUCKETS }, () => readDigest(reader)) }
+    }
+    case Kind['log-records']:
+      return { kind: 'log-records', records: reader.rest() }
     default:
       return undefined
   }

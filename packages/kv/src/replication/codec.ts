@@ -23,6 +23,7 @@ import { asUnixMs, type UnixMs } from '../system.ts'
  * | 4 | deleted | bool | marked for deletion |
  * | 5 | update time | int64 | Unix milliseconds of the deletion; 0: not set |
  * | 15 | saved at | int64 | ours, and only in snapshots; other readers skip it |
+ * | 16 | deletion log | bytes | ours, in a pair of its own; other readers skip it |
  */
 export interface KvPair {
   readonly key: string
@@ -34,6 +35,8 @@ export interface KvPair {
   readonly updateTimeMs: UnixMs
   /** Of a pair that a snapshot has from an earlier one, because it could not be merged since: when that one was taken. */
   readonly savedAtMs?: UnixMs
+  /** An encoded deletion log. The rest of such a pair means nothing. */
+  readonly deletionLog?: Uint8Array
 }
 
 const KEY = 1
@@ -42,6 +45,7 @@ const CODEC = 3
 const DELETED = 4
 const UPDATE_TIME = 5
 const SAVED_AT = 15
+const DELETION_LOG = 16
 
 const nothing = new Uint8Array(0)
 
@@ -54,6 +58,7 @@ export function encodePair(pair: KvPair): Uint8Array {
   if (pair.deleted) fields.bool(DELETED, true)
   if (pair.updateTimeMs !== 0) fields.int(UPDATE_TIME, pair.updateTimeMs)
   if (pair.savedAtMs) fields.int(SAVED_AT, pair.savedAtMs)
+  if (pair.deletionLog) fields.bytes(DELETION_LOG, pair.deletionLog)
   return fields.finish()
 }
 
@@ -78,20 +83,22 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
     !pair.deleted &&
     pair.updateTimeMs === 0 &&
     !pair.savedAtMs &&
+    !pair.deletionLog &&
     pair.value.length > 0 &&
     message.length === sizeBound(pair)
   )
 }
 
 /** The most bytes of an encoded pair; the exact number unless it is deleted or has an empty field. */
-function sizeBound({ key, value, codecId, deleted, updateTimeMs, savedAtMs }: KvPair): number {
+function sizeBound({ key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog }: KvPair): number {
   return (
     delimitedSize(KEY, textSize(key)) +
     delimitedSize(VALUE, value.length) +
     delimitedSize(CODEC, textSize(codecId)) +
     (deleted ? tagSize(DELETED) + 1 : 0) +
     (updateTimeMs === 0 ? 0 : tagSize(UPDATE_TIME) + MAX_VARINT_BYTES) +
-    (savedAtMs ? tagSize(SAVED_AT) + MAX_VARINT_BYTES : 0)
+    (savedAtMs ? tagSize(SAVED_AT) + MAX_VARINT_BYTES : 0) +
+    (deletionLog ? delimitedSize(DELETION_LOG, deletionLog.length) : 0)
   )
 }
 
@@ -108,6 +115,7 @@ function readPair(fields: FieldReader): KvPair {
   let deleted = false
   let updateTime = 0n
   let savedAt = 0n
+  let deletionLog: Uint8Array | undefined
   while (fields.next()) {
     switch (fields.number) {
       case KEY:
@@ -128,11 +136,15 @@ function readPair(fields: FieldReader): KvPair {
       case SAVED_AT:
         savedAt = fields.int64()
         break
+      case DELETION_LOG:
+        deletionLog = fields.bytes()
+        break
       default:
         fields.skip()
     }
   }
   const pair = { key, value, codecId, deleted, updateTimeMs: asTime(updateTime) }
+  if (deletionLog) return { ...pair, deletionLog }
   return savedAt === 0n ? pair : { ...pair, savedAtMs: asTime(savedAt) }
 }
 

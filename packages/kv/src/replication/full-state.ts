@@ -28,8 +28,8 @@ export class FullStates {
    * exceed the limit together, and a peer would refuse all of the state. The next state begins with them. Rings and published state are
    * in every state, so that a new member has them when it has joined.
    */
-  encode(onSkipped?: OnSkipped): Uint8Array {
-    const entries = this.encodable(onSkipped)
+  encode(onSkipped?: OnSkipped, wants?: (codecId: string) => boolean): Uint8Array {
+    const entries = this.encodable(onSkipped, wants)
     const all = entries.map((entry) => entry.pair)
     const { maxBytes } = this.#size
     if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)

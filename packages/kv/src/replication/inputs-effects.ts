@@ -4,6 +4,7 @@ import type { ChangeNote, KvTypeFailure } from '../events.ts'
 import type { MemberReport } from '../propagation.ts'
 import type { UnixMs } from '../system.ts'
 import type { KvPair } from './codec.ts'
+import type { UnknownDeletions } from './stale-data.ts'
 
 /** How a pair arrived. */
 export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
@@ -55,10 +56,14 @@ export type KvInput =
       /** The content is only a part of the value. */
       readonly isPart?: boolean | undefined
     }
-  /** The pairs of a snapshot. A recent one is merged at once; those of an older one are hints. */
+  /** The pairs of a snapshot. They are merged at once, except those of an old one whose types the deletion log does not cover: these are hints. */
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
   /** Merge the hint of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
+  /** The deletion log of another member, or a part of it, which is lent for the call; `undefined`: the member's release keeps none. */
+  | { readonly kind: 'remote-log'; readonly log: Uint8Array | undefined }
+  /** Remove from a key what the deletion log covers. */
+  | { readonly kind: 'apply-log'; readonly key: string }
   /** A deadline was reached. One of those that are due is handled. */
   | { readonly kind: 'deadline' }
   /** Send nothing from now on. Local edits are still possible. */
@@ -156,6 +161,12 @@ export type KvEffect =
     }
   /** A change could not be encoded, so it is not sent. */
   | { readonly kind: 'broadcast-dropped'; readonly key: string; readonly cause: unknown }
+  /** The deletion log has news about these keys: each needs an `apply-log`. */
+  | { readonly kind: 'log-changed'; readonly keys: readonly string[] }
+  /** A peer sent deleted data, and needs this change to remove it. */
+  | { readonly kind: 'correction'; readonly codecId: string; readonly item: KvBroadcast }
+  /** Deleted data may return. The log reaches back to `horizonMs`; 0: it has forgotten nothing. */
+  | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

@@ -8,6 +8,7 @@ import type { KvMachineOptions } from '../options.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { writerName } from '../values/common.ts'
 import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
+import { placeOf } from './digests.ts'
 import {
   type Entry,
   EntryTable,
@@ -20,7 +21,7 @@ import {
   type Swept,
 } from './entries.ts'
 import { FullStates } from './full-state.ts'
-import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, KvOutcome } from './inputs-effects.ts'
+import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, KvOutcome, PairChannel } from './inputs-effects.ts'
 import {
   DEFAULT_TOMBSTONE_TIMEOUT_MS,
   Deletions,
@@ -31,6 +32,16 @@ import {
   restoreEntry,
 } from './merge.ts'
 import { LARGE_VALUE_BYTES, Reading } from './reading.ts'
+import { tombstoneTimeouts } from './retention.ts'
+import {
+  asIncoming,
+  type Correction,
+  corrected,
+  correctionPair,
+  isLogged,
+  StaleData,
+  type UnknownDeletions,
+} from './stale-data.ts'
 import {
   DEFAULT_HINT_GRACE_MS,
   type SavedPair,
@@ -62,8 +73,9 @@ interface Result {
 }
 
 export class KvMachine {
-  readonly #tombstoneTimeoutMs: number
+  readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
   readonly #notifyIntervalMs: number
+  readonly #hintGraceMs: number
   readonly #maxKeys: number
   readonly #writer: string
   readonly #maySend: (codecId: string) => boolean
@@ -84,23 +96,27 @@ export class KvMachine {
 
   /** Values of undeclared types. */
   readonly undeclared = new UndeclaredPairs()
+  /** The deletion log and its rules. */
+  readonly staleData: StaleData
 
   constructor(options: KvMachineOptions = {}) {
     const {
       leftIngestersTimeoutMs: tombstoneTimeoutMs = DEFAULT_TOMBSTONE_TIMEOUT_MS,
       obsoleteEntriesTimeoutMs: purgeAfterMs = DEFAULT_OBSOLETE_TIMEOUT_MS,
     } = options
-    this.#tombstoneTimeoutMs = tombstoneTimeoutMs
+    this.#tombstoneTimeoutOf = tombstoneTimeouts(tombstoneTimeoutMs, purgeAfterMs)
+    this.staleData = new StaleData(this.#tombstoneTimeoutOf)
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
     this.#maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
     this.#writer = writerName(String(options.writer ?? ''))
     this.#maySend = options.maySend ?? (() => true)
-    this.#entries = new EntryTable(purgeAfterMs, () => this.#tombstoneTimeoutMs)
+    this.#entries = new EntryTable(purgeAfterMs, this.#tombstoneTimeoutOf)
     this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, this.#entries)
     this.#fullStates = new FullStates(this.#entries, this.#stateSize, this.#maySend)
     this.#deletions = new Deletions(purgeAfterMs)
     const memoryMs = Math.min(tombstoneTimeoutMs || Number.POSITIVE_INFINITY, purgeAfterMs || Number.POSITIVE_INFINITY)
-    this.#snapshot = new SnapshotPairs(memoryMs, options.hintGraceMs ?? DEFAULT_HINT_GRACE_MS)
+    this.#hintGraceMs = options.hintGraceMs ?? DEFAULT_HINT_GRACE_MS
+    this.#snapshot = new SnapshotPairs(memoryMs, this.#hintGraceMs)
   }
 
   /** Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock. Never throws because of bytes from a peer. */
@@ -126,9 +142,20 @@ export class KvMachine {
         this.#receive(input)
         break
       case 'restore':
-        for (const pair of this.#snapshot.add(input.pairs, input.takenAt, now, wallNow)) this.#restore(pair)
+        this.#restoreAll(input.pairs, input.takenAt)
+        break
+      case 'remote-log':
+        if (input.log) {
+          this.#mergeLog(input.log, 'full-state', wallNow)
+          this.staleData.release()
+        }
+        this.#reportUnknown(this.staleData.checkSnapshot(input.log !== undefined))
+        break
+      case 'apply-log':
+        this.#applyLog(input.key)
         break
       case 'use-hints':
+        if (input.key === undefined) this.staleData.release()
         for (const pair of this.#snapshot.takeHints(input.key)) this.#restore(pair)
         break
       case 'deadline':
@@ -139,6 +166,7 @@ export class KvMachine {
         break
     }
     this.#sweepAt = this.#entries.sweepAt(now, wallNow)
+    this.#reportUnknown(this.staleData.checkOverflow(wallNow))
     return effects
   }
 
@@ -165,7 +193,7 @@ export class KvMachine {
 
   /** Grows with each change of what is stored. */
   get revision(): number {
-    return this.#entries.revision
+    return this.#entries.revision + this.staleData.log.revision
   }
 
   /** Number of keys, deleted ones included. */
@@ -218,15 +246,17 @@ export class KvMachine {
     return this.#pendingChanges.size
   }
 
-  /** Everything for a snapshot: the entries that can be encoded, and what is not merged of the last snapshot. */
+  /** Everything for a snapshot: the deletion log, the entries that can be encoded, and what is not merged of the last snapshot. */
   pairs(onSkipped?: (key: string, cause: unknown) => void): readonly Uint8Array[] {
     const entries = this.#fullStates.encodable(onSkipped, () => true).map((entry) => entry.pair)
-    return [...entries, ...this.#snapshot.all.map(encodePair)]
+    const log = this.staleData.pair()
+    return [...(log ? [log] : []), ...entries, ...this.#snapshot.all.map(encodePair)]
   }
 
-  /** See {@link FullStates.encode}. */
-  fullState(onSkipped?: (key: string, cause: unknown) => void): Uint8Array {
-    return this.#fullStates.encode(onSkipped)
+  /** See {@link FullStates.encode}. `isWithheld` leaves out the values that the deletion log covers. */
+  fullState(onSkipped?: (key: string, cause: unknown) => void, isWithheld = false): Uint8Array {
+    const unlogged = (codecId: string): boolean => this.#maySend(codecId) && !isLogged(this.#types.get(codecId))
+    return this.#fullStates.encode(onSkipped, isWithheld ? unlogged : undefined)
   }
 
   /** The entries of {@link fullState}. */
@@ -269,6 +299,7 @@ export class KvMachine {
     this.undeclared.deleteCodec(codecId)
     this.#effects.push({ kind: 'declared', codecId })
     for (const pair of this.#snapshot.takeCodec(codecId)) this.#restore(pair)
+    if (isLogged(type)) for (const pair of this.#snapshot.takeHintsOf(codecId)) this.#restore(pair)
   }
 
   #write({ key, codecId, mode, state, expectedVersion }: Extract<KvInput, { kind: 'write' }>): Result {
@@ -311,6 +342,8 @@ export class KvMachine {
     const { outcome, cause, state } = this.#mergePair(input)
     if (outcome === 'stored') this.#snapshot.takeHints(key)
     const type = this.#types.get(codecId)
+    // A member that withholds its own old snapshot sends no such value.
+    if (channel === 'full-state' && isLogged(type)) this.staleData.release()
     const deletedAt = pair.deleted || type?.writtenAfter ? pair.updateTimeMs || undefined : undefined
     const report =
       member === undefined || state === undefined || type === undefined
@@ -335,6 +368,7 @@ export class KvMachine {
       return { outcome: 'unknown-codec' }
     }
     let state: unknown
+    let live: unknown
     let isWhole = !isDeletionFar && !input.isPart
     try {
       // Members that are in step send each other what both have: comparing is much faster than decoding.
@@ -348,12 +382,73 @@ export class KvMachine {
       }
       if (isDeletionFar) entries.push({ name: 'deletion', writer: '', timestampMs: updateTimeMs })
       if (entries.length > 0) this.#effects.push({ kind: 'implausible', key, codecId, entries })
+      live = same && deletedAt <= same.deletedAt ? state : this.#withoutDeleted(key, { type, state, deletedAt })
+      isWhole &&= live === state
     } catch (cause) {
       return { outcome: 'decode-failed', cause }
     }
-    const incoming = { type, state, mode: 'merge', writer: undefined, deleted, deletedAt } as const
+    const incoming = { type, state: live, mode: 'merge', writer: undefined, deleted, deletedAt } as const
     const { outcome, cause } = this.#merge(key, incoming, 'relayed', input, isWhole)
     return { outcome, cause, state }
+  }
+
+  /** Logs the deletions in a peer's value, and returns its state without what was deleted. The peer is told. Throws what the type throws. */
+  #withoutDeleted(key: string, value: Correction): unknown {
+    const { type } = value
+    const current = this.entry(key)
+    const hasOldNews = this.staleData.record(key, value, current, this.#wallNow)
+    const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
+    const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, this.#wallNow)
+    if (theirs && !this.#stopped && this.#maySend(type.codecId)) {
+      // The name is that of no part, so that it replaces no change in the gossip queue.
+      const item = {
+        key,
+        names: ['\0'],
+        version: 0,
+        class: 'relayed',
+        payload: encodePair(correctionPair(key, theirs)),
+      } as const
+      this.#effects.push({ kind: 'correction', codecId: type.codecId, item })
+    }
+    const state = theirs ? corrected(value.state, theirs, this.#wallNow) : value.state
+    // An old tombstone alone would also remove what was counted here since.
+    const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, this.#wallNow)
+    return ours ? corrected(state, ours, this.#wallNow) : state
+  }
+
+  #mergeLog(log: Uint8Array, channel: PairChannel, wallNow: UnixMs): void {
+    const places = this.staleData.log.merge(log, wallNow)
+    if (places === undefined) {
+      const cause = new Error(`a deletion log cannot have ${log.length} bytes`)
+      this.#effects.push({ kind: 'received', key: '', codecId: '', channel, outcome: 'malformed', cause })
+    } else if (places.size > 0) {
+      const keys = [...this.#entries.byKey.keys()].filter((key) => places.has(placeOf(key)))
+      this.#effects.push({ kind: 'log-changed', keys })
+    }
+  }
+
+  /** The correction is merged like a repair from a peer, so that members without a log hear of it, too. */
+  #applyLog(key: string): void {
+    const current = this.entry(key)
+    if (current === undefined) return
+    try {
+      const correction = this.staleData.correctionOf(key, current, this.#wallNow)
+      if (correction === undefined) return
+      const pair = correctionPair(key, correction)
+      this.#merge(
+        key,
+        asIncoming(correction),
+        'relayed',
+        { kind: 'remote-pair', pair, channel: 'full-state', source: 'repair' },
+        false,
+      )
+    } catch (cause) {
+      this.#effects.push({ kind: 'type-failed', failure: { key, codecId: current.type.codecId, cause } })
+    }
+  }
+
+  #reportUnknown(reason: UnknownDeletions | undefined): void {
+    if (reason) this.#effects.push({ kind: 'deletions-unknown', reason, horizonMs: this.staleData.log.horizonMs })
   }
 
   /** `received`: the pair that the incoming state was in, unless it is a local edit. `isWhole`: all of the pair is in `incoming`. */
@@ -368,7 +463,12 @@ export class KvMachine {
     let merged: ReturnType<typeof mergeEntry>
     try {
       const dated = current === undefined ? this.#deletions.applyBefore(key, incoming, this.#wallNow) : incoming
-      merged = mergeEntry(key, current, dated, this.#wallNow, this.#tombstoneTimeoutMs)
+      merged = mergeEntry(key, current, dated, this.#wallNow, this.#tombstoneTimeoutOf(incoming.type))
+      const laterAt =
+        !received &&
+        typeof merged !== 'string' &&
+        this.staleData.restampAt(key, merged.entry, merged.change, this.#wallNow)
+      if (laterAt) merged = mergeEntry(key, current, dated, laterAt, this.#tombstoneTimeoutOf(incoming.type))
       const problem = typeof merged === 'string' ? undefined : merged.entry.type.tooLarge?.(merged.entry.state)
       if (problem !== undefined) return { outcome: 'merge-failed', cause: new Error(problem) }
     } catch (cause) {
@@ -394,6 +494,7 @@ export class KvMachine {
     if (refusal) return refusal
     if (payload && received && this.#entries.canEvict) this.#makeRoom(entry, payload.length)
     if (payload) this.#stateSize.grew(key, payload.length)
+    if (!received) this.#record(merged, current)
     this.#store(merged, received ? 'remote' : 'local')
     if (payload !== undefined) {
       const { type, version, deletedAt } = entry
@@ -474,6 +575,15 @@ export class KvMachine {
     }
   }
 
+  /** Logs the deletions in a local edit or a restored pair. */
+  #record({ entry: { key, type, deletedAt }, change, told }: Merge, before: Entry | undefined): void {
+    try {
+      this.staleData.record(key, { type, state: type.changesInPlace ? told : change, deletedAt }, before, this.#wallNow)
+    } catch (cause) {
+      this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause } })
+    }
+  }
+
   #store({ entry, tombstones, told }: Merge, origin: ChangeOrigin): void {
     this.#entries.set(entry, tombstones, this.#now, this.#wallNow)
     this.#notify(entry, told, origin)
@@ -497,6 +607,18 @@ export class KvMachine {
     this.#notifyAt ??= this.#now + this.#notifyIntervalMs
   }
 
+  #restoreAll(pairs: readonly KvPair[], takenAt: UnixMs): void {
+    // After a start with a clock that is far behind, the saved log is not lost.
+    const latest = asUnixMs(Math.max(this.#wallNow, takenAt))
+    for (const { deletionLog } of pairs) if (deletionLog) this.#mergeLog(deletionLog, 'snapshot', latest)
+    const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
+    const isCodecLogged = (codecId: string): boolean => isLogged(this.#types.get(codecId))
+    const merged = this.#snapshot.add(values, takenAt, this.#now, this.#wallNow, isCodecLogged)
+    for (const pair of merged) this.#restore(pair)
+    if (merged.some((pair) => this.#snapshot.isOld(pair, this.#wallNow)))
+      this.staleData.withhold(this.#now + this.#hintGraceMs)
+  }
+
   /** Merges a pair of a snapshot. It is not sent to others. What cannot be merged is kept for the next snapshot. */
   #restore(pair: SavedPair): void {
     const { key, codecId } = pair
@@ -511,12 +633,15 @@ export class KvMachine {
           current,
           this.#deletions,
           this.#wallNow,
-          this.#tombstoneTimeoutMs,
+          this.#tombstoneTimeoutOf(type),
           pair.savedAtMs,
         )
         if (typeof merged === 'string') return { outcome: merged }
         if (this.#maySend(codecId)) this.#stateSize.grew(key, encodePair(pair).length)
+        if (isLogged(type) && this.#snapshot.isOld(pair, this.#wallNow)) this.staleData.restoredOld(pair.savedAtMs)
+        this.#record(merged, current)
         this.#store(merged, 'snapshot')
+        this.#applyLog(key)
         return { outcome: merged.outcome }
       } catch (cause) {
         return { outcome: 'decode-failed', cause }

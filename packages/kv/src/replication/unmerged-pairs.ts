@@ -71,7 +71,8 @@ export type SavedPair = KvPair & { readonly savedAtMs: UnixMs }
 
 /**
  * Pairs of a snapshot that are not merged yet. When a snapshot is older than tombstones are kept, entries that were removed since
- * would come back with it. Its pairs are hints until the key is written here, or no peer has sent it for a while.
+ * would come back with it, unless the deletion log covers their type. Its other pairs, such as rings, are hints until the key is written here,
+ * or no peer has sent it for a while.
  *
  * Pairs that cannot be merged, since their type is not declared or cannot read them, are kept. The next snapshot has all of them again,
  * so that nothing is lost by a start that does not know their types.
@@ -101,16 +102,39 @@ export class SnapshotPairs {
     return [...this.#kept.values(), ...this.hints]
   }
 
-  /** Adds a snapshot. Returns the pairs to merge at once, which are those that are recent. */
-  add(pairs: readonly KvPair[], takenAt: UnixMs, now: number, wallNow: UnixMs): readonly SavedPair[] {
+  /** Adds a snapshot. Returns the pairs to merge at once: those that are recent, and those whose codec `isLogged`. */
+  add(
+    pairs: readonly KvPair[],
+    takenAt: UnixMs,
+    now: number,
+    wallNow: UnixMs,
+    isLogged: (codecId: string) => boolean,
+  ): readonly SavedPair[] {
     const recent: SavedPair[] = []
     for (const pair of pairs) {
       const saved = { ...pair, value: pair.value.slice(), savedAtMs: pair.savedAtMs ?? takenAt }
-      if (wallNow - saved.savedAtMs <= this.#maxAgeMs) recent.push(saved)
+      if (!this.isOld(saved, wallNow) || isLogged(pair.codecId)) recent.push(saved)
       else this.#hints.set(pair.key, [...(this.#hints.get(pair.key) ?? []), saved])
     }
     if (this.#hints.size > 0) this.useAt = now + this.#graceMs
     return recent
+  }
+
+  /** Whether tombstones that are younger than a pair may be gone. */
+  isOld({ savedAtMs }: SavedPair, wallNow: UnixMs): boolean {
+    return wallNow - savedAtMs > this.#maxAgeMs
+  }
+
+  /** Removes and returns the hints of a codec. */
+  takeHintsOf(codecId: string): readonly SavedPair[] {
+    const taken = this.hints.filter((pair) => pair.codecId === codecId)
+    for (const { key } of taken) {
+      const others = this.#hints.get(key)?.filter((pair) => pair.codecId !== codecId) ?? none
+      if (others.length > 0) this.#hints.set(key, others)
+      else this.#hints.delete(key)
+    }
+    if (this.#hints.size === 0) this.useAt = undefined
+    return taken
   }
 
   /** Keeps a pair that cannot be merged in this process, or not until its type is declared. */

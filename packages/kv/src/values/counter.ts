@@ -14,32 +14,16 @@ import {
   isTimestamp,
   isWriter,
   jsonObject,
-  MAX_WRITER_LENGTH,
   malformedJson,
   numberOf,
   timeAfter,
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
+import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf } from './counter-resets.ts'
+import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
 import { decodeValue, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 import { editResult } from './unused-edits.ts'
-
-/** What one writer has counted. Only the writer itself raises it, so two of one writer are merged by taking the greater of each number. */
-interface Count {
-  /** When this count began. It replaces an earlier count of the same writer. */
-  readonly epochMs: number
-  /** Everything that was added since then. */
-  readonly added: number
-  readonly subtracted: number
-  /** When it expires unless the writer counts again; 0: never. */
-  readonly expiresAtMs: number
-  /** When it was reset; 0: it was not. */
-  readonly resetAtMs: number
-  /** Whether it had expired when it was merged. This is not encoded. */
-  readonly isExpired: boolean
-}
-
-const isLive = ({ resetAtMs, isExpired }: Count): boolean => resetAtMs === 0 && !isExpired
 
 /** An edit that the store has not stamped yet. */
 interface PendingCount {
@@ -88,29 +72,6 @@ function countMore(last: Count | undefined, pending: PendingCount, wallNow: Unix
   }
 }
 
-function checkExpiry(count: Count, wallNow: UnixMs): Count {
-  const isExpired = count.expiresAtMs > 0 && count.expiresAtMs <= wallNow
-  return isExpired === count.isExpired ? count : { ...count, isExpired }
-}
-
-/** Both together. The same object as `a` when there is nothing new in `b`. */
-function joinCounts(a: Count, b: Count, wallNow: UnixMs): Count {
-  if (a.epochMs !== b.epochMs) return a.epochMs > b.epochMs ? a : b
-  const joined = {
-    epochMs: a.epochMs,
-    added: Math.max(a.added, b.added), // mutant: greater-count
-    subtracted: Math.max(a.subtracted, b.subtracted),
-    expiresAtMs: Math.max(a.expiresAtMs, b.expiresAtMs),
-    resetAtMs: Math.max(a.resetAtMs, b.resetAtMs),
-  }
-  const isSame =
-    joined.added === a.added &&
-    joined.subtracted === a.subtracted &&
-    joined.expiresAtMs === a.expiresAtMs &&
-    joined.resetAtMs === a.resetAtMs
-  return isSame ? a : checkExpiry({ ...joined, isExpired: false }, wallNow)
-}
-
 /** Whether something can be counted: a whole number from 0 to 2^53 − 1. */
 const isAmount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
@@ -118,8 +79,6 @@ function sum(a: number, b: number): number {
   if (isAmount(a + b)) return a + b
   throw new KvError('VALUE_INVALID', 'a counter cannot count beyond 2^53 − 1')
 }
-
-type Counts = ReadonlyMap<string, Count>
 
 const noCounts: Counts = new Map()
 
@@ -203,86 +162,6 @@ const withCounts = (state: Counter, changed: Counts): Merged<Counter> =>
     ? { state, change: undefined }
     : { state: new Counter(new Map([...state.counts, ...changed])), change: new Counter(changed) }
 
-/*
- * A reset removes a writer's whole count, including what the writer adds concurrently. Every release merges that way, so the part that a
- * `clear` did not see is restored by further lines, which all releases store, forward and add up like those of any writer:
- *
- * - `cleared` is a tombstone that each `clear` writes: the amounts that it saw.
- * - `reached` is a tombstone that exists only after a conflict: the highest amounts of that count. The writer's own line cannot keep them,
- *   since the next `add` replaces it.
- * - `kept` is live, and is `reached` minus `cleared`.
- *
- * The last two follow from the other lines and only ever grow, so any member may derive them.
- */
-type LineKind = 'cleared' | 'reached' | 'kept'
-
-/** The count of one writer from one epoch on. */
-interface CountId {
-  readonly writer: string
-  readonly epochMs: number
-}
-
-const lineName = (kind: LineKind, { epochMs, writer }: CountId): string => `~${kind}/${epochMs}/${writer}`
-
-/** The count that a line is about; `undefined` if the line is of another kind. */
-function countIdOf(kind: LineKind, name: string): CountId | undefined {
-  const match = name.startsWith('~') ? /^~(\w+)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
-  return match?.[1] === kind ? { epochMs: Number(match[2]), writer: match[3]! } : undefined
-}
-
-/** A sum that readers accept. A merge must not throw, as {@link sum} does. */
-const cappedSum = (a: number, b: number): number => Math.min(a + b, Number.MAX_SAFE_INTEGER)
-
-/** Adds to `news` the lines that restore what was added concurrently with a `clear`. */
-function keepConcurrentAdds(state: Counter, incoming: Counter, news: Map<string, Count>, wallNow: UnixMs): void {
-  const line = (name: string): Count | undefined => news.get(name) ?? state.counts.get(name)
-  const raise = (name: string, count: Count): void => {
-    const before = line(name)
-    const next = checkExpiry(count, wallNow)
-    const joined = before ? joinCounts(before, next, wallNow) : next
-    if (joined !== before) news.set(name, joined)
-  }
-  const clears = new Map<string, CountId>()
-  for (const names of [state.counts.keys(), news.keys()])
-    for (const name of names) {
-      const id = countIdOf('cleared', name)
-      if (id) clears.set(name, id)
-    }
-  for (const [name, id] of clears) {
-    const cleared = line(name)!
-    const { resetAtMs } = cleared
-    if (resetAtMs === 0) continue
-    for (const count of [state.counts.get(id.writer), incoming.counts.get(id.writer)])
-      if (count?.epochMs === id.epochMs && (count.added > cleared.added || count.subtracted > cleared.subtracted))
-        raise(lineName('reached', id), { ...count, resetAtMs })
-    if (line(lineName('reached', id)) === undefined) continue
-    raise(lineName('reached', id), cleared)
-    const reached = line(lineName('reached', id))!
-    const kept = line(lineName('kept', id))
-    const isAllCleared = reached.added === cleared.added && reached.subtracted === cleared.subtracted
-    if (isAllCleared && !(kept && isLive(kept))) continue
-    raise(lineName('kept', id), {
-      // A later `clear` resets this line, and begins a new epoch of it for what that one did not see.
-      epochMs: resetAtMs,
-      added: cappedSum(reached.added, cleared.subtracted),
-      subtracted: cappedSum(reached.subtracted, cleared.added),
-      expiresAtMs: reached.expiresAtMs,
-      resetAtMs: 0,
-      isExpired: false,
-    })
-  }
-}
-
-/** The `cleared` line for the reset of a live line; `undefined` if no concurrent add can be restored. */
-function clearedLine({ counts }: Counter, name: string, count: Count, wallNow: UnixMs): [string, Count] | undefined {
-  const keptOf = countIdOf('kept', name)
-  const seen = keptOf ? counts.get(lineName('reached', keptOf)) : count
-  const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
-  if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
-  // The time is the epoch of the next `kept` line, which has to replace the one that is reset now.
-  return [cleared, { ...seen, resetAtMs: timeAfter(keptOf ? count.epochMs : 0, wallNow) }]
-}
-
 function merge(state: Counter, incoming: Counter, wallNow: UnixMs, writer = ''): Merged<Counter> {
   const news = new Map<string, Count>()
   for (const [name, count] of incoming.counts) {
@@ -292,7 +171,7 @@ function merge(state: Counter, incoming: Counter, wallNow: UnixMs, writer = ''):
     const joined = ours === undefined ? theirs : joinCounts(ours, theirs, wallNow)
     if (joined !== ours) news.set(name, joined)
   }
-  keepConcurrentAdds(state, incoming, news, wallNow)
+  keepConcurrentAdds(state.counts, incoming.counts, news, wallNow)
   const { pending } = incoming
   if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, wallNow))
   return withCounts(state, news)
@@ -304,7 +183,7 @@ function replace(state: Counter, next: Counter, wallNow: UnixMs, writer = ''): M
   for (const [name, count] of state.counts) {
     if (!isLive(count) || counts.has(name)) continue
     resets.set(name, { ...count, resetAtMs: Math.floor(wallNow) })
-    const cleared = clearedLine(state, name, count, wallNow)
+    const cleared = clearedLine(state.counts, name, count, wallNow)
     if (cleared) resets.set(...cleared)
   }
   const reset = withCounts(state, resets)
@@ -408,6 +287,12 @@ const type: ValueType<Counter, CounterJson> = {
       ? `a counter with ${counts.size} writers cannot be read by other members: delete the key, and count with ttlMs or windowMs`
       : undefined,
   dropTombstones,
+  removals: (incoming, before) => removalsOf(incoming.counts, before.counts),
+  tombstonesFor: ({ counts }, find) => {
+    const changed = correctionsOf(counts, find)
+    return changed.size === 0 ? undefined : new Counter(changed)
+  },
+  changesInPlace: true,
   // A count has no times of single adds, so one that began before is removed with everything that was counted since.
   writtenAfter: (state, time) => keep(state, ({ epochMs }) => epochMs > time),
   nextExpiry,

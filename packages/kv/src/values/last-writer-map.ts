@@ -8,6 +8,7 @@ import type { ChunkedMap } from './chunked-map.ts'
 import { callable, jsonObject, type WriteOptions } from './common.ts'
 import { decodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import { PartMap, partMapMethods, withParts } from './part-map.ts'
+import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 import { Written, type WrittenJson } from './written.ts'
 
@@ -99,6 +100,20 @@ function decode(bytes: Uint8Array): Any {
 const type: LastWriterMapType<PlainValue> = {
   ...partMapMethods<Part, Any>(empty, (name, written) => [[name, ...written.encode()]], decode),
   codecId: 'hearsay.lastWriterMap',
+  *removals({ parts }, before) {
+    for (const [name, written] of parts.entries()) {
+      const removal = removalOf(name, written, before.parts.get(name))
+      if (removal) yield removal
+    }
+  },
+  tombstonesFor: ({ parts }, find) => {
+    const tombstones: [string, Part][] = []
+    for (const [name, written] of parts.entries()) {
+      const tombstone = tombstoneFor(name, written, find)
+      if (tombstone) tombstones.push([name, tombstone])
+    }
+    return tombstones.length === 0 ? undefined : withParts<Part, Any>(empty, tombstones)
+  },
   implausible: ({ parts, latestWriteMs }, wallNow) =>
     isPlausible(latestWriteMs, wallNow)
       ? []

@@ -1,7 +1,7 @@
 import { compareBytes } from '@hearsay/encoding'
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
-import type { ValueType } from '../contract.ts'
+import type { FindRemoval, Removal, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import type { UnixMs } from '../system.ts'
 import type { ChunkedMap } from './chunked-map.ts'
@@ -441,9 +441,46 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
   addRow(elements, identity, new Map(byWriter))
 }
 
+const loggedPart = (name: string, writer: string): string => `${writer.length} ${writer}${name}`
+
+/** Deleted additions, and those that would outlive the addition that replaces them. An ordinary expiry needs no record. */
+function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
+  for (const [name, { additions }] of parts.entries())
+    for (const [writer, addition] of additions) {
+      const { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs } = addition
+      if (!isLive(addition) && buriedAtMs !== expiresAtMs)
+        yield { part: loggedPart(name, writer), upTo: removedUpToMs, atMs: buriedAtMs }
+      const last = expiresAtMs > 0 ? before.parts.get(name)?.additions.get(writer) : undefined
+      if (
+        last &&
+        isLive(last) &&
+        last.addedAtMs < addedAtMs &&
+        (last.expiresAtMs || Number.POSITIVE_INFINITY) > expiresAtMs
+      )
+        yield { part: loggedPart(name, writer), upTo: addedAtMs - 1, atMs: addedAtMs - 1 }
+    }
+}
+
+function tombstonesFor({ parts }: Any, find: FindRemoval): Any | undefined {
+  const elements: [string, Element][] = []
+  for (const [name, { bytes, additions }] of parts.entries()) {
+    let removed: Map<string, Addition> | undefined
+    for (const [writer, addition] of additions) {
+      const removal = isLive(addition) ? find(loggedPart(name, writer)) : undefined
+      if (removal === undefined || addition.addedAtMs > removal.upTo) continue
+      removed ??= new Map()
+      removed.set(writer, { ...addition, removedUpToMs: addition.addedAtMs, buriedAtMs: removal.atMs })
+    }
+    if (removed) elements.push([name, new Element(bytes, removed)])
+  }
+  return elements.length === 0 ? undefined : withParts<Element, Any>(empty, elements)
+}
+
 const type: OrSetType<PlainValue> = {
   ...partMapMethods<Element, Any>(empty, itemsOf, decode),
   codecId: 'hearsay.orSet',
+  removals,
+  tombstonesFor,
   toJson,
   fromJson: (json) => {
     const elements = new Map<string, Element>()

@@ -4,6 +4,7 @@ import { KvError } from '../errors.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
 import { callable, type WriteOptions } from './common.ts'
 import { decodeValue, encodeValue, type PlainValue } from './msgpack.ts'
+import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 import { Written, type WrittenJson } from './written.ts'
 
@@ -97,6 +98,14 @@ const type: RegisterType<PlainValue> = {
   dropTombstones,
   writtenAfter: (state, time, wallNow) =>
     state.written?.writtenAfter(time, wallNow) === state.written ? state : empty,
+  *removals({ written }, before) {
+    const removal = written && removalOf(NAME, written, before.written)
+    if (removal) yield removal
+  },
+  tombstonesFor: ({ written }, find) => {
+    const tombstone = written && tombstoneFor(NAME, written, find)
+    return tombstone && new Register(tombstone)
+  },
   nextExpiry: ({ written }) => (written?.isTombstone ? undefined : written?.expiresAtMs),
   expire: (state, wallNow) => changed(state, state.written?.expiryAt(wallNow)),
   implausible: ({ written }, wallNow) =>

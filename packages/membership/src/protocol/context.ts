@@ -76,6 +76,8 @@ export interface Context {
   readonly tellsPings: boolean
   /** Whether the member at an endpoint needs no state of the application in periodic push/pulls. */
   keepsUp(endpoint: string): boolean
+  /** Whether a join exchanges the application's state with each seed, not with one of each cluster. */
+  needsState(): boolean
   readonly queue: BroadcastQueue
   readonly out: Outbox
   readonly health: LocalHealth
@@ -142,6 +144,7 @@ export function makeContext(options: MachineOptions): Context {
     suspicions: new Suspicions(policy.hearings, deadlines),
     tellsPings: options.hooks?.tellsPings ?? false,
     keepsUp: (to) => options.hooks?.keepsUp?.(nameAt(table, to) ?? '') ?? false,
+    needsState: () => options.hooks?.needsState?.() ?? false,
     bindPort: options.bindPort ?? port,
     isOwnEndpoint: (asked) => asked === endpoint || options.isOwnEndpoint?.(asked) === true,
     isAllowed: options.isAllowed,

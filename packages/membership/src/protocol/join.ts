@@ -82,7 +82,7 @@ function contact(
   }
   const onEnd = (first: ExchangeEnd): void =>
     unlessInUse(first, () => {
-      const membersOnly = first.ok && first.isStateKnown
+      const membersOnly = first.ok && first.isStateKnown && !context.needsState()
       if (!confirmedJoin || (first.ok && first.sawUs && membersOnly)) return settle(first)
       const onSecondEnd = (second: ExchangeEnd): void => {
         // Without the application's state the member has not joined.

@@ -13,12 +13,6 @@ export interface KnownFailure {
 
 export const knownFailures: readonly KnownFailure[] = [
   {
-    law: 'stays-deleted',
-    after: 'long-absence',
-    seed: 9,
-    cause: 'An old snapshot brings back keys whose deletion the other members have forgotten.',
-  },
-  {
     law: 'reachable',
     after: 'dropped-connections',
     seed: 8,

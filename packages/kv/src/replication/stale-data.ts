@@ -1,0 +1,201 @@
+/** What a store writes into its deletion log, and how it finds data in a value that the log says was deleted. */
+import type { AnyValueType } from '../contract.ts'
+import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { counter } from '../values/counter.ts'
+import { lastWriterMap } from '../values/last-writer-map.ts'
+import { encodeValue } from '../values/msgpack.ts'
+import { orSet } from '../values/or-set.ts'
+import { register } from '../values/register.ts'
+import { encodePair, type KvPair } from './codec.ts'
+import { DeletionLog, type LoggedRemoval } from './deletion-log.ts'
+import { type Entry, NEVER } from './entries.ts'
+import type { Incoming } from './merge.ts'
+
+/** The part name of a whole key. Those of value types begin with a digit. */
+const WHOLE_KEY = ''
+
+/** A log that overflows is reported when it reaches back less far than this. */
+const EXPECTED_ABSENCE_MS = 7 * 24 * 3_600_000
+
+/** Why deleted data may return. */
+export type UnknownDeletions = 'log-overflow' | 'snapshot-older-than-log' | 'member-without-log'
+
+/** What has to be merged into a value that has deleted data. */
+export interface Correction {
+  readonly type: AnyValueType
+  /** Tombstones of the deleted parts. */
+  readonly state: unknown
+  /** When the key was deleted, if the value has something from before; otherwise {@link NEVER}. */
+  readonly deletedAt: UnixMs
+}
+
+const builtInTypes: readonly AnyValueType[] = [register, lastWriterMap, orSet, counter]
+
+/** Whether the log covers every way in which data is removed from values of a type. */
+export function isLogged(type: AnyValueType | undefined): boolean {
+  if (!type?.writtenAfter || !type.removals || !type.tombstonesFor) return false
+  // An application may have copied the methods of a built-in type into one with other states.
+  return !builtInTypes.some(({ removals, merge }) => removals === type.removals && merge !== type.merge)
+}
+
+const partOf = ({ codecId }: AnyValueType, part: string): string => `${codecId.length} ${codecId}${part}`
+
+export class StaleData {
+  readonly log: DeletionLog = new DeletionLog()
+  readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
+  /** When an old snapshot was taken, until a member has shown how far back the cluster's log reaches. */
+  #awaySinceMs: number | undefined
+  #isOverflowReported = false
+  /** Monotonic time. */
+  #withheldUntil = Number.NEGATIVE_INFINITY
+
+  constructor(tombstoneTimeoutOf: (type: AnyValueType) => number) {
+    this.#tombstoneTimeoutOf = tombstoneTimeoutOf
+  }
+
+  /**
+   * Logs the deletions in a state that is merged into `current`. Returns whether a part was removed so long ago that the log is in effect for
+   * it, and the log did not have that. Throws what the type throws.
+   */
+  record(key: string, { type, state, deletedAt }: Correction, current: Entry | undefined, wallNow: UnixMs): boolean {
+    if (type.writtenAfter === undefined) return false
+    if (deletedAt > (current?.deletedAt ?? NEVER))
+      this.log.add(key, { part: WHOLE_KEY, upTo: deletedAt, atMs: deletedAt }, wallNow)
+    if (!isLogged(type)) return false
+    const before = current?.type === type ? current.state : type.empty()
+    let hasOldNews = false
+    for (const removal of type.removals?.(state, before) ?? []) {
+      const isNew = this.log.add(key, { ...removal, part: partOf(type, removal.part) }, wallNow)
+      hasOldNews ||= isNew && this.#isInEffect(type, removal, wallNow)
+    }
+    return hasOldNews
+  }
+
+  /**
+   * What removes the deleted data from a value; `undefined`: it has none. `deletedAt` of the value is the last deletion of the key that is
+   * applied to it anyway. Throws what the type throws.
+   */
+  correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
+    return this.#correctionOf(key, value, wallNow, (removal) => this.#isInEffect(value.type, removal, wallNow))
+  }
+
+  /**
+   * The time at which a local change has to be stamped again, because this clock is behind a logged deletion and other members would drop the
+   * change; `undefined`: its stamps are late enough.
+   */
+  restampAt(key: string, { type, deletedAt }: Entry, change: unknown, wallNow: UnixMs): UnixMs | undefined {
+    if (this.log.latestMs < Math.floor(wallNow)) return undefined
+    let latestMs: number = wallNow
+    const correction = this.#correctionOf(key, { type, state: change, deletedAt }, wallNow, ({ atMs }) => {
+      latestMs = Math.max(latestMs, atMs)
+      return true
+    })
+    return correction && asUnixMs(Math.max(latestMs, correction.deletedAt) + 1)
+  }
+
+  /** The log as a pair; `undefined` when it is empty. To a member that does not know its field, it is the deletion of an unknown key. */
+  pair(): Uint8Array | undefined {
+    if (this.log.isEmpty) return undefined
+    const empty = { key: 'hearsay/deletions', codecId: register.codecId, value: encodeValue([]) }
+    return encodePair({ ...empty, deleted: true, updateTimeMs: NEVER, deletionLog: this.log.encode() })
+  }
+
+  /** Values of a snapshot that is older than tombstones are kept were merged. */
+  restoredOld(takenAt: UnixMs): void {
+    this.#awaySinceMs = Math.min(takenAt, this.#awaySinceMs ?? takenAt)
+  }
+
+  /**
+   * Keeps the log and the values that it covers out of full states until {@link release}, or until a monotonic time. A member that joins
+   * meanwhile, or one without a log, would show what was deleted since the old snapshot.
+   */
+  withhold(until: number): void {
+    this.#withheldUntil = until
+  }
+
+  /** The store is as current as other members can make it. */
+  release(): void {
+    this.#withheldUntil = Number.NEGATIVE_INFINITY
+  }
+
+  isWithheld(now: number): boolean {
+    return now < this.#withheldUntil
+  }
+
+  /** The log of another member was merged, or the member has none. Returns why data of an old snapshot may have been deleted, once. */
+  checkSnapshot(hasLog: boolean): UnknownDeletions | undefined {
+    const sinceMs = this.#awaySinceMs
+    this.#awaySinceMs = undefined
+    if (sinceMs === undefined) return undefined
+    if (!hasLog) return 'member-without-log'
+    return this.log.horizonMs > sinceMs ? 'snapshot-older-than-log' : undefined
+  }
+
+  /** Returns a problem once if the log has become too short for an ordinary absence. */
+  checkOverflow(wallNow: UnixMs): UnknownDeletions | undefined {
+    const { horizonMs } = this.log
+    if (this.#isOverflowReported || horizonMs === 0 || wallNow - horizonMs >= EXPECTED_ABSENCE_MS) return undefined
+    this.#isOverflowReported = true
+    return 'log-overflow'
+  }
+
+  #correctionOf(
+    key: string,
+    { type, state, deletedAt: appliedAt }: Correction,
+    wallNow: UnixMs,
+    counts: (removal: LoggedRemoval) => boolean,
+  ): Correction | undefined {
+    if (this.log.size === 0 || type.writtenAfter === undefined) return undefined
+    const find = (part: string): LoggedRemoval | undefined => {
+      const removal = this.log.find(key, part)
+      // The clock may have been set back since it was logged.
+      return removal && isPlausible(removal.atMs, wallNow) ? removal : undefined
+    }
+    const findPart = (part: string): LoggedRemoval | undefined => {
+      const removal = find(partOf(type, part))
+      return removal && counts(removal) ? removal : undefined
+    }
+    const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart) : undefined
+    const loggedAt = asUnixMs(find(WHOLE_KEY)?.atMs ?? NEVER)
+    const visible = loggedAt > appliedAt ? type.dropTombstones(state, undefined).state : undefined
+    const isDeleted = visible !== undefined && type.writtenAfter(visible, loggedAt, wallNow) !== visible
+    if (tombstones === undefined && !isDeleted) return undefined
+    return { type, state: tombstones ?? type.empty(), deletedAt: isDeleted ? loggedAt : NEVER }
+  }
+
+  /**
+   * A recent removal of a part is left to its tombstone. The log takes over halfway through the tombstone's life, so that clock differences
+   * leave no gap. Deletions of keys are in effect at once, since a member that never had the key keeps no tombstone to pass on.
+   */
+  #isInEffect(type: AnyValueType, { atMs }: LoggedRemoval, wallNow: UnixMs): boolean {
+    const timeoutMs = this.#tombstoneTimeoutOf(type)
+    return timeoutMs > 0 && wallNow - atMs >= timeoutMs / 2
+  }
+}
+
+/** A state without the data that a correction removes. */
+export function corrected(
+  state: unknown,
+  { type, state: tombstones, deletedAt }: Correction,
+  wallNow: UnixMs,
+): unknown {
+  const merged = type.merge(state, tombstones, wallNow).state
+  return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, wallNow) : merged
+}
+
+/** A correction as a change to merge. */
+export const asIncoming = (correction: Correction): Incoming => ({
+  ...correction,
+  mode: 'merge',
+  writer: undefined,
+  deleted: correction.deletedAt > NEVER,
+})
+
+/** A correction as an ordinary pair, which members of every release understand. Throws what the type throws. */
+export const correctionPair = (key: string, { type, state, deletedAt }: Correction): KvPair => ({
+  key,
+  codecId: type.codecId,
+  value: type.encode(state),
+  deleted: deletedAt > NEVER,
+  updateTimeMs: deletedAt,
+})

@@ -1,0 +1,143 @@
+/** Resets of a counter: keeping what was added concurrently, and their records in the deletion log. */
+import type { FindRemoval, Removal } from '../contract.ts'
+import { asUnixMs, type UnixMs } from '../system.ts'
+import { MAX_WRITER_LENGTH, timeAfter } from './common.ts'
+import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
+
+/*
+ * A reset removes a writer's whole count, including what the writer adds concurrently. Every release merges that way, so the part that a
+ * `clear` did not see is restored by further lines, which all releases store, forward and add up like those of any writer:
+ *
+ * - `cleared` is a tombstone that each `clear` writes: the amounts that it saw.
+ * - `reached` is a tombstone that exists only after a conflict: the highest amounts of that count. The writer's own line cannot keep them,
+ *   since the next `add` replaces it.
+ * - `kept` is live, and is `reached` minus `cleared`.
+ *
+ * The last two follow from the other lines and only ever grow, so any member may derive them.
+ */
+type LineKind = 'cleared' | 'reached' | 'kept'
+
+/** The count of one writer from one epoch on. */
+interface CountId {
+  readonly writer: string
+  readonly epochMs: number
+}
+
+const lineName = (kind: LineKind, { epochMs, writer }: CountId): string => `~${kind}/${epochMs}/${writer}`
+
+/** The count that a line is about; `undefined` if the line is of another kind. */
+function countIdOf(kind: LineKind, name: string): CountId | undefined {
+  const match = name.startsWith('~') ? /^~(\w+)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
+  return match?.[1] === kind ? { epochMs: Number(match[2]), writer: match[3]! } : undefined
+}
+
+/** A sum that readers accept. A merge must not throw, as {@link sum} does. */
+const cappedSum = (a: number, b: number): number => Math.min(a + b, Number.MAX_SAFE_INTEGER)
+
+/** Adds to `news` the lines that restore what was added concurrently with a `clear`. */
+export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<string, Count>, wallNow: UnixMs): void {
+  const line = (name: string): Count | undefined => news.get(name) ?? state.get(name)
+  const raise = (name: string, count: Count): void => {
+    const before = line(name)
+    const next = checkExpiry(count, wallNow)
+    const joined = before ? joinCounts(before, next, wallNow) : next
+    if (joined !== before) news.set(name, joined)
+  }
+  const clears = new Map<string, CountId>()
+  for (const names of [state.keys(), news.keys()])
+    for (const name of names) {
+      const id = countIdOf('cleared', name)
+      if (id) clears.set(name, id)
+    }
+  for (const [name, id] of clears) {
+    const cleared = line(name)!
+    const { resetAtMs } = cleared
+    if (resetAtMs === 0) continue
+    for (const count of [state.get(id.writer), incoming.get(id.writer)])
+      if (count?.epochMs === id.epochMs && (count.added > cleared.added || count.subtracted > cleared.subtracted))
+        raise(lineName('reached', id), { ...count, resetAtMs })
+    if (line(lineName('reached', id)) === undefined) continue
+    raise(lineName('reached', id), cleared)
+    const reached = line(lineName('reached', id))!
+    const kept = line(lineName('kept', id))
+    const isAllCleared = reached.added === cleared.added && reached.subtracted === cleared.subtracted
+    if (isAllCleared && !(kept && isLive(kept))) continue
+    raise(lineName('kept', id), {
+      // A later `clear` resets this line, and begins a new epoch of it for what that one did not see.
+      epochMs: resetAtMs,
+      added: cappedSum(reached.added, cleared.subtracted),
+      subtracted: cappedSum(reached.subtracted, cleared.added),
+      expiresAtMs: reached.expiresAtMs,
+      resetAtMs: 0,
+      isExpired: false,
+    })
+  }
+}
+
+/** The `cleared` line for the reset of a live line; `undefined` if no concurrent add can be restored. */
+export function clearedLine(counts: Counts, name: string, count: Count, wallNow: UnixMs): [string, Count] | undefined {
+  const keptOf = countIdOf('kept', name)
+  const seen = keptOf ? counts.get(lineName('reached', keptOf)) : count
+  const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
+  if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
+  // The time is the epoch of the next `kept` line. That has to replace the one that is reset now, and to outlast a deletion of the key now.
+  return [
+    cleared,
+    { ...seen, resetAtMs: timeAfter(Math.max(keptOf ? count.epochMs : 0, Math.floor(wallNow)), wallNow) },
+  ]
+}
+
+const loggedPart = (what: 'added' | 'subtracted' | 'expiry' | 'replaced', { epochMs, writer }: CountId): string =>
+  `${what} ${epochMs} ${writer}`
+
+/** How much of a count was cleared, the expiry of a count that had none before, and a live count that a later epoch replaces. */
+export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, void> {
+  for (const [name, { epochMs, added, subtracted, resetAtMs: atMs, expiresAtMs }] of counts) {
+    if (countIdOf('reached', name)) continue
+    const clearedId = countIdOf('cleared', name)
+    const id = clearedId ?? { writer: name, epochMs }
+    // A reset line also absorbs concurrent adds. Its amounts stand for what was cleared only where an earlier release wrote no `cleared` line.
+    const cleared = atMs > 0 && !clearedId ? lineName('cleared', id) : undefined
+    if (atMs > 0 && !(cleared && (counts.has(cleared) || before.has(cleared)))) {
+      yield { part: loggedPart('added', id), upTo: added, atMs }
+      if (subtracted > 0) yield { part: loggedPart('subtracted', id), upTo: subtracted, atMs }
+    }
+    const last = clearedId ? undefined : before.get(name)
+    if (last === undefined) continue
+    if (expiresAtMs > 0 && last.epochMs === epochMs && last.expiresAtMs === 0)
+      yield { part: loggedPart('expiry', id), upTo: expiresAtMs, atMs: epochMs }
+    if (last.epochMs < epochMs && last.resetAtMs === 0 && (last.expiresAtMs || Number.POSITIVE_INFINITY) > epochMs)
+      yield { part: loggedPart('replaced', { writer: name, epochMs: last.epochMs }), upTo: 0, atMs: epochMs }
+  }
+}
+
+/** The lines that a live line has missed, according to the log. A `clear` is replayed as the lines that it wrote. */
+function missedLines(name: string, count: Count, find: FindRemoval): [string, Count][] {
+  const id = { writer: name, epochMs: count.epochMs }
+  const cleared = find(loggedPart('added', id))
+  const resetAtMs = (cleared ?? find(loggedPart('replaced', id)))?.atMs
+  if (resetAtMs === undefined) {
+    const expiry = count.expiresAtMs === 0 ? find(loggedPart('expiry', id)) : undefined
+    return expiry ? [[name, { ...count, expiresAtMs: expiry.upTo }]] : []
+  }
+  const reset = { ...count, resetAtMs }
+  const clearedName = lineName('cleared', id)
+  if (!cleared || countIdOf('kept', name) || clearedName.length > MAX_WRITER_LENGTH) return [[name, reset]]
+  const seen = { ...reset, added: cleared.upTo, subtracted: find(loggedPart('subtracted', id))?.upTo ?? 0 }
+  return [
+    [name, reset],
+    [clearedName, seen],
+  ]
+}
+
+/** The change that brings the counts of a member that was away up to date with the log, and restores what it has added since. */
+export function correctionsOf(counts: Counts, find: FindRemoval): Counts {
+  const missedIn = (lines: Counts): Map<string, Count> =>
+    new Map([...lines].flatMap(([name, count]) => (isLive(count) ? missedLines(name, count, find) : [])))
+  const changed = missedIn(counts)
+  if (changed.size === 0) return changed
+  // The deletion of a key drops the lines from which `kept` follows, so the change has to contain it. Expiry is checked when it is merged.
+  keepConcurrentAdds(counts, changed, changed, asUnixMs(0))
+  // What was restored may have been cleared since.
+  return new Map([...changed, ...missedIn(changed)])
+}

@@ -1,0 +1,255 @@
+// The deletion log: its merge and its bound, how it reaches other stores, and what it does to their values.
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { KvStore } from '../src/kv-store.ts'
+import type { KvStoreOptions } from '../src/options.ts'
+import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
+import { DeletionLog } from '../src/replication/deletion-log.ts'
+import { NEVER } from '../src/replication/entries.ts'
+import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/system.ts'
+import { counter } from '../src/values/counter.ts'
+import { lastWriterMap } from '../src/values/last-writer-map.ts'
+import { orSet } from '../src/values/or-set.ts'
+import { register } from '../src/values/register.ts'
+import { START } from './machine-peer.ts'
+import { PeerNetwork } from './peer-network.ts'
+import { VirtualSystem } from './virtual-system.ts'
+
+const NOW = asUnixMs(START)
+const ABSENCE_MS = 11 * 60_000
+
+function logOf(removals: readonly (readonly [name: number, atMs: number])[], maxSize?: number): DeletionLog {
+  const log = new DeletionLog(maxSize)
+  for (const [name, atMs] of removals) log.add('k', { part: `${name}`, upTo: atMs, atMs }, NOW)
+  return log
+}
+
+describe('the log', () => {
+  it('has the latest removal of each part, and the same digests, in every order of merging', () => {
+    const removals = fc.array(fc.tuple(fc.nat(300), fc.integer({ min: 1, max: 50 })), { size: 'medium' })
+    fc.assert(
+      fc.property(removals, removals, (left, right) => {
+        const [a, b] = [logOf(left), logOf(right)]
+        for (const part of a.encodeUnlike(b.sums(), 200)) b.merge(part, NOW)
+        a.merge(b.encode(), NOW)
+        const latest = new Map([...left, ...right].sort(([, x], [, y]) => x - y))
+        expect(a.sums()).toEqual(b.sums())
+        expect(b.size).toBe(latest.size)
+        for (const [name, atMs] of latest) expect(b.find('k', `${name}`)).toEqual({ upTo: atMs, atMs })
+        expect(b.find('other', '0')).toBeUndefined()
+      }),
+      { numRuns: 20 },
+    )
+  })
+
+  it('forgets the oldest records when it is full, and so does every log that it is merged into', () => {
+    const removals = Array.from({ length: 81 }, (_, index) => [index, index + 1] as const)
+    const [full, other] = [logOf(removals, 80), logOf(removals.slice(0, 20))]
+    expect([full.size, full.horizonMs]).toEqual([70, 11])
+    expect([full.find('k', '10'), full.find('k', '11')]).toEqual([undefined, { upTo: 12, atMs: 12 }])
+    full.merge(other.encode(), NOW)
+    other.merge(full.encode(), NOW)
+    expect(other.size).toBe(70)
+    expect(other.sums()).toEqual(full.sums())
+  })
+
+  it('refuses bytes that are no log, and records from the far future', () => {
+    const future = new DeletionLog()
+    const atMs = asUnixMs(NOW + MAX_CLOCK_SKEW_MS + 1)
+    future.add('k', { part: '', upTo: atMs, atMs }, atMs)
+    const log = new DeletionLog()
+    expect(log.merge(future.encode().subarray(1), NOW)).toBeUndefined()
+    expect(log.merge(new Uint8Array(0), NOW)).toBeUndefined()
+    expect(log.merge(future.encode(), NOW)).toEqual(new Set())
+    expect([future.size, log.size]).toEqual([1, 0])
+  })
+})
+
+function stores() {
+  const system = new VirtualSystem()
+  const warnings: unknown[] = []
+  const logger = { warn: (_: string, fields?: object) => void warnings.push(fields) }
+  const make = (options: KvStoreOptions = {}) => new KvStore({ system, logger, ...options })
+  const receive = async (store: KvStore, state: Uint8Array) => {
+    store.delegate().mergeRemoteState(state, true, { from: 'x', channel: 'stream' })
+    await system.settle()
+  }
+  const tell = (from: KvStore, to: KvStore) => receive(to, from.delegate().localState(true))
+  return { system, warnings, make, receive, tell }
+}
+
+const set = (store: KvStore, name: string) => store.update('k', lastWriterMap, (map) => map.set(name, 1))
+const unset = (store: KvStore, name: string) => store.update('k', lastWriterMap, (map) => map.delete(name))
+const names = (store: KvStore) => [...(store.get('k', lastWriterMap) ?? [])].map(([name]) => name).sort()
+const pairsOf = (store: KvStore) => decodeFullState(store.delegate().localState(true)).pairs
+const hasLog = (store: KvStore) => pairsOf(store).some(({ deletionLog }) => deletionLog)
+
+describe('a store', () => {
+  it('logs nothing for values that expire', async () => {
+    const { system, make, tell } = stores()
+    const [a, b] = [make(), make()]
+    const soon = { ttlMs: 2000 }
+    for (let round = 0; round < 4; round++) {
+      await a.update('register', register, (state) => state.set(round, soon))
+      await a.update('map', lastWriterMap, (state) => state.set('x', round, soon))
+      await a.update('set', orSet, (state) => state.add('x', soon))
+      await a.update('counter', counter, (state) => state.add(1, soon))
+      await tell(a, b)
+      await system.advance(round % 2 === 0 ? 1000 : 3000)
+      await tell(a, b)
+    }
+    expect([hasLog(a), hasLog(b)]).toEqual([false, false])
+    await set(a, 'x')
+    await unset(a, 'x')
+    expect(hasLog(a)).toBe(true)
+  })
+
+  it('does not take back a count that was cleared and begun again in one edit', async () => {
+    const { system, make, tell } = stores()
+    const [a, away] = [make(), make()]
+    await a.update('c', counter, (state) => state.add(5))
+    await tell(a, away)
+    await a.update('c', counter, (state) => state.clear().add(1, { ttlMs: 1000 }))
+    await system.advance(ABSENCE_MS)
+    const successor = make()
+    await tell(a, successor)
+    await tell(away, successor)
+    await tell(successor, away)
+    expect([successor, away].map((store) => store.get('c', counter)?.value ?? 0)).toEqual([0, 0])
+  })
+
+  // From 2.5 to 5 minutes after a clear, both its tombstones and its records in the log are in effect.
+  it.each([
+    ['clear', 1000],
+    ['clear', 3 * 60_000],
+    ['clear', ABSENCE_MS],
+    ['delete', ABSENCE_MS],
+  ])('counts once what was added during a %s %i ms ago, in every order of meeting', async (how, awayMs) => {
+    const meetings = fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 8 })
+    await fc.assert(
+      fc.asyncProperty(meetings, async (order) => {
+        const { system, make, tell } = stores()
+        const all = [make(), make(), make(), make()]
+        const [clearer, witness, away, neighbour] = all as [KvStore, KvStore, KvStore, KvStore]
+        const [backup, values] = [make(), () => all.map((store) => store.get('c', counter)?.value ?? 0)]
+        const meetAll = async () => {
+          for (const from of [...all, ...all]) for (const to of all) await tell(from, to)
+        }
+        await away.update('c', counter, (state) => state.add(10).add(-1))
+        await meetAll()
+        await system.advance(10)
+        await (how === 'clear' ? clearer.update('c', counter, (state) => state.clear()) : clearer.delete('c'))
+        await tell(clearer, witness)
+        await away.update('c', counter, (state) => state.add(2))
+        await tell(away, neighbour)
+        await away.update('c', counter, (state) => state.add(3))
+        await tell(away, backup)
+        await system.advance(awayMs)
+        for (const [from, to] of order) await tell(all[from]!, all[to]!)
+        await meetAll()
+        expect(values()).toEqual([5, 5, 5, 5])
+
+        // What was restored can be cleared for good, also against a copy from before the first clear.
+        await system.advance(awayMs)
+        await witness.update('c', counter, (state) => state.clear())
+        await meetAll()
+        await system.advance(ABSENCE_MS)
+        all.push(backup)
+        await meetAll()
+        expect(values()).toEqual([0, 0, 0, 0, 0])
+      }),
+      { numRuns: 25 },
+    )
+  })
+
+  it('sends no log where only dskit’s values may be sent', async () => {
+    const store = stores().make({ maySend: (codecId) => codecId === 'ringDesc' })
+    await set(store, 'x')
+    await store.delete('k')
+    expect(pairsOf(store)).toEqual([])
+  })
+
+  it.each(['entry', 'key'])(
+    'keeps a write after the logged deletion of the %s, although its clock is behind',
+    async (what) => {
+      const { system, make, tell } = stores()
+      const a = make()
+      await set(a, 'x')
+      await (what === 'key' ? a.delete('k') : unset(a, 'x'))
+      await system.advance(ABSENCE_MS)
+      await set(a, 'y')
+      const slow = make({
+        system: {
+          now: () => system.now(),
+          wallNow: () => asUnixMs(system.wallNow() - 2 * ABSENCE_MS),
+          arm: (delayMs, run) => system.arm(delayMs, run),
+          afterIo: (run) => system.afterIo(run),
+        },
+      })
+      await tell(a, slow)
+      await set(slow, 'x')
+      await tell(slow, a)
+      expect(names(a)).toEqual(['x', 'y'])
+    },
+  )
+
+  it('withholds an old snapshot until it has joined, and merges that of a type that is declared late', async () => {
+    const { system, make } = stores()
+    const app = { ...lastWriterMap, codecId: 'app' }
+    const a = make({ types: [app] })
+    await set(a, 'x')
+    await a.update('late', app, (map) => map.set('x', 1))
+    const saved = a.snapshot()
+    await system.advance(ABSENCE_MS)
+    const back = make()
+    back.restore(saved)
+    back.declare(app)
+    expect([back.keys(), back.hints(), pairsOf(back)]).toEqual([['k', 'late'], [], []])
+    back.finishJoin()
+    expect(pairsOf(back).map(({ key }) => key)).toEqual(['k', 'late'])
+  })
+
+  it('keeps the values of a snapshot that is older than the log, and warns', async () => {
+    const { system, make, receive, warnings } = stores()
+    const a = make()
+    await set(a, 'x')
+    const saved = a.snapshot()
+    await system.advance(ABSENCE_MS)
+    const back = make()
+    back.restore(saved)
+    const deletionLog = logOf(
+      [1, 2, 3].map((name) => [name, START + name]),
+      2,
+    ).encode()
+    const pair = { key: 'log', codecId: '', value: new Uint8Array(0), deleted: true, updateTimeMs: NEVER, deletionLog }
+    for (let count = 0; count < 2; count++) await receive(back, encodeFullState([encodePair(pair)]))
+    expect(names(back)).toEqual(['x'])
+    const fields = { code: 'HEARSAY_DELETIONS_UNKNOWN', logBeginsAt: new Date(START + 2).toISOString() }
+    expect(warnings).toEqual([
+      { ...fields, reason: 'snapshot-older-than-log' },
+      { ...fields, reason: 'log-overflow' },
+    ])
+  })
+
+  it('gets the log over connections, also for keys that it never had', async () => {
+    const network = new PeerNetwork()
+    const { system } = network
+    const a = network.add('a')
+    await set(a, 'x')
+    const saved = a.snapshot()
+    await a.delete('k')
+    await system.advance(ABSENCE_MS)
+    const b = network.add('b')
+    await system.advance(5000)
+    network.remove('a')
+    const back = network.add('back')
+    back.restore(saved)
+    expect(names(back)).toEqual(['x'])
+    await system.advance(5000)
+    expect([names(back), b.keys()]).toEqual([[], []])
+    // Equal logs cost no further messages.
+    network.passed.length = 0
+    await system.advance(120_000)
+    expect(network.passed.filter(({ payload }) => payload[0]! >= 8)).toEqual([])
+  })
+})

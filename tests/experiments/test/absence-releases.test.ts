@@ -1,0 +1,100 @@
+// Goal: the deletion log works beside the stores of the released commits, and they do not notice it.
+// Method: their real code, with full states, gossip, connections and snapshots passed by hand on virtual time.
+import { KvStore, type KvStoreOptions, register } from '@hearsay/kv'
+import { World } from '@hearsay/simulator'
+import { describe, expect, it } from 'vitest'
+import { RELEASED_COMMITS, type Release } from '../../released/sources.ts'
+import { releasedKv } from '../src/dissemination/releases.ts'
+import { advance } from '../src/nodes/time.ts'
+
+const ABSENCE_MS = 11 * 60_000
+const source = { from: '10.0.0.1:7946', channel: 'stream' } as const
+
+async function stores(release: Release) {
+  const world = new World({ seed: 1 })
+  const released = await releasedKv(release)
+  const options = (name: string) => ({ system: world.system(name), writer: name }) as unknown as KvStoreOptions
+  const tell = async (from: KvStore, to: KvStore): Promise<void> => {
+    to.delegate().mergeRemoteState(from.delegate().localState(true), true, source)
+    await advance(world, 10)
+  }
+  const old = new released.KvStore(options('old'))
+  for (const key of ['kept', 'deleted', 'cleared']) await old.update(key, released.register, (state) => state.set(1))
+  const current = new KvStore(options('current'))
+  return { world, released, options, tell, old, current }
+}
+
+const liveKeys = (store: KvStore): string[] => store.keys().filter((key) => Object(store.get(key)).value === 1)
+
+async function deleteAndForget(world: World, store: KvStore): Promise<void> {
+  await store.delete('deleted')
+  await store.update('cleared', register, (state) => state.clear())
+  await advance(world, ABSENCE_MS)
+}
+
+describe.each(Object.keys(RELEASED_COMMITS) as Release[])('a store of %s', (release) => {
+  it('skips the log in a full state and in a snapshot', async () => {
+    const { world, released, options, tell, old, current } = await stores(release)
+    await tell(old, current)
+    await deleteAndForget(world, current)
+    const [joined, restored] = [new released.KvStore(options('joined')), new released.KvStore(options('restored'))]
+    const rejected: unknown[] = []
+    for (const store of [joined, restored]) store.on('rejected', (rejection) => rejected.push(rejection))
+    await tell(current, joined)
+    restored.restore(current.snapshot())
+    expect([joined.keys(), restored.keys(), rejected]).toEqual([['kept'], ['kept'], []])
+  })
+
+  it('brings nothing back, and is told to delete it', async () => {
+    const { world, options, tell, old, current } = await stores(release)
+    await tell(old, current)
+    await deleteAndForget(world, current)
+    const successor = new KvStore(options('successor'))
+    await tell(current, successor)
+    successor.delegate().attach({
+      memberCount: () => 2,
+      broadcast: ({ payload }) => old.delegate().onMessage(payload, source),
+    })
+    await tell(old, successor)
+    await advance(world, 10)
+    expect([successor.keys(), liveKeys(old)]).toEqual([['kept'], ['kept']])
+  })
+
+  it('writes snapshots that open whole, and that lose only what was deleted since', async () => {
+    const { world, options, tell, old, current } = await stores(release)
+    await tell(old, current)
+    const saved = old.snapshot()
+    await deleteAndForget(world, current)
+    const back = new KvStore(options('back'))
+    back.restore(saved)
+    expect(liveKeys(back)).toEqual(['kept', 'deleted', 'cleared'])
+    await tell(current, back)
+    expect(liveKeys(back)).toEqual(['kept'])
+  })
+})
+
+it('a store of 46ded5b gets corrections over its connection, and no message that it does not know', async () => {
+  const { world, options, tell, old, current } = await stores('46ded5b')
+  await tell(old, current)
+  await deleteAndForget(world, current)
+  const saved = current.snapshot()
+  await advance(world, ABSENCE_MS)
+  const warnings: unknown[] = []
+  const back = new KvStore({ ...options('back'), logger: { warn: (_, fields) => void warnings.push(fields) } })
+  back.restore(saved)
+  const connect = (name: string, store: KvStore, otherName: string, other: KvStore): void => {
+    const send = (_: string, payload: Uint8Array): Promise<void> =>
+      new Promise((resolve) => {
+        world.schedule(1, () => resolve(other.delegate().onPeerMessage(payload, name)))
+      })
+    const names = (): string[] => [otherName]
+    store.delegate().attach({ name, broadcast() {}, memberCount: () => 2, memberNames: names, peers: { names, send } })
+    store.delegate().peersChanged()
+  }
+  connect('back', back, 'old', old)
+  connect('old', old, 'back', back)
+  await advance(world, 120_000)
+  expect([liveKeys(back), liveKeys(old)]).toEqual([['kept'], ['kept']])
+  expect(old.metrics().peerMessagesInvalid).toBe(0)
+  expect(warnings).toEqual([{ code: 'HEARSAY_DELETIONS_UNKNOWN', reason: 'member-without-log' }])
+})

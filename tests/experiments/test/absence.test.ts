@@ -1,0 +1,379 @@
+// Goal: what was deleted while a member was away stays deleted, and nothing that was written is lost.
+// Method: whole nodes in the simulator, with the default retention of five minutes.
+import { counter, createNode, type HearsayNode, lastWriterMap, orSet, register } from '@hearsay/node'
+import { Host, type HostProcess, World } from '@hearsay/simulator'
+import { describe, expect, it } from 'vitest'
+import { advance, finish } from '../src/nodes/time.ts'
+
+const MINUTE_MS = 60_000
+const DAY_MS = 24 * 60 * MINUTE_MS
+/** A deleted key is purged after one to two retention times. */
+const ABSENCE_MS = 11 * MINUTE_MS
+
+const addressOf = (id: number): string => `10.0.0.${id}:7946`
+
+class Cluster {
+  readonly world: World
+  readonly network: ReturnType<World['network']>
+  readonly warnings: string[] = []
+  readonly #hosts = new Map<number, Host>()
+  readonly #running = new Map<number, { readonly node: HearsayNode; readonly process: HostProcess }>()
+  #clockOffsetMs = 0
+
+  constructor(seed = 1) {
+    this.world = new World({ seed })
+    const random = this.world.random('delays')
+    this.network = this.world.network({ delayMs: () => 0.1 + 5 * random() })
+  }
+
+  get nodes(): HearsayNode[] {
+    return [...this.#running.values()].map(({ node }) => node)
+  }
+
+  node(id: number): HearsayNode {
+    return this.#running.get(id)!.node
+  }
+
+  /** Starts members at one instant. Returns what each of them read when `createNode` resolved. */
+  start(ids: readonly number[], seeds: readonly number[] = [1, 2, 3], hasDataDir = true): Promise<Contents[]> {
+    const warn = (_: string, fields?: object): void => void this.warnings.push(Object(fields).code)
+    const logger = { debug() {}, info() {}, warn, error: warn }
+    const start = async (id: number): Promise<Contents> => {
+      const process = this.#host(id).spawn()
+      const dataDir = hasDataDir ? '/data' : undefined
+      const node = await createNode({ ...process.options, name: `m${id}`, join: seeds.map(addressOf), dataDir, logger })
+      this.#running.set(id, { node, process })
+      return contentsOf(node)
+    }
+    return this.finish(Promise.all(ids.map(start)))
+  }
+
+  async stop(how: 'leave' | 'crash', ...ids: readonly number[]): Promise<void> {
+    for (const id of ids) {
+      const { node, process } = this.#running.get(id)!
+      this.#running.delete(id)
+      if (how === 'leave') await this.finish(node.leave())
+      process.crash()
+    }
+  }
+
+  pause(id: number, durationMs: number): void {
+    this.#running.get(id)!.process.pause(durationMs)
+  }
+
+  cut(left: readonly number[], right: readonly number[]): void {
+    for (const a of left) for (const b of right) this.network.cut(addressOf(a), addressOf(b), 'both')
+  }
+
+  /** Days of probes would take minutes to simulate, so the wall clocks skip what is beyond {@link ABSENCE_MS}. */
+  async wait(durationMs: number): Promise<void> {
+    const skippedMs = Math.max(0, durationMs - ABSENCE_MS)
+    this.#clockOffsetMs += skippedMs
+    for (const host of this.#hosts.values()) host.jumpClock(skippedMs)
+    await advance(this.world, durationMs - skippedMs)
+  }
+
+  finish<T>(promise: Promise<T>): Promise<T> {
+    return finish(this.world, 'a step', promise)
+  }
+
+  /** Everything that the running members read from now on, at each change. */
+  watch(): Contents[] {
+    const seen: Contents[] = []
+    for (const node of this.nodes) node.kv.on('change', () => seen.push(contentsOf(node)))
+    return seen
+  }
+
+  #host(id: number): Host {
+    if (!this.#hosts.has(id)) {
+      const host = new Host(this.world, this.network, addressOf(id))
+      host.jumpClock(this.#clockOffsetMs)
+      this.#hosts.set(id, host)
+    }
+    return this.#hosts.get(id)!
+  }
+}
+
+function expectEverywhere({ nodes, warnings }: Cluster, expected: Contents): void {
+  expect(nodes.map(contentsOf)).toEqual(nodes.map(() => expected))
+  expect(warnings).not.toContain('HEARSAY_DELETIONS_UNKNOWN')
+  expect(warnings).not.toContain('HEARSAY_VALUE_REFUSED')
+}
+
+/** For each name, the kinds of data that hold it. */
+type Contents = Readonly<Record<string, string>>
+
+const WHOLE = 'key register map set counter'
+const holding = (...names: readonly string[]): Contents => Object.fromEntries(names.map((name) => [name, WHOLE]))
+
+function contentsOf({ kv }: HearsayNode): Contents {
+  const found: Record<string, string> = {}
+  const note = (name: unknown, kind: string): void => {
+    found[`${name}`] = `${found[`${name}`] ?? ''} ${kind}`.trim()
+  }
+  const under = (prefix: string): string[] => kv.keys(prefix).map((key) => key.slice(prefix.length))
+  for (const name of under('key/')) if (kv.get(`key/${name}`, register)?.value) note(name, 'key')
+  for (const name of under('register/')) if (kv.get(`register/${name}`, register)?.value) note(name, 'register')
+  for (const [name] of kv.get('map', lastWriterMap) ?? []) note(name, 'map')
+  for (const name of kv.get('set', orSet) ?? []) note(name, 'set')
+  for (const name of under('counter/')) if (kv.get(`counter/${name}`, counter)?.value) note(name, 'counter')
+  return found
+}
+
+/** Writes a name into every kind of data. */
+async function write({ kv }: HearsayNode, name: string): Promise<void> {
+  await kv.update(`key/${name}`, register, (state) => state.set(true))
+  await kv.update(`register/${name}`, register, (state) => state.set(true))
+  await kv.update('map', lastWriterMap, (state) => state.set(name, true))
+  await kv.update('set', orSet, (state) => state.add(name))
+  await kv.update(`counter/${name}`, counter, (state) => state.add(5))
+}
+
+async function remove({ kv }: HearsayNode, name: string): Promise<void> {
+  await kv.delete(`key/${name}`)
+  await kv.update(`register/${name}`, register, (state) => state.clear())
+  await kv.update('map', lastWriterMap, (state) => state.delete(name))
+  await kv.update('set', orSet, (state) => state.delete(name))
+  await kv.update(`counter/${name}`, counter, (state) => state.clear())
+}
+
+/** Three members that have saved these names, which the last member wrote. */
+async function clusterWith(names: readonly string[], seed?: number): Promise<Cluster> {
+  const cluster = new Cluster(seed)
+  await cluster.start([1, 2, 3])
+  await cluster.wait(5000)
+  for (const name of names) await cluster.finish(write(cluster.node(3), name))
+  await cluster.wait(7000)
+  expectEverywhere(cluster, holding(...names))
+  return cluster
+}
+
+/** Deletes a name and waits. The write of `new` at the end makes the map and the set drop their tombstones. */
+async function deleteAndForget(cluster: Cluster, id: number, name: string, absenceMs = ABSENCE_MS): Promise<void> {
+  await cluster.finish(remove(cluster.node(id), name))
+  await cluster.wait(1000)
+  await cluster.wait(absenceMs)
+  await cluster.finish(write(cluster.node(id), 'new'))
+  await cluster.wait(7000)
+}
+
+const withName = (seen: readonly Contents[], name: string): Contents[] => seen.filter((contents) => name in contents)
+
+describe('a member that was stopped', () => {
+  it.each([
+    ['leave', 10 * MINUTE_MS],
+    ['crash', 10 * MINUTE_MS],
+    ['leave', 3 * DAY_MS],
+    ['crash', 3 * DAY_MS],
+  ] as const)('by a %s, for %i ms, brings nothing back', async (how, absenceMs) => {
+    const cluster = await clusterWith(['kept', 'gone'])
+    await cluster.stop(how, 3)
+    await deleteAndForget(cluster, 1, 'gone', absenceMs)
+    const seen = cluster.watch()
+    expect(await cluster.start([3])).toEqual([holding('kept', 'new')])
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new'))
+    expect(withName(seen, 'gone')).toEqual([])
+  })
+
+  it.each([true, false])('brings nothing back after all others were replaced (dataDir: %s)', async (hasDataDir) => {
+    const cluster = await clusterWith(['kept', 'gone'])
+    await cluster.stop('leave', 3)
+    await deleteAndForget(cluster, 1, 'gone')
+    const replacements = hasDataDir ? [1, 2] : [4, 5]
+    const seeds = [1, 2, 3, 4, 5]
+    for (const [index, id] of replacements.entries()) {
+      await cluster.stop('leave', index + 1)
+      await cluster.start([id], seeds, hasDataDir)
+    }
+    const seen = cluster.watch()
+    expect(await cluster.start([3], seeds)).toEqual([holding('kept', 'new')])
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new'))
+    expect(withName(seen, 'gone')).toEqual([])
+  })
+
+  it('brings nothing back when the others were replaced while the deletion was recent', async () => {
+    const cluster = await clusterWith(['kept', 'gone'])
+    await cluster.stop('leave', 3)
+    await cluster.finish(remove(cluster.node(1), 'gone'))
+    await cluster.start([4, 5], [1], false)
+    await cluster.stop('leave', 1, 2)
+    expect(await cluster.start([3], [4])).toEqual([holding('kept')])
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept'))
+  })
+
+  it.each([1, 2, 3, 4, 5, 6, 7, 8])('brings nothing back when two return together, seed %i', async (seed) => {
+    const cluster = await clusterWith(['kept', 'gone'], seed)
+    await cluster.stop('leave', 3, 2)
+    await deleteAndForget(cluster, 1, 'gone')
+    const seen = cluster.watch()
+    const seeds = seed % 2 === 0 ? [1, 2, 3] : [3, 2, 1]
+    expect(await cluster.start([2, 3], seeds)).toEqual([holding('kept', 'new'), holding('kept', 'new')])
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new'))
+    expect(withName(seen, 'gone')).toEqual([])
+  })
+
+  it.each([1, 2, 3, 4])('shows nothing deleted to a new member that starts with it, seed %i', async (seed) => {
+    const cluster = await clusterWith(['kept', 'gone'], seed)
+    await cluster.stop('leave', 3, 2)
+    await deleteAndForget(cluster, 1, 'gone')
+    expect(withName(await cluster.start([2, 3, 4], [3, 2, 1]), 'gone')).toEqual([])
+    const seen = cluster.watch()
+    await cluster.wait(10_000)
+    expectEverywhere(cluster, holding('kept', 'new'))
+    expect(withName(seen, 'gone')).toEqual([])
+  })
+
+  it('brings nothing back when it starts before its seeds are reachable, and keeps what it writes meanwhile', async () => {
+    const cluster = await clusterWith(['kept', 'gone'])
+    await cluster.stop('crash', 3)
+    await deleteAndForget(cluster, 1, 'gone')
+    const seen = cluster.watch()
+    cluster.cut([3], [1, 2])
+    await cluster.start([3])
+    await cluster.finish(write(cluster.node(3), 'alone'))
+    await cluster.wait(2 * MINUTE_MS)
+    cluster.network.heal()
+    await cluster.wait(3 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new', 'alone'))
+    expect(withName(seen, 'gone')).toEqual([])
+  })
+
+  it('keeps its last writes and deletions, which never spread', async () => {
+    const cluster = await clusterWith(['kept', 'gone', 'gone-there'])
+    cluster.cut([3], [1, 2])
+    await cluster.finish(write(cluster.node(3), 'unspread'))
+    await cluster.finish(remove(cluster.node(3), 'gone-there'))
+    await cluster.wait(6000)
+    await cluster.stop('crash', 3)
+    await deleteAndForget(cluster, 1, 'gone')
+    cluster.network.heal()
+    expect(await cluster.start([3])).toEqual([holding('kept', 'new', 'unspread')])
+    await cluster.wait(MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new', 'unspread'))
+  })
+
+  it('does not bring back a value that was replaced by one that has expired', async () => {
+    const cluster = await clusterWith(['kept', 'gone'])
+    const { kv } = cluster.node(3)
+    const soon = { ttlMs: 30_000 }
+    await cluster.stop('crash', 1)
+    await cluster.finish(
+      Promise.all([
+        kv.update('key/gone', register, (state) => state.set(true, soon)),
+        kv.update('register/gone', register, (state) => state.set(true, soon)),
+        kv.update('map', lastWriterMap, (state) => state.set('gone', true, soon)),
+        kv.update('set', orSet, (state) => state.add('gone', soon)),
+        kv.update('counter/gone', counter, (state) => state.add(1, soon)),
+      ]),
+    )
+    await cluster.wait(ABSENCE_MS)
+    await cluster.finish(write(cluster.node(3), 'new'))
+    await cluster.start([4], [3], false)
+    await cluster.stop('leave', 2, 3)
+    expect(await cluster.start([1], [4])).toEqual([holding('kept', 'new')])
+    await cluster.wait(MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new'))
+  })
+})
+
+describe('an interruption longer than the retention', () => {
+  it('by a partition keeps the deletions and the writes of both sides', async () => {
+    const cluster = await clusterWith(['kept', 'gone-left', 'gone-right', 'again'])
+    cluster.cut([1, 2], [3])
+    await cluster.finish(remove(cluster.node(1), 'gone-left'))
+    await cluster.finish(remove(cluster.node(1), 'again'))
+    await cluster.finish(remove(cluster.node(3), 'gone-right'))
+    await cluster.wait(ABSENCE_MS)
+    await cluster.finish(write(cluster.node(2), 'left'))
+    await cluster.finish(write(cluster.node(2), 'again'))
+    await cluster.finish(write(cluster.node(3), 'right'))
+    await cluster.wait(1000)
+    const seen = cluster.watch()
+    cluster.network.heal()
+    await cluster.wait(3 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'left', 'right', 'again'))
+    expect(withName(withName(seen, 'gone-left'), 'gone-right')).toEqual([])
+  })
+
+  it.each(['cleared', 'deleted'])(
+    'by a partition keeps what one side counted after the other %s the counter',
+    async (how) => {
+      const cluster = await clusterWith(['hits'])
+      cluster.cut([1, 2], [3])
+      const { kv } = cluster.node(1)
+      await cluster.finish(
+        how === 'deleted' ? kv.delete('counter/hits') : kv.update('counter/hits', counter, (state) => state.clear()),
+      )
+      await cluster.wait(ABSENCE_MS)
+      await cluster.finish(cluster.node(3).kv.update('counter/hits', counter, (state) => state.add(3)))
+      cluster.network.heal()
+      await cluster.wait(3 * MINUTE_MS)
+      expect(cluster.nodes.map((node) => node.kv.get('counter/hits', counter)?.value)).toEqual([3, 3, 3])
+    },
+  )
+
+  it('by a pause keeps the deletions and the writes of both sides', async () => {
+    const cluster = await clusterWith(['kept', 'gone', 'gone-there'])
+    await cluster.finish(Promise.all([write(cluster.node(3), 'last'), remove(cluster.node(3), 'gone-there')]))
+    cluster.pause(3, ABSENCE_MS + 2 * MINUTE_MS)
+    await cluster.wait(MINUTE_MS)
+    await deleteAndForget(cluster, 1, 'gone')
+    const seen: Contents[] = []
+    for (const node of [cluster.node(1), cluster.node(2)]) node.kv.on('change', () => seen.push(contentsOf(node)))
+    await cluster.wait(4 * MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new', 'last'))
+    expect(withName(seen, 'gone')).toEqual([])
+  })
+})
+
+describe('nothing is lost', () => {
+  it('when the whole cluster restarts days later', async () => {
+    const cluster = await clusterWith(['a', 'b'])
+    await cluster.stop('crash', 1, 2, 3)
+    await cluster.wait(3 * DAY_MS)
+    expect(await cluster.start([1, 2, 3])).toEqual([1, 2, 3].map(() => holding('a', 'b')))
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('a', 'b'))
+  })
+
+  it('when members stop and start one by one, the one with the oldest snapshot first', async () => {
+    const cluster = await clusterWith(['kept', 'gone'])
+    await cluster.stop('leave', 3)
+    await deleteAndForget(cluster, 1, 'gone')
+    await cluster.stop('leave', 2)
+    await cluster.finish(write(cluster.node(1), 'last'))
+    await cluster.stop('leave', 1)
+    for (const id of [3, 2, 1]) {
+      await cluster.wait(ABSENCE_MS)
+      await cluster.start([id])
+      await cluster.finish(write(cluster.node(id), `from-${id}`))
+    }
+    await cluster.wait(MINUTE_MS)
+    expectEverywhere(cluster, holding('kept', 'new', 'last', 'from-1', 'from-2', 'from-3'))
+  })
+
+  it('when a member with an empty dataDir starts first', async () => {
+    const cluster = await clusterWith(['a', 'b'])
+    await cluster.stop('leave', 1, 2, 3)
+    await cluster.start([4], [4])
+    await cluster.finish(write(cluster.node(4), 'gone'))
+    await deleteAndForget(cluster, 4, 'gone')
+    await cluster.start([1, 2, 3], [4])
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('a', 'b', 'new'))
+  })
+
+  it('when two unrelated clusters are joined', async () => {
+    const cluster = await clusterWith(['a', 'gone'])
+    await cluster.start([4, 5], [4])
+    await cluster.finish(write(cluster.node(4), 'b'))
+    await deleteAndForget(cluster, 1, 'gone')
+    await cluster.finish(cluster.node(4).join([addressOf(1)]))
+    await cluster.wait(2 * MINUTE_MS)
+    expectEverywhere(cluster, holding('a', 'b', 'new'))
+  })
+})
