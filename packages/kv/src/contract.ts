@@ -115,7 +115,7 @@ export interface ValueType<State, Json = unknown> {
    */
   removals?(incoming: State, before: State): Iterable<Removal>
   /** The change that removes the visible parts of a state that the deletion log covers; `undefined`: there are none. */
-  tombstonesFor?(state: State, find: FindRemoval): State | undefined
+  tombstonesFor?(state: State, find: FindRemoval, wallNow: UnixMs): State | undefined
   /**
    * Parts change without becoming later for {@link writtenAfter}, as counts do. The deletion of a key then logs the {@link removals} of its parts,
    * too, so that {@link tombstonesFor} can keep what was added to them elsewhere.

@@ -162,6 +162,20 @@ describe('a store', () => {
     )
   })
 
+  it('shows a replaced value until its replacement arrives', async () => {
+    const { system, make, tell } = stores()
+    const [a, away] = [make(), make()]
+    await set(a, 'x')
+    await tell(a, away)
+    await system.advance(1000)
+    await a.update('k', lastWriterMap, (map) => map.set('x', 2, { ttlMs: 2 * ABSENCE_MS }))
+    await system.advance(ABSENCE_MS)
+    const seen: unknown[] = []
+    away.on('change', () => seen.push(away.get('k', lastWriterMap)?.get('x')))
+    await tell(a, away)
+    expect(seen).toEqual([2])
+  })
+
   it('sends no log where only dskit’s values may be sent', async () => {
     const store = stores().make({ maySend: (codecId) => codecId === 'ringDesc' })
     await set(store, 'x')

@@ -155,7 +155,7 @@ export class StaleData {
       const removal = find(partOf(type, part))
       return removal && counts(removal) ? removal : undefined
     }
-    const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart) : undefined
+    const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
     const loggedAt = asUnixMs(find(WHOLE_KEY)?.atMs ?? NEVER)
     const visible = loggedAt > appliedAt ? type.dropTombstones(state, undefined).state : undefined
     const isDeleted = visible !== undefined && type.writtenAfter(visible, loggedAt, wallNow) !== visible

@@ -106,10 +106,10 @@ const type: LastWriterMapType<PlainValue> = {
       if (removal) yield removal
     }
   },
-  tombstonesFor: ({ parts }, find) => {
+  tombstonesFor: ({ parts }, find, wallNow) => {
     const tombstones: [string, Part][] = []
     for (const [name, written] of parts.entries()) {
-      const tombstone = tombstoneFor(name, written, find)
+      const tombstone = tombstoneFor(name, written, find, wallNow)
       if (tombstone) tombstones.push([name, tombstone])
     }
     return tombstones.length === 0 ? undefined : withParts<Part, Any>(empty, tombstones)

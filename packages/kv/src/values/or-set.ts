@@ -30,6 +30,7 @@ import {
   withSortedProperties,
 } from './msgpack.ts'
 import { type Part, PartMap, partMapMethods, withParts } from './part-map.ts'
+import { coveringRemoval, deletion, replacement } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 
 /**
@@ -449,7 +450,7 @@ function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
     for (const [writer, addition] of additions) {
       const { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs } = addition
       if (!isLive(addition) && buriedAtMs !== expiresAtMs)
-        yield { part: loggedPart(name, writer), upTo: removedUpToMs, atMs: buriedAtMs }
+        yield deletion(loggedPart(name, writer), removedUpToMs, buriedAtMs)
       const last = expiresAtMs > 0 ? before.parts.get(name)?.additions.get(writer) : undefined
       if (
         last &&
@@ -457,17 +458,19 @@ function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
         last.addedAtMs < addedAtMs &&
         (last.expiresAtMs || Number.POSITIVE_INFINITY) > expiresAtMs
       )
-        yield { part: loggedPart(name, writer), upTo: addedAtMs - 1, atMs: addedAtMs - 1 }
+        yield replacement(loggedPart(name, writer), addedAtMs, expiresAtMs)
     }
 }
 
-function tombstonesFor({ parts }: Any, find: FindRemoval): Any | undefined {
+function tombstonesFor({ parts }: Any, find: FindRemoval, wallNow: UnixMs): Any | undefined {
   const elements: [string, Element][] = []
   for (const [name, { bytes, additions }] of parts.entries()) {
     let removed: Map<string, Addition> | undefined
     for (const [writer, addition] of additions) {
-      const removal = isLive(addition) ? find(loggedPart(name, writer)) : undefined
-      if (removal === undefined || addition.addedAtMs > removal.upTo) continue
+      const removal = isLive(addition)
+        ? coveringRemoval(loggedPart(name, writer), addition.addedAtMs, find, wallNow)
+        : undefined
+      if (removal === undefined) continue
       removed ??= new Map()
       removed.set(writer, { ...addition, removedUpToMs: addition.addedAtMs, buriedAtMs: removal.atMs })
     }

@@ -102,8 +102,8 @@ const type: RegisterType<PlainValue> = {
     const removal = written && removalOf(NAME, written, before.written)
     if (removal) yield removal
   },
-  tombstonesFor: ({ written }, find) => {
-    const tombstone = written && tombstoneFor(NAME, written, find)
+  tombstonesFor: ({ written }, find, wallNow) => {
+    const tombstone = written && tombstoneFor(NAME, written, find, wallNow)
     return tombstone && new Register(tombstone)
   },
   nextExpiry: ({ written }) => (written?.isTombstone ? undefined : written?.expiresAtMs),
