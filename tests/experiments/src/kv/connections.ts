@@ -39,16 +39,18 @@ export class StoreConnections {
     this.#options = options
   }
 
+  /** Whether a member has connections. Its peers learn that up to {@link LOOK_MS} after it has joined. */
+  connects(member: string): boolean {
+    const store = this.#options.storeOf(member)
+    return store !== undefined && this.#options.isConnected(store.node)
+  }
+
   /** What a store gets as {@link KvHost.peers}. */
   of(store: SimStore, { memberNames }: KvHost): KvPeers | undefined {
-    const { isConnected, storeOf } = this.#options
-    if (!isConnected(store.node)) return undefined
+    if (!this.#options.isConnected(store.node)) return undefined
     let names: readonly string[] = []
     const look = (): void => {
-      const now = (memberNames?.() ?? []).filter((name) => {
-        const other = storeOf(name)
-        return other !== undefined && isConnected(other.node)
-      })
+      const now = (memberNames?.() ?? []).filter((name) => this.connects(name))
       if (now.join() !== names.join()) {
         names = now
         store.store.delegate().peersChanged()

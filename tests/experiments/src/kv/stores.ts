@@ -34,7 +34,8 @@ export class SimStore implements StoreView {
   /** Time and chance of its process. */
   readonly system: SimProcess['system']
   readonly wallNow: () => number
-  #others: () => readonly string[] = () => []
+  /** Members that this store can reach by gossip only. */
+  #gossipOnly: () => readonly string[] = () => []
   #peers: KvPeers | undefined
 
   constructor({ node, life, system }: SimProcess, options: ShelfOptions) {
@@ -88,7 +89,7 @@ export class SimStore implements StoreView {
 
   isGossiping(): boolean {
     // Among members with connections, gossip is only the fallback, which has laws of its own.
-    return this.#others().length > (this.#peers?.names().length ?? 0)
+    return this.#gossipOnly().length > 0
   }
 
   depths(): Depths {
@@ -103,7 +104,7 @@ export class SimStore implements StoreView {
     return {
       ...own,
       attach: (host) => {
-        this.#others = () => host.memberNames()
+        this.#gossipOnly = () => host.memberNames().filter((name) => !this.#peers || !connections.connects(name))
         this.#peers = connections.of(this, host)
         own.attach({
           ...host,
