@@ -46,7 +46,11 @@ export async function run(args: readonly string[]): Promise<number> {
   try {
     for await (const report of trial) {
       reports.push(report)
-      console.log(row(...[report.day, report.hits, report.keys, report.storeBytes, report.heapBytes].map(grouped)))
+      console.log(
+        row(
+          ...[report.day, report.hits, report.keys, report.storeBytes, report.heapBytes].map((each) => grouped(each)),
+        ),
+      )
     }
   } catch (error) {
     console.error(`seed ${seed} failed ${(error as Error).message}`)
