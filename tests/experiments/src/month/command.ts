@@ -2,21 +2,21 @@
 import { parseArgs } from 'node:util'
 import { wholeNumber } from '../command-line/values.ts'
 import { grouped } from '../swarm/report.ts'
-import { type DayReport, type MonthCase, monthTrial } from './trial.ts'
+import { type DayReport, monthTrial } from './trial.ts'
 
 const usage = `npm run simulate -- month [options]
   --days N          simulated days (30)
   --seed S          odd: fixed names and a dataDir; even: new names, and one replica that is never restarted (1)
   --hit-seconds N   time between two new keys of the rate limiter (9: more keys in 30 days than a store holds)
-  --lan             probe and gossip as often as the default profile does, which takes much longer`
+  --exact           all timers fire on time, which takes ten times as long`
 
-/** Idle probes are most of the work of a simulated day. All retention times keep their defaults. */
-const slowProbes: MonthCase['tuning'] = { probe: { intervalMs: 15_000 }, gossip: { intervalMs: 2000 } }
+/** An idle node wakes ten times a second, which is most of the work of a simulated day. */
+const TIMER_SLACK_MS = 20_000
 
 /** The first days fill the ban list and compile the code. */
 const BASELINE_DAY = 3
 /** How much each figure may exceed that of the baseline day. */
-const MAX_GROWTH = { keys: 1.5, storeBytes: 1.5, heapBytes: 1.1 } as const
+const MAX_GROWTH = { keys: 1.5, valueBytes: 2, heapBytes: 1.1 } as const
 
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -25,7 +25,7 @@ export async function run(args: readonly string[]): Promise<number> {
       days: { type: 'string', default: '30' },
       seed: { type: 'string', default: '1' },
       'hit-seconds': { type: 'string', default: '9' },
-      lan: { type: 'boolean', default: false },
+      exact: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   })
@@ -40,15 +40,17 @@ export async function run(args: readonly string[]): Promise<number> {
     days: wholeNumber('days', values.days, BASELINE_DAY + 1),
     kind: seed % 2 === 1 ? 'stateful' : 'stateless',
     hitIntervalMs: 1000 * wholeNumber('hit-seconds', values['hit-seconds'], 1),
-    tuning: values.lan ? undefined : slowProbes,
+    timerSlackMs: values.exact ? 0 : TIMER_SLACK_MS,
   })
-  console.log(row('day', 'keys written', 'keys held', 'store bytes', 'heap bytes'))
+  console.log(row('day', 'keys written', 'keys held', 'value bytes', 'snapshot bytes', 'heap bytes'))
   try {
     for await (const report of trial) {
       reports.push(report)
       console.log(
         row(
-          ...[report.day, report.hits, report.keys, report.storeBytes, report.heapBytes].map((each) => grouped(each)),
+          ...[report.day, report.hits, report.keys, report.valueBytes, report.snapshotBytes, report.heapBytes].map(
+            (each) => grouped(each),
+          ),
         ),
       )
     }
@@ -65,4 +67,4 @@ export async function run(args: readonly string[]): Promise<number> {
   return grown.length === 0 ? 0 : 1
 }
 
-const row = (...cells: readonly string[]): string => cells.map((cell) => cell.padStart(14)).join('')
+const row = (...cells: readonly string[]): string => cells.map((cell) => cell.padStart(16)).join('')

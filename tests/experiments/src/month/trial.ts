@@ -1,7 +1,6 @@
 /** Three replicas under one workload, day after day, with the operations that such a service meets. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import type { NodeOptions } from '@hearsay/node'
 import { World } from '@hearsay/simulator'
 import { Deployment } from '../nodes/deployment.ts'
 import { settledLaws } from '../nodes/laws.ts'
@@ -13,6 +12,7 @@ const MINUTE_MS = 60_000
 /** Each round has one ban, many hits and one check of every member. */
 const ROUND_MS = 10 * MINUTE_MS
 const ROUNDS_PER_HOUR = 6
+const OPERATION_MS = 2 * MINUTE_MS
 const REPLICAS = 3
 
 export interface MonthCase {
@@ -21,7 +21,8 @@ export interface MonthCase {
   /** `stateful`: fixed names and a `dataDir`. `stateless`: new names and hosts, and one replica that is never restarted. */
   readonly kind: 'stateful' | 'stateless'
   readonly hitIntervalMs: number
-  readonly tuning: NodeOptions['tuning']
+  /** Between operations, timers of half a second or more wait at least so long. 0: all fire on time. */
+  readonly timerSlackMs: number
 }
 
 /** What the cluster holds at the end of a day. */
@@ -30,13 +31,22 @@ export interface DayReport {
   readonly hits: number
   /** Of the largest store, deleted and expired keys included. */
   readonly keys: number
-  readonly storeBytes: number
+  /** The encoded values of the largest store. */
+  readonly valueBytes: number
+  /** With the deletion log, which grows up to its bound. */
+  readonly snapshotBytes: number
   /** Of this process after a garbage collection: all nodes, and the simulator. */
   readonly heapBytes: number
 }
 
 /** Yields a report for each day. Throws at the first entry that is lost or has returned, and at the first key without one owner. */
-export async function* monthTrial({ seed, days, kind, hitIntervalMs, tuning }: MonthCase): AsyncGenerator<DayReport> {
+export async function* monthTrial({
+  seed,
+  days,
+  kind,
+  hitIntervalMs,
+  timerSlackMs,
+}: MonthCase): AsyncGenerator<DayReport> {
   const isStateful = kind === 'stateful'
   const world = new World({ seed })
   const random = world.random('month')
@@ -45,8 +55,11 @@ export async function* monthTrial({ seed, days, kind, hitIntervalMs, tuning }: M
   const fail = (problem: string | undefined): void => {
     if (problem !== undefined) throw new Error(`after ${(world.now / MINUTE_MS / 60).toFixed(2)} hours: ${problem}`)
   }
+  let exactUntilMs = 0
+  const timerDelayMs = (delayMs: number): number =>
+    delayMs < 500 || world.now < exactUntilMs ? delayMs : Math.max(delayMs, timerSlackMs)
   const layout = { size: REPLICAS, hasDataDir: isStateful, hasFixedNames: isStateful, hasSeedProvider: false }
-  const deployment = new Deployment(world, { ...layout, maxDelayMs: 2, tuning, isIdle: true }, ledger, fail)
+  const deployment = new Deployment(world, { ...layout, maxDelayMs: 2, timerDelayMs, isIdle: true }, ledger, fail)
   const anyNode = () => deployment.running[Math.floor(random() * deployment.running.length)]!.node
   const restartable = isStateful ? [0, 1, 2] : [1, 2]
 
@@ -64,23 +77,36 @@ export async function* monthTrial({ seed, days, kind, hitIntervalMs, tuning }: M
     await advance(world, 1000)
   }
 
-  async function operate(day: number, hour: number): Promise<void> {
+  /** The operation that begins an hour, if any. */
+  function operationAt(day: number, hour: number): (() => Promise<void>) | undefined {
     const replica = restartable[day % restartable.length]!
-    // Scaled down overnight, for far longer than deletions are remembered.
-    if (day % 3 === 0 && hour === 1) await deployment.stop(replica)
-    if (day % 3 === 0 && hour === 7) await deployment.start(replica)
-    if (hour === 10) for (const each of restartable) await deployment.replace(each)
-    if (day % 4 === 1 && hour === 15) {
+    // Scaled down overnight, for far longer than tombstones are kept.
+    if (day % 3 === 0 && hour === 1) return () => deployment.stop(replica)
+    if (day % 3 === 0 && hour === 7) return () => deployment.start(replica)
+    if (hour === 10)
+      return async () => {
+        for (const each of restartable) await deployment.replace(each)
+      }
+    if (day % 4 !== 1 || hour !== 15) return undefined
+    return async () => {
       deployment.crash(replica)
       await advance(world, 2000)
       await deployment.start(replica)
     }
   }
 
-  await deployment.startAll(0)
+  /** Runs an operation, and the minutes after it, with all timers on time. */
+  async function operate(operation: () => Promise<void>): Promise<void> {
+    exactUntilMs = world.now + timerSlackMs + OPERATION_MS
+    await advance(world, timerSlackMs)
+    await operation()
+  }
+
+  await operate(() => deployment.startAll(0))
   for (let day = 1; day <= days; day++) {
     for (let hour = 0; hour < 24; hour++) {
-      await operate(day, hour)
+      const operation = operationAt(day, hour)
+      if (operation) await operate(operation)
       for (let count = 0; count < ROUNDS_PER_HOUR; count++) await round()
     }
     const stores = deployment.running.map(({ node }) => node.kv)
@@ -88,11 +114,12 @@ export async function* monthTrial({ seed, days, kind, hitIntervalMs, tuning }: M
       day,
       hits: workload.hitCount,
       keys: Math.max(...stores.map((kv) => kv.metrics().storeCount)),
-      storeBytes: Math.max(...stores.map((kv) => kv.snapshot().length)),
+      valueBytes: Math.max(...stores.map((kv) => kv.entries().reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))),
+      snapshotBytes: Math.max(...stores.map((kv) => kv.snapshot().length)),
       heapBytes: heapAfterCollection(),
     }
   }
-  await deployment.stop(0, 1, 2)
+  await operate(() => deployment.stop(0, 1, 2))
 }
 
 function heapAfterCollection(): number {

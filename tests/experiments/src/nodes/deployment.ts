@@ -1,5 +1,4 @@
 /** The replicas of a service on simulated hosts, as an orchestrator starts and stops them. */
-import type { NodeOptions } from '@hearsay/node'
 import { Host, type World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import type { NodesCase } from './case.ts'
@@ -11,8 +10,9 @@ const DNS_NAME = 'members.internal'
 const PORT = 7946
 
 export interface Layout
-  extends Pick<NodesCase, 'size' | 'hasDataDir' | 'hasFixedNames' | 'hasSeedProvider' | 'maxDelayMs'>,
-    Pick<NodeOptions, 'tuning'> {
+  extends Pick<NodesCase, 'size' | 'hasDataDir' | 'hasFixedNames' | 'hasSeedProvider' | 'maxDelayMs'> {
+  /** When a timer that is set for `delayMs` fires. Default: on time. */
+  readonly timerDelayMs?: (delayMs: number) => number
   /** The services join the ring and publish their state, but neither write keys nor send messages. */
   readonly isIdle?: boolean
 }
@@ -101,7 +101,7 @@ export class Deployment {
   }
 
   async #start(replica: number): Promise<void> {
-    const { hasDataDir, hasFixedNames, hasSeedProvider, tuning, isIdle } = this.#case
+    const { hasDataDir, hasFixedNames, hasSeedProvider, timerDelayMs, isIdle } = this.#case
     const provider = (): string[] => (this.#world.names.get(DNS_NAME) ?? []).map((ip) => `${ip}:${PORT}`)
     const id = ++this.#processCount
     const options = {
@@ -109,9 +109,12 @@ export class Deployment {
       // A default name would contain the name of the real machine.
       name: hasFixedNames ? `worker-${replica}` : `worker-${id.toString(16).padStart(8, '0')}`,
       dataDir: hasDataDir ? '/var/lib/service' : undefined,
-      tuning,
     }
     const process = this.hosts[replica]!.spawn()
+    const { system } = process.options
+    const { arm } = system
+    if (timerDelayMs)
+      Object.assign(system, { arm: (delayMs: number, run: () => void) => arm(timerDelayMs(delayMs), run) })
     const service = await Service.start(id, process, options, this.#ledger)
     if (isIdle) service.rest()
     this.#services[replica] = service
