@@ -90,6 +90,13 @@ const nightly = [
     shown: 40,
     lane: 'computing',
   },
+  {
+    name: 'a simulated month',
+    run: 'npm run -s simulate -- month --seed 1 && npm run -s simulate -- month --seed 2',
+    smoke: 'npm run -s simulate -- month --days 4 --hit-seconds 120',
+    shown: 70,
+    lane: 'computing',
+  },
   { name: 'mutants of membership', run: 'npm run -s simulate -- mutants', shown: 30, lane: 'computing' },
   {
     name: 'mutants of the store',

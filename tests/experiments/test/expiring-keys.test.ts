@@ -49,13 +49,13 @@ it('the keys of a rate limiter leave every member, and a snapshot does not bring
 })
 
 it('the published state of a member that crashed leaves the stores of the others', async () => {
-  const { world, hosts, members } = await threeNodes()
+  const { world, members } = await threeNodes()
   const { node: departed, process } = members.pop()!
   await world.finish(departed.publish('load', 1))
   await world.until(() => members.every(({ node }) => node.published('load').size === 1))
   process.crash()
-  // Past the time to live of published state.
-  for (const host of hosts) host.jumpClock(20 * 60_000)
+  // Living members remove it 10 to 12 minutes after they have found the member gone.
+  await world.advance(15 * 60_000)
   expect(members.map(({ node }) => node.kv.keys())).toEqual([[], []])
   await world.advance(RETENTION_MS + 2000)
   expect(members.map(({ node }) => node.metrics().kv.storeCount)).toEqual([0, 0])

@@ -8,12 +8,12 @@ const usage = `npm run simulate -- month [options]
   --days N          simulated days (30)
   --seed S          odd: fixed names and a dataDir; even: new names, and one replica that is never restarted (1)
   --hit-seconds N   time between two new keys of the rate limiter (9: more keys in 30 days than a store holds)
-  --exact           all timers fire on time, which takes ten times as long`
+  --exact           all timers fire on time, which takes several times as long`
 
 /** An idle node wakes ten times a second, which is most of the work of a simulated day. */
 const TIMER_SLACK_MS = 20_000
 
-/** The first days fill the ban list and compile the code. */
+/** The first days fill the ban list. */
 const BASELINE_DAY = 3
 /** How much each figure may exceed that of the baseline day. */
 const MAX_GROWTH = { keys: 1.5, valueBytes: 2, heapBytes: 1.1 } as const

@@ -1,5 +1,5 @@
 /** Three replicas under one workload, day after day, with the operations that such a service meets. */
-import { setFlagsFromString } from 'node:v8'
+import { getHeapCodeStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { World } from '@hearsay/simulator'
 import { Deployment } from '../nodes/deployment.ts'
@@ -35,7 +35,7 @@ export interface DayReport {
   readonly valueBytes: number
   /** With the deletion log, which grows up to its bound. */
   readonly snapshotBytes: number
-  /** Of this process after a garbage collection: all nodes, and the simulator. */
+  /** Of this process after a garbage collection: all nodes and the simulator, without compiled code. */
   readonly heapBytes: number
 }
 
@@ -129,5 +129,7 @@ function heapAfterCollection(): number {
   collect()
   collect()
   const { heapUsed, arrayBuffers } = process.memoryUsage()
-  return heapUsed + arrayBuffers
+  // V8 keeps compiling for days of simulated time.
+  const code = getHeapCodeStatistics()
+  return heapUsed + arrayBuffers - code.code_and_metadata_size - code.bytecode_and_metadata_size
 }
