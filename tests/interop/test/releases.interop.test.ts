@@ -196,58 +196,62 @@ describe("a cluster of Go members, one node of the last release and two of today
   })
 })
 
-it('three nodes with data directories and a ring are upgraded one after the other, and back, without a loss', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'))
-  const names = ['a', 'b', 'c']
-  const running = new Map<string, NodeProcess>()
-  const start = async (name: string, version: Version): Promise<void> => {
-    const seeds = [...running.values()].filter((node) => node.name !== name).map(({ address }) => address)
-    const bindPort = Number(running.get(name)?.address.split(':')[1] ?? 0)
-    const node = await NodeProcess.start(name, version, { dataDir: join(folder, name), bindPort, join: seeds })
-    running.set(name, node)
-    await node.takePart('ring', name, 64)
-  }
-  let written = 0
-  const write = async (by: NodeProcess): Promise<void> => by.write(`round-${written++}-`, 'by', 'somebody', 100)
-  const view = async (node: NodeProcess) => {
-    const counts = Array.from({ length: written }, (_, round) => node.written(`round-${round}-`, 'by', 'somebody'))
-    const instances = Object.entries(await node.ring('ring')).sort(([one], [other]) => (one < other ? -1 : 1))
-    return { counts: await Promise.all(counts), instances, owners: await node.owners('ring', 200) }
-  }
-  /** Waits until all nodes have every value and the same ring of three. Resolves with that ring and with the owners of some keys. */
-  const agreed = async (): Promise<unknown> => {
-    let views: Awaited<ReturnType<typeof view>>[] = []
-    await waitFor(
-      'all have everything',
-      async () => {
-        views = await Promise.all([...running.values()].map(view))
-        const isWhole = ({ counts, instances }: (typeof views)[number]): boolean =>
-          counts.every((count) => count === 100) && instances.filter(([, { state }]) => state === 'ACTIVE').length === 3
-        return views.every(isWhole) && new Set(views.map((each) => JSON.stringify(each))).size === 1
-      },
-      { view: () => views },
-    )
-    const { instances, owners } = views[0]!
-    return { instances, owners }
-  }
-  try {
-    for (const name of names) await start(name, 'released')
-    const before = await agreed()
-    for (const version of ['today', 'released'] as const)
-      for (const [index, name] of names.entries()) {
-        const next = running.get(names[(index + 1) % 3]!)!
-        const leaving = running.get(name)!
-        await write(leaving)
-        await leaving.leave()
-        await leaving.kill()
-        await write(next)
-        await start(name, version)
-        await write(running.get(name)!)
-        expect(await agreed(), `after ${name} is of ${version}`).toEqual(before)
-      }
-    for (const node of running.values()) expect(node.complaints()).toEqual([])
-  } finally {
-    await Promise.all([...running.values()].map((node) => node.kill()))
-    rmSync(folder, { recursive: true })
-  }
-})
+it.each(['607bccd', '46ded5b'] as const)(
+  'three nodes of %s with data directories and a ring are upgraded one after the other, and back, without a loss',
+  async (release) => {
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'))
+    const names = ['a', 'b', 'c']
+    const running = new Map<string, NodeProcess>()
+    const start = async (name: string, version: Version): Promise<void> => {
+      const seeds = [...running.values()].filter((node) => node.name !== name).map(({ address }) => address)
+      const bindPort = Number(running.get(name)?.address.split(':')[1] ?? 0)
+      const node = await NodeProcess.start(name, version, { dataDir: join(folder, name), bindPort, join: seeds })
+      running.set(name, node)
+      await node.takePart('ring', name, 64)
+    }
+    let written = 0
+    const write = async (by: NodeProcess): Promise<void> => by.write(`round-${written++}-`, 'by', 'somebody', 100)
+    const view = async (node: NodeProcess) => {
+      const counts = Array.from({ length: written }, (_, round) => node.written(`round-${round}-`, 'by', 'somebody'))
+      const instances = Object.entries(await node.ring('ring')).sort(([one], [other]) => (one < other ? -1 : 1))
+      return { counts: await Promise.all(counts), instances, owners: await node.owners('ring', 200) }
+    }
+    /** Waits until all nodes have every value and the same ring of three. Resolves with that ring and with the owners of some keys. */
+    const agreed = async (): Promise<unknown> => {
+      let views: Awaited<ReturnType<typeof view>>[] = []
+      await waitFor(
+        'all have everything',
+        async () => {
+          views = await Promise.all([...running.values()].map(view))
+          const isWhole = ({ counts, instances }: (typeof views)[number]): boolean =>
+            counts.every((count) => count === 100) &&
+            instances.filter(([, { state }]) => state === 'ACTIVE').length === 3
+          return views.every(isWhole) && new Set(views.map((each) => JSON.stringify(each))).size === 1
+        },
+        { view: () => views },
+      )
+      const { instances, owners } = views[0]!
+      return { instances, owners }
+    }
+    try {
+      for (const name of names) await start(name, release)
+      const before = await agreed()
+      for (const version of ['today', release] as const)
+        for (const [index, name] of names.entries()) {
+          const next = running.get(names[(index + 1) % 3]!)!
+          const leaving = running.get(name)!
+          await write(leaving)
+          await leaving.leave()
+          await leaving.kill()
+          await write(next)
+          await start(name, version)
+          await write(running.get(name)!)
+          expect(await agreed(), `after ${name} is of ${version}`).toEqual(before)
+        }
+      for (const node of running.values()) expect(node.complaints()).toEqual([])
+    } finally {
+      await Promise.all([...running.values()].map((node) => node.kill()))
+      rmSync(folder, { recursive: true })
+    }
+  },
+)
