@@ -4,7 +4,7 @@ import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { encodePair, valueIn } from './codec.ts'
 import { DueKeys } from './due-keys.ts'
-import { MAX_RESERVED_KEYS, RESERVED_SHARE, type Reserve, reserveOf } from './reserves.ts'
+import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
 
 /** The deletion time of an entry that was never deleted. */
 export const NEVER: UnixMs = asUnixMs(0)
@@ -437,79 +437,3 @@ function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
  */
 const deletionTime = ({ type, state, deletedAt, updatedAt }: Entry, wallNow: UnixMs): UnixMs =>
   isPlausible(deletedAt, wallNow) && !(type.writtenAfter && !isEmpty(type, state)) ? deletedAt : updatedAt
-
-/** The most bytes of a full state by default: what other members accept. */
-export const MAX_SENT_STATE_BYTES = 64 * 1024 * 1024
-
-/** The length before each pair. */
-const LENGTH_BYTES = 4
-
-/**
- * Adds up the sizes of pairs without encoding them at each change: a pair is at most as large as it was before and the change together.
- * Only when the sum of that is too large are the pairs measured that have changed since.
- */
-export class StateSize {
-  readonly maxBytes: number
-  readonly #entries: EntryTable
-  /** By key. No pair is larger. */
-  readonly #bounds = new Map<string, number>()
-  readonly #unmeasured = new Set<string>()
-  /** The state of the store is not larger. */
-  totalBytes = 0
-
-  constructor(maxBytes: number, entries: EntryTable) {
-    this.maxBytes = maxBytes
-    this.#entries = entries
-  }
-
-  /** Whether there is room for an entry that a change of `addedBytes` leads to. Throws what its type throws. */
-  hasRoom(entry: Entry, addedBytes: number): boolean {
-    if (this.totalBytes + addedBytes + LENGTH_BYTES <= this.maxBytes) return true
-    for (const key of this.#unmeasured) this.#measure(key)
-    this.#unmeasured.clear()
-    const growth = entry.pair.length + LENGTH_BYTES - this.boundOf(entry.key)
-    // The reserves may have taken the total above the limit, which must not stop an edit that needs no more room.
-    if (growth <= 0 || this.totalBytes + growth <= this.maxBytes) return true
-    const reserve = reserveOf(entry.key, entry.type.codecId)
-    if (reserve === undefined) return false
-    let reservedBytes = growth
-    for (const key of this.#entries.reserved[reserve]) reservedBytes += this.boundOf(key)
-    return reservedBytes <= RESERVED_SHARE * this.maxBytes
-  }
-
-  /** A sweep has changed an entry, which is probably smaller now. */
-  swept(key: string): void {
-    if (this.#bounds.has(key)) this.#unmeasured.add(key)
-  }
-
-  /** No pair of the key is larger; 0: it is not sent. */
-  boundOf(key: string): number {
-    return this.#bounds.get(key) ?? 0
-  }
-
-  /** An entry was changed by so many bytes. */
-  grew(key: string, addedBytes: number): void {
-    this.#set(key, (this.#bounds.get(key) ?? LENGTH_BYTES) + addedBytes)
-    this.#unmeasured.add(key)
-  }
-
-  delete(key: string): void {
-    this.totalBytes -= this.#bounds.get(key) ?? 0
-    this.#bounds.delete(key)
-    this.#unmeasured.delete(key)
-  }
-
-  #measure(key: string): void {
-    try {
-      const entry = this.#entries.byKey.get(key)
-      if (entry) this.#set(key, entry.pair.length + LENGTH_BYTES)
-    } catch {
-      // A value that cannot be encoded is not sent.
-    }
-  }
-
-  #set(key: string, bytes: number): void {
-    this.totalBytes += bytes - (this.#bounds.get(key) ?? 0)
-    this.#bounds.set(key, bytes)
-  }
-}

@@ -1,6 +1,8 @@
 /** The local state of a push/pull: every entry that may be sent, encoded. */
+
+import type { StateSize } from './capacity.ts'
 import { encodeFullState, fullStateBytes } from './codec.ts'
-import type { Entry, EntryTable, StateSize } from './entries.ts'
+import type { Entry, EntryTable } from './entries.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 

@@ -7,19 +7,10 @@ import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts
 import type { KvMachineOptions } from '../options.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { writerName } from '../values/common.ts'
+import { Capacity, MAX_SENT_STATE_BYTES, StateSize } from './capacity.ts'
 import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
 import { placeOf } from './digests.ts'
-import {
-  type Entry,
-  EntryTable,
-  encodeEntryPair,
-  hasVisible,
-  type KeyTombstones,
-  MAX_SENT_STATE_BYTES,
-  NEVER,
-  StateSize,
-  type Swept,
-} from './entries.ts'
+import { type Entry, EntryTable, encodeEntryPair, type KeyTombstones, NEVER, type Swept } from './entries.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, KvOutcome, PairChannel } from './inputs-effects.ts'
 import {
@@ -59,11 +50,6 @@ export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 /** In this order the deadlines are handled that are due at the same time. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints']
 
-/** The remedies in the message of STORE_FULL. */
-const FEWER_KEYS =
-  'Write short-lived data with ttlMs, group small values in a lastWriterMap, or delete keys; a deleted key counts until obsoleteEntriesTimeoutMs has passed.'
-const FEWER_BYTES = 'Delete values, write short-lived data with ttlMs, or keep large values in a database.'
-
 type RemotePair = Extract<KvInput, { readonly kind: 'remote-pair' }>
 
 interface Result {
@@ -76,7 +62,6 @@ export class KvMachine {
   readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
   readonly #notifyIntervalMs: number
   readonly #hintGraceMs: number
-  readonly #maxKeys: number
   readonly #writer: string
   readonly #maySend: (codecId: string) => boolean
   readonly #types = new Map<string, AnyValueType>()
@@ -84,6 +69,7 @@ export class KvMachine {
   readonly #deletions: Deletions
   readonly #snapshot: SnapshotPairs
   readonly #stateSize: StateSize
+  readonly #capacity: Capacity
   readonly #fullStates: FullStates
   readonly #pendingChanges = new PendingChanges(Number.POSITIVE_INFINITY)
   #notifyAt: number | undefined
@@ -107,11 +93,12 @@ export class KvMachine {
     this.#tombstoneTimeoutOf = tombstoneTimeouts(tombstoneTimeoutMs, purgeAfterMs)
     this.staleData = new StaleData(this.#tombstoneTimeoutOf)
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
-    this.#maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
     this.#writer = writerName(String(options.writer ?? ''))
     this.#maySend = options.maySend ?? (() => true)
     this.#entries = new EntryTable(purgeAfterMs, this.#tombstoneTimeoutOf)
     this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, this.#entries)
+    const maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
+    this.#capacity = new Capacity(maxKeys, this.#entries, this.#stateSize, (key) => this.#purged(key))
     this.#fullStates = new FullStates(this.#entries, this.#stateSize, this.#maySend)
     this.#deletions = new Deletions(purgeAfterMs)
     const memoryMs = Math.min(tombstoneTimeoutMs || Number.POSITIVE_INFINITY, purgeAfterMs || Number.POSITIVE_INFINITY)
@@ -478,7 +465,7 @@ export class KvMachine {
       if (current === undefined && incoming.deleted) this.#deletions.add(key, incoming.deletedAt, this.#wallNow)
       return { outcome: merged }
     }
-    const noKey = current === undefined ? this.#admit(merged.entry) : undefined
+    const noKey = current === undefined ? this.#capacity.admitKey(merged.entry) : undefined
     if (noKey) return noKey
     if (current === undefined && received) merged = this.#deletions.applyAfter(merged, this.#wallNow)
     let payload: Uint8Array | undefined
@@ -490,9 +477,9 @@ export class KvMachine {
       this.#effects.push({ kind: 'broadcast-dropped', key, cause })
     }
     const { entry, names, change, outcome } = merged
-    const refusal = payload && !received ? this.#storeFull(merged, payload.length) : undefined
+    const refusal = payload && !received ? this.#capacity.admitEdit(merged, payload.length) : undefined
     if (refusal) return refusal
-    if (payload && received && this.#entries.canEvict) this.#makeRoom(entry, payload.length)
+    if (payload && received && this.#entries.canEvict) this.#capacity.makeRoom(entry, payload.length)
     if (payload) this.#stateSize.grew(key, payload.length)
     if (!received) this.#record(merged, current)
     this.#store(merged, received ? 'remote' : 'local')
@@ -503,57 +490,6 @@ export class KvMachine {
       this.#effects.push({ kind: 'broadcast', item, source: received ? (received.source ?? 'unrouted') : 'local' })
     }
     return { outcome, change }
-  }
-
-  /** Refuses a local edit that makes the store larger than members accept, unless it only removes something. */
-  #storeFull({ entry, change }: Merge, addedBytes: number): Result | undefined {
-    try {
-      if (entry.deleted || this.#stateSize.hasRoom(entry, addedBytes) || !hasVisible(entry.type, change))
-        return undefined
-      if (this.#makeRoom(entry, addedBytes)) return undefined
-      const { maxBytes } = this.#stateSize
-      const cause = new Error(
-        `all values together may have ${maxBytes} bytes, which is what other members accept. ${FEWER_BYTES}`,
-      )
-      return { outcome: 'store-full', cause }
-    } catch (cause) {
-      return { outcome: 'encode-failed', cause }
-    }
-  }
-
-  /** Makes room for a new key. Returns the result of the merge if it is not to be stored. */
-  #admit(entry: Entry): Result | undefined {
-    const isFull = this.size >= this.#maxKeys
-    // Tombstones of an unknown key are not worth the room of another key, or a warning.
-    if (entry.isExpired) return isFull || !this.#fits(entry) ? { outcome: 'unchanged' } : undefined
-    if (!isFull || this.#evict(entry.key) || this.#entries.hasReserveFor(entry)) return undefined
-    return {
-      outcome: 'store-full',
-      cause: new Error(`it has ${this.#maxKeys} keys, which is the maximum. ${FEWER_KEYS}`),
-    }
-  }
-
-  /** Removes expired keys until the bytes of an entry fit. False: they still do not. */
-  #makeRoom(entry: Entry, addedBytes: number): boolean {
-    while (!this.#fits(entry, addedBytes)) if (!this.#evict(entry.key)) return false
-    return true
-  }
-
-  /** `addedBytes`: the size of the change; by default all of the entry. */
-  #fits(entry: Entry, addedBytes?: number): boolean {
-    try {
-      return this.#stateSize.hasRoom(entry, addedBytes ?? entry.pair.length)
-    } catch {
-      // A value that cannot be encoded is not sent, so it takes no room.
-      return true
-    }
-  }
-
-  /** Makes room by removing an expired key other than `needed`. False: there is none. */
-  #evict(needed: string): boolean {
-    const key = this.#entries.evict(needed)
-    if (key !== undefined) this.#purged(key)
-    return key !== undefined
   }
 
   #purged(key: string): void {
