@@ -47,10 +47,12 @@ const stateOf = (store: KvStore): Uint8Array => store.delegate().localState(fals
 const held = (store: KvStore) => ({
   keys: store.metrics().storeCount,
   tombstones: store.metrics().valueTombstones.size,
-  stateBytes: stateOf(store).length,
-  saved: decodeSnapshot(store.snapshot()).pairs.length,
+  sent: decodeFullState(stateOf(store)).pairs.map(({ key }) => key),
+  saved: decodeSnapshot(store.snapshot()).pairs.map(({ key }) => key),
 })
-const nothing = { keys: 0, tombstones: 0, stateBytes: 0, saved: 0 }
+const nothing = { keys: 0, tombstones: 0, sent: [], saved: [] }
+/** A removal, unlike an expiry, leaves a record in the deletion log. */
+const onlyTheLog = { ...nothing, sent: ['hearsay/deletions'], saved: ['hearsay/deletions'] }
 
 interface Kind {
   readonly type: AnyValueType
@@ -130,7 +132,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     for (const store of [a, b]) expect([store.keys(), type.names(store.get('k', type))]).toEqual([[], []])
     // A removal in the millisecond of the write is dated later than the clock, and takes a second sweep.
     await system.advance(RETENTION_MS + 1001)
-    for (const store of [a, b]) expect(held(store)).toEqual(nothing)
+    for (const store of [a, b]) expect(held(store)).toEqual(onlyTheLog)
   })
 
   it('leaves the lists when it expires after it was deleted and written again', async () => {
@@ -143,7 +145,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     await system.advance(2000)
     expect(reads(a)).toEqual(absent)
     await system.advance(2 * RETENTION_MS)
-    expect(held(a)).toEqual(nothing)
+    expect(held(a)).toEqual(onlyTheLog)
   })
 
   it('does not take a concurrent write without a time to live with it', async () => {
@@ -185,7 +187,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     system.jumpedMs = 3_600_000
     expect(reads(a)).toEqual(absent)
     await system.advance(1000)
-    expect(held(a).stateBytes).toBeLessThan(40)
+    expect(stateOf(a).length).toBeLessThan(40)
     expect((await changes.next()).value).toMatchObject({ origin: 'expiry' })
     await system.advance(RETENTION_MS + 1)
     expect(held(a)).toEqual(nothing)

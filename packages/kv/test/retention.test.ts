@@ -25,7 +25,8 @@ async function keeps(options: KvStoreOptions, type: AnyValueType, state: unknown
   await system.advance(ageMs)
   const store = new KvStore({ system, types: [undated], ...options })
   await store.mergeIn('k', type, removed)
-  return type.names(store.entry('k')?.state ?? type.empty()).length > 0
+  // Readers do not see a key that has only tombstones.
+  return store.metrics().storeCount > 0
 }
 
 describe.each<[string, AnyValueType, unknown]>([
