@@ -11,7 +11,7 @@ type Kv = typeof today
 
 function kvAt(commit: string): Promise<Kv> {
   const folder = packagesAt(commit)
-  const file = join(folder, 'kv.mjs')
+  const file = join(folder, 'kv-all-exports.mjs')
   if (!existsSync(file)) {
     const { outputFiles } = buildSync({
       stdin: { contents: "export * from '@hearsay/kv'", resolveDir: folder },

@@ -12,7 +12,7 @@ export type KvModule = Pick<typeof Kv, 'KvStore' | 'register'>
 export async function releasedKv(release: Release): Promise<KvModule> {
   const root = checkoutRoot()
   const folder = packagesAt(RELEASED_COMMITS[release])
-  const file = join(folder, 'kv.mjs')
+  const file = join(folder, 'kv-store.mjs')
   const flags = ['--bundle', '--platform=node', '--format=esm', '--conditions=@hearsay/source', '--log-level=error']
   if (!existsSync(file))
     intoPlace(file, (fresh) =>
