@@ -1,5 +1,5 @@
 // Goal: `bindPortRange` of `createNode` on real sockets. Method: nodes of this process on loopback, beside sockets that only hold a port.
-import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
+import { createNode, type HearsayNode, type NodeOptions, register } from '@hearsay/node'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { freeRange, occupy } from '../src/ports.ts'
 
@@ -26,11 +26,11 @@ describe.each(['udp', 'tcp'] as const)('with the transport %s', (transport) => {
   it('a node that replaces another one has its store as soon as it has started', async () => {
     const { first, warnings, start } = await host(16, { transport, requireJoin: true })
     let old = await start()
-    await old.publish('unused', 0)
+    await old.kv.update('flag', register, (flag) => flag.set(true))
     for (const offset of [1, 0, 1]) {
       const next = await start()
       expect(next.address).toBe(`127.0.0.1:${first + offset}`)
-      expect([aliveCount(next), next.kv.keys().length > 0, next.problems()]).toEqual([2, true, []])
+      expect([aliveCount(next), next.kv.get('flag', register)?.value, next.problems()]).toEqual([2, true, []])
       await old.leave()
       old = next
     }
