@@ -58,7 +58,9 @@ export class StoreConnections {
       if (!store.store.closing.aborted) store.system.arm(LOOK_MS, look)
     }
     store.system.arm(0, look)
-    return { names: () => names, send: (member, payload) => this.#send(store, member, payload.slice()) }
+    // As in a node, peers are always members: the store compares the two numbers to find out whether some member needs gossip.
+    const peers = (): readonly string[] => names.filter((name) => memberNames?.().includes(name))
+    return { names: peers, send: (member, payload) => this.#send(store, member, payload.slice()) }
   }
 
   #send(from: SimStore, member: string, payload: Uint8Array): Promise<void> {

@@ -20,7 +20,6 @@ export const countLabels = [
   'not confirmed in time',
   'store lost with its process',
   'store restored from a snapshot',
-  'snapshot that only hints',
   'key purged',
   'change merged from gossip',
   'change merged from a state',
@@ -72,7 +71,6 @@ export class KvCounts {
   sum(stores: Stores): void {
     this.count('store lost with its process', stores.emptyCount)
     this.count('store restored from a snapshot', stores.restoredCount)
-    this.count('snapshot that only hints', stores.hintedCount)
     this.count('message taken over a connection', stores.connections.takenCount)
     this.count('message lost with its connection', stores.connections.lostCount)
     for (const { store } of stores.all) {

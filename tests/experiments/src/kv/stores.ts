@@ -126,8 +126,6 @@ export class Stores {
   /** Processes that began with the last snapshot of the one before; and those that began with nothing. */
   restoredCount = 0
   emptyCount = 0
-  /** Snapshots that were too old to count at once. */
-  hintedCount = 0
   readonly connections: StoreConnections
   readonly #options: ShelfOptions
   readonly #current = new Map<string, SimStore>()
@@ -146,7 +144,6 @@ export class Stores {
       if (snapshot !== undefined && this.#options.isRestored(process)) {
         store.store.restore(snapshot)
         this.restoredCount++
-        if (store.store.hints().length > 0) this.hintedCount++
       } else this.emptyCount++
     }
     this.all.push(store)
