@@ -8,6 +8,7 @@ export type {
   ReadRequest,
   ReleaseRequest,
   RenewRequest,
+  SwapRecordRequest,
 } from './lease-store.ts'
 export {
   createLeases,

@@ -41,6 +41,17 @@ export interface RenewRequest extends AcquireRequest {
   readonly fence: number
 }
 
+/** Maximum size of a record, in bytes of UTF-8. */
+export const MAX_RECORD_BYTES = 1024
+
+/** Replaces the record of a lease if it still has the expected value. */
+export interface SwapRecordRequest extends ReadRequest {
+  /** The value that the caller last read. `undefined`: no record exists yet. */
+  readonly expected: string | undefined
+  /** The new value: printable ASCII, not empty, and at most {@link MAX_RECORD_BYTES} long. */
+  readonly value: string
+}
+
 /**
  * A store of leases. Requests may arrive late, twice, or after a newer one of the same holder. A store rejects with a `LeaseError` of the code
  * `STORE_UNUSABLE` when no later attempt can succeed, as with a table of another shape; after any other error the request is tried again.
@@ -64,6 +75,13 @@ export interface LeaseStore {
    * rejects when changes cannot be heard any more. A store that cannot tell of changes leaves this method out.
    */
   watch?(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void>
+  /**
+   * Reads the record of a lease: a small durable value that outlives every holder, in which scheduled jobs keep their last tick. The read is
+   * linearizable. A store without records leaves this method and {@link swapRecord} out.
+   */
+  readRecord?(request: ReadRequest): Promise<string | undefined>
+  /** Atomic compare-and-swap of the record. Returns the record afterwards, whether it was replaced or not. The write is durable when it resolves. */
+  swapRecord?(request: SwapRecordRequest): Promise<string | undefined>
   /** Why this store cannot have a lease of this name; `undefined`: it can. */
   problemOf?(lease: string): string | undefined
 }
