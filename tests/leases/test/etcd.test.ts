@@ -147,6 +147,27 @@ it('says what to do about a client that was closed, and about a password that et
     })
 })
 
+it('swaps a record for one of many, and keeps it apart from every lease', async () => {
+  const store = etcdLeases(client, { prefix: 'recorded/' })
+  const asked = { ...request, lease: 'job' }
+  expect(await store.readRecord!(asked)).toBeUndefined()
+  expect(await store.swapRecord!({ ...asked, expected: 'x', value: 'y' })).toBeUndefined()
+  let expected: string | undefined
+  for (const round of [1, 2]) {
+    const values = Array.from({ length: 10 }, (_, index) => `${round}-${index}`)
+    const results = await Promise.all(values.map((value) => store.swapRecord!({ ...asked, expected, value })))
+    expected = await store.readRecord!(asked)
+    expect(values).toContain(expected)
+    expect(new Set(results)).toEqual(new Set([expected]))
+  }
+  for (const lease of ['job', 'records/job', '\xffrecords/job']) {
+    expect((await store.acquire({ ...request, lease })).holder).toBe('a')
+    await store.release({ ...request, lease })
+  }
+  expect(await store.readRecord!(asked)).toBe(expected)
+  expect(await client.getAll().prefix('recorded/').count()).toBe(1)
+})
+
 it('keeps namespaces and prefixes apart', async () => {
   const stores = [etcdLeases(client), etcdLeases(client, { prefix: 'x/' }), etcdLeases(client.namespace('app/'))]
   for (const [index, store] of stores.entries())

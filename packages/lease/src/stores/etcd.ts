@@ -12,6 +12,7 @@ import type {
   ReadRequest,
   ReleaseRequest,
   RenewRequest,
+  SwapRecordRequest,
 } from '../lease-store.ts'
 
 /** What is used of an `Etcd3` of the package `etcd3`, or of a namespace of it. */
@@ -51,9 +52,12 @@ export interface EtcdRange {
   readonly kvs: readonly EtcdKey[]
 }
 
-/** Puts a key if it has this create revision; 0: if there is none. */
+/** Puts a key if it has this value, or this create revision (0: the key does not exist). */
 export interface EtcdTransaction {
-  compare: { key: Buffer; target: 'Create'; result: 'Equal'; create_revision: string }[]
+  compare: (
+    | { key: Buffer; target: 'Create'; result: 'Equal'; create_revision: string }
+    | { key: Buffer; target: 'Value'; result: 'Equal'; value: Buffer }
+  )[]
   success: { request_put: { key: Buffer; value: Buffer; lease: string } }[]
   failure: { request_range: { key: Buffer } }[]
 }
@@ -102,6 +106,9 @@ const REQUEST_MS = 15_000
 const COMPARE_MS = 100_000
 /** Keys that a process remembers, to save a question when it takes a lease or gives it back. */
 const MAX_SEEN_KEYS = 10_000
+
+/** Separates records from leases below one prefix. The byte 0xff never occurs in UTF-8, so no lease name can collide with a record. */
+const RECORDS = Buffer.from('\xffrecords/', 'latin1')
 
 const free: LeaseState = { holder: undefined, fence: 0, expiresInMs: 0 }
 
@@ -175,6 +182,38 @@ class EtcdLeases implements LeaseStore {
     } catch (error) {
       if (!signal.aborted) throw error
     }
+  }
+
+  readRecord({ lease, signal }: ReadRequest): Promise<string | undefined> {
+    return this.#run(lease, signal, async () => {
+      const { kvs } = await this.#client.kv.range({ key: this.#recordKey(lease) }, call())
+      return kvs[0] && Buffer.from(kvs[0].value).toString()
+    })
+  }
+
+  swapRecord({ lease, expected, value, signal }: SwapRecordRequest): Promise<string | undefined> {
+    return this.#run(lease, signal, async () => {
+      const key = this.#recordKey(lease)
+      const { succeeded, responses } = await this.#client.kv.txn(
+        {
+          compare: [
+            expected === undefined
+              ? { key, target: 'Create', result: 'Equal', create_revision: '0' }
+              : { key, target: 'Value', result: 'Equal', value: Buffer.from(expected) },
+          ],
+          success: [{ request_put: { key, value: Buffer.from(value), lease: '0' } }],
+          failure: [{ request_range: { key } }],
+        },
+        call(),
+      )
+      if (succeeded) return value
+      const current = responses[0]?.response_range.kvs[0]
+      return current && Buffer.from(current.value).toString()
+    })
+  }
+
+  #recordKey(lease: string): Buffer {
+    return Buffer.concat([this.#client.prefix, Buffer.from(this.#prefix), RECORDS, Buffer.from(lease)])
   }
 
   async #read(key: Buffer): Promise<{ revision: string; entry: EtcdKey | undefined }> {
