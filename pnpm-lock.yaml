@@ -271,6 +271,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../packages/encoding
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../packages/etcd
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../packages/kv
@@ -491,6 +494,15 @@ importers:
         specifier: 'catalog:'
         version: 0.7.0
 
+  packages/etcd:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:^
+        version: link:../encoding
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+
   packages/kv:
     dependencies:
       '@hearsay/encoding':
@@ -506,6 +518,9 @@ importers:
 
   packages/lease:
     dependencies:
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../etcd
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../runtime
@@ -812,6 +827,9 @@ importers:
 
   tests/leases:
     dependencies:
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../../packages/etcd
       '@hearsay/lease':
         specifier: workspace:^
         version: link:../../packages/lease

@@ -17,7 +17,8 @@ const layers = {
   'packages/messaging': { encoding: 'any', wire: 'any', transport: 'type', membership: 'any' },
   'packages/discovery': { wire: 'any', transport: 'any', membership: 'any' },
   'packages/persistence': { kv: 'any', ring: 'any', membership: 'type' },
-  'packages/lease': {},
+  'packages/etcd': { encoding: 'any' },
+  'packages/lease': { etcd: 'any' },
   'packages/serf': { encoding: 'any', wire: 'any', membership: 'any' },
   'packages/admin': { kv: 'type', membership: 'type', ring: 'type', wire: 'type' },
   'packages/simulator': {
@@ -60,7 +61,7 @@ const touchesProcess = (file) =>
 const ambient = /\b(Date\.now|new Date\(\)|performance\.now|Math\.random|setTimeout|setInterval|setImmediate)\b/
 /** Functions of node:net that only read addresses. */
 const readsAddresses = /^(isIP|isIPv4|isIPv6|SocketAddress)$/
-const ambientModules = /^node:(net|dgram|dns|tls|http|https|os|timers|fs|child_process|perf_hooks)(\/|$)/
+const ambientModules = /^node:(net|dgram|dns|tls|http|http2|https|os|timers|fs|child_process|perf_hooks)(\/|$)/
 
 /** Apps only compose: the lines that each may have in `src`. */
 const maxLines = { 'apps/node': 2000, 'apps/daemon': 1200 }

@@ -40,6 +40,7 @@ const packages = [
   ['apps', 'node'],
   ['packages', 'socket.io-adapter'],
   ['packages', 'lease'],
+  ['packages', 'etcd'],
   ['packages', 'admin'],
   ['apps', 'daemon'],
   ['packages', 'config'],

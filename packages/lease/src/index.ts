@@ -23,6 +23,7 @@ export {
 export {
   type EtcdCall,
   type EtcdClient,
+  type EtcdClusterOptions,
   type EtcdKey,
   type EtcdLeasesOptions,
   type EtcdOutcome,

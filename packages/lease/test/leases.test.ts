@@ -249,7 +249,10 @@ describe('wrong use', () => {
       [() => postgresLeases(url as never), 'postgresLeases: pool must be a `Pool` of `pg`'],
       [() => redisLeases(url as never), 'redisLeases: client must be a client of `ioredis` or `redis`'],
       [() => redisLeases(Promise.resolve() as never), 'redisLeases: client is a promise: await it first'],
-      [() => etcdLeases(url as never), 'etcdLeases: client must be an `Etcd3` of `etcd3`'],
+      [
+        () => etcdLeases(url as never),
+        'etcdLeases: client must be an object with `endpoints`, or an `Etcd3` of `etcd3`',
+      ],
     ] as const
     for (const [make, message] of refusals) expect(make).toThrow(expect.objectContaining({ message }))
   })

@@ -1,4 +1,4 @@
-// Goal: leases in a real etcd, also when it restarts, refuses, or does not tell of changes.
+// Goal: leases in a real etcd through a client of `etcd3`, also when it restarts, refuses, or does not tell of changes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
 import { createLeases, etcdLeases, type LeaseState } from '@hearsay/lease'
@@ -39,7 +39,7 @@ it('works as the README shows', async () => {
       clients.push(this)
     }
   }
-  await runSample('etcd', { '@hearsay/lease': lease, cockatiel, etcd3: { Etcd3: Client } })
+  await runSample('etcd with the package etcd3', { '@hearsay/lease': lease, cockatiel, etcd3: { Etcd3: Client } })
   expect(Number((await client.kv.range({ key: Buffer.from('x') })).header.revision)).toBeGreaterThan(Number(revision))
 })
 

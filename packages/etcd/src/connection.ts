@@ -1,0 +1,165 @@
+/** gRPC calls on one HTTP/2 connection to one member. */
+import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2'
+import type { Socket } from 'node:net'
+import { unescape as decodePercents } from 'node:querystring'
+import { whenAborted } from '@hearsay/runtime'
+import { EtcdError } from './errors.ts'
+import { AttemptFailure, failureOf } from './failures.ts'
+import { frame, messagesOf } from './framing.ts'
+import type { Request } from './requests.ts'
+import { type Decoder, decode } from './responses.ts'
+import { clock, type Endpoint, openSession } from './system.ts'
+
+/** A connection without calls is closed after this time, so that a client that is no longer used needs no `close()`. */
+const IDLE_MS = 60_000
+/** Error codes of HTTP/2. */
+const REFUSED_STREAM = 7
+const CANCEL = 8
+
+/** Codes with which Node.js reports a certificate or a protocol version that one side does not accept. */
+const TLS_ERROR = /^ERR_(SSL|TLS)_|CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$/
+
+export class Connection {
+  readonly endpoint: Endpoint
+  readonly #socket: Socket
+  readonly #session: ClientHttp2Session
+  readonly #retiring = new AbortController()
+  #openStreams = 0
+  #cancelIdleTimer = (): void => {}
+  #error: NodeJS.ErrnoException | undefined
+  #isAwaitingAck = false
+  #hasPeerSettings = false
+
+  constructor(endpoint: Endpoint) {
+    this.endpoint = endpoint
+    const { socket, session } = openSession(endpoint)
+    this.#socket = socket
+    this.#session = session
+    const onError = (error: Error): void => {
+      this.#error ??= error
+      this.retire()
+    }
+    socket.on('error', onError)
+    session.on('error', onError)
+    session.once('remoteSettings', () => (this.#hasPeerSettings = true))
+    session.on('goaway', () => this.retire()).on('close', () => this.retire())
+  }
+
+  /** Aborts when the connection stops taking new calls. */
+  get retired(): AbortSignal {
+    return this.#retiring.signal
+  }
+
+  /** Takes no more calls, and closes when the calls in flight have ended. */
+  retire(): void {
+    this.#retiring.abort()
+    this.#cancelIdleTimer()
+    if (this.#openStreams > 0) return
+    this.#session.destroy()
+    this.#socket.destroy()
+  }
+
+  /**
+   * Asks the peer for an acknowledgement. Returns false if the previous one is still outstanding.
+   *
+   * An empty SETTINGS frame is used because etcd, by default, closes connections that send a PING more often than every five seconds.
+   */
+  heartbeat(): boolean {
+    if (this.#isAwaitingAck || this.#session.destroyed) return false
+    this.#isAwaitingAck = true
+    this.#session.settings({}, () => {
+      this.#isAwaitingAck = false
+    })
+    return true
+  }
+
+  /** Sends a request that has exactly one response. */
+  async call<Result>(request: Request, decoder: Decoder<Result>, token: string, signal: AbortSignal): Promise<Result> {
+    let response: Uint8Array | undefined
+    for await (const message of this.stream(request, token, signal, 'half-close')) {
+      if (response) throw new AttemptFailure('indeterminate', 'more than one response to a request')
+      response = message
+    }
+    if (!response) throw new AttemptFailure('indeterminate', 'the call ended without a response')
+    return decode(response, decoder)
+  }
+
+  /** Sends a request and yields its responses. The caller's pace applies backpressure. An empty `token` is left out. */
+  async *stream(
+    { method, body }: Request,
+    token: string,
+    signal: AbortSignal,
+    afterRequest: 'half-close' | 'keep-open',
+  ): AsyncGenerator<Uint8Array, void> {
+    signal.throwIfAborted()
+    const stream = this.#open(method, token)
+    const cancel = (): void => {
+      stream.close(CANCEL)
+      stream.destroy()
+    }
+    const stopListening = whenAborted(signal, cancel)
+    // The status is in the trailers, or in the headers of a response without a body.
+    let metadata: IncomingHttpHeaders = {}
+    stream.on('trailers', (trailers) => (metadata = trailers))
+    stream.on('response', (headers) => {
+      metadata = headers
+      if (headers['content-type']?.startsWith('application/grpc')) return
+      stream.destroy(
+        new AttemptFailure('indeterminate', `HTTP status ${headers[':status']} instead of a gRPC response`),
+      )
+    })
+    try {
+      if (afterRequest === 'half-close') stream.end(frame(body))
+      else stream.write(frame(body))
+      yield* messagesOf(stream.iterator({ destroyOnReturn: false }))
+      const status = metadata['grpc-status']
+      if (status === undefined) throw new Error('the connection closed before the response')
+      if (status !== '0') throw failureOf(Number(status), decodePercents(String(metadata['grpc-message'] ?? '')))
+    } catch (error) {
+      signal.throwIfAborted()
+      if (error instanceof AttemptFailure || error instanceof EtcdError) throw error
+      throw this.#failure(stream.rstCode === REFUSED_STREAM ? 'refused' : 'indeterminate', error)
+    } finally {
+      stopListening()
+      cancel()
+    }
+  }
+
+  #open(method: string, token: string): ClientHttp2Stream {
+    let stream: ClientHttp2Stream
+    try {
+      if (this.retired.aborted) throw new Error('the connection is closed')
+      stream = this.#session.request({
+        ':method': 'POST',
+        ':path': method,
+        'content-type': 'application/grpc',
+        te: 'trailers',
+        // Makes a member without a leader refuse calls and end watches, instead of staying silent.
+        hasleader: 'true',
+        ...(token ? { token } : {}),
+      })
+    } catch (error) {
+      this.retire()
+      throw this.#failure('refused', error)
+    }
+    this.#openStreams++
+    this.#cancelIdleTimer()
+    // The reader of the stream gets its error. This listener only prevents an uncaught exception while nobody reads.
+    stream.on('error', () => {})
+    stream.once('close', () => {
+      if (--this.#openStreams > 0) return
+      if (this.retired.aborted) this.retire()
+      else this.#cancelIdleTimer = clock.arm(IDLE_MS, () => this.retire(), false)
+    })
+    return stream
+  }
+
+  /** Prefers the error of the connection, which explains more than that of a stream. */
+  #failure(kind: 'refused' | 'indeterminate', streamError: unknown): AttemptFailure {
+    const { code = '', message, reason } = (this.#error ?? streamError) as NodeJS.ErrnoException & { reason?: string }
+    // A TLS error on an established connection says nothing about a request that was in flight.
+    const isHandshake = TLS_ERROR.test(code) && !this.#hasPeerSettings
+    // OpenSSL's message is mostly source locations, and an `AggregateError` of several addresses has none.
+    return new AttemptFailure(isHandshake ? 'tls' : kind, (code.startsWith('ERR_SSL_') && reason) || message || code)
+  }
+}

@@ -1,0 +1,115 @@
+/** Sends one request until it has a result, moving to another member when that is needed and safe. */
+import { unlessAborted } from '@hearsay/runtime'
+import { backoff, pause } from '@hearsay/runtime/internal'
+import type { Connection } from './connection.ts'
+import { EtcdError } from './errors.ts'
+import { isFailure } from './failures.ts'
+import type { MemberSelector } from './member-selector.ts'
+import type { Request } from './requests.ts'
+import type { Decoder } from './responses.ts'
+import { clock } from './system.ts'
+
+/** A request without a response after this time starts a health check of its member. */
+const SUSPECT_AFTER_MS = 250
+/** A repeatable request is sent again to a healthy member after this time, which then doubles. It may have been forwarded to a leader that died. */
+const RESEND_AFTER_MS = 1000
+/** Range of the pause after a failed attempt. */
+const RETRY_MS = [5, 400] as const
+/** Copies of one repeatable request that are in flight at once. A further copy cancels the oldest. */
+const MAX_COPIES_IN_FLIGHT = 3
+
+/** A request, and how to read its response. */
+export interface Call<Result> {
+  readonly request: Request
+  readonly decoder: Decoder<Result>
+  /** Whether the request may be processed more than once. */
+  readonly isRepeatable: boolean
+}
+
+/**
+ * Resolves with the first response. Rejects with an `EtcdError`, or with an `AttemptFailure` that concerns authentication.
+ *
+ * @param deadline Aborts when the caller stops waiting. The rejection is then `UNAVAILABLE` or `OUTCOME_UNKNOWN`.
+ */
+export async function sendWithFailover<Result>(
+  members: MemberSelector,
+  { request, decoder, isRepeatable }: Call<Result>,
+  token: string,
+  deadline: AbortSignal,
+): Promise<Result> {
+  const inFlight = new Set<AbortController>()
+  const done = new AbortController()
+  let attemptFailed = new AbortController()
+  let lastFailure = 'no response'
+
+  const outcome = new Promise<Result>((resolve, reject) => {
+    const send = (connection: Connection): void => {
+      const attempt = new AbortController()
+      if (inFlight.size === MAX_COPIES_IN_FLIGHT) inFlight.values().next().value?.abort()
+      inFlight.add(attempt)
+      lastFailure = `${connection.endpoint.url}: no response`
+      connection.call(request, decoder, token, attempt.signal).then(resolve, (error: unknown) => {
+        inFlight.delete(attempt)
+        if (attempt.signal.aborted) return
+        if (!isFailure(error, 'refused', 'tls', 'indeterminate')) return reject(error)
+        lastFailure = `${connection.endpoint.url}: ${error.message}`
+        members.suspect()
+        if (error.kind === 'indeterminate' && !isRepeatable) reject(outcomeUnknown(lastFailure))
+        else attemptFailed.abort()
+      })
+    }
+
+    const sendUntilDone = async (): Promise<void> => {
+      const nextPauseMs = backoff(...RETRY_MS, clock.random)
+      let last: { connection: Connection; sentAt: number } | undefined
+      let resendAfterMs = RESEND_AFTER_MS
+      while (!done.signal.aborted) {
+        const connection = await members.connection(done.signal)
+        if (done.signal.aborted) return
+        const isOverdue = last !== undefined && clock.now() - last.sentAt >= resendAfterMs
+        const hasFailed = attemptFailed.signal.aborted
+        attemptFailed = new AbortController()
+        if (!last || hasFailed || (isRepeatable && (isOverdue || connection !== last.connection))) {
+          if (isOverdue) resendAfterMs *= 2
+          last = { connection, sentAt: clock.now() }
+          send(connection)
+        }
+        await pause(clock, SUSPECT_AFTER_MS, attemptFailed.signal, false)
+        if (done.signal.aborted) return
+        if (attemptFailed.signal.aborted) await pause(clock, nextPauseMs(), done.signal, false)
+        else members.suspect()
+      }
+    }
+    // A search that fails says nothing about a write that is still in flight.
+    sendUntilDone().catch((error) => reject(isRepeatable || inFlight.size === 0 ? error : outcomeUnknown(lastFailure)))
+  })
+
+  try {
+    return await unlessAborted(outcome, deadline)
+  } catch (error) {
+    if (!deadline.aborted || error !== deadline.reason) throw error
+    const failure = members.problem ?? lastFailure
+    // The caller's deadline may be shorter than SUSPECT_AFTER_MS.
+    if (inFlight.size > 0) members.suspect()
+    throw inFlight.size > 0 && !isRepeatable ? outcomeUnknown(lastFailure) : unavailable(failure)
+  } finally {
+    // A shared reason saves building an exception with a stack trace for every call.
+    done.abort(ENDED)
+    attemptFailed.abort(ENDED)
+    for (const attempt of inFlight) attempt.abort(ENDED)
+  }
+}
+
+const ENDED = new Error('the call has ended')
+
+export const unavailable = (failure: string): EtcdError =>
+  new EtcdError(
+    'UNAVAILABLE',
+    `no member of etcd answered in time (${failure}). Check the endpoints, whether they expect TLS, and that the cluster has a quorum.`,
+  )
+
+const outcomeUnknown = (failure: string): EtcdError =>
+  new EtcdError(
+    'OUTCOME_UNKNOWN',
+    `a write to etcd may or may not have been applied (${failure}). Read the key to find out, or pass \`repeatable\` if a duplicate is harmless.`,
+  )

@@ -1,0 +1,151 @@
+/** Chooses the member that the client talks to, and replaces it when it stops answering. */
+import { droppable, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
+import { Connection } from './connection.ts'
+import { EtcdError } from './errors.ts'
+import { hasCode, isFailure } from './failures.ts'
+import { healthRequest } from './requests.ts'
+import { revisionResponse } from './responses.ts'
+import { clock, type Endpoint } from './system.ts'
+
+/** Head start of each candidate over the next one in a search. */
+const STAGGER_MS = 250
+/** Delay before a search opens a second connection to the current member, in case only the first connection is broken. */
+const RECONNECT_AFTER_MS = 1000
+/** Duration of a search. The next search starts over with new connections. */
+const SEARCH_MS = 5000
+/** Range of the pause between two health checks of a member that failed the first. */
+const RECHECK_MS = [25, 400] as const
+/** Interval between heartbeats while a watch is open. Without them, a silent member looks like a key that does not change. */
+const HEARTBEAT_MS = 1000
+
+/**
+ * Keeps one connection. When that connection is in doubt, a search checks its health and then that of the other members, and the first to pass
+ * takes over. A search outlives the call that started it, so that callers with short deadlines fail over too.
+ */
+export class MemberSelector {
+  readonly #endpoints: readonly Endpoint[]
+  readonly #closing: AbortSignal
+  /** Why each endpoint has not passed its health check, since a search last succeeded. */
+  readonly #failures = new Map<Endpoint, unknown>()
+  #current: Connection | undefined
+  #search: Promise<void> | undefined
+  #watchCount = 0
+  #cancelHeartbeat = (): void => {}
+
+  constructor(endpoints: readonly Endpoint[], closing: AbortSignal) {
+    this.#endpoints = endpoints
+    this.#closing = closing
+    whenAborted(closing, () => this.#current?.retire())
+  }
+
+  /** The URL of the member in use, if there is a connection. */
+  get endpoint(): string | undefined {
+    return this.#usable?.endpoint.url
+  }
+
+  /** Describes why no member is available. `undefined`: one is. */
+  get problem(): string | undefined {
+    if (this.#usable && !this.#search) return undefined
+    const describe = (endpoint: Endpoint): string =>
+      `${endpoint.url}: ${this.#failures.has(endpoint) ? messageOf(this.#failures.get(endpoint)) : 'no response'}`
+    return this.#endpoints.map(describe).join('; ')
+  }
+
+  get #usable(): Connection | undefined {
+    return this.#current?.retired.aborted ? undefined : this.#current
+  }
+
+  /** Waits for a connection that is not in doubt. */
+  async connection(signal: AbortSignal): Promise<Connection> {
+    for (;;) {
+      signal.throwIfAborted()
+      if (!this.#usable) this.suspect()
+      await unlessAborted(this.#search ?? Promise.resolve(), signal)
+      const connection = this.#usable
+      if (connection) return connection
+    }
+  }
+
+  /** Starts a search, unless one is running. */
+  suspect(): void {
+    if (this.#search || this.#closing.aborted) return
+    this.#search = droppable(this.#findMember().finally(() => (this.#search = undefined)))
+  }
+
+  /** Sends heartbeats and keeps the process alive, until the returned function is called. */
+  monitor(): () => void {
+    const beat = (): void => {
+      this.#cancelHeartbeat = clock.arm(HEARTBEAT_MS, beat)
+      if (this.#usable?.heartbeat() === false) this.suspect()
+    }
+    if (this.#watchCount++ === 0) this.#cancelHeartbeat = clock.arm(HEARTBEAT_MS, beat)
+    return () => {
+      if (--this.#watchCount === 0) this.#cancelHeartbeat()
+    }
+  }
+
+  async #findMember(): Promise<void> {
+    const former = this.#usable
+    const done = new AbortController()
+    const stopListening = whenAborted(this.#closing, () => done.abort())
+    const cancelTimer = clock.arm(SEARCH_MS, () => done.abort(), false)
+    const failedTls = new Set<Endpoint>()
+    let winner: Connection | undefined
+
+    const check = async (
+      endpoint: Endpoint,
+      existing: Connection | undefined,
+      onFailure: () => void,
+    ): Promise<void> => {
+      const nextPauseMs = backoff(...RECHECK_MS, clock.random)
+      let connection = existing
+      while (!done.signal.aborted) {
+        try {
+          if (!connection || connection.retired.aborted) connection = new Connection(endpoint)
+          await checkHealth(connection, done.signal)
+          if (!done.signal.aborted) winner = connection
+          done.abort()
+        } catch (error) {
+          if (done.signal.aborted) break
+          this.#failures.set(endpoint, error)
+          if (isFailure(error, 'tls')) failedTls.add(endpoint)
+          if (failedTls.size === this.#endpoints.length) done.abort()
+          onFailure()
+          await pause(clock, nextPauseMs(), done.signal, false)
+        }
+      }
+      if (connection !== winner) connection?.retire()
+    }
+
+    const others = this.#endpoints.filter((endpoint) => endpoint !== former?.endpoint)
+    if (former)
+      void pause(clock, RECONNECT_AFTER_MS, done.signal, false).then(() => check(former.endpoint, undefined, () => {}))
+    for (const endpoint of former ? [former.endpoint, ...others] : others) {
+      const failed = new AbortController()
+      void check(endpoint, endpoint === former?.endpoint ? former : undefined, () => failed.abort())
+      await pause(clock, STAGGER_MS, AbortSignal.any([done.signal, failed.signal]), false)
+    }
+    await unlessAborted(undefined, done.signal).catch(() => {})
+    cancelTimer()
+    stopListening()
+
+    this.#current = winner
+    if (this.#closing.aborted) winner?.retire()
+    if (winner) this.#failures.clear()
+    else if (failedTls.size === this.#endpoints.length)
+      throw new EtcdError(
+        'TLS_FAILED',
+        `the TLS handshake with etcd failed (${this.problem}). Check that the endpoints serve TLS, and \`ca\`, \`serverName\`, \`cert\` and \`key\` of the option \`tls\`.`,
+      )
+  }
+}
+
+/** etcd confirms its quorum before it checks permissions, so a denial also proves that the member is healthy. */
+async function checkHealth(connection: Connection, signal: AbortSignal): Promise<void> {
+  try {
+    await connection.call(healthRequest(), revisionResponse, '', signal)
+  } catch (error) {
+    if (!isFailure(error, 'token') && !hasCode(error, 'PERMISSION_DENIED')) throw error
+  }
+}

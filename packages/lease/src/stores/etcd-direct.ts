@@ -1,0 +1,52 @@
+/** Gives the etcd store access through `@hearsay/etcd`. */
+import { type EtcdClient, EtcdError, type EtcdErrorCode } from '@hearsay/etcd'
+import type { EtcdAccess } from './etcd-access.ts'
+
+const NEEDS_USER = 'give the store a user whose role may read and write the keys that begin with the `prefix`'
+
+const remedies: Readonly<Partial<Record<EtcdErrorCode, string>>> = {
+  AUTH_FAILED: NEEDS_USER,
+  PERMISSION_DENIED: NEEDS_USER,
+  TLS_FAILED: 'correct the options of `etcdLeases`',
+}
+
+export function directAccess(client: EtcdClient): EtcdAccess {
+  return {
+    namespace: '',
+
+    get: async (key, limits) => (await client.range({ key }, limits)).entries[0],
+
+    async putIf(key, condition, value, lease, limits) {
+      const { succeeded, revision, results } = await client.txn(
+        {
+          compare: [{ key, ...condition }],
+          success: [{ type: 'put', key, value, lease }],
+          failure: [{ type: 'range', key }],
+        },
+        // A duplicate fails the comparison and returns what the first copy wrote, which the store recognizes.
+        { ...limits, repeatable: true },
+      )
+      if (succeeded) return { succeeded, revision }
+      return { succeeded, current: results[0]?.type === 'range' ? results[0].entries[0] : undefined }
+    },
+
+    grant: (ttlSeconds, limits) => client.grantLease(ttlSeconds, limits),
+    renew: (id, limits) => client.renewLease(id, limits),
+    timeToLive: (id, limits) => client.leaseTimeToLive(id, limits),
+    revoke: (id, limits) => client.revokeLease(id, limits),
+
+    async watch(key, onKey, signal) {
+      for await (const update of client.watch({ key }, { signal })) {
+        if (update.type === 'unavailable') throw update.error
+        if (update.type === 'snapshot') onKey(update.entries[0])
+        else {
+          // Earlier changes of a batch name holders that are already gone.
+          const last = update.changes.at(-1)
+          if (last) onKey(last.type === 'put' ? last.entry : undefined)
+        }
+      }
+    },
+
+    remedyFor: (error) => (error instanceof EtcdError ? remedies[error.code] : undefined),
+  }
+}
