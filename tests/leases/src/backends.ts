@@ -2,7 +2,6 @@
 import { get } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { etcdLeases, kubernetesLeases, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
-import { Etcd3 } from 'etcd3'
 import { Redis } from 'ioredis'
 import type { Target } from './holder-log.ts'
 import { HOST } from './processes.ts'
@@ -59,15 +58,10 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
   async etcd() {
     const server = await startEtcd()
     const hosts = `http://${HOST}:${server.port}`
-    const clients: Etcd3[] = []
     return {
       port: server.port,
       targetOf: () => ({}),
-      open() {
-        const client = new Etcd3({ hosts })
-        clients.push(client)
-        return etcdLeases(client)
-      },
+      open: () => etcdLeases({ endpoints: [hosts] }),
       async count() {
         const metrics = await (await fetch(`${hosts}/metrics`)).text()
         return sumOf(metrics, /^grpc_server_msg_received_total\{.*\} (\S+)$/gm)
@@ -76,10 +70,7 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
         await server.stop()
         await server.start()
       },
-      async stop() {
-        for (const client of clients) client.close()
-        await server.stop()
-      },
+      stop: () => server.stop(),
     }
   },
 

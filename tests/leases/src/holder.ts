@@ -20,8 +20,7 @@ const openers: Readonly<Record<Target['kind'], (target: Target) => Promise<Lease
     return postgresLeases(pool)
   },
   async etcd({ host, port }) {
-    const { Etcd3 } = await import('etcd3')
-    return etcdLeases(new Etcd3({ hosts: `http://${host}:${port}` }))
+    return etcdLeases({ endpoints: [`http://${host}:${port}`] })
   },
   async Kubernetes({ kubeConfig }) {
     const { KubeConfig } = await import('@kubernetes/client-node')
