@@ -8,10 +8,13 @@ import { AttemptFailure, failureOf } from './failures.ts'
 import { frame, messagesOf } from './framing.ts'
 import type { Request } from './requests.ts'
 import { type Decoder, decode } from './responses.ts'
-import { clock, type Endpoint, openSession } from './system.ts'
+import { clock, type Endpoint, openSession, outsideHttp2Callbacks } from './system.ts'
 
 /** A connection without calls is closed after this time, so that a client that is no longer used needs no `close()`. */
 const IDLE_MS = 60_000
+/** Bounds of {@link Connection.patienceMs}. */
+export const SHORTEST_PATIENCE_MS = 250
+const LONGEST_PATIENCE_MS = 1000
 /** Error codes of HTTP/2. */
 const REFUSED_STREAM = 7
 const CANCEL = 8
@@ -29,6 +32,8 @@ export class Connection {
   #error: NodeJS.ErrnoException | undefined
   #isAwaitingAck = false
   #hasPeerSettings = false
+  /** Moving average of the time that calls took. */
+  #latencyMs = 0
 
   constructor(endpoint: Endpoint) {
     this.endpoint = endpoint
@@ -50,13 +55,20 @@ export class Connection {
     return this.#retiring.signal
   }
 
+  /** How long a response may take before the member is in doubt. It follows the latency, so that a distant or busy member is not doubted on every call. */
+  get patienceMs(): number {
+    return Math.min(Math.max(3 * this.#latencyMs, SHORTEST_PATIENCE_MS), LONGEST_PATIENCE_MS)
+  }
+
   /** Takes no more calls, and closes when the calls in flight have ended. */
   retire(): void {
     this.#retiring.abort()
     this.#cancelIdleTimer()
     if (this.#openStreams > 0) return
-    this.#session.destroy()
-    this.#socket.destroy()
+    outsideHttp2Callbacks(() => {
+      this.#session.destroy()
+      this.#socket.destroy()
+    })
   }
 
   /**
@@ -75,12 +87,14 @@ export class Connection {
 
   /** Sends a request that has exactly one response. */
   async call<Result>(request: Request, decoder: Decoder<Result>, token: string, signal: AbortSignal): Promise<Result> {
+    const sentAt = clock.now()
     let response: Uint8Array | undefined
     for await (const message of this.stream(request, token, signal, 'half-close')) {
       if (response) throw new AttemptFailure('indeterminate', 'more than one response to a request')
       response = message
     }
     if (!response) throw new AttemptFailure('indeterminate', 'the call ended without a response')
+    this.#latencyMs = (this.#latencyMs + Math.min(clock.now() - sentAt, LONGEST_PATIENCE_MS)) / 2
     return decode(response, decoder)
   }
 
@@ -93,20 +107,21 @@ export class Connection {
   ): AsyncGenerator<Uint8Array, void> {
     signal.throwIfAborted()
     const stream = this.#open(method, token)
-    const cancel = (): void => {
-      stream.close(CANCEL)
-      stream.destroy()
-    }
+    const cancel = (): void =>
+      outsideHttp2Callbacks(() => {
+        stream.close(CANCEL)
+        stream.destroy()
+      })
     const stopListening = whenAborted(signal, cancel)
     // The status is in the trailers, or in the headers of a response without a body.
     let metadata: IncomingHttpHeaders = {}
     stream.on('trailers', (trailers) => (metadata = trailers))
+    let notGrpc: AttemptFailure | undefined
     stream.on('response', (headers) => {
       metadata = headers
       if (headers['content-type']?.startsWith('application/grpc')) return
-      stream.destroy(
-        new AttemptFailure('indeterminate', `HTTP status ${headers[':status']} instead of a gRPC response`),
-      )
+      notGrpc = new AttemptFailure('indeterminate', `HTTP status ${headers[':status']} instead of a gRPC response`)
+      cancel()
     })
     try {
       if (afterRequest === 'half-close') stream.end(frame(body))
@@ -117,6 +132,7 @@ export class Connection {
       if (status !== '0') throw failureOf(Number(status), decodePercents(String(metadata['grpc-message'] ?? '')))
     } catch (error) {
       signal.throwIfAborted()
+      if (notGrpc) throw notGrpc
       if (error instanceof AttemptFailure || error instanceof EtcdError) throw error
       throw this.#failure(stream.rstCode === REFUSED_STREAM ? 'refused' : 'indeterminate', error)
     } finally {

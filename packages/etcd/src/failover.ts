@@ -9,8 +9,6 @@ import type { Request } from './requests.ts'
 import type { Decoder } from './responses.ts'
 import { clock } from './system.ts'
 
-/** A request without a response after this time starts a health check of its member. */
-const SUSPECT_AFTER_MS = 250
 /** A repeatable request is sent again to a healthy member after this time, which then doubles. It may have been forwarded to a leader that died. */
 const RESEND_AFTER_MS = 1000
 /** Range of the pause after a failed attempt. */
@@ -74,7 +72,7 @@ export async function sendWithFailover<Result>(
           last = { connection, sentAt: clock.now() }
           send(connection)
         }
-        await pause(clock, SUSPECT_AFTER_MS, attemptFailed.signal, false)
+        await pause(clock, connection.patienceMs, attemptFailed.signal, false)
         if (done.signal.aborted) return
         if (attemptFailed.signal.aborted) await pause(clock, nextPauseMs(), done.signal, false)
         else members.suspect()
@@ -89,7 +87,7 @@ export async function sendWithFailover<Result>(
   } catch (error) {
     if (!deadline.aborted || error !== deadline.reason) throw error
     const failure = members.problem ?? lastFailure
-    // The caller's deadline may be shorter than SUSPECT_AFTER_MS.
+    // The caller's deadline may be shorter than the patience of the connection.
     if (inFlight.size > 0) members.suspect()
     throw inFlight.size > 0 && !isRepeatable ? outcomeUnknown(lastFailure) : unavailable(failure)
   } finally {

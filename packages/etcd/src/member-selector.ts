@@ -1,17 +1,15 @@
 /** Chooses the member that the client talks to, and replaces it when it stops answering. */
 import { droppable, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
-import { Connection } from './connection.ts'
+import { Connection, SHORTEST_PATIENCE_MS } from './connection.ts'
 import { EtcdError } from './errors.ts'
 import { hasCode, isFailure } from './failures.ts'
 import { healthRequest } from './requests.ts'
 import { revisionResponse } from './responses.ts'
 import { clock, type Endpoint } from './system.ts'
 
-/** Head start of each candidate over the next one in a search. */
-const STAGGER_MS = 250
-/** Delay before a search opens a second connection to the current member, in case only the first connection is broken. */
-const RECONNECT_AFTER_MS = 1000
+/** Delay after the head start until a search opens a second connection to the current member, in case only the first connection is broken. */
+const RECONNECT_AFTER_MS = 750
 /** Duration of a search. The next search starts over with new connections. */
 const SEARCH_MS = 5000
 /** Range of the pause between two health checks of a member that failed the first. */
@@ -87,6 +85,8 @@ export class MemberSelector {
 
   async #findMember(): Promise<void> {
     const former = this.#usable
+    // How long each candidate is checked alone, before the next one joins.
+    const headStartMs = former?.patienceMs ?? SHORTEST_PATIENCE_MS
     const done = new AbortController()
     const stopListening = whenAborted(this.#closing, () => done.abort())
     const cancelTimer = clock.arm(SEARCH_MS, () => done.abort(), false)
@@ -120,11 +120,13 @@ export class MemberSelector {
 
     const others = this.#endpoints.filter((endpoint) => endpoint !== former?.endpoint)
     if (former)
-      void pause(clock, RECONNECT_AFTER_MS, done.signal, false).then(() => check(former.endpoint, undefined, () => {}))
+      void pause(clock, headStartMs + RECONNECT_AFTER_MS, done.signal, false).then(() =>
+        check(former.endpoint, undefined, () => {}),
+      )
     for (const endpoint of former ? [former.endpoint, ...others] : others) {
       const failed = new AbortController()
       void check(endpoint, endpoint === former?.endpoint ? former : undefined, () => failed.abort())
-      await pause(clock, STAGGER_MS, AbortSignal.any([done.signal, failed.signal]), false)
+      await pause(clock, headStartMs, AbortSignal.any([done.signal, failed.signal]), false)
     }
     await unlessAborted(undefined, done.signal).catch(() => {})
     cancelTimer()

@@ -7,6 +7,12 @@ import type { Clock } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
+/**
+ * Defers the reset of a stream or the end of a session. Promise continuations can run while `node:http2` is parsing input. In Node.js 20, a reset
+ * at that point frees a stream that the parser still uses, which corrupts the heap and crashes the process.
+ */
+export const outsideHttp2Callbacks: (run: () => void) => void = nodeClock.afterIo
+
 /** The address of one member, and how to secure connections to it. */
 export interface Endpoint {
   /** The origin, which never contains credentials. */

@@ -1,4 +1,6 @@
 // Goal: `@hearsay/etcd` speaks the protocol of a real etcd. Method: what it writes is read with `etcd3`, an independent client, and the reverse.
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient, type EtcdClientOptions } from '@hearsay/etcd'
 import { Etcd3 } from 'etcd3'
@@ -6,13 +8,22 @@ import { describe, it, type TestContext } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { startNetwork } from '../src/cut-network.ts'
 import { pairOf, watchLog } from '../src/etcd-watch-log.ts'
-import { type EtcdVersion, etcdProgram, etcdVersions, metricOf, startEtcd, urlOf } from '../src/servers/etcd.ts'
+import { HOST } from '../src/processes.ts'
+import {
+  type EtcdVersion,
+  etcdProgram,
+  etcdVersions,
+  metricOf,
+  NO_FSYNC,
+  startEtcd,
+  urlOf,
+} from '../src/servers/etcd.ts'
 
 for (const version of etcdVersions) etcdProgram(version)
 
 /** `client` reaches the server through `network`, and `etcd3` directly. */
 async function setUp(version: EtcdVersion, { onTestFinished }: TestContext, flags = {}) {
-  const server = await startEtcd(version, flags)
+  const server = await startEtcd(version, { ...NO_FSYNC, ...flags })
   const network = await startNetwork(server.port)
   const etcd3 = new Etcd3({ hosts: urlOf(server) })
   const open = (options: Partial<EtcdClientOptions> = {}) => {
@@ -203,6 +214,26 @@ describe.concurrent.each(etcdVersions)('etcd %s', (version) => {
     second.heal()
     await expect(read()).rejects.toMatchObject({ code: 'UNAVAILABLE' })
     await expect.poll(read).toMatchObject({ entries: [] })
+  })
+
+  it('does not doubt a distant member on every call', async (context) => {
+    const { expect } = context
+    const { server, open } = await setUp(version, context)
+    let connections = 0
+    const distant = createServer((socket) => {
+      connections++
+      const upstream = connect(server.port, HOST).on('error', () => socket.destroy())
+      socket.on('error', () => {}).on('close', () => upstream.destroy())
+      socket.pipe(upstream).on('data', (chunk) => setTimeout(() => socket.write(chunk), 300))
+    })
+    await once(distant.listen(0, HOST), 'listening')
+    context.onTestFinished(() => void distant.close())
+    const url = urlOf(distant.address() as AddressInfo)
+    const client = open({ endpoints: [url, url] })
+    const calls = 10
+    for (let count = 0; count < calls; count++) await client.range({ key: 'k' })
+    // Each doubt opens a connection to the other endpoint.
+    expect(connections).toBeLessThan(calls / 2)
   })
 
   it('serves calls while the consumer of a watch stalls, and loses no change', async (context) => {

@@ -13,6 +13,9 @@ export type EtcdVersion = (typeof etcdVersions)[number]
 
 type Flags = Readonly<Record<string, string | number | boolean>>
 
+/** Keeps a busy disk from stalling the server. The data still survives a kill of the process. */
+export const NO_FSYNC: Flags = { 'unsafe-no-fsync': true }
+
 const programs = new Map<EtcdVersion, string>()
 
 /** The path of the server. The first call installs or compiles it, which takes minutes. */
@@ -94,6 +97,7 @@ export async function startEtcdCluster(version: EtcdVersion): Promise<EtcdCluste
         'initial-cluster': network.urls.map((url, index) => `m${index}=${url}`).join(),
         'heartbeat-interval': 50,
         'election-timeout': 500,
+        ...NO_FSYNC,
       }),
     )
   await Promise.all(members.map((member) => member.start()))
@@ -105,7 +109,7 @@ export async function startEtcdCluster(version: EtcdVersion): Promise<EtcdCluste
         const leader = members[isLeader.indexOf(1)]
         const [first, second] = members.filter((member) => member !== leader)
         if (leader) return { leader, followers: [first!, second!] }
-        await sleep(50)
+        await sleep(250)
       }
     },
     isolate: (member) => network.isolate(members.indexOf(member)),
