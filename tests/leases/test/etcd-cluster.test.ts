@@ -15,7 +15,7 @@ import {
   urlOf,
 } from '../src/servers/etcd.ts'
 
-const DURATION_MS = 8000
+const DURATION_MS = 10_000
 const LEASES = 12
 
 interface Fault {
@@ -74,7 +74,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
     for (const each of waiting) each.catch(() => {})
     const watchers = (member: ServerProcess) => metricOf(member, 'etcd_debugging_mvcc_watcher_total')
     const total = async () => (await Promise.all(cluster.members.map(watchers))).reduce((sum, count) => sum + count)
-    await expect.poll(total).toBe(LEASES)
+    await expect.poll(total, { interval: 500 }).toBe(LEASES)
     expect(await watchers(victim)).toBeGreaterThan(0)
 
     await fault.cause(victim, cluster)
@@ -129,7 +129,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
       const { cluster, victim, connectToVictim } = await setUp(version, 'follower', context)
       const client = await connectToVictim()
       cluster.isolate(victim)
-      await expect.poll(() => metricOf(victim, 'etcd_server_has_leader')).toBe(0)
+      await expect.poll(() => metricOf(victim, 'etcd_server_has_leader'), { interval: 250 }).toBe(0)
       await client.put('once', 'v')
       expect((await client.range({ key: 'once' })).entries).toMatchObject([{ version: 1 }])
     })

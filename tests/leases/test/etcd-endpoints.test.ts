@@ -14,13 +14,13 @@ import { freePort } from '../../../scripts/free-port.mjs'
 import { crowd } from '../src/crowd.ts'
 import { temporaryFolder } from '../src/processes.ts'
 import { runSample } from '../src/readme.ts'
-import { etcdProgram, etcdVersions, startEtcd, urlOf } from '../src/servers/etcd.ts'
+import { etcdProgram, etcdVersions, NO_FSYNC, startEtcd, urlOf } from '../src/servers/etcd.ts'
 
 const { signal } = new AbortController()
 for (const version of etcdVersions) etcdProgram(version)
 
 describe.each(etcdVersions)('etcd %s', async (version) => {
-  const server = await startEtcd(version)
+  const server = await startEtcd(version, NO_FSYNC)
   const endpoints = [urlOf(server)]
   const etcd3 = new Etcd3({ hosts: endpoints })
   afterAll(async () => {
@@ -112,7 +112,7 @@ describe('with any version', async () => {
 
   it('names each endpoint and its failure when none answers', async () => {
     const nobody = urlOf({ port: await freePort() })
-    const leases = createLeases({ store: etcdLeases({ endpoints: [nobody] }), durationMs: 4000, logger: false })
+    const leases = createLeases({ store: etcdLeases({ endpoints: [nobody] }), logger: false })
     await expect(leases.hold('job', { waitMs: 0 })).rejects.toMatchObject({
       code: 'STORE_UNREACHABLE',
       message: expect.stringContaining(`${nobody}: connect ECONNREFUSED`),

@@ -9,7 +9,15 @@ import { describe, it, type TestContext } from 'vitest'
 import { startNetwork } from '../src/cut-network.ts'
 import { watchLog } from '../src/etcd-watch-log.ts'
 import { HOST } from '../src/processes.ts'
-import { type EtcdVersion, etcdProgram, etcdVersions, metricOf, startEtcd, urlOf } from '../src/servers/etcd.ts'
+import {
+  type EtcdVersion,
+  etcdProgram,
+  etcdVersions,
+  metricOf,
+  NO_FSYNC,
+  startEtcd,
+  urlOf,
+} from '../src/servers/etcd.ts'
 import { createCertificates, enableAuth, PASSWORD, tokenFlags } from '../src/servers/etcd-security.ts'
 
 const KEY = 'hearsay/leases/k'
@@ -20,7 +28,7 @@ const pem = (file: string): Buffer => readFileSync(pathOf(file))
 for (const version of etcdVersions) etcdProgram(version)
 
 async function setUp(version: EtcdVersion, flags: Parameters<typeof startEtcd>[1], { onTestFinished }: TestContext) {
-  const server = await startEtcd(version, flags)
+  const server = await startEtcd(version, { ...NO_FSYNC, ...flags })
   onTestFinished(() => server.stop('SIGKILL'))
   const endpoints = [`${HOST}:${server.port}`]
   const closedAfterwards = <Client extends { close(): unknown }>(client: Client): Client => {

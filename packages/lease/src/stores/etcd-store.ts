@@ -24,6 +24,8 @@ const MAX_SEEN_KEYS = 10_000
  * has the client's account of each endpoint instead of a bare timeout.
  */
 const TIMEOUT_PART = 0.19
+/** Lower bound of that time limit. With a short lease, the caller's signal ends the request first. */
+const SHORTEST_TIMEOUT_MS = 1500
 
 /** Separates records from leases below one prefix. The byte 0xff never occurs in UTF-8, so no lease name can collide with a record. */
 const RECORDS = Buffer.from('\xffrecords/', 'latin1')
@@ -200,7 +202,10 @@ export class EtcdStore implements LeaseStore {
   }
 }
 
-const limitsOf = ({ signal, durationMs }: AcquireRequest): Limits => ({ signal, timeoutMs: durationMs * TIMEOUT_PART })
+const limitsOf = ({ signal, durationMs }: AcquireRequest): Limits => ({
+  signal,
+  timeoutMs: Math.max(durationMs * TIMEOUT_PART, SHORTEST_TIMEOUT_MS),
+})
 
 const textOf = (entry: StoredKey | undefined): string | undefined => entry && Buffer.from(entry.value).toString()
 
