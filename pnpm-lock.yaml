@@ -205,6 +205,9 @@ importers:
       '@hearsay/node':
         specifier: workspace:^
         version: link:../node
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../packages/ring-stores
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../../packages/runtime
@@ -295,6 +298,9 @@ importers:
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../packages/ring
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../packages/ring-stores
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../packages/runtime
@@ -463,6 +469,9 @@ importers:
       '@hearsay/node':
         specifier: workspace:^
         version: link:../../apps/node
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../ring-stores
       '@hearsay/runtime':
         specifier: workspace:^
         version: link:../runtime
@@ -602,6 +611,24 @@ importers:
         specifier: 'catalog:'
         version: 2.13.0
 
+  packages/ring-stores:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:^
+        version: link:../encoding
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../etcd
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../ring
+      '@hearsay/runtime':
+        specifier: workspace:^
+        version: link:../runtime
+
   packages/runtime: {}
 
   packages/serf:
@@ -690,6 +717,9 @@ importers:
       '@hearsay/node':
         specifier: workspace:^
         version: link:../../apps/node
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../packages/ring-stores
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
         version: link:../../packages/socket.io-adapter
@@ -799,6 +829,9 @@ importers:
       '@hearsay/encoding':
         specifier: workspace:^
         version: link:../../packages/encoding
+      '@hearsay/etcd':
+        specifier: workspace:^
+        version: link:../../packages/etcd
       '@hearsay/kv':
         specifier: workspace:^
         version: link:../../packages/kv
@@ -811,6 +844,9 @@ importers:
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../packages/ring
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../../packages/ring-stores
       '@hearsay/serf':
         specifier: workspace:^
         version: link:../../packages/serf

@@ -19,6 +19,7 @@ const layers = {
   'packages/persistence': { kv: 'any', ring: 'any', membership: 'type' },
   'packages/etcd': { encoding: 'any' },
   'packages/lease': { etcd: 'any' },
+  'packages/ring-stores': { encoding: 'any', etcd: 'any', ring: 'any', kv: 'type' },
   'packages/serf': { encoding: 'any', wire: 'any', membership: 'any' },
   'packages/admin': { kv: 'type', membership: 'type', ring: 'type', wire: 'type' },
   'packages/simulator': {
@@ -31,7 +32,7 @@ const layers = {
     admin: 'any',
   },
   'packages/socket.io-adapter': { node: 'type' },
-  'packages/config': { node: 'any' },
+  'packages/config': { node: 'any', 'ring-stores': 'type' },
   'packages/cli': { node: 'any', admin: 'any', config: 'any', wire: 'any' },
   'apps/node': {
     wire: 'any',
@@ -44,7 +45,7 @@ const layers = {
     discovery: 'any',
     persistence: 'any',
   },
-  'apps/daemon': { node: 'any', admin: 'any', cli: 'any', config: 'any' },
+  'apps/daemon': { node: 'any', admin: 'any', cli: 'any', config: 'any', 'ring-stores': 'any' },
   'apps/demo': { node: 'any', admin: 'any', transport: 'any' },
 }
 
@@ -94,7 +95,7 @@ function check(place, allowed, path) {
   const file = relative(root, path)
   const text = readFileSync(path, 'utf8')
   for (const { module, typeOnly, names } of imports(text)) {
-    const ours = /^@hearsay\/([a-z]+)/.exec(module)?.[1]
+    const ours = /^@hearsay\/([a-z-]+)/.exec(module)?.[1]
     if (ours && ours !== place.split('/')[1]) {
       const rule = ours === 'runtime' ? 'any' : allowed[ours]
       if (!rule) problems.push(`${file}: ${place} may not import @hearsay/${ours}`)

@@ -19,6 +19,7 @@ import { droppable, nodeClock } from '@hearsay/runtime'
 import { listenError, StartError } from './errors.ts'
 import { createLogger } from './log.ts'
 import type { Notify } from './process.ts'
+import { type RingStores, ringStoresOf } from './ring-stores.ts'
 
 /** The line of JSON on stdout that says that the daemon is ready. */
 export interface ReadyLine {
@@ -81,14 +82,16 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
   const http = await serveHttp(host, port, admin).catch((error: NodeJS.ErrnoException) => {
     throw listenError(error, host, port)
   })
+  const stores = ringStoresOf(config, log)
   try {
-    node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), onJoinFailed })
+    node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
     // `node.ring(key)` without options, as the API calls it, uses the last ones.
     for (const { key, ...options } of config.rings) node.ring(key, options)
-    instance = joinRing(node, config, log)
+    instance = joinRing(node, stores, config, log)
   } catch (error) {
     admin.close()
     await node?.close()
+    stores.close()
     await http.close()
     throw error instanceof StartError ? error : startError(error)
   }
@@ -109,9 +112,10 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
     stop() {
       if (!stopping) {
         keyFile?.stop()
+        stores.cancelJoin()
         io.notify?.('STOPPING=1', 'STATUS=leaving the cluster')
       }
-      stopping ??= stop(started, admin, http, log)
+      stopping ??= stop(started, admin, http, log).finally(stores.close)
       return stopping
     },
   }
@@ -172,12 +176,12 @@ interface RingInstance {
 }
 
 /** Joins the ring of `-ring.key` as an ingester does; `undefined` without that flag. The node leaves it by itself. */
-function joinRing(node: HearsayNode, { values }: Config, log: Logger): RingInstance | undefined {
+function joinRing(node: HearsayNode, stores: RingStores, { values }: Config, log: Logger): RingInstance | undefined {
   const key = values['ring.key']
   if (key === '') return undefined
   const ring = ownRing(node, key, values)
   const { id } = ring.instance
-  const joining = ring.join({
+  const joining = stores.join(ring, {
     lifecycler: 'classic',
     tokens: values['ring.num-tokens'],
     joinAfterMs: values['ring.join-after'],

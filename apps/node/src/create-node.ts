@@ -253,6 +253,7 @@ class ClusterNode implements HearsayNode {
   }
 
   rings(): readonly string[] {
+    if (this.#rings.store !== this.kv) return this.#rings.store.ringKeys?.() ?? []
     return this.kv.entries().flatMap(({ key, codecId }) => (codecId === ringDesc.codecId ? [key] : []))
   }
 

@@ -22,6 +22,7 @@ import {
   ZoneRouting,
 } from '@hearsay/membership'
 import type { PersistenceSystem } from '@hearsay/persistence'
+import type { RingStore } from '@hearsay/ring'
 import { type DelayTrackerOptions, delayTrackerChecks } from '@hearsay/ring/internal'
 import {
   type Given,
@@ -163,6 +164,8 @@ export interface NodeOptions
   readonly kvTraffic?: boolean | undefined
   /** Value types of the application. Those of rings and of `@hearsay/kv` are always there. */
   readonly values?: readonly AnyValueType[] | undefined
+  /** Keeps the rings in another store, such as one of `@hearsay/ring-stores`. A function gets `node.kv`. The node does not close it. */
+  readonly ringStore?: RingStore | ((gossip: RingStore) => RingStore) | undefined
   /** Send values that dskit's members do not know. Default: false under `mimir`, else true. */
   readonly allowForeignCodecs?: boolean | undefined
   /** How long tombstones of keys, entries and counts are kept. Default 30 000 under `mimir`, as in dskit, else 300 000: well above the push/pull interval. */
@@ -340,6 +343,7 @@ const checks: Checks<NodeOptions> = {
     for (const [index, type] of (value as unknown[]).entries())
       for (const message of valueTypeProblems(type)) problems.require(false, `${path}[${index}]`, message)
   },
+  ringStore: must('a ring store or a function', (value) => typeof (Object(value).update ?? value) === 'function'),
   allowForeignCodecs: flag,
   leftIngestersTimeoutMs: milliseconds,
   obsoleteEntriesTimeoutMs: milliseconds,

@@ -4,7 +4,7 @@ import { startedAtMs } from '@hearsay/membership/internal'
 import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
-import { type RingOptions as FullRingOptions, PartitionRing, Ring } from '@hearsay/ring'
+import { type RingOptions as FullRingOptions, PartitionRing, Ring, type RingStore } from '@hearsay/ring'
 import { RingCache, RingMembers } from '@hearsay/ring/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
@@ -16,6 +16,7 @@ const FORGET_AFTER_TIMEOUTS = 10
 type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'request'>
 
 export class Rings {
+  readonly store: RingStore
   readonly #node: RingNode
   readonly #settings: Settings
   readonly #members: RingMembers
@@ -27,13 +28,16 @@ export class Rings {
     this.#dataDir = dataDir
     this.#node = node
     this.#settings = settings
+    const { ringStore = node.kv } = settings
+    this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
     this.#members = new RingMembers({
       memberlist,
       store: node.kv,
       request: (...request) => node.request(...request),
       unreachable: (message) => new MessagingError('UNREACHABLE', message),
       runsHearsay: (incarnation) => startedAtMs(incarnation) !== undefined,
-      writesMarks: settings.allowForeignCodecs,
+      // Instances in another store may belong to other clusters, where a marked one would count as dead.
+      writesMarks: settings.allowForeignCodecs && this.store === node.kv,
       system: withUnixTime(settings),
     })
   }
@@ -43,7 +47,7 @@ export class Rings {
   }
 
   partitionRing(key: string): PartitionRing {
-    const options = { key, store: this.#node.kv, logger: this.#settings.logger, system: withUnixTime(this.#settings) }
+    const options = { key, store: this.store, logger: this.#settings.logger, system: withUnixTime(this.#settings) }
     const known = this.#partitionRings.get(key) ?? new PartitionRing(options)
     this.#partitionRings.set(key, known)
     return known
@@ -59,7 +63,7 @@ export class Rings {
   }
 
   #fullOptions(key: string, options: RingOptions): FullRingOptions {
-    const { name, address: nodeAddress, kv } = this.#node
+    const { name, address: nodeAddress } = this.#node
     const { logger, system, profile } = this.#settings
     const { instanceId = name, address = nodeAddress, zone = '', tokensFile, ...rest } = options
     // Clients would connect to their own host.
@@ -83,7 +87,7 @@ export class Rings {
       ...rest,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       key,
-      store: kv,
+      store: this.store,
       deaths: this.#members,
       ask: (...request) => this.#members.ask(...request),
       instance: { id: instanceId, address, zone },

@@ -8,6 +8,7 @@ import {
   tlsOptionProblems,
   unsupportedTls,
 } from '@hearsay/node'
+import type { KvstoreSettings } from '@hearsay/ring-stores'
 import { nearest } from '@hearsay/runtime'
 import { Document, type Node } from 'yaml'
 import { noConfigFile, readConfigFile } from './config-file.ts'
@@ -28,7 +29,9 @@ import {
   yamlPath,
 } from './flags/flag.ts'
 import { flags, profileNames, type Values } from './flags/flags.ts'
+import { kvstoreFlags } from './flags/kvstore.ts'
 import { tlsVersions } from './flags/memberlist.ts'
+import { kvstoreNote, readKvstores } from './kvstore.ts'
 import { type ComponentRing, componentRings, isFlagOfMimir, otherNames } from './mimir.ts'
 import { type ConfiguredKeys, configuredKeys, readToken, withoutKey } from './secrets.ts'
 import { hostName, randomSuffix } from './system.ts'
@@ -46,6 +49,12 @@ export interface Config {
   readonly lacksProfile?: boolean | undefined
   /** How to read the rings of other components, from their blocks in a shared file. */
   readonly rings: readonly ComponentRing[]
+  /** The `kvstore` blocks that name a store. A ring is in the first one that is for its key, and otherwise in the gossip store. */
+  readonly kvstores?: readonly KvstoreSettings[] | undefined
+  /** The first of `kvstores` that selects etcd, Consul or `multi`. */
+  readonly kvstore?: KvstoreSettings | undefined
+  /** The files whose `multi_kv_config` switches `multi` at run time. Empty without such a store. */
+  readonly runtimeConfigFiles?: readonly string[] | undefined
   /** The bearer token that changes need, if there is one. A secret: never print it. */
   readonly apiToken: string | undefined
   /** The encryption keys. Secrets: never print them. */
@@ -97,12 +106,14 @@ export function parseConfig(argv: readonly string[], environment: Environment = 
   const token = readToken(values['server.api-token-file'])
   const encryption = configuredKeys(values['memberlist.encryption-key'], values['memberlist.encryption-key-file'])
   const elsewhere = [...line.elsewhere, ...file.elsewhere]
+  const stores = readKvstores({ root: file.root, argv, values, given, environment })
   const ignored = [
+    ...Object.keys(kvstoreFlags).flatMap((name) => given.get(name) ?? []),
     ...elsewhere.map(({ setting }) => setting),
     ...Object.entries<Flag<unknown>>(flags).flatMap(([name, flag]) => (flag.isIgnored ? (given.get(name) ?? []) : [])),
     ...file.ignored,
     ...unsupportedSettings(values, given),
-  ]
+  ].filter((setting) => !stores.used.some((place) => `${place}.`.startsWith(`${setting}.`)))
   const rings = componentRings(file.root, profile === 'mimir')
   const config: Config = {
     profile,
@@ -111,6 +122,9 @@ export function parseConfig(argv: readonly string[], environment: Environment = 
     given,
     ignored,
     rings,
+    kvstores: stores.blocks,
+    kvstore: stores.blocks.find(({ store }) => store !== 'memberlist'),
+    runtimeConfigFiles: stores.runtimeConfigFiles,
     apiToken: token.value,
     keys: encryption.keys,
   }
@@ -287,7 +301,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
   const [zone, zones] = [values['ring.instance-availability-zone'], values['ring.spread-minimizing-zones']]
   const rules: readonly (readonly [isBroken: boolean, flag: string, message: string])[] = [
     ...Array.from(given.keys(), (name) => {
-      return [!hasRing && name.startsWith('ring.'), name, 'has no effect without -ring.key'] as const
+      return [!hasRing && /^ring\.(?!store$|prefix$)/.test(name), name, 'has no effect without -ring.key'] as const
     }),
     [
       hasRing && values['ring.heartbeat-period'] > values['ring.heartbeat-timeout'],
@@ -304,6 +318,10 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
       'ring.tokens-file-path',
       'has no effect with spread-minimizing tokens, which are the same at each start',
     ],
+    // Only these are errors. A block of another component with a problem gets a warning.
+    ...(given.has('ring.store') ? (config.kvstores?.[0]?.problems ?? []) : []).map(
+      (problem) => [true, 'ring.store', problem] as const,
+    ),
     [values['serf.tag'].length > 0 && profile !== 'serf', 'serf.tag', 'belongs to -profile=serf'],
     [
       hasRing && (profile === 'serf' || profile === 'alertmanager'),
@@ -420,7 +438,8 @@ export const problemLines = (problems: readonly FlagProblem[]): string =>
 export const profileHint = 'the file is one of Mimir, Loki or Tempo: to join their members, add -profile=mimir'
 
 /** What the user of a valid configuration should know: the missing profile, and what has no effect. One line each. */
-export const configNotes = ({ ignored, lacksProfile }: Config): string =>
+export const configNotes = ({ ignored, lacksProfile, kvstores = [] }: Config): string =>
+  kvstores.map(kvstoreNote).join('') +
   (lacksProfile ? `${profileHint}\n` : '') +
   (ignored.length === 0 ? '' : `these settings have no effect here: ${ignored.join(' ')}\n`)
 

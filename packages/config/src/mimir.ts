@@ -104,7 +104,7 @@ const RULERS_OF_MIMIR = 'rulers/ring'
  * Their blocks, the keys of the rings unless a block has another prefix, and how many owners a key has where the component fixes that. From the
  * sources of Loki 3.7.6, of Tempo of August 2026, and of Mimir.
  */
-const ringBlocks: readonly (readonly [path: string, key: string, replicas?: number])[] = [
+export const ringBlocks: readonly (readonly [path: string, key: string, replicas?: number])[] = [
   ['ingester.ring', 'collectors/ring'],
   ['ingester.lifecycler.ring', 'collectors/ring'],
   ['pattern_ingester.lifecycler.ring', 'collectors/pattern-ring', 1],
@@ -186,7 +186,7 @@ function ringOptions(block: Value): Omit<ComponentRing, 'key'> {
 }
 
 /** The value at a path of keys. */
-const valueAt = (value: Value, path: string): Value =>
+export const valueAt = (value: Value, path: string): Value =>
   path.split('.').reduce<Value>((found, key) => {
     const entries = found.kind === 'block' ? found.entries() : []
     return entries.find((entry) => entry.key === key)?.value ?? { kind: 'nothing' }

@@ -40,6 +40,8 @@ export interface RingStore {
   watch(key: string, options: { readonly signal: AbortSignal }): AsyncIterable<unknown>
   /** Makes a type of value known to the store. */
   declare?(type: ValueType<unknown>): void
+  /** The keys that are known to hold a ring of instances, for `node.rings()`. */
+  ringKeys?(): readonly string[]
 }
 
 /** Receives warnings. Any logger of the usual shape will do. */

@@ -147,6 +147,27 @@ export type WarningCode =
   /** A `MultiClient` wrote to its primary store, but not to another one. Fix: see `store` and `error`. */
   | 'HEARSAY_MIRROR_WRITE_FAILED'
   /**
+   * A `kvstore` block selects etcd or Consul and cannot be used, so its rings are looked for in the gossip store. Fix: see `error`.
+   */
+  | 'HEARSAY_KVSTORE_INVALID'
+  /**
+   * etcd or Consul cannot be reached, or denies access. The last ring stays readable, and the store is tried again. Fix: see `reason`
+   * and `error`.
+   */
+  | 'HEARSAY_RING_STORE_FAILED'
+  /**
+   * The key of a ring is gone from etcd or Consul. The last ring stays readable until the next heartbeat creates the key again. Fix:
+   * find out whether the store lost its data.
+   */
+  | 'HEARSAY_RING_STORE_KEY_DELETED'
+  /**
+   * A value in etcd or Consul is not a ring. It is not overwritten, and the last ring stays readable. Fix: delete the key, or give the
+   * rings a prefix of their own.
+   */
+  | 'HEARSAY_RING_STORE_VALUE_INVALID'
+  /** The runtime configuration file cannot be read, so the `multi` store stays as it is. Fix: see `error`. */
+  | 'HEARSAY_RUNTIME_CONFIG_INVALID'
+  /**
    * Two running processes have the same name, and others see only one of them. Fix: give each its own `name`
    * (`-memberlist.nodename`), or leave the name out.
    */

@@ -3,7 +3,7 @@ import { type NodeOptions, type Profile, profiles } from '@hearsay/node'
 import type { Kind } from './kinds.ts'
 
 /** Paths in the options of `createNode` that flags set, such as `tuning.gossip.intervalMs`. */
-type OptionPath = PathIn<Omit<NodeOptions, 'transport' | 'signal' | 'logger' | 'values'>> | 'transport'
+type OptionPath = PathIn<Omit<NodeOptions, 'transport' | 'signal' | 'logger' | 'values' | 'ringStore'>> | 'transport'
 type PathIn<T> = T extends readonly unknown[]
   ? never
   : T extends object

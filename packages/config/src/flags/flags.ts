@@ -3,6 +3,7 @@ import { isIP } from 'node:net'
 import type { Profile } from '@hearsay/node'
 import { type FlagValues, flagGroup } from './flag.ts'
 import { bool, duration, integer, list, oneOf, port, text } from './kinds.ts'
+import { kvstoreFlags } from './kvstore.ts'
 import { addressProblem, fileProblem, memberlistFlags, zeroProblem } from './memberlist.ts'
 
 /** The profiles that can be chosen, in the order of the help. */
@@ -183,16 +184,15 @@ const ring = flagGroup('Hash ring', {
     help: 'Remove instances without a heartbeat for this many heartbeat timeouts; 0: never',
   },
   'ring.store': {
-    kind: oneOf('memberlist'),
+    kind: oneOf('memberlist', 'consul', 'etcd', 'multi'),
     yaml: 'ring.kvstore.store',
-    help: 'Where the ring is stored: only memberlist is possible',
-    isIgnored: true,
+    help: 'Where the rings are stored; without this flag, the kvstore blocks in a file of Mimir or Loki decide',
   },
   'ring.instance-interface-names': { kind: list, help: 'Has no effect: see -ring.instance-addr', isIgnored: true },
 })
 
 /** All flags, in the order of the help. */
-export const flags = { ...general, ...configuration, ...memberlistFlags, ...ring, ...server }
+export const flags = { ...general, ...configuration, ...memberlistFlags, ...ring, ...kvstoreFlags, ...server }
 
 /** The values of all flags. */
 export type Values = FlagValues<typeof flags>

@@ -1,0 +1,171 @@
+/** Finds the `kvstore` blocks in flags and in a file, where Mimir, Loki and Tempo have them. */
+import type { KvstoreSettings } from '@hearsay/ring-stores'
+import type { Value } from './config-file.ts'
+import type { Environment, Given } from './flags/flag.ts'
+import type { Values } from './flags/flags.ts'
+import { list } from './flags/kinds.ts'
+import { type BlockTexts, blockSettings, keyOf, readBlock } from './kvstore-block.ts'
+import { ringBlocks, valueAt } from './mimir.ts'
+
+const USUAL_PREFIX = 'collectors/'
+const LOKI_INGESTER = 'ingester.lifecycler.ring'
+
+/** Partition rings, which `ringBlocks` does not have. */
+const partitionBlocks = [['ingester.partition_ring', 'collectors/ingester-partitions']] as const
+
+/** The start of a block's flags, where it does not follow from the YAML path. */
+const flagPrefixes: Readonly<Record<string, string>> = {
+  'common.ring': 'common.storage.ring',
+  'compactor.sharding_ring': 'compactor.ring',
+  'compactor.compactor_ring': 'compactor.ring',
+  'query_scheduler.scheduler_ring': 'query-scheduler.ring',
+  'pattern_ingester.lifecycler.ring': 'pattern-ingester',
+}
+
+export interface KvstoreSources {
+  readonly root: Value
+  readonly argv: readonly string[]
+  readonly values: Values
+  readonly given: Given
+  readonly environment: Environment
+}
+
+export interface Kvstores {
+  /** In falling precedence. */
+  readonly blocks: readonly KvstoreSettings[]
+  readonly runtimeConfigFiles: readonly string[]
+  /** Flags and YAML paths that were read for etcd, Consul or `multi`, and so have an effect. */
+  readonly used: readonly string[]
+}
+
+/** Only a block that names its store counts. dskit's own default is Consul on localhost, which must not be contacted unasked. */
+export function readKvstores(sources: KvstoreSources): Kvstores {
+  const { root, values, environment } = sources
+  const { store, prefix, ...connection } = ownFlags(sources)
+  const textsAt = (path: string): BlockTexts => ({
+    ...fileTexts(root, path),
+    ...flagTexts(sources.argv, flagPrefixes[path] ?? path.replaceAll('_', '-')),
+  })
+  const blocks: KvstoreSettings[] = []
+  const used: string[] = []
+  const add = (
+    texts: BlockTexts,
+    usualPrefix: string,
+    keysUnder: (prefix: string) => string[],
+    coversPrefix: boolean,
+  ): void => {
+    const all = { ...texts, ...connection }
+    const prefix = all.prefix?.text ?? usualPrefix
+    const block = readBlock(all, { prefix, keys: keysUnder(prefix), coversPrefix }, environment.CONSUL_HTTP_TOKEN)
+    if (!block) return
+    blocks.push(block)
+    if (block.store !== 'memberlist') used.push(...Object.values(all).map(({ place }) => place))
+  }
+
+  // Loki's rings inherit from its common block. Without that and without memberlist, they use the store of the ingesters.
+  const common = textsAt('common.ring')
+  const lokiIngester = fileTexts(root, LOKI_INGESTER)
+  const shared = common.store || values['memberlist.join'].length > 0 ? common : lokiIngester
+  if (store) {
+    const own = { ...common, ...lokiIngester, ...fileTexts(root, 'ring'), store, ...(prefix && { prefix }) }
+    add(own, USUAL_PREFIX, () => (values['ring.key'] ? [values['ring.key']] : []), true)
+  }
+  for (const [path, usualKey] of [...ringBlocks, ...partitionBlocks]) {
+    const texts = textsAt(path)
+    const nameAt = usualKey.lastIndexOf('/') + 1
+    const usualPrefix = shared.store ? USUAL_PREFIX : usualKey.slice(0, nameAt)
+    if (Object.keys(texts).length > 0)
+      add({ ...shared, ...texts }, usualPrefix, (prefix) => [prefix + usualKey.slice(nameAt)], false)
+  }
+  add(shared, USUAL_PREFIX, () => [], true)
+
+  const hasMulti = blocks.some(({ multi }) => multi)
+  const files =
+    values['runtime-config.file'] ||
+    textOf(valueAt(root, 'runtime_config.file')) ||
+    textOf(valueAt(root, 'limits_config.per_tenant_override_config'))
+  const reading = list.read((hasMulti && files) || '')
+  if (hasMulti) used.push('runtime_config.file', sources.given.get('runtime-config.file') ?? '')
+  return { blocks: merged(blocks), runtimeConfigFiles: 'value' in reading ? reading.value : [], used }
+}
+
+/** Joins neighbouring blocks for the same store, so that they share its connections. */
+function merged(blocks: readonly KvstoreSettings[]): readonly KvstoreSettings[] {
+  // It holds the secrets, and is only compared.
+  const identity = ({ keys: _keys, place: _place, coversPrefix: _covers, ...rest }: KvstoreSettings): string =>
+    JSON.stringify(rest, (_, value) => (typeof value === 'function' ? value() : value))
+  const result: KvstoreSettings[] = []
+  for (const block of blocks) {
+    const last = result.at(-1)
+    if (!last || identity(last) !== identity(block)) result.push(block)
+    else
+      result[result.length - 1] = {
+        ...last,
+        keys: [...new Set([...last.keys, ...block.keys])],
+        coversPrefix: last.coversPrefix || block.coversPrefix,
+      }
+  }
+  return result
+}
+
+function textOf(value: Value): string | undefined {
+  if (value.kind === 'list')
+    return value
+      .items()
+      .flatMap((item) => (item.kind === 'scalar' ? [item.text] : []))
+      .join()
+  return value.kind === 'scalar' ? value.text : undefined
+}
+
+function fileTexts(root: Value, path: string): BlockTexts {
+  const block = valueAt(root, `${path}.kvstore`)
+  const texts: BlockTexts = {}
+  for (const setting of blockSettings) {
+    const text = textOf(valueAt(block, keyOf(setting)))
+    if (text !== undefined) texts[setting] = { text, place: `${path}.kvstore.${keyOf(setting)}` }
+  }
+  return texts
+}
+
+/** The flags of a component, such as `-ingester.ring.consul.hostname`. They are not in the table of hearsayd. */
+function flagTexts(argv: readonly string[], prefix: string): BlockTexts {
+  const texts: BlockTexts = {}
+  for (const [index, argument] of argv.entries()) {
+    const [, name, attached] = /^--?([^=]+)(?:=([\s\S]*))?$/.exec(argument) ?? []
+    const setting = blockSettings.find((each) => name === `${prefix}.${each}`)
+    if (!setting) continue
+    const isBoolean = /(enabled|reads|verify)$/.test(setting)
+    const text = attached ?? (isBoolean ? 'true' : (argv[index + 1] ?? ''))
+    const earlier = setting === 'etcd.endpoints' && texts[setting] ? `${texts[setting].text},` : ''
+    texts[setting] = { text: earlier + text, place: `-${name}` }
+  }
+  return texts
+}
+
+/** The flags of hearsayd itself. All but `store` and `prefix` apply to every block. */
+function ownFlags({ values, given }: KvstoreSources): BlockTexts {
+  const texts: BlockTexts = {}
+  for (const setting of blockSettings) {
+    const name = setting.includes('.') ? setting : `ring.${setting}`
+    const place = given.get(name)
+    if (place !== undefined) texts[setting] = { text: String(values[name as keyof Values]), place }
+  }
+  return texts
+}
+
+/** A line that says which rings a block puts where, or why it cannot be used. Empty for gossip. */
+export function kvstoreNote({
+  place,
+  problems,
+  store,
+  keys,
+  coversPrefix,
+  prefix,
+  consul,
+  etcd,
+}: KvstoreSettings): string {
+  if (problems.length > 0) return `${place}: cannot be used: ${problems.join('; ')}\n`
+  if (store === 'memberlist') return ''
+  const addresses = [consul?.address ?? [], etcd?.endpoints ?? []].flat().join(', ')
+  return `${place}: ${[...keys, ...(coversPrefix ? [`${prefix}*`] : [])].join(', ')} in ${store} at ${addresses}\n`
+}

@@ -1,0 +1,56 @@
+/** What a ring store needs of etcd or Consul: bytes under keys, compare-and-swap, and a feed of changes. */
+import type { RingStoreError } from './errors.ts'
+
+/** One key, or all keys that start with a prefix. */
+export type Scope = { readonly key: string } | { readonly prefix: string }
+
+export const covers = (scope: Scope, key: string): boolean =>
+  'key' in scope ? scope.key === key : key.startsWith(scope.prefix)
+
+/** The state of a key at one time. */
+export interface KeyState {
+  readonly key: string
+  /** `undefined`: the key does not exist. */
+  readonly bytes: Uint8Array | undefined
+  /** The revision of the last write. For a missing key, a revision at which it was missing. */
+  readonly revision: number
+  /** The true revision may be higher, so this one is of no use for compare-and-swap. */
+  readonly isLowerBound?: boolean
+}
+
+/** The existing keys of a scope. */
+export interface Snapshot {
+  readonly revision: number
+  readonly states: readonly KeyState[]
+}
+
+export type SwapResult =
+  | { readonly isWritten: true; readonly state: KeyState }
+  /** `state` is the competing value, if the server returns it. */
+  | { readonly isWritten: false; readonly state?: KeyState }
+
+export interface WatchListener {
+  /** `isRewound`: the revision went backwards, as after a restore from a backup. */
+  onSnapshot(snapshot: Snapshot, isRewound: boolean): void
+  onChanges(states: readonly KeyState[]): void
+  /** Whether the next change would be reported without delay. */
+  onLive(isLive: boolean): void
+  /** The watch keeps trying. */
+  onFailure(error: RingStoreError): void
+}
+
+/** Calls reject with a {@link RingStoreError}, or with any error once their signal has aborted. */
+export interface Backend {
+  /** For logs. Contains no secret. */
+  readonly name: string
+  /** Returns data that is at least as new as every completed write. */
+  read(scope: Scope, signal: AbortSignal): Promise<Snapshot>
+  /** Writes unless the key has changed since `expected`. */
+  swap(expected: KeyState, bytes: Uint8Array, signal: AbortSignal): Promise<SwapResult>
+  /** Runs until the signal aborts, or rejects. */
+  watch(scope: Scope, listener: WatchListener, signal: AbortSignal): Promise<void>
+  close(): void
+}
+
+export const stateIn = ({ states, revision }: Snapshot, key: string): KeyState =>
+  states.find((state) => state.key === key) ?? { key, bytes: undefined, revision }

@@ -1,0 +1,84 @@
+/** Applies an edit to a stored ring without overwriting a concurrent write. */
+import type { ValueType } from '@hearsay/kv/contract'
+import { backoff, pause } from '@hearsay/runtime/internal'
+import { type Backend, stateIn } from './backend.ts'
+import { RingStoreError } from './errors.ts'
+import type { Replica, ReplicaEntry } from './replica.ts'
+import { clock } from './system.ts'
+import { stateAs } from './values.ts'
+
+/** Attempts of one update. dskit makes ten. */
+const MAX_CAS_ATTEMPTS = 20
+/** Range of the random pause after a repeated conflict, which spreads out writers that started together. */
+const CONFLICT_PAUSE_MS = [5, 500] as const
+
+export interface Edit<State> {
+  readonly key: string
+  readonly type: ValueType<State>
+  readonly fn: (state: State) => State
+  /** Whether the replica is probably current. The first attempt then saves the read. */
+  readonly trustsReplica: boolean
+  readonly signal: AbortSignal
+}
+
+/** Resolves with whether a new value was written. */
+export async function compareAndSwap<State>(backend: Backend, replica: Replica, edit: Edit<State>): Promise<boolean> {
+  const { key, signal } = edit
+  const nextPauseMs = backoff(...CONFLICT_PAUSE_MS, clock.random)
+  const known = (): ReplicaEntry | undefined => replica.entries.get(key)
+  const read = async (): Promise<ReplicaEntry> => {
+    const before = known()
+    return replica.applyResponse(stateIn(await backend.read({ key }, signal), key), before)
+  }
+
+  let planned = edit.trustsReplica ? planFromReplica(known(), edit) : undefined
+  let competing: ReplicaEntry | undefined
+  for (let attempt = 1; attempt <= MAX_CAS_ATTEMPTS; attempt++) {
+    signal.throwIfAborted()
+    planned ??= plan(competing ?? (await read()), edit)
+    if (!planned) {
+      replica.forgetIfDeleted(key)
+      return false
+    }
+    const before = known()
+    const { isWritten, state } = await backend.swap(planned.base.state, planned.bytes, signal)
+    competing = state && replica.applyResponse(state, before)
+    if (isWritten) return true
+    planned = undefined
+    if (attempt === 1) continue
+    await pause(clock, nextPauseMs(), signal)
+    competing = undefined
+  }
+  throw new RingStoreError(
+    'CAS_EXHAUSTED',
+    `another writer changed ${JSON.stringify(key)} during each of ${MAX_CAS_ATTEMPTS} attempts. Use a longer heartbeat period.`,
+  )
+}
+
+interface Write {
+  readonly base: ReplicaEntry
+  readonly bytes: Uint8Array
+}
+
+/** `undefined`: the edit changes nothing. */
+function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write | undefined {
+  if (base.current instanceof RingStoreError) throw base.current
+  const state = stateAs(base.current, type) as State | undefined
+  if (state === undefined)
+    throw new RingStoreError(
+      'CODEC_MISMATCH',
+      `${JSON.stringify(key)} holds a ${base.current.type?.codecId}, not a ${type.codecId}. Use another key.`,
+    )
+  const next = fn(state)
+  // dskit removes tombstones only from what it gossips. Here its readers would count them as instances.
+  return next === state ? undefined : { base, bytes: type.encode(type.dropTombstones(next, undefined).state) }
+}
+
+/** Only a write is verified by the server. An edit that fails or changes nothing may have seen stale data, and runs again after a read. */
+function planFromReplica<State>(entry: ReplicaEntry | undefined, edit: Edit<State>): Write | undefined {
+  try {
+    return entry && !entry.state.isLowerBound ? plan(entry, edit) : undefined
+  } catch {
+    return undefined
+  }
+}

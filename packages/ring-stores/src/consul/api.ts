@@ -1,0 +1,157 @@
+/** The key-value endpoints of Consul's HTTP API. */
+import { messageOf, withTimeout } from '@hearsay/runtime/internal'
+import type { KeyState, Scope, Snapshot } from '../backend.ts'
+import { RingStoreError } from '../errors.ts'
+import { clock, type HttpClient, type HttpResponse } from '../system.ts'
+
+/** Size of a response from Consul. A value has at most 512 KiB by default. */
+const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
+/** Characters of Consul's explanation that an error repeats. */
+const MAX_REASON_LENGTH = 200
+/** How long a blocking query waits for a change, as in dskit. Consul adds up to a sixteenth. */
+const WAIT_MS = 10_000
+
+export interface ReadOptions {
+  readonly consistency?: 'stale' | 'consistent'
+  /** Blocks until the index differs from this one. */
+  readonly index?: number
+}
+
+interface ApiSettings {
+  readonly name: string
+  readonly token: string | undefined
+  readonly timeoutMs: number
+}
+
+export class ConsulApi {
+  readonly name: string
+  readonly #http: HttpClient
+  readonly #token: string | undefined
+  readonly #timeoutMs: number
+
+  constructor(http: HttpClient, { name, token, timeoutMs }: ApiSettings) {
+    this.name = name
+    this.#http = http
+    this.#token = token
+    this.#timeoutMs = timeoutMs
+  }
+
+  async read(scope: Scope, { consistency, index }: ReadOptions, signal: AbortSignal): Promise<Snapshot> {
+    const name = 'key' in scope ? scope.key : scope.prefix
+    const query = ['prefix' in scope && 'recurse', consistency, index && `index=${index}&wait=${WAIT_MS}ms`]
+    const waitMs = index ? WAIT_MS + WAIT_MS / 16 : 0
+    const response = await this.#send(name, query.filter(Boolean).join('&'), undefined, waitMs, signal)
+    if (response.status !== 200 && response.status !== 404) throw this.#failure(name, response)
+    // Without the header, a 404 is that of a proxy or another server, and does not mean that the ring is gone.
+    const revision = Number(response.headers['x-consul-index'] ?? Number.NaN)
+    const states = response.status === 404 ? [] : statesOf(response.text)
+    if (!Number.isSafeInteger(revision) || revision < 0 || !states) throw this.#notConsul()
+    return { revision, states }
+  }
+
+  /** Resolves with `false` if the key's `ModifyIndex` is not `index`. 0: the key must not exist. */
+  async compareAndSet(key: string, index: number, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
+    const response = await this.#send(key, `cas=${index}`, bytes, 0, signal)
+    if (response.status !== 200) throw this.#failure(key, response)
+    const answer = response.text.trim()
+    if (answer !== 'true' && answer !== 'false') throw this.#notConsul()
+    return answer === 'true'
+  }
+
+  close(): void {
+    this.#http.close()
+  }
+
+  async #send(
+    key: string,
+    query: string,
+    body: Uint8Array | undefined,
+    waitMs: number,
+    signal: AbortSignal,
+  ): Promise<TextResponse> {
+    const call = {
+      method: body ? 'PUT' : 'GET',
+      path: `/v1/kv/${pathOf(key)}${query && `?${query}`}`,
+      headers: this.#token ? { 'x-consul-token': this.#token } : {},
+      body,
+      maxResponseBytes: MAX_RESPONSE_BYTES,
+    } as const
+    const limitMs = this.#timeoutMs + waitMs
+    const response = await withTimeout(clock, limitMs, signal, (deadline) =>
+      this.#http.send({ ...call, signal: deadline }).catch((error: NodeJS.ErrnoException) => {
+        const reason = deadline.aborted ? `no response within ${limitMs} ms` : messageOf(error).trim() || error.code
+        throw /CERT|TLS|SSL|EPROTO|SIGNATURE/.test(error.code ?? '')
+          ? new RingStoreError(
+              'TLS_FAILED',
+              `the TLS handshake with ${this.name} failed: ${reason}. Check the certificates and the server name.`,
+            )
+          : new RingStoreError(
+              'UNAVAILABLE',
+              `cannot reach ${this.name}: ${reason}. Check the address, and that Consul is running.`,
+            )
+      }),
+    )
+    if (!response.body)
+      throw new RingStoreError(
+        'TOO_LARGE',
+        `the response of ${this.name} for ${JSON.stringify(key)} exceeds ${MAX_RESPONSE_BYTES} bytes. Give the rings a prefix of their own.`,
+      )
+    return { ...response, text: response.body.toString() }
+  }
+
+  #failure(key: string, { status, text }: TextResponse): RingStoreError {
+    // A proxy may repeat the request in its error page.
+    const redacted = this.#token ? text.replaceAll(this.#token, '********') : text
+    const what = `${this.name} answered ${status} for ${JSON.stringify(key)}: ${JSON.stringify(redacted.trim().slice(0, MAX_REASON_LENGTH))}`
+    if (status === 401 || status === 403)
+      return new RingStoreError(
+        'ACCESS_DENIED',
+        `${what}. Use an ACL token whose policy covers this key with key_prefix.`,
+      )
+    if (status === 413)
+      return new RingStoreError('TOO_LARGE', `${what}. Use fewer tokens, or raise kv_max_value_size in Consul.`)
+    if (status === 429 || status >= 500)
+      return new RingStoreError('UNAVAILABLE', `${what}. Check that Consul has a leader and is not overloaded.`)
+    return new RingStoreError('REJECTED', `${what}. Check that the address is that of Consul's HTTP API.`)
+  }
+
+  #notConsul(): RingStoreError {
+    return new RingStoreError(
+      'REJECTED',
+      `the response of ${this.name} is not from Consul's HTTP API. Check the address.`,
+    )
+  }
+}
+
+type TextResponse = HttpResponse & { readonly text: string }
+
+/** Consul redirects a path with an empty segment, `.` or `..` to another key. */
+function pathOf(key: string): string {
+  if (/^\/|\/\/|(^|\/)\.\.?(\/|$)|\p{Surrogate}/u.test(key))
+    throw new RingStoreError(
+      'KEY_INVALID',
+      `Consul cannot hold the key ${JSON.stringify(key)}. Use valid Unicode without a leading slash, "//", "." or ".." as a segment.`,
+    )
+  return key.split('/').map(encodeURIComponent).join('/')
+}
+
+/** `undefined`: the text is not a list of Consul's entries. */
+function statesOf(text: string): readonly KeyState[] | undefined {
+  try {
+    const entries: readonly { Key: string; Value: string | null; ModifyIndex: number }[] = JSON.parse(text)
+    if (!entries.every(({ Key, ModifyIndex }) => typeof Key === 'string' && Number.isSafeInteger(ModifyIndex)))
+      return undefined
+    return (
+      entries
+        // Consul's UI creates a folder as an empty key.
+        .filter(({ Key, Value }) => Value !== null || !Key.endsWith('/'))
+        .map(({ Key, Value, ModifyIndex }) => ({
+          key: Key,
+          bytes: Buffer.from(String(Value ?? ''), 'base64'),
+          revision: ModifyIndex,
+        }))
+    )
+  } catch {
+    return undefined
+  }
+}

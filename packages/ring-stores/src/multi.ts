@@ -1,0 +1,195 @@
+/** Several stores as one, to move rings between them at run time: dskit's `multi`. */
+import type { UnixMs, ValueType } from '@hearsay/kv/contract'
+import type { RingLogger, RingStore } from '@hearsay/ring'
+import { EventStream, loggerOf, ThrottledLogger, unlessAborted } from '@hearsay/runtime'
+import {
+  assertOptions,
+  type Checks,
+  flag,
+  hasMethods,
+  loggerWith,
+  messageOf,
+  mustWithoutValue,
+  nonEmptyString,
+  number,
+  required,
+  withTimeout,
+} from '@hearsay/runtime/internal'
+import { invalidOptions, RingStoreError } from './errors.ts'
+import { ringKeysOf } from './ring-keys.ts'
+import { clock } from './system.ts'
+
+/** Options of {@link multiRingStore}. */
+export interface MultiRingStoreOptions {
+  /** Two or more stores by name. `node.kv` is the one that dskit calls `memberlist`. */
+  readonly stores: Readonly<Record<string, RingStore>>
+  /** The name of the store that is read and written. */
+  readonly primary: string
+  /** Copies the ring to the other stores after each write. Default `false`. */
+  readonly mirror?: boolean | undefined
+  /** How long a write waits for its copy. 0: no limit. Default 2,000. */
+  readonly mirrorTimeoutMs?: number | undefined
+  /** Default: warnings become warnings of the process. `false`: silence. */
+  readonly logger?: RingLogger | false | undefined
+}
+
+/** A change at run time. What is left out stays as it is. */
+export type MultiSwitch = { readonly primary?: string | undefined; readonly mirror?: boolean | undefined }
+
+/** The state and the counters of a {@link MultiRingStore}. */
+export interface MultiRingStoreMetrics {
+  readonly primary: string
+  readonly isMirroring: boolean
+  readonly mirrorWrites: number
+  readonly mirrorWriteErrors: number
+}
+
+const checks: Checks<MultiRingStoreOptions> = {
+  stores: required(
+    mustWithoutValue('an object with two or more stores', (value) => {
+      const stores = Object.values(Object(value))
+      return stores.length >= 2 && stores.every((store) => hasMethods(store, 'get', 'update', 'watch'))
+    }),
+  ),
+  primary: required(nonEmptyString),
+  mirror: flag,
+  mirrorTimeoutMs: number(0),
+  logger: loggerWith('warn'),
+}
+
+/** The gossip store and the remote stores take a signal, which keeps copies from piling up behind a hanging one. */
+type CancellableUpdate = <State>(
+  key: string,
+  type: ValueType<State>,
+  fn: (state: State) => State,
+  options: { readonly signal: AbortSignal },
+) => Promise<unknown>
+
+/** See {@link multiRingStore}. */
+export class MultiRingStore implements RingStore {
+  readonly #stores: ReadonlyMap<string, RingStore>
+  readonly #mirrorTimeoutMs: number
+  readonly #logger: ThrottledLogger
+  readonly #switchListeners = new Set<() => void>()
+  #primary: string
+  /** Answers for the keys that the primary store does not have yet. */
+  #formerPrimary: RingStore | undefined
+  #isMirroring: boolean
+  #mirrorWrites = 0
+  #mirrorWriteErrors = 0
+
+  constructor(options: MultiRingStoreOptions) {
+    assertOptions(options, checks, invalidOptions)
+    this.#stores = new Map(Object.entries(options.stores))
+    this.#primary = this.#checkedName(options.primary)
+    this.#isMirroring = options.mirror ?? false
+    this.#mirrorTimeoutMs = options.mirrorTimeoutMs === 0 ? Number.POSITIVE_INFINITY : (options.mirrorTimeoutMs ?? 2000)
+    this.#logger = new ThrottledLogger(clock, loggerOf<'warn'>(options.logger))
+  }
+
+  /** Switches the primary store or the mirroring. Throws `CONFIG_INVALID` for an unknown store, and then changes nothing. */
+  configure(change: MultiSwitch): void {
+    assertOptions(change, { primary: nonEmptyString, mirror: flag }, invalidOptions)
+    const primary = this.#checkedName(change.primary ?? this.#primary)
+    this.#isMirroring = change.mirror ?? this.#isMirroring
+    if (primary === this.#primary) return
+    this.#formerPrimary = this.#store
+    this.#primary = primary
+    for (const listener of this.#switchListeners) listener()
+  }
+
+  metrics(): MultiRingStoreMetrics {
+    return {
+      primary: this.#primary,
+      isMirroring: this.#isMirroring,
+      mirrorWrites: this.#mirrorWrites,
+      mirrorWriteErrors: this.#mirrorWriteErrors,
+    }
+  }
+
+  get<State>(key: string, type: ValueType<State>): State | undefined {
+    return this.#store.get(key, type) ?? this.#formerPrimary?.get(key, type)
+  }
+
+  /** A failure to mirror is logged and counted, and does not fail the update. */
+  async update<State>(
+    key: string,
+    type: ValueType<State>,
+    fn: (state: State) => State,
+  ): Promise<{ readonly changed: boolean }> {
+    const primary = this.#store
+    const { changed } = await primary.update(key, type, fn)
+    const value = this.#isMirroring ? primary.get(key, type) : undefined
+    if (value === undefined) return { changed }
+    // A partition ring has no heartbeats, so it would never arrive if only changes were copied.
+    const targets = [...this.#stores].filter(([, store]) => store !== primary && (changed || !store.get(key, type)))
+    // Unlike dskit's plain copy, `replace` keeps a newer heartbeat of an instance that has switched already.
+    const copy = (current: State): State =>
+      changed || type.names(current).length === 0
+        ? type.dropTombstones(type.replace(current, value, clock.wallNow() as UnixMs).state, undefined).state
+        : current
+    await Promise.all(
+      targets.map(([name, store]: [string, { update: CancellableUpdate }]) =>
+        this.#mirror(name, key, (signal) => store.update(key, type, copy, { signal })),
+      ),
+    )
+    return { changed }
+  }
+
+  /** Yields after each change in any of the stores, and after a switch. Ends with the signal, or when all stores are closed. */
+  watch(key: string, { signal }: { readonly signal: AbortSignal }): AsyncIterable<string> {
+    const ended = new AbortController()
+    const notify = (): void => stream.push(key)
+    const onEnd = (): void => {
+      ended.abort()
+      this.#switchListeners.delete(notify)
+    }
+    const stream = new EventStream<string>({ signal, capacity: () => 1, onEnd })
+    if (signal.aborted) return stream
+    this.#switchListeners.add(notify)
+    const forward = async (store: RingStore): Promise<void> => {
+      for await (const _ of store.watch(key, { signal: ended.signal })) notify()
+    }
+    void Promise.allSettled([...this.#stores.values()].map(forward)).then(() => stream.end())
+    return stream
+  }
+
+  declare(type: ValueType<unknown>): void {
+    for (const store of this.#stores.values()) store.declare?.(type)
+  }
+
+  ringKeys(): readonly string[] {
+    return [...new Set([this.#store, this.#formerPrimary].flatMap((store) => (store ? ringKeysOf(store) : [])))]
+  }
+
+  get #store(): RingStore {
+    return this.#stores.get(this.#primary)!
+  }
+
+  #checkedName(name: string): string {
+    if (this.#stores.has(name)) return name
+    const names = [...this.#stores.keys()].join(', ')
+    throw new RingStoreError('CONFIG_INVALID', `primary must be one of ${names}, not ${JSON.stringify(name)}`)
+  }
+
+  async #mirror(store: string, key: string, write: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+    this.#mirrorWrites++
+    await withTimeout(clock, this.#mirrorTimeoutMs, new AbortController().signal, async (signal) => {
+      try {
+        await unlessAborted(write(signal), signal)
+      } catch (cause) {
+        this.#mirrorWriteErrors++
+        const error = signal.aborted ? `no response within ${this.#mirrorTimeoutMs} ms` : messageOf(cause)
+        this.#logger.warn(store, 'a write could not be mirrored', {
+          store,
+          key,
+          error,
+          code: 'HEARSAY_MIRROR_WRITE_FAILED',
+        })
+      }
+    })
+  }
+}
+
+/** Combines stores, of which one is read and written at a time. It does not close them. Throws `CONFIG_INVALID`. */
+export const multiRingStore = (options: MultiRingStoreOptions): MultiRingStore => new MultiRingStore(options)

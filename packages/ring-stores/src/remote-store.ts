@@ -1,0 +1,196 @@
+/** A `RingStore` on etcd or Consul: reads come from a replica that a watch keeps current, and writes go to the server. */
+import type { ValueType } from '@hearsay/kv/contract'
+import {
+  type PartitionRingDesc,
+  partitionRingDesc,
+  type RingDesc,
+  type RingLogger,
+  type RingStore,
+  ringDesc,
+} from '@hearsay/ring'
+import { loggerOf, type ProblemFields, ThrottledLogger, unlessAborted } from '@hearsay/runtime'
+import { type Checks, loggerWith, must, withTimeout } from '@hearsay/runtime/internal'
+import { type Backend, covers, type Scope } from './backend.ts'
+import { ChangeSignals } from './change-signals.ts'
+import { compareAndSwap } from './compare-and-swap.ts'
+import { RingStoreError } from './errors.ts'
+import { Feed } from './feed.ts'
+import { MAX_FOLLOWED_KEYS, Replica } from './replica.ts'
+import { clock } from './system.ts'
+import { decodeValue, holdsInstances, isRingType, stateAs } from './values.ts'
+
+/** Options that the stores on etcd and on Consul share. */
+export interface RemoteStoreOptions {
+  /**
+   * Follows all keys that start with this text in one watch, so that `ringKeys()` lists rings that nobody has asked for. It is not added
+   * to keys. Default: each key gets its own watch on first use.
+   */
+  readonly watchPrefix?: string | undefined
+  /** Default: warnings become warnings of the process. `false`: silence. */
+  readonly logger?: RingLogger | false | undefined
+}
+
+export const remoteStoreChecks: Checks<RemoteStoreOptions> = {
+  watchPrefix: must('a string', (value) => typeof value === 'string'),
+  logger: loggerWith('warn'),
+}
+
+/** The values under a prefix at one moment, by their full keys. */
+export interface StoredRings {
+  readonly rings: ReadonlyMap<string, RingDesc>
+  readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
+  /** Values that are not rings. Each error has the code `VALUE_INVALID`. */
+  readonly invalid: ReadonlyMap<string, RingStoreError>
+}
+
+/** Rings in etcd or Consul. Connects on first use, and then keeps the process alive until {@link close}. */
+export class RemoteRingStore implements RingStore {
+  readonly #backend: Backend
+  readonly #watchPrefix: string | undefined
+  readonly #logger: ThrottledLogger
+  readonly #closing = new AbortController()
+  readonly #changes = new ChangeSignals()
+  readonly #feeds: Feed[] = []
+  /** The last update of each key. Updates of one process take turns, so that they do not conflict with each other. */
+  readonly #lastUpdates = new Map<string, Promise<unknown>>()
+  readonly #replica = new Replica({
+    onChange: (key) => this.#changes.notify(key),
+    onDeleted: (key) =>
+      this.#warn(key, 'the key of a ring was deleted', { key, code: 'HEARSAY_RING_STORE_KEY_DELETED' }),
+    onInvalid: (key, { message: error }) =>
+      this.#warn(key, 'a stored value is not a ring', { key, error, code: 'HEARSAY_RING_STORE_VALUE_INVALID' }),
+    onFull: () => this.#warnOfFailure(tooManyKeys()),
+  })
+
+  /** @internal */
+  constructor(backend: Backend, { watchPrefix, logger }: RemoteStoreOptions) {
+    this.#backend = backend
+    this.#watchPrefix = watchPrefix
+    this.#logger = new ThrottledLogger(clock, loggerOf<'warn'>(logger))
+  }
+
+  /**
+   * Starts to follow a key, and resolves when lookups see its ring. A process that only reads a ring awaits this first. Rejects with the
+   * {@link problem} of the key, and keeps trying in the background.
+   */
+  async load(key: string): Promise<void> {
+    await this.#feedOf(key)?.started
+    if (this.#closing.signal.aborted) throw stopped()
+    const problem = this.problem(key)
+    if (problem) throw problem
+  }
+
+  /** Why the ring of a key may be out of date; `undefined` if nothing is known to be wrong. */
+  problem(key: string): RingStoreError | undefined {
+    const current = this.#replica.entries.get(key)?.current
+    const feed = this.#feeds.find(({ scope }) => covers(scope, key))
+    return feed?.problem ?? (current instanceof RingStoreError ? current : undefined)
+  }
+
+  /** The last good ring of a key. `undefined` until it is loaded. */
+  get<State>(key: string, type: ValueType<State>): State | undefined {
+    this.#feedOf(key)
+    const value = this.#replica.entries.get(key)?.lastGood
+    return value && (stateAs(value, type) as State | undefined)
+  }
+
+  /** Changes a ring by compare-and-swap. `fn` may be called several times. */
+  async update<State>(
+    key: string,
+    type: ValueType<State>,
+    fn: (state: State) => State,
+    options: { readonly signal?: AbortSignal | undefined } = {},
+  ): Promise<{ readonly changed: boolean }> {
+    if (!isRingType(type))
+      throw new RingStoreError('CODEC_MISMATCH', `this store holds only rings. Keep a ${type.codecId} in node.kv.`)
+    if (typeof key !== 'string' || key === '')
+      throw new RingStoreError('KEY_INVALID', 'a key must be a string that is not empty')
+    const feed = this.#feedOf(key)
+    const previous = this.#lastUpdates.get(key)
+    const closing = this.#closing.signal
+    const run = async (signal: AbortSignal): Promise<boolean> => {
+      if (previous) await unlessAborted(previous, signal, closing)
+      closing.throwIfAborted()
+      const edit = { key, type, fn, trustsReplica: feed?.isLive ?? false, signal }
+      return compareAndSwap(this.#backend, this.#replica, edit)
+    }
+    // `withTimeout` gives the update a signal of its own, which leaves no listener on the long-lived one.
+    const update = withTimeout(clock, Number.POSITIVE_INFINITY, options.signal ?? closing, run)
+    const turn = Promise.allSettled([previous, update]).then(() => {
+      if (this.#lastUpdates.get(key) === turn) this.#lastUpdates.delete(key)
+    })
+    this.#lastUpdates.set(key, turn)
+    try {
+      return { changed: await update }
+    } catch (error) {
+      throw closing.aborted ? stopped() : options.signal?.aborted ? options.signal.reason : error
+    }
+  }
+
+  /** Yields the key after each change of its ring. Ends with the signal and with {@link close}. */
+  watch(key: string, { signal }: { readonly signal: AbortSignal }): AsyncIterable<string> {
+    this.#feedOf(key)
+    return this.#changes.watch(key, [signal, this.#closing.signal])
+  }
+
+  /** The followed keys that hold a ring of instances. */
+  ringKeys(): readonly string[] {
+    if (this.#watchPrefix !== undefined) this.#feedOf(this.#watchPrefix)
+    return [...this.#replica.entries].flatMap(([key, { state, lastGood }]) =>
+      state.bytes && lastGood && holdsInstances(key, lastGood) ? [key] : [],
+    )
+  }
+
+  /** Reads all values under a prefix from the server, without following them. */
+  async readRings(prefix: string): Promise<StoredRings> {
+    const { signal } = this.#closing
+    const { states } = await this.#backend.read({ prefix }, signal).catch((error: unknown) => {
+      throw signal.aborted ? stopped() : error
+    })
+    const found = { rings: new Map(), partitionRings: new Map(), invalid: new Map() }
+    for (const { key, bytes = new Uint8Array() } of states) {
+      const value = decodeValue(key, bytes)
+      if (value instanceof RingStoreError) found.invalid.set(key, value)
+      else if (holdsInstances(key, value)) found.rings.set(key, stateAs(value, ringDesc))
+      else found.partitionRings.set(key, stateAs(value, partitionRingDesc))
+    }
+    return found
+  }
+
+  /** Ends all watches and closes the connections. Updates reject with `STOPPED`. */
+  close(): void {
+    this.#closing.abort()
+    this.#backend.close()
+  }
+
+  /** Starts the feed on first use. `undefined` after {@link close}. */
+  #feedOf(key: string): Feed | undefined {
+    const { signal } = this.#closing
+    if (signal.aborted) return undefined
+    const known = this.#feeds.find(({ scope }) => covers(scope, key))
+    if (known) return known
+    if (this.#feeds.length >= MAX_FOLLOWED_KEYS) throw tooManyKeys()
+    const prefix = this.#watchPrefix
+    const scope: Scope = prefix !== undefined && key.startsWith(prefix) ? { prefix } : { key }
+    const feed = new Feed(this.#backend, scope, this.#replica, signal, (error) => this.#warnOfFailure(error))
+    this.#feeds.push(feed)
+    return feed
+  }
+
+  #warnOfFailure({ code: reason, message: error }: RingStoreError): void {
+    this.#warn(reason, 'cannot follow the rings in a store', { reason, error, code: 'HEARSAY_RING_STORE_FAILED' })
+  }
+
+  #warn(subject: string, message: string, fields: ProblemFields): void {
+    this.#logger.warn(`${fields.code} ${subject}`, message, { store: this.#backend.name, ...fields })
+  }
+}
+
+const stopped = (): RingStoreError =>
+  new RingStoreError('STOPPED', 'the ring store was closed. Leave the rings before close().')
+
+const tooManyKeys = (): RingStoreError =>
+  new RingStoreError(
+    'TOO_LARGE',
+    `too many keys: a store follows at most ${MAX_FOLLOWED_KEYS}. Give the rings a prefix of their own.`,
+  )

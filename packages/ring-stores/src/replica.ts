@@ -1,0 +1,95 @@
+/** The local copy of the followed keys. Orders what watches and writes report, and keeps the last good ring of each key. */
+import { equalBytes } from '@hearsay/encoding'
+import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
+import { RingStoreError } from './errors.ts'
+import { decodeValue, emptyValue, type RingValue } from './values.ts'
+
+/** Keys of one store that are held in memory. */
+export const MAX_FOLLOWED_KEYS = 1024
+
+export interface ReplicaEntry {
+  readonly state: KeyState
+  /** What `state` holds. */
+  readonly current: RingValue | RingStoreError
+  /** The last ring that could be decoded. It outlives a deletion, as in dskit, so that lookups survive a store that lost its data. */
+  readonly lastGood: RingValue | undefined
+}
+
+export interface ReplicaListener {
+  onChange(key: string): void
+  onDeleted(key: string): void
+  onInvalid(key: string, error: RingStoreError): void
+  /** A key was ignored because of {@link MAX_FOLLOWED_KEYS}. */
+  onFull(): void
+}
+
+export class Replica {
+  readonly #entries = new Map<string, ReplicaEntry>()
+  readonly #listener: ReplicaListener
+
+  constructor(listener: ReplicaListener) {
+    this.#listener = listener
+  }
+
+  get entries(): ReadonlyMap<string, ReplicaEntry> {
+    return this.#entries
+  }
+
+  applySnapshot(scope: Scope, { states, revision }: Snapshot, isRewound: boolean): void {
+    const existing = new Set(states.map(({ key }) => key))
+    const missing = [...this.#entries.keys()].filter((key) => covers(scope, key) && !existing.has(key))
+    for (const key of missing) this.applyWatched({ key, bytes: undefined, revision }, isRewound)
+    for (const state of states) this.applyWatched(state, isRewound)
+  }
+
+  /** A watch can lag behind our own write, so an older revision is ignored unless the store was rewound. */
+  applyWatched(state: KeyState, isRewound = false): void {
+    const known = this.#entries.get(state.key)
+    if (!known && state.bytes === undefined) return
+    if (!known && this.#entries.size >= MAX_FOLLOWED_KEYS) this.#listener.onFull()
+    else if (!known || isRewound || state.revision >= known.state.revision) this.#set(this.#entryOf(state))
+  }
+
+  /**
+   * Applies the response to a read or a write, and returns its entry.
+   *
+   * @param before The entry when the request was sent. If it is still there, the response is newer whatever its revision.
+   */
+  applyResponse(state: KeyState, before: ReplicaEntry | undefined): ReplicaEntry {
+    const known = this.#entries.get(state.key)
+    const entry = this.#entryOf(state)
+    const isSuperseded = known && known !== before && this.#supersedes(known.state, state)
+    if (!isSuperseded) this.#set(entry)
+    return entry
+  }
+
+  /** Drops the last good ring of a key that no longer exists. */
+  forgetIfDeleted(key: string): void {
+    const known = this.#entries.get(key)
+    if (known?.lastGood && known.state.bytes === undefined) this.#set({ ...known, lastGood: undefined })
+  }
+
+  /** A missing key carries the revision of the whole store, which says nothing against a write whose revision is not known. */
+  #supersedes(known: KeyState, response: KeyState): boolean {
+    return known.revision >= response.revision && !(response.isLowerBound && known.bytes === undefined)
+  }
+
+  #entryOf(state: KeyState): ReplicaEntry {
+    const known = this.#entries.get(state.key)
+    if (state.bytes === undefined) return { state, current: emptyValue, lastGood: known?.lastGood }
+    if (known?.state.bytes && equalBytes(known.state.bytes, state.bytes)) return { ...known, state }
+    const current = decodeValue(state.key, state.bytes, known?.lastGood)
+    return { state, current, lastGood: current instanceof RingStoreError ? known?.lastGood : current }
+  }
+
+  #set(entry: ReplicaEntry): void {
+    const { state, current, lastGood } = entry
+    const known = this.#entries.get(state.key)
+    this.#entries.set(state.key, entry)
+    if (current instanceof RingStoreError && !(known?.current instanceof RingStoreError))
+      this.#listener.onInvalid(state.key, current)
+    if (state.bytes === undefined && lastGood && known?.state.bytes && !known.state.isLowerBound)
+      this.#listener.onDeleted(state.key)
+    if (lastGood !== known?.lastGood) this.#listener.onChange(state.key)
+  }
+}

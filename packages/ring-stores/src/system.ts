@@ -1,0 +1,80 @@
+/** The clock, the random numbers and the HTTP connections of this package. */
+import { Agent, type IncomingHttpHeaders, request } from 'node:http'
+import { Agent as SecureAgent } from 'node:https'
+import { createSecureContext } from 'node:tls'
+import type { EtcdTlsOptions } from '@hearsay/etcd'
+import { nodeClock } from '@hearsay/runtime'
+import type { Clock } from '@hearsay/runtime/internal'
+
+export const clock: Clock = { ...nodeClock, random: () => Math.random() }
+
+export interface HttpRequest {
+  readonly method: 'GET' | 'PUT'
+  /** Sent as it is, so it must be percent-encoded. */
+  readonly path: string
+  readonly headers: Readonly<Record<string, string>>
+  readonly body?: Uint8Array | undefined
+  readonly maxResponseBytes: number
+  readonly signal: AbortSignal
+}
+
+export interface HttpResponse {
+  readonly status: number
+  readonly headers: IncomingHttpHeaders
+  /** `undefined`: it exceeds `maxResponseBytes`. */
+  readonly body: Buffer | undefined
+}
+
+/** Persistent connections to one origin. Follows no redirect, which could carry a token to another host. */
+export class HttpClient {
+  readonly #origin: URL
+  readonly #agent: Agent
+
+  /** Throws if a certificate or the key is invalid. */
+  constructor(origin: URL, tls: EtcdTlsOptions = {}) {
+    const [ca, cert, key] = [tls.ca, tls.cert, tls.key].map((each) => (each ? Buffer.from(each) : undefined))
+    this.#origin = origin
+    this.#agent =
+      origin.protocol === 'https:'
+        ? new SecureAgent({
+            keepAlive: true,
+            secureContext: createSecureContext({ ca, cert, key }),
+            ...(tls.serverName && { servername: tls.serverName }),
+          })
+        : new Agent({ keepAlive: true })
+  }
+
+  /** The request must be safe to repeat: it is sent again if the server had closed the idle connection. */
+  send(call: HttpRequest): Promise<HttpResponse> {
+    const { body, maxResponseBytes, ...options } = call
+    return new Promise((resolve, reject) => {
+      const sent = request(this.#origin, { ...options, agent: this.#agent }, (response) => {
+        const head = { status: response.statusCode ?? 0, headers: response.headers }
+        const chunks: Buffer[] = []
+        let sizeBytes = 0
+        response.on('data', (chunk: Buffer) => {
+          sizeBytes += chunk.length
+          if (sizeBytes <= maxResponseBytes) return void chunks.push(chunk)
+          resolve({ ...head, body: undefined })
+          response.destroy()
+        })
+        response.on('end', () => resolve({ ...head, body: Buffer.concat(chunks) }))
+        response.on('error', reject)
+      })
+      let hasResponse = false
+      sent.once('response', () => {
+        hasResponse = true
+      })
+      sent.on('error', (error: NodeJS.ErrnoException) => {
+        const wasIdle = sent.reusedSocket && !hasResponse && error.code === 'ECONNRESET'
+        if (wasIdle && !call.signal.aborted) resolve(this.send(call))
+        else reject(error)
+      })
+      sent.end(body)
+    })
+  }
+
+  close(): void {
+    this.#agent.destroy()
+  }
+}

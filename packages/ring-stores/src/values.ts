@@ -1,0 +1,54 @@
+/** Decodes stored rings. Unlike gossip, etcd and Consul hold no codec ID, so the kind of ring follows from the bytes. */
+import { uncompressSnappy } from '@hearsay/encoding'
+import type { AnyValueType } from '@hearsay/kv/contract'
+import { partitionRingDesc, ringDesc } from '@hearsay/ring'
+import { MAX_RING_BYTES } from '@hearsay/ring/internal'
+import { messageOf } from '@hearsay/runtime/internal'
+import { RingStoreError } from './errors.ts'
+
+/** A decoded value. A ring without entries has no `type`, since both kinds then have the same bytes. */
+export interface RingValue {
+  readonly type: AnyValueType | undefined
+  readonly state: unknown
+}
+
+export const emptyValue: RingValue = { type: undefined, state: undefined }
+
+/** Protobuf tags: field 1 as a varint, and field 2 with a length. */
+const VARINT_FIELD_1 = 0x08
+const BYTES_FIELD_2 = 0x12
+
+/** Both kinds start with a map in field 1, whose keys are names or partition numbers. Only a partition ring has a field 2. */
+function typeOf(message: Uint8Array): AnyValueType {
+  if (message[0] === BYTES_FIELD_2) return partitionRingDesc
+  let lengthEnd = 1
+  while ((message[lengthEnd] ?? 0) >= 0x80) lengthEnd++
+  return message[lengthEnd + 1] === VARINT_FIELD_1 ? partitionRingDesc : ringDesc
+}
+
+/** `previous` lets the result share objects with the last version. */
+export function decodeValue(key: string, bytes: Uint8Array, previous?: RingValue): RingValue | RingStoreError {
+  try {
+    const message = uncompressSnappy(bytes, MAX_RING_BYTES)
+    if (message.length === 0) return emptyValue
+    const type = typeOf(message)
+    const state = type.decode(bytes, previous?.type === type ? previous?.state : undefined)
+    // Protobuf skips unknown fields, so the message of another program can pass as an empty ring.
+    if (type.names(state).length === 0) throw new Error('it has only unknown fields')
+    return { type, state }
+  } catch (cause) {
+    const message = `the value of ${JSON.stringify(key)} is not a ring (${messageOf(cause)}). Delete the key, or use another one.`
+    return new RingStoreError('VALUE_INVALID', message, { cause })
+  }
+}
+
+/** The state of a value as `type`; `undefined` if it is of another type. */
+export const stateAs = (value: RingValue, type: AnyValueType): unknown =>
+  value.type === undefined ? type.empty() : value.type.codecId === type.codecId ? value.state : undefined
+
+export const isRingType = ({ codecId }: AnyValueType): boolean =>
+  codecId === ringDesc.codecId || codecId === partitionRingDesc.codecId
+
+/** Only the name can tell what an empty value is. Mimir, Loki and Tempo have "partitions" in the keys of partition rings. */
+export const holdsInstances = (key: string, { type }: RingValue): boolean =>
+  type ? type === ringDesc : !key.includes('partitions')
