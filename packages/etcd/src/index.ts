@@ -1,4 +1,4 @@
-export { createEtcdClient, type EtcdClient } from './client.ts'
+export { createEtcdClient, EtcdClient } from './client.ts'
 export { EtcdError, type EtcdErrorCode } from './errors.ts'
 export type { EtcdClientOptions, EtcdTlsOptions } from './options.ts'
 export type {
