@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createEtcdClient } from '@hearsay/etcd'
 import { createLeases, etcdLeases } from '@hearsay/lease'
-import { describe, it, type TestContext } from 'vitest'
+import { describe, it, type TestContext, vi } from 'vitest'
 import { watchLog } from '../src/etcd-watch-log.ts'
 import type { ServerProcess } from '../src/processes.ts'
 import {
@@ -15,33 +15,39 @@ import {
   urlOf,
 } from '../src/servers/etcd.ts'
 
+// Each test runs three servers and up to 24 clients. More of them at once starve each other on a small machine.
+vi.setConfig({ maxConcurrency: 3 })
+
 const DURATION_MS = 10_000
 const LEASES = 12
 
+const causes = {
+  silence: (member: ServerProcess) => member.signal('SIGSTOP'),
+  partition: (member: ServerProcess, cluster: EtcdCluster) => cluster.isolate(member),
+  restart: (member: ServerProcess) => member.stop('SIGKILL').then(() => member.start()),
+}
+
 interface Fault {
   readonly victim: 'leader' | 'follower'
-  readonly cause: (member: ServerProcess, cluster: EtcdCluster) => unknown
+  readonly kind: keyof typeof causes
 }
 
 const faults: Readonly<Record<string, Fault>> = {
-  'a silent follower': { victim: 'follower', cause: (member) => member.signal('SIGSTOP') },
-  'a silent leader': { victim: 'leader', cause: (member) => member.signal('SIGSTOP') },
-  'a follower that is cut off from its peers': { victim: 'follower', cause: (member, all) => all.isolate(member) },
-  'a leader that is cut off from its peers': { victim: 'leader', cause: (member, all) => all.isolate(member) },
-  'a leader that crashes and restarts': {
-    victim: 'leader',
-    cause: (member) => member.stop('SIGKILL').then(() => member.start()),
-  },
+  'a silent follower': { victim: 'follower', kind: 'silence' },
+  'a silent leader': { victim: 'leader', kind: 'silence' },
+  'a follower that is cut off from its peers': { victim: 'follower', kind: 'partition' },
+  'a leader that is cut off from its peers': { victim: 'leader', kind: 'partition' },
+  'a leader that crashes and restarts': { victim: 'leader', kind: 'restart' },
 }
 
 for (const version of etcdVersions) etcdProgram(version)
 
 /** A cluster, with the endpoints of all members and the victim first. */
-async function setUp(version: EtcdVersion, role: Fault['victim'], { onTestFinished }: TestContext) {
-  const cluster = await startEtcdCluster(version)
+async function setUp(version: EtcdVersion, fault: Fault, { onTestFinished }: TestContext) {
+  const cluster = await startEtcdCluster(version, fault.kind === 'partition')
   onTestFinished(() => cluster.stop())
   const { leader, followers } = await cluster.roles()
-  const victim = role === 'leader' ? leader : followers[0]
+  const victim = fault.victim === 'leader' ? leader : followers[0]
   const others = cluster.members.filter((member) => member !== victim).map(urlOf)
   const endpoints = [urlOf(victim), ...others]
   /** On a busy machine the first endpoint does not always answer first, so this tries until it does. */
@@ -56,12 +62,11 @@ async function setUp(version: EtcdVersion, role: Fault['victim'], { onTestFinish
   return { cluster, victim, others, endpoints, connectToVictim }
 }
 
-// One version after the other, since each test runs three servers.
 describe.each(etcdVersions)('etcd %s', (version) => {
   it.concurrent.for(Object.keys(faults))('keeps and hands over leases with %s', async (name, context) => {
     const { expect, onTestFinished } = context
     const fault = faults[name]!
-    const { cluster, victim, others, endpoints } = await setUp(version, fault.victim, context)
+    const { cluster, victim, others, endpoints } = await setUp(version, fault, context)
     const open = (index: number) => {
       const store = etcdLeases({ endpoints: index % 3 === 2 ? endpoints.toReversed() : endpoints })
       const leases = createLeases({ store, durationMs: DURATION_MS, logger: false })
@@ -77,7 +82,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
     await expect.poll(total, { interval: 500 }).toBe(LEASES)
     expect(await watchers(victim)).toBeGreaterThan(0)
 
-    await fault.cause(victim, cluster)
+    await causes[fault.kind](victim, cluster)
     const survival = sleep(DURATION_MS + 1000)
     const handOver = async (index: number): Promise<number> => {
       const releasedAt = performance.now()
@@ -101,7 +106,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
     it.concurrent.for(Object.keys(faults))('reads, and sees every change once, with %s', async (name, context) => {
       const { expect } = context
       const fault = faults[name]!
-      const { cluster, victim, others, connectToVictim } = await setUp(version, fault.victim, context)
+      const { cluster, victim, others, connectToVictim } = await setUp(version, fault, context)
       const [watcher, reader] = await Promise.all([connectToVictim(), connectToVictim()])
       const writer = createEtcdClient({ endpoints: others })
       context.onTestFinished(() => writer.close())
@@ -110,7 +115,7 @@ describe.each(etcdVersions)('etcd %s', (version) => {
       await writer.put('k0', 'v')
       await expect.poll(() => log).toHaveLength(2)
 
-      const failing = fault.cause(victim, cluster)
+      const failing = causes[fault.kind](victim, cluster)
       const keys = ['k0', 'k1', 'k2', 'k3']
       // The comparison makes a second copy of the write harmless.
       const create = (key: string) =>
@@ -126,7 +131,11 @@ describe.each(etcdVersions)('etcd %s', (version) => {
 
     it.concurrent('sends a write elsewhere when a member without a leader refuses it', async (context) => {
       const { expect } = context
-      const { cluster, victim, connectToVictim } = await setUp(version, 'follower', context)
+      const { cluster, victim, connectToVictim } = await setUp(
+        version,
+        { victim: 'follower', kind: 'partition' },
+        context,
+      )
       const client = await connectToVictim()
       cluster.isolate(victim)
       await expect.poll(() => metricOf(victim, 'etcd_server_has_leader'), { interval: 250 }).toBe(0)

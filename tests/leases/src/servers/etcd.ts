@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { freePort } from '../../../../scripts/free-port.mjs'
 import { HOST, programOf, ServerProcess, temporaryFolder } from '../processes.ts'
-import { type PeerNetwork, startPeerNetwork } from './etcd-peers.ts'
+import { startPeerNetwork } from './etcd-peers.ts'
 
 export const etcdVersions = ['3.4', '3.6'] as const
 export type EtcdVersion = (typeof etcdVersions)[number]
@@ -78,29 +78,39 @@ export interface EtcdCluster {
   readonly members: readonly ServerProcess[]
   /** Waits for a leader. */
   roles(): Promise<{ leader: ServerProcess; followers: readonly [ServerProcess, ServerProcess] }>
-  /** Cuts a member off from its peers. Clients still reach it. */
+  /** Cuts a member off from its peers. Clients still reach it. Needs `canIsolate`. */
   isolate(member: ServerProcess): void
   stop(): Promise<void>
 }
 
-/** Three members. */
-export async function startEtcdCluster(version: EtcdVersion): Promise<EtcdCluster> {
+/** Three members. With `canIsolate`, their traffic passes through this process, so that a stall of it causes elections. */
+export async function startEtcdCluster(version: EtcdVersion, canIsolate: boolean): Promise<EtcdCluster> {
   const peerPorts = [await freePort(), await freePort(), await freePort()]
-  const network: PeerNetwork = await startPeerNetwork(peerPorts)
+  const network = canIsolate ? await startPeerNetwork(peerPorts) : undefined
+  const peerUrls = network?.urls ?? peerPorts.map((port) => urlOf({ port }))
   const members: ServerProcess[] = []
   for (const [index, port] of peerPorts.entries())
     members.push(
       memberOf(version, await freePort(), {
         name: `m${index}`,
         'listen-peer-urls': urlOf({ port }),
-        'initial-advertise-peer-urls': network.urls[index]!,
-        'initial-cluster': network.urls.map((url, index) => `m${index}=${url}`).join(),
+        'initial-advertise-peer-urls': peerUrls[index]!,
+        'initial-cluster': peerUrls.map((url, index) => `m${index}=${url}`).join(),
         'heartbeat-interval': 50,
         'election-timeout': 500,
         ...NO_FSYNC,
       }),
     )
-  await Promise.all(members.map((member) => member.start()))
+  const stop = async (): Promise<void> => {
+    await Promise.all(members.map((member) => member.stop('SIGKILL')))
+    network?.close()
+  }
+  try {
+    await Promise.all(members.map((member) => member.start()))
+  } catch (error) {
+    await stop()
+    throw error
+  }
   return {
     members,
     async roles() {
@@ -112,10 +122,7 @@ export async function startEtcdCluster(version: EtcdVersion): Promise<EtcdCluste
         await sleep(250)
       }
     },
-    isolate: (member) => network.isolate(members.indexOf(member)),
-    async stop() {
-      await Promise.all(members.map((member) => member.stop('SIGKILL')))
-      network.close()
-    },
+    isolate: (member) => network!.isolate(members.indexOf(member)),
+    stop,
   }
 }
