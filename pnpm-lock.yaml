@@ -823,6 +823,9 @@ importers:
       '@hearsay/admin':
         specifier: workspace:^
         version: link:../../packages/admin
+      '@hearsay/config':
+        specifier: workspace:^
+        version: link:../../packages/config
       '@hearsay/daemon':
         specifier: workspace:^
         version: link:../../apps/daemon

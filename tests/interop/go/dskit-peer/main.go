@@ -77,6 +77,10 @@ func main() {
 		servePropagation(config)
 		return
 	}
+	if len(os.Args) >= 2 && os.Args[1] == "stores" {
+		serveStores(os.Args[2:])
+		return
+	}
 	hasMaps := flags.Bool("memberlist.application-maps", false, "know hearsay.lastWriterMap, as an application may")
 	if err := flags.Parse(os.Args[1:]); err != nil {
 		os.Exit(2)

@@ -1,0 +1,59 @@
+/** A real dskit process whose rings are in the store that Mimir's flags `-ingester.ring.*` select. Its keys have the prefix `collectors/`. */
+import type { GoInstance } from './dskit-peer.ts'
+import { GoPeer } from './go-peer.ts'
+
+/** A partition ring in Go's JSON. */
+export interface GoPartitions {
+  readonly partitions: Readonly<Record<string, { readonly state: number; readonly tokens: readonly number[] }>>
+  readonly owners: Readonly<Record<string, unknown>>
+}
+
+export class StorePeer extends GoPeer {
+  static async start(flags: readonly string[]): Promise<StorePeer> {
+    const peer = new StorePeer(GoPeer.spawn('dskit-peer', ['stores', ...flags]))
+    await peer.ready()
+    return peer
+  }
+
+  /** Runs an ingester's lifecycler. It is ACTIVE when this resolves. */
+  join(key: string, instance: string, { tokens = 16, periodMs = 500 } = {}): Promise<void> {
+    return this.ask('join', { key, instance, count: tokens, periodMs })
+  }
+
+  leave(): Promise<void> {
+    return this.ask('leave')
+  }
+
+  /** Reads a ring from the configured store, or from one store of `multi`. */
+  ring(key: string, store = ''): Promise<Readonly<Record<string, GoInstance>>> {
+    return this.ask('ring', { key, store })
+  }
+
+  partitions(key: string, store = ''): Promise<GoPartitions | null> {
+    return this.ask('partitions', { key, store })
+  }
+
+  ownPartition(key: string, instance: string, partition: number, minOwners: number): Promise<void> {
+    return this.ask('ownPartition', { key, instance, partition, count: minOwners })
+  }
+
+  /** Starts a ring client that counts its healthy instances every 20 ms. */
+  monitor(key: string, heartbeatTimeoutMs: number): Promise<void> {
+    return this.ask('monitor', { key, periodMs: heartbeatTimeoutMs })
+  }
+
+  /** The lowest count of that client since the last call. */
+  fewestHealthy(): Promise<number> {
+    return this.ask('fewestHealthy')
+  }
+
+  /** Applies `multi_kv_config`. */
+  switchTo({ primary, mirror }: { readonly primary?: string; readonly mirror?: boolean }): Promise<void> {
+    return this.ask('switch', { store: primary, mirror })
+  }
+
+  /** Edits an existing instance `count` times. Returns the milliseconds until a second client saw each edit. */
+  measure(key: string, instance: string, count: number, pauseMs: number): Promise<number[]> {
+    return this.ask('measure', { key, instance, count, periodMs: pauseMs })
+  }
+}
