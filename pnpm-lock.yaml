@@ -717,6 +717,9 @@ importers:
       '@hearsay/node':
         specifier: workspace:^
         version: link:../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../../packages/ring
       '@hearsay/ring-stores':
         specifier: workspace:^
         version: link:../../packages/ring-stores

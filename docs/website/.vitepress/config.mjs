@@ -14,6 +14,7 @@ const manual = [
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
   page('Rings, leases and fencing', 'rings'),
+  page('Rings in etcd or Consul', 'ring-stores'),
   page('Messages and requests', 'messages'),
 ]
 const operation = [
@@ -48,6 +49,7 @@ const packages = [
   ['packages', 'membership'],
   ['packages', 'kv'],
   ['packages', 'ring'],
+  ['packages', 'ring-stores'],
   ['packages', 'messaging'],
   ['packages', 'discovery'],
   ['packages', 'persistence'],

@@ -107,7 +107,7 @@ export function readBlock(
   }
   const readConsul = (): NonNullable<KvstoreSettings['consul']> => {
     const address = read('consul.hostname', text) ?? 'localhost:8500'
-    const hasCredentials = address.includes('@')
+    const hasCredentials = /[@?]/.test(address)
     if (hasCredentials) problems.push('consul.host must not contain credentials; use consul.acl_token')
     const burstSize = read('consul.watch-burst-size', integer(0, 1_000_000))
     return {
@@ -121,7 +121,7 @@ export function readBlock(
   }
   const readEtcd = (): NonNullable<KvstoreSettings['etcd']> => {
     const endpoints = read('etcd.endpoints', list) ?? []
-    const hasCredentials = endpoints.some((endpoint) => endpoint.includes('@'))
+    const hasCredentials = endpoints.some((endpoint) => /[@?]/.test(endpoint))
     if (hasCredentials)
       problems.push('etcd.endpoints must not contain credentials; use etcd.username and etcd.password')
     if (endpoints.length === 0) problems.push('etcd.endpoints must name at least one member')

@@ -5,7 +5,7 @@ import { type Backend, stateIn } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import type { Replica, ReplicaEntry } from './replica.ts'
 import { clock } from './system.ts'
-import { stateAs } from './values.ts'
+import { emptyValue, type RingValue, stateAs } from './values.ts'
 
 /** Attempts of one update. dskit makes ten. */
 const MAX_CAS_ATTEMPTS = 20
@@ -42,7 +42,7 @@ export async function compareAndSwap<State>(backend: Backend, replica: Replica, 
     }
     const before = known()
     const { isWritten, state } = await backend.swap(planned.base.state, planned.bytes, signal)
-    competing = state && replica.applyResponse(state, before)
+    competing = state && replica.applyResponse(state, before, isWritten ? planned.value : undefined)
     if (isWritten) return true
     planned = undefined
     if (attempt === 1) continue
@@ -57,6 +57,7 @@ export async function compareAndSwap<State>(backend: Backend, replica: Replica, 
 
 interface Write {
   readonly base: ReplicaEntry
+  readonly value: RingValue
   readonly bytes: Uint8Array
 }
 
@@ -70,8 +71,11 @@ function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write 
       `${JSON.stringify(key)} holds a ${base.current.type?.codecId}, not a ${type.codecId}. Use another key.`,
     )
   const next = fn(state)
+  if (next === state) return undefined
   // dskit removes tombstones only from what it gossips. Here its readers would count them as instances.
-  return next === state ? undefined : { base, bytes: type.encode(type.dropTombstones(next, undefined).state) }
+  const stored = type.dropTombstones(next, undefined).state
+  const value = type.names(stored).length === 0 ? emptyValue : { type, state: stored }
+  return { base, value, bytes: type.encode(stored) }
 }
 
 /** Only a write is verified by the server. An edit that fails or changes nothing may have seen stale data, and runs again after a read. */

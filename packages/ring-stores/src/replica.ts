@@ -54,10 +54,11 @@ export class Replica {
    * Applies the response to a read or a write, and returns its entry.
    *
    * @param before The entry when the request was sent. If it is still there, the response is newer whatever its revision.
+   * @param written The value that was encoded into `state`, which saves decoding it.
    */
-  applyResponse(state: KeyState, before: ReplicaEntry | undefined): ReplicaEntry {
+  applyResponse(state: KeyState, before: ReplicaEntry | undefined, written?: RingValue): ReplicaEntry {
     const known = this.#entries.get(state.key)
-    const entry = this.#entryOf(state)
+    const entry = this.#entryOf(state, written)
     const isSuperseded = known && known !== before && this.#supersedes(known.state, state)
     if (!isSuperseded) this.#set(entry)
     return entry
@@ -74,11 +75,11 @@ export class Replica {
     return known.revision >= response.revision && !(response.isLowerBound && known.bytes === undefined)
   }
 
-  #entryOf(state: KeyState): ReplicaEntry {
+  #entryOf(state: KeyState, written?: RingValue): ReplicaEntry {
     const known = this.#entries.get(state.key)
     if (state.bytes === undefined) return { state, current: emptyValue, lastGood: known?.lastGood }
     if (known?.state.bytes && equalBytes(known.state.bytes, state.bytes)) return { ...known, state }
-    const current = decodeValue(state.key, state.bytes, known?.lastGood)
+    const current = written ?? decodeValue(state.key, state.bytes, known?.lastGood)
     return { state, current, lastGood: current instanceof RingStoreError ? known?.lastGood : current }
   }
 

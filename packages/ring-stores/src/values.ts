@@ -18,6 +18,9 @@ export const emptyValue: RingValue = { type: undefined, state: undefined }
 const VARINT_FIELD_1 = 0x08
 const BYTES_FIELD_2 = 0x12
 
+/** Reused for the look at the first bytes, which saves an allocation for most rings. */
+const scratch = new Uint8Array(64 * 1024)
+
 /** Both kinds start with a map in field 1, whose keys are names or partition numbers. Only a partition ring has a field 2. */
 function typeOf(message: Uint8Array): AnyValueType {
   if (message[0] === BYTES_FIELD_2) return partitionRingDesc
@@ -29,7 +32,7 @@ function typeOf(message: Uint8Array): AnyValueType {
 /** `previous` lets the result share objects with the last version. */
 export function decodeValue(key: string, bytes: Uint8Array, previous?: RingValue): RingValue | RingStoreError {
   try {
-    const message = uncompressSnappy(bytes, MAX_RING_BYTES)
+    const message = uncompressSnappy(bytes, MAX_RING_BYTES, scratch)
     if (message.length === 0) return emptyValue
     const type = typeOf(message)
     const state = type.decode(bytes, previous?.type === type ? previous?.state : undefined)
@@ -51,4 +54,4 @@ export const isRingType = ({ codecId }: AnyValueType): boolean =>
 
 /** Only the name can tell what an empty value is. Mimir, Loki and Tempo have "partitions" in the keys of partition rings. */
 export const holdsInstances = (key: string, { type }: RingValue): boolean =>
-  type ? type === ringDesc : !key.includes('partitions')
+  type ? type.codecId === ringDesc.codecId : !key.includes('partitions')

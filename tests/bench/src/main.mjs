@@ -4,6 +4,7 @@
 //   npm run bench -- --growth [--quick] [--only shard]
 //   npm run bench -- --large-state
 //   npm run bench -- --store [--only expiry]
+//   npm run bench -- --ring-stores [--json]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
 //                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
@@ -20,6 +21,7 @@ import { measurePackages } from './packages.mjs'
 import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
 import { propagation } from './propagation/main.mjs'
+import { ringStores } from './ring-stores/main.mjs'
 import { storeCost } from './store-cost.mjs'
 import { terminalTable } from './table.mjs'
 
@@ -71,6 +73,7 @@ async function main() {
   const options = optionsOf(process.argv.slice(2))
   const { only, quick, json, write, growth: isGrowth } = options
   if (options['large-state']) return largeState()
+  if (options['ring-stores']) return ringStores(options)
   if (options.store) return storeCost(options)
   if (options.messaging) return messaging(options)
   if (options.propagation) return propagation(options)
@@ -124,6 +127,7 @@ function optionsOf(args) {
       write: { type: 'boolean', default: false },
       growth: { type: 'boolean', default: false },
       'large-state': { type: 'boolean', default: false },
+      'ring-stores': { type: 'boolean', default: false },
       store: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       propagation: { type: 'boolean', default: false },

@@ -12,6 +12,7 @@ const entries = {
   node: 'processes/node.ts',
   traffic: 'processes/traffic.ts',
   largeState: 'processes/large-state.ts',
+  ringStores: 'processes/ring-stores.ts',
   storeCost: 'processes/store-cost.ts',
 }
 

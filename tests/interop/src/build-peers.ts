@@ -1,8 +1,10 @@
 /** Installs and builds what the suites run, before the first test: they run side by side, and each would do it on its own. */
+import { etcdProgram } from '../../leases/src/servers/etcd.ts'
 import { requirePrograms } from './debian-packages.ts'
 import { goMemberBinary } from './differential/go-member-binary.ts'
 import { goBinary } from './go-build.ts'
 import { buildMemberlistPeers } from './memberlist-peer.ts'
+import { consulProgram } from './ring-servers.ts'
 
 export function setup(): void {
   requirePrograms('the comparison with other programs', {
@@ -10,6 +12,8 @@ export function setup(): void {
     'prometheus-alertmanager': 'prometheus-alertmanager',
     promtool: 'prometheus',
   })
+  etcdProgram('3.4')
+  consulProgram()
   for (const program of ['dskit-peer', 'ring-oracle']) goBinary(program)
   buildMemberlistPeers('v0.7.0', 'v0.6.0', 'v0.5.4', 'v0.5.0', 'grafana')
   goMemberBinary()

@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { createViteServer } from 'vitest/node'
 
-/** Calls `main(arguments)` of a module, named from `tests/interop/`, and ends with the status it gives. */
-export async function runProgram(module) {
+/** Loads a module, named from `tests/interop/` or by its absolute path, and resolves with what `use` makes of its exports. */
+export async function withSourceModule(module, use) {
   const conditions = ['@hearsay/source']
   const server = await createViteServer({
     configFile: false,
@@ -19,14 +19,20 @@ export async function runProgram(module) {
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
   })
-  let status = 1
   try {
-    const { main } = await server.ssrLoadModule(module)
-    status = await main(process.argv.slice(2))
-  } catch (error) {
-    console.error(`${module}: ${error.stack ?? error}`)
+    return await use(await server.ssrLoadModule(module))
   } finally {
     await server.close()
+  }
+}
+
+/** Calls `main(arguments)` of a module, named from `tests/interop/`, and ends with the status it gives. */
+export async function runProgram(module) {
+  let status = 1
+  try {
+    status = await withSourceModule(module, ({ main }) => main(process.argv.slice(2)))
+  } catch (error) {
+    console.error(`${module}: ${error.stack ?? error}`)
   }
   process.exit(status)
 }

@@ -177,9 +177,15 @@ func (p *storePeer) measure(ctx context.Context, r storeRequest) ([]float64, err
 	if err != nil {
 		return nil, err
 	}
-	seen := make(chan string, r.Count+1)
+	type sighting struct {
+		address string
+		at      time.Time
+	}
+	seen := make(chan sighting, r.Count+1)
+	// An instance that writes to a ring also follows it.
+	go writer.WatchKey(ctx, r.Key, func(any) bool { return true })
 	go watcher.WatchKey(ctx, r.Key, func(value any) bool {
-		seen <- value.(*ring.Desc).Ingesters[r.Instance].Addr
+		seen <- sighting{value.(*ring.Desc).Ingesters[r.Instance].Addr, time.Now()}
 		return true
 	})
 	time.Sleep(200 * time.Millisecond)
@@ -197,9 +203,11 @@ func (p *storePeer) measure(ctx context.Context, r storeRequest) ([]float64, err
 		if err != nil {
 			return nil, err
 		}
-		for <-seen != address {
+		last := <-seen
+		for last.address != address {
+			last = <-seen
 		}
-		delays = append(delays, float64(time.Since(started).Microseconds())/1000)
+		delays = append(delays, float64(last.at.Sub(started).Microseconds())/1000)
 	}
 	return delays, nil
 }

@@ -1,0 +1,138 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { inspect } from 'node:util'
+import { afterAll, describe, expect, it } from 'vitest'
+import { type Config, configNotes, configYaml, effectiveConfig, parseConfig, problemLines } from '../src/config.ts'
+import { readMultiSwitch } from '../src/runtime-config.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'hearsay-kvstore-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
+let fileCount = 0
+function fileWith(text: string): string {
+  const file = join(folder, `${fileCount++}.yaml`)
+  writeFileSync(file, text)
+  return file
+}
+
+function configOf(yaml: string, flags: readonly string[] = [], environment = {}): Config {
+  const request = parseConfig(
+    ['-profile=mimir', ...(yaml ? [`-config.file=${fileWith(yaml)}`] : []), ...flags],
+    environment,
+  )
+  if (request.kind !== 'run')
+    throw new Error(request.kind === 'invalid' ? problemLines(request.problems) : request.kind)
+  return request.config
+}
+
+describe('kvstore blocks', () => {
+  it("gives each of Mimir's rings its own store", () => {
+    const { kvstores, kvstore } = configOf(`
+ingester:
+  ring: {kvstore: {store: consul, prefix: a/, consul: {host: "consul:8500", http_client_timeout: 3s, consistent_reads: yes}}}
+  partition_ring: {kvstore: {store: etcd, etcd: {endpoints: ["e0:2379", "e1:2379"]}}}
+distributor: {ring: {kvstore: {store: memberlist}}}`)
+    expect(kvstores).toMatchObject([
+      {
+        store: 'consul',
+        keys: ['a/ring'],
+        coversPrefix: false,
+        consul: { address: 'consul:8500', timeoutMs: 3000, consistentReads: true },
+      },
+      { store: 'memberlist', keys: ['collectors/distributor'] },
+      { store: 'etcd', keys: ['collectors/ingester-partitions'], etcd: { endpoints: ['e0:2379', 'e1:2379'] } },
+    ])
+    expect(kvstore?.place).toBe('ingester.ring.kvstore.store')
+  })
+
+  it("applies Loki's common block to all rings that do not name another store", () => {
+    const { kvstores } = configOf(`
+common: {ring: {kvstore: {store: etcd, prefix: loki/, etcd: {endpoints: ["e:2379"]}}}}
+distributor: {ring: {kvstore: {store: memberlist}}}`)
+    expect(kvstores).toMatchObject([
+      { store: 'memberlist', keys: ['loki/distributor'], coversPrefix: false },
+      { store: 'etcd', prefix: 'loki/', coversPrefix: true },
+    ])
+  })
+
+  it('lets flags and variables override the file, and does not call them ignored', () => {
+    const flags = [
+      '-ingester.ring.store',
+      'etcd',
+      '-ingester.ring.etcd.endpoints=a:1',
+      '-ingester.ring.etcd.endpoints=b:1',
+      '-etcd.username=u',
+    ]
+    const config = configOf('ingester: {ring: {kvstore: {store: consul, prefix: a/, etcd: {password: old}}}}', flags, {
+      HEARSAY_ETCD_PASSWORD: 'new',
+    })
+    expect(config.kvstore).toMatchObject({ store: 'etcd', etcd: { endpoints: ['a:1', 'b:1'], username: 'u' } })
+    expect([config.kvstore?.etcd?.password?.(), config.kvstore?.consul, config.ignored]).toEqual(['new', undefined, []])
+  })
+
+  it.each([
+    'ingester: {ring: {kvstore: {consul: {host: "consul:8500"}}}}',
+    'ingester: {ring: {kvstore: {store: memberlist, consul: {host: "consul:8500"}}}}',
+    'common: {ring: {kvstore: {store: inmemory}}}',
+    'ring: {kvstore: {consul: {host: [], unknown: 1}, etcd: {dial_timeout: soon}}}',
+  ])('selects no store for %s', (yaml) => {
+    const { kvstores = [] } = configOf(yaml, ['-etcd.dial-timeout=soon'])
+    expect(kvstores.filter(({ consul, etcd, problems }) => consul || etcd || problems.length > 0)).toEqual([])
+  })
+
+  it.each([
+    ['{store: etcd}', 'etcd.endpoints must name at least one member'],
+    ['{store: zookeeper}', 'the store must be one of'],
+    ['{store: multi, multi: {primary: consul, secondary: consul}}', 'must be two of'],
+    ['{store: consul, consul: {http_client_timeout: 5}}', 'http_client_timeout is not a valid duration'],
+    [`{store: consul, consul: {acl_token: "\${TOKEN}"}}`, 'acl_token contains a variable'],
+    ['{store: etcd, etcd: {endpoints: [e], tls_enabled: true, tls_ca_path: missing.pem}}', 'cannot be read (ENOENT)'],
+    ['{store: etcd, etcd: {endpoints: [e], tls_enabled: true, tls_insecure_skip_verify: true}}', 'is not supported'],
+  ])("reports %s: as a note in a component's block, and as an error in its own", (block, problem) => {
+    expect(configNotes(configOf(`ingester: {ring: {kvstore: ${block}}}`))).toContain(problem)
+    expect(() => configOf(`ring: {kvstore: ${block}}`)).toThrow(problem.replace('the store ', ''))
+  })
+
+  it('prints no secret', () => {
+    const etcd = `{endpoints: [e], username: u, password: s3cret-1, tls_enabled: true, tls_key_path: ${fileWith('s3cret-2')}}`
+    const config = configOf(`
+ring: {kvstore: {store: multi, multi: {primary: consul, secondary: etcd}, consul: {host: c, acl_token: s3cret-3}, etcd: ${etcd}}}
+compactor: {sharding_ring: {kvstore: {store: consul, consul: {host: "http://u:s3cret-4@c"}}}}
+distributor: {ring: {kvstore: {store: consul, consul: {host: "c/?token=s3cret-5"}}}}`)
+    expect([config.kvstore?.consul?.token?.(), config.kvstore?.etcd?.tls?.key?.()]).toEqual(['s3cret-3', 's3cret-2'])
+    const fromFlags = configOf('', ['-ring.store=consul', '-consul.acl-token=s3cret-6', '-etcd.password=s3cret-7'])
+    for (const each of [config, fromFlags]) {
+      const printed = [
+        configNotes(each),
+        configYaml(each),
+        JSON.stringify(effectiveConfig(each)),
+        inspect(each.kvstores, { depth: 9 }),
+      ]
+      expect(printed.join()).not.toContain('s3cret')
+    }
+  })
+})
+
+describe('the runtime configuration', () => {
+  it('is read only for multi, and a later file wins', () => {
+    const files = [
+      'multi_kv_config: {primary: consul, mirror_enabled: off}',
+      '',
+      'multi_kv_config: {primary: memberlist}',
+    ].map(fileWith)
+    const yaml = `runtime_config: {file: "${files.join()}"}`
+    expect(configOf(yaml).runtimeConfigFiles).toEqual([])
+    const { runtimeConfigFiles = [] } = configOf(yaml, [
+      '-ring.store=multi',
+      '-multi.primary=consul',
+      '-multi.secondary=memberlist',
+    ])
+    expect(readMultiSwitch(runtimeConfigFiles)).toEqual({ primary: 'memberlist', mirror: false })
+  })
+
+  it('names the line of a syntax error without quoting the file', () => {
+    const file = fileWith('a: 1\nkey: "s3cret" x\n')
+    expect(() => readMultiSwitch([file])).toThrow(new Error(`${file}:2: is not YAML`))
+  })
+})

@@ -1,0 +1,27 @@
+// Rings in etcd and Consul beside dskit.
+//
+//   npm run bench -- --ring-stores [--json]
+
+import { join } from 'node:path'
+import { withSourceModule } from '../../../interop/src/typescript.mjs'
+import { ourSide, startOurs } from '../our-side.mjs'
+import { median } from '../statistics.mjs'
+import { aligned } from '../table.mjs'
+
+export async function ringStores({ json }) {
+  await ourSide()
+  const samples = await withSourceModule(join(import.meta.dirname, 'contest.ts'), ({ contest }) =>
+    contest((env) => startOurs('ringStores', { env })),
+  )
+  const rows = samples.map(({ item, dskit, hearsay }) => {
+    const [theirs, ours] = [median(dskit), median(hearsay)]
+    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, met: ours <= theirs }
+  })
+  const cells = rows.map(({ item, dskit, hearsay, ratio, met }) => [
+    item,
+    ...[dskit, hearsay, ratio].map((value) => value.toFixed(2)),
+    met ? 'yes' : 'MISSED',
+  ])
+  const table = aligned([['median of', 'dskit', 'hearsay', 'ratio', 'no worse?'], ...cells], (column) => column > 0)
+  console.log((json ? rows.map((row) => JSON.stringify(row)) : table).join('\n'))
+}
