@@ -4,11 +4,11 @@ export { type EtcdRingStoreOptions, etcdRingStore } from './etcd.ts'
 export { type KvstoreRouter, routeKvstores } from './kvstore-router.ts'
 export type { KvstoreSettings, Secret, StoreName } from './kvstore-settings.ts'
 export {
-  type MultiRingStore,
+  MultiRingStore,
   type MultiRingStoreMetrics,
   type MultiRingStoreOptions,
   type MultiSwitch,
   multiRingStore,
 } from './multi.ts'
 export { type OpenedRingStore, type OpenOptions, openRingStore, readRings } from './open.ts'
-export type { RemoteRingStore, RemoteStoreOptions, StoredRings } from './remote-store.ts'
+export { RemoteRingStore, type RemoteStoreOptions, type StoredRings } from './remote-store.ts'

@@ -62,7 +62,7 @@ export class RemoteRingStore implements RingStore {
     onFull: () => this.#warnOfFailure(tooManyKeys()),
   })
 
-  /** @internal */
+  /** Use `etcdRingStore()` or `consulRingStore()` instead. */
   constructor(backend: Backend, { watchPrefix, logger }: RemoteStoreOptions) {
     this.#backend = backend
     this.#watchPrefix = watchPrefix

@@ -19,6 +19,8 @@ export interface Row {
   readonly item: string
   readonly dskit: readonly number[]
   readonly hearsay: readonly number[]
+  /** A difference up to this size says nothing. Default 0. */
+  readonly resolution?: number
 }
 
 const RING = { instances: 30, tokens: 128 }
@@ -88,6 +90,8 @@ async function requestsPerHeartbeat(startOurs: StartOurs, store: StoreName, serv
       item: `${store}: requests per heartbeat`,
       dskit: await measure('dskit'),
       hearsay: await measure('hearsay'),
+      // The ends of the window can cut off one request of each instance.
+      resolution: periodMs / measuredMs,
     }
   } finally {
     counter.close()

@@ -13,14 +13,15 @@ export async function ringStores({ json }) {
   const samples = await withSourceModule(join(import.meta.dirname, 'contest.ts'), ({ contest }) =>
     contest((env) => startOurs('ringStores', { env })),
   )
-  const rows = samples.map(({ item, dskit, hearsay }) => {
+  const rows = samples.map(({ item, dskit, hearsay, resolution = 0 }) => {
     const [theirs, ours] = [median(dskit), median(hearsay)]
-    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, met: ours <= theirs }
+    const verdict = Math.abs(ours - theirs) <= resolution ? `equal (±${resolution})` : ours < theirs ? 'yes' : 'MISSED'
+    return { item, dskit: theirs, hearsay: ours, ratio: ours / theirs, verdict }
   })
-  const cells = rows.map(({ item, dskit, hearsay, ratio, met }) => [
+  const cells = rows.map(({ item, dskit, hearsay, ratio, verdict }) => [
     item,
     ...[dskit, hearsay, ratio].map((value) => value.toFixed(2)),
-    met ? 'yes' : 'MISSED',
+    verdict,
   ])
   const table = aligned([['median of', 'dskit', 'hearsay', 'ratio', 'no worse?'], ...cells], (column) => column > 0)
   console.log((json ? rows.map((row) => JSON.stringify(row)) : table).join('\n'))
