@@ -112,7 +112,7 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
     stop() {
       if (!stopping) {
         keyFile?.stop()
-        stores.cancelJoin()
+        stores.beginShutdown()
         io.notify?.('STOPPING=1', 'STATUS=leaving the cluster')
       }
       stopping ??= stop(started, admin, http, log).finally(stores.close)

@@ -9,13 +9,12 @@ export interface RingStores {
   readonly nodeOptions: Pick<NodeOptions, 'ringStore'>
   /** Joins a ring, and waits for its store if necessary. */
   join(ring: Ring, options: Parameters<Ring['join']>[0]): Promise<void>
-  /** Cancels a join that still waits. */
-  cancelJoin(): void
+  /** Keeps a store that is down from delaying the exit. */
+  beginShutdown(): void
   close(): void
 }
 
 export function ringStoresOf({ kvstores = [], runtimeConfigFiles = [] }: Config, logger: Logger): RingStores {
-  const joining = new AbortController()
   let router: KvstoreRouter | undefined
   let stopWatching: (() => void) | undefined
   const ringStore: NodeOptions['ringStore'] = (gossip) => {
@@ -27,10 +26,9 @@ export function ringStoresOf({ kvstores = [], runtimeConfigFiles = [] }: Config,
   const isGossipOnly = kvstores.every(({ store, problems }) => store === 'memberlist' && problems.length === 0)
   return {
     nodeOptions: isGossipOnly ? {} : { ringStore },
-    join: (ring, options) => router?.join(ring, { ...options, signal: joining.signal }) ?? ring.join(options),
-    cancelJoin: () => joining.abort(),
+    join: (ring, options) => router?.join(ring, options) ?? ring.join(options),
+    beginShutdown: () => router?.beginShutdown(),
     close() {
-      joining.abort()
       stopWatching?.()
       router?.close()
     },

@@ -10,6 +10,8 @@ import { clock } from './system.ts'
 
 /** Pause between attempts to join a ring whose store fails. */
 const JOIN_RETRY_MS = 1000
+/** Failed writes during a shutdown after which a store is given up. A lifecycler by itself would keep trying for a minute. */
+const MAX_FAILURES_IN_SHUTDOWN = 2
 
 /** The stores of several `kvstore` blocks as one. */
 export interface KvstoreRouter extends RingStore {
@@ -18,8 +20,10 @@ export interface KvstoreRouter extends RingStore {
   start(): void
   /** Applies a change to each `multi` store. Throws `CONFIG_INVALID` if one of them has no such primary. */
   configure(change: MultiSwitch): void
-  /** Like `ring.join()`, but keeps trying while etcd or Consul fails. Rejects with `NOT_JOINED` when `options.signal` aborts. */
-  join(ring: Ring, options: JoinOptions & { readonly signal: AbortSignal }): Promise<void>
+  /** Like `ring.join()`, but keeps trying while etcd or Consul fails. Rejects with `NOT_JOINED` after {@link beginShutdown}. */
+  join(ring: Ring, options?: Omit<JoinOptions, 'signal'>): Promise<void>
+  /** Cancels joins that still wait, and closes a store that then keeps failing, so that leaving its rings ends soon. */
+  beginShutdown(): void
   close(): void
 }
 
@@ -50,9 +54,30 @@ export function routeKvstores(
     )?.store
   const storeOf = (key: string): RingStore => openedFor(key) ?? gossip
   const all: readonly RingStore[] = [gossip, ...opened]
+  const shutdown = new AbortController()
+  const failuresInShutdown = new Map<OpenedRingStore, number>()
+  const noteFailure = (key: string, error: unknown): void => {
+    const store = openedFor(key)
+    if (!store || !shutdown.signal.aborted) return
+    const failures = (failuresInShutdown.get(store) ?? 0) + 1
+    failuresInShutdown.set(store, failures)
+    if (failures !== MAX_FAILURES_IN_SHUTDOWN) return
+    logger.warn('giving up on a store during shutdown', {
+      ring: key,
+      error: messageOf(error),
+      code: 'HEARSAY_RING_STORE_FAILED',
+    })
+    store.close()
+  }
   return {
     get: (key, type) => storeOf(key).get(key, type),
-    update: (key, type, fn) => storeOf(key).update(key, type, fn),
+    update: (key, type, fn) =>
+      storeOf(key)
+        .update(key, type, fn)
+        .catch((error: unknown) => {
+          noteFailure(key, error)
+          throw error
+        }),
     watch: (key, options) => storeOf(key).watch(key, options),
     declare: (type) => gossip.declare?.(type),
     ringKeys: () => all.flatMap((store) => ringKeysOf(store).filter((key) => storeOf(key) === store)),
@@ -67,18 +92,16 @@ export function routeKvstores(
     async join(ring, joinOptions) {
       const store = openedFor(ring.key)
       if (!store) return ring.join(joinOptions)
-      const { signal } = joinOptions
+      const { signal } = shutdown
       for (; !signal.aborted; await pause(clock, JOIN_RETRY_MS, signal)) {
         // Without a registration in progress, a shutdown need not wait for a store that is down. The store logs why it cannot load.
-        if (
-          !(await store.load(ring.key).then(
-            () => true,
-            () => false,
-          ))
+        const isLoaded = await store.load(ring.key).then(
+          () => true,
+          () => false,
         )
-          continue
+        if (!isLoaded) continue
         try {
-          return await ring.join(joinOptions)
+          return await ring.join({ ...joinOptions, signal })
         } catch (error) {
           if (!(error instanceof RingError && error.code === 'JOIN_FAILED')) throw error
           logger.warn('cannot join a ring; trying again', {
@@ -90,7 +113,9 @@ export function routeKvstores(
       }
       throw new RingError('NOT_JOINED', `the join of ${ring.instance.id} to ${ring.key} was cancelled`)
     },
+    beginShutdown: () => shutdown.abort(),
     close() {
+      shutdown.abort()
       for (const store of opened) store.close()
     },
   }

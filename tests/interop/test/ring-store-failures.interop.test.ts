@@ -90,7 +90,7 @@ describe.each(['etcd', 'consul'] as const)('%s', (name) => {
     expect([idsIn(ring), namesIn(await server.get(KEY))]).toEqual([['b'], ['b']])
   })
 
-  it('starts hearsayd while the store is down, and joins the ring once it is back', async () => {
+  it('starts and stops hearsayd while the store is down, and joins the ring in between', async () => {
     await using server = await ringServers[name]()
     await server.process.stop('SIGKILL')
     const daemon = await startDaemon(
@@ -104,7 +104,10 @@ describe.each(['etcd', 'consul'] as const)('%s', (name) => {
     expect((await fetch(`${daemon.ready.http}/ready`)).status).toBe(503)
     await server.restart()
     await waitFor('the daemon is in the ring', async () => namesIn(await server.get(KEY)).includes('daemon'))
+    await waitFor('it has joined', () => daemon.log().includes('in the ring'))
+    await server.process.stop('SIGKILL')
     await daemon.stop()
+    expect(daemon.log()).toMatch(/giving up on a store.*HEARSAY_LEAVE_FAILED/s)
   })
 })
 

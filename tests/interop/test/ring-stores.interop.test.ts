@@ -190,6 +190,7 @@ describe('multi', () => {
     await consul.process.stop('SIGKILL')
     await heartbeatsIn('memberlist')
     await consul.restart()
+    await heartbeatsIn('memberlist')
     expect(await consul.get(KEY)).toBeUndefined()
     await switchAll({ primary: 'memberlist', mirror: true })
     await heartbeatsIn('consul')
