@@ -33,6 +33,8 @@ catalog:
   hono: 4.13.19
   ioredis: 6.2.0
   markdown-it: 15.0.3
+  # The next minor version needs Node.js 22.
+  moleculer: 0.14.35
   msgpackr: 2.1.3
   nats: 2.29.3
   pg: 8.23.1
@@ -56,6 +58,8 @@ catalog:
   typescript: 6.0.3
   # The native compiler checks types in a quarter of the time. It has no API, which the build of declarations needs.
   typescript7: npm:typescript@7.0.2
+  # The next major version needs Node.js 22.19.
+  undici: 7.30.5
   vitest: 4.1.12
   ws: 8.23.4
   yaml: 2.9.1
@@ -67,6 +71,8 @@ strictDepBuilds: true
 overrides: { "msgpackr>msgpackr-extract": "-", "fastify>light-my-request": 6.6.0 }
 engineStrict: true
 strictPeerDependencies: true
+# Moleculer needs ioredis only for its Redis modules, which the benchmark does not load.
+peerDependencyRules: { allowedVersions: { "moleculer>ioredis": "6" } }
 managePackageManagerVersions: false
 # The same for pnpm 11 and newer.
 pmOnFail: ignore

@@ -5,6 +5,7 @@
 //   npm run bench -- --large-state
 //   npm run bench -- --store [--only expiry]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
+//   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
 //                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
 
@@ -126,6 +127,7 @@ function optionsOf(args) {
       'large-state': { type: 'boolean', default: false },
       store: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
+      ours: { type: 'boolean', default: false },
       propagation: { type: 'boolean', default: false },
       members: { type: 'string' },
       writes: { type: 'string' },
@@ -135,9 +137,11 @@ function optionsOf(args) {
   })
   for (const name of ['members', 'writes', 'profile', 'commit']) {
     if (values[name] === undefined) continue
-    if (!values.propagation) throw new Error(`--${name} needs --propagation`)
+    if (!values.propagation && !(name === 'profile' && values.messaging))
+      throw new Error(`--${name} needs --propagation`)
     if (values.write) throw new Error(`--write needs a whole run of the working tree, without --${name}`)
   }
+  if (values.ours && !values.messaging) throw new Error('--ours needs --messaging')
   if (values.write && (values.only || values.quick)) throw new Error('--write needs a whole run')
   // Names have commas, too.
   return { ...values, only: values.only && [values.only, ...values.only.split(',')] }

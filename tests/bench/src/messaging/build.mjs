@@ -1,7 +1,7 @@
 // The processes of this folder as users would run them: bundled JavaScript, with the libraries of others as they are installed.
 
 import { rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { build } from 'esbuild'
 import { startChild, startInOwnNetwork } from '../processes/child.mjs'
 
@@ -9,7 +9,7 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'messaging')
 
 /** Bundles all processes; {@link startProcess} starts them. */
 export function buildProcesses() {
-  const names = ['messenger', 'members', 'socket-io', 'prober', 'crowd']
+  const names = ['messenger', 'objects', 'members', 'socket-io', 'prober', 'crowd']
   const entryPoints = names.map((name) => join(import.meta.dirname, 'processes', `${name}.ts`))
   return bundle({ entryPoints, outdir: folder })
 }
@@ -25,13 +25,19 @@ export async function bundle(options) {
     format: 'esm',
     target: 'node20',
     conditions: ['@hearsay/source'],
-    external: ['nats', 'ioredis', 'socket.io', '@socket.io/redis-adapter', 'ws'],
+    external: ['nats', 'moleculer', 'undici', 'ioredis', 'socket.io', '@socket.io/redis-adapter', 'ws'],
     banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
     logLevel: 'silent',
   })
 }
 
-/** Starts one by its name. With `ownNetwork` it has a network with nothing but a loopback device. */
-export function startProcess(name, { ownNetwork = false } = {}) {
-  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, [join(folder, `${name}.mjs`)])
+/**
+ * Starts one by its name. With `ownNetwork` it has a network with nothing but a loopback device.
+ * With `profile` it writes a CPU profile to that path, plus `.cpuprofile`, when it exits.
+ */
+export function startProcess(name, { ownNetwork = false, profile } = {}) {
+  const flags = profile
+    ? ['--cpu-prof', `--cpu-prof-dir=${dirname(profile)}`, `--cpu-prof-name=${basename(profile)}.cpuprofile`]
+    : []
+  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, [...flags, join(folder, `${name}.mjs`)])
 }

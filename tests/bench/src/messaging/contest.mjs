@@ -96,22 +96,22 @@ export function compare(row, ours, theirs) {
 }
 
 /** Starts the servers, and two connected processes `a` and `b` for each system; ends all of them. */
-async function withPairs(systems, use) {
+export async function withPairs(systems, use, start = () => startProcess('messenger')) {
   const servers = {}
   const children = []
   try {
     const pairs = {}
     for (const [system, program] of Object.entries(systems)) {
       if (program) servers[program] ??= await startServer(program)
-      const [a, b] = [startProcess('messenger'), startProcess('messenger')]
+      const [a, b] = [start(system, 'a'), start(system, 'b')]
       children.push(a, b)
       const address = await b.ask(`connect ${system} ${servers[program]?.address ?? 'none'} b`)
       await a.ask(`connect ${system} ${address} a`)
-      pairs[system] = { a, b }
+      pairs[system] = { a, b, address }
     }
     return await use(pairs)
   } finally {
-    for (const child of children) child.stop()
+    await Promise.all(children.map((child) => child.stop()))
     for (const server of Object.values(servers)) await server.stop()
   }
 }

@@ -4,6 +4,7 @@ import { cpus, loadavg } from 'node:os'
 import { buildProcesses } from './build.mjs'
 import { connections, probes } from './connections.mjs'
 import { messages, requests } from './contest.mjs'
+import { objectParts, objects } from './objects.mjs'
 import { print, writePage } from './page.mjs'
 import { installServers, versionOf } from './servers.mjs'
 import { socketIo } from './socket-io.mjs'
@@ -11,6 +12,7 @@ import { idleTraffic } from './store.mjs'
 
 /** In the order of the table. */
 const measurements = {
+  objects,
   messages,
   requests,
   'socket.io': socketIo,
@@ -20,11 +22,15 @@ const measurements = {
 }
 
 /** Measures all, or those named in `only`, and prints or writes a table. */
-export async function messaging({ only, quick, json, write }) {
-  const wanted = Object.entries(measurements).filter(([name]) => !only || only.includes(name))
+export async function messaging({ only, quick, json, write, ours, profile }) {
+  const namesOf = (name) => (name === 'objects' ? [name, ...objectParts] : [name])
+  const isWanted = ([name]) => !only || namesOf(name).some((each) => only.includes(each))
+  const wanted = Object.entries(measurements).filter(isWanted)
   if (wanted.length === 0)
-    throw new Error(`nothing is called ${only[0]}; there are ${Object.keys(measurements).join(', ')}`)
-  installServers()
+    throw new Error(`nothing is called ${only[0]}; there are ${Object.keys(measurements).flatMap(namesOf).join(', ')}`)
+  const isObjectsOnly = wanted.every(([name]) => name === 'objects')
+  if ((ours || profile) && !isObjectsOnly) throw new Error('--ours and --profile need --only objects')
+  if (!ours) installServers(isObjectsOnly ? ['nats-server'] : undefined)
   // Of others: it says how far the figures can be trusted.
   const [load] = loadavg()
   await buildProcesses()
@@ -32,7 +38,7 @@ export async function messaging({ only, quick, json, write }) {
   const rows = []
   for (const [name, measure] of wanted) {
     console.error(`measuring ${name} …`)
-    rows.push(...(await measure({ rounds, quick })))
+    rows.push(...(await measure({ rounds, quick, ours, only, profile })))
   }
   const environment = {
     node: process.versions.node,

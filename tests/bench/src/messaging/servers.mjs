@@ -31,8 +31,8 @@ const programs = {
 }
 
 /** Installs what is missing, or throws with the command that does. */
-export function installServers() {
-  const missing = Object.keys(programs).filter((name) => spawnSync(name, ['--version'], { env }).error)
+export function installServers(names = Object.keys(programs)) {
+  const missing = names.filter((name) => spawnSync(name, ['--version'], { env }).error)
   if (missing.length === 0) return
   const command = `apt-get install -y --no-install-recommends ${missing.join(' ')}`
   const mayInstall = process.getuid?.() === 0 && !spawnSync('apt-get', ['--version']).error
@@ -48,7 +48,7 @@ export function installServers() {
 
 /** What a program says of its version. */
 export const versionOf = (name) =>
-  /\d+\.\d+\.\d+/.exec(spawnSync(name, ['--version'], { env, encoding: 'utf8' }).stdout)?.[0]
+  /\d+\.\d+\.\d+/.exec(spawnSync(name, ['--version'], { env, encoding: 'utf8' }).stdout)?.[0] ?? 'not installed'
 
 /** Starts one; resolves with its address, and a function that ends it. */
 export async function startServer(name) {

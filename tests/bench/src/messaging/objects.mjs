@@ -1,0 +1,141 @@
+// Objects between two processes: one-way messages, requests and round trips, beside NATS, Moleculer and HTTP.
+
+import { median } from '../statistics.mjs'
+import { startProcess } from './build.mjs'
+import { compare, takeTurns, withPairs } from './contest.mjs'
+
+const ROUND_MS = 250
+const WARM_UP_ROUNDS = 3
+/** About 300 pings. */
+const PROBED_MS = 750
+const FLOOD_MS = 100
+const IN_FLIGHT = 64
+
+const peerNames = { nats: 'NATS', moleculer: 'Moleculer, TCP', undici: 'undici, keep-alive' }
+
+/** Each resolves with `count`, the operations of one round, and with its figures. */
+const workloads = {
+  async messages({ a, b }, ms) {
+    const [startedAt, count, total] = (await a.ask(`send ${ms}`)).split(' ')
+    const endedAt = await b.ask(`received ${total}`)
+    return { count: Number(count), rate: (count * 1e9) / Number(BigInt(endedAt) - BigInt(startedAt)) }
+  },
+  async requests({ a }, ms) {
+    const [count, ns] = numbersOf(await a.ask(`pipeline ${ms} ${IN_FLIGHT}`))
+    return { count, rate: (count * 1e9) / ns }
+  },
+  async roundTrips({ a }, ms) {
+    const [count, middle, p99] = numbersOf(await a.ask(`request ${ms}`))
+    return { count, middle, p99 }
+  },
+}
+
+const numbersOf = (line) => line.split(' ').map(Number)
+
+/** The parts of this measurement, which `--only` can name. */
+const parts = {
+  'object-messages': messageRows,
+  'object-requests': requestRows,
+  'object-round-trips': roundTripRows,
+  'object-probes': probeRows,
+}
+export const objectParts = Object.keys(parts)
+
+/** The rows of all parts, or of those in `only`. With `ours` no other system runs, and rows of processor time are added. */
+export function objects({ rounds, quick, ours, only, profile }) {
+  const peers = ours ? {} : { nats: 'nats-server', moleculer: undefined, undici: undefined }
+  const start = (system, name) => startProcess('objects', { profile: profile && `${profile}/${system}-${name}` })
+  const isWanted = (part) => !only || only.includes('objects') || only.includes(part)
+  const use = async (pairs) => {
+    const run = { pairs, rounds, quick, ours }
+    const rows = []
+    for (const part of objectParts.filter(isWanted)) rows.push(...(await parts[part](run)))
+    return rows
+  }
+  return withPairs({ hearsay: undefined, encrypted: undefined, ...peers }, use, start)
+}
+
+async function messageRows(run) {
+  const what = 'objects, one way'
+  const found = await measure(run, workloads.messages, ['hearsay', 'nats'])
+  return [...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }), ...cpuRows(run, what, found.hearsay)]
+}
+
+async function requestRows(run) {
+  const what = `requests with objects, ${IN_FLIGHT} in flight`
+  const found = await measure(run, workloads.requests, ['hearsay', ...Object.keys(peerNames)])
+  return [...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }), ...cpuRows(run, what, found.hearsay)]
+}
+
+async function roundTripRows(run) {
+  const what = 'round trip of an object'
+  const encrypted = `${what} with encryptionKeys`
+  const found = await measure(run, workloads.roundTrips, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
+  return [
+    ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.8 }),
+    ...besidePeers({ what: `${what}, 99 of 100`, unit: 'ns' }, found, 'p99'),
+    compare(
+      { what: `${encrypted}, median`, other: 'the same without', unit: 'ns', aim: { most: 1.25 } },
+      column(found.encrypted, 'middle'),
+      column(found.hearsay, 'middle'),
+    ),
+    ...cpuRows(run, what, found.hearsay),
+    ...cpuRows(run, encrypted, found.encrypted),
+  ]
+}
+
+async function probeRows({ pairs, rounds, quick }) {
+  const { a, address } = pairs.hearsay
+  const prober = startProcess('prober')
+  try {
+    const idle = async () => numbersOf(await prober.ask(`ping ${address} b ${quick ? PROBED_MS / 5 : PROBED_MS}`))[1]
+    const flooded = async () => {
+      let isOver = false
+      const pinged = idle().finally(() => (isOver = true))
+      while (!isOver) await a.ask(`send ${FLOOD_MS}`)
+      return pinged
+    }
+    await flooded()
+    const found = await takeTurns({ flooded, idle }, rounds, (probe) => probe())
+    const what = 'answer to a ping under a flood of objects, 99 of 100'
+    return [compare({ what, other: 'the same at rest', unit: 'ns', aim: { most: 2 } }, found.flooded, found.idle)]
+  } finally {
+    prober.stop()
+  }
+}
+
+/** The rounds of those `systems` that are running, by system. `cpu` is the time that `a` and `b` spent on one operation. */
+async function measure({ pairs, rounds, quick }, workload, systems) {
+  const running = Object.fromEntries(Object.entries(pairs).filter(([system]) => systems.includes(system)))
+  const cpuOf = async ({ a, b }) => [Number(await a.ask('cpu')), Number(await b.ask('cpu'))]
+  const round = async (pair) => {
+    const before = await cpuOf(pair)
+    const result = await workload(pair, quick ? ROUND_MS / 5 : ROUND_MS)
+    const [cpuOfA, cpuOfB] = (await cpuOf(pair)).map((ns, at) => (ns - before[at]) / result.count)
+    return { ...result, cpuOfA, cpuOfB }
+  }
+  await takeTurns(running, quick ? 1 : WARM_UP_ROUNDS, round)
+  return takeTurns(running, rounds, round)
+}
+
+const column = (rounds, figure) => rounds.map((round) => round[figure])
+
+/** A row for each peer that ran, or one row without a peer. The best peer's row has the `aim`. */
+function besidePeers(row, found, figure, aim) {
+  const ours = column(found.hearsay, figure)
+  const rows = Object.entries(peerNames)
+    .filter(([system]) => system in found)
+    .map(([system, other]) => compare({ ...row, other }, ours, column(found[system], figure)))
+  if (rows.length === 0) return [{ ...row, ours: median(ours) }]
+  const bestFirst = row.unit === 'ns' ? 1 : -1
+  const [best, ...others] = rows.sort((x, y) => bestFirst * (x.theirs - y.theirs))
+  return [{ ...best, aim }, ...others]
+}
+
+function cpuRows({ ours }, what, rounds) {
+  if (!ours) return []
+  return [
+    { what: `${what}: CPU of the sender`, unit: 'ns', ours: median(column(rounds, 'cpuOfA')) },
+    { what: `${what}: CPU of the receiver`, unit: 'ns', ours: median(column(rounds, 'cpuOfB')) },
+  ]
+}

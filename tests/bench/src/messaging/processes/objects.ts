@@ -1,0 +1,100 @@
+/**
+ * One of two processes that exchange objects. Times are in nanoseconds. It answers lines:
+ *
+ *   connect SYSTEM ADDRESS NAME   connects to a server or to the other process; its own address
+ *   send MS                       sends for so long; when it began, how many it sent, and how many it has sent in all
+ *   received TOTAL                waits until so many messages have come in all; when the last one came
+ *   pipeline MS IN_FLIGHT         keeps so many requests in flight for so long; how many were answered, and in what time
+ *   request MS                    asks one after the other for so long; how many were answered, and their median and p99
+ *   cpu                           processor time of this process so far
+ */
+import { answerLines } from '../../processes/lines.ts'
+import { assertOrder, type Connect, type Link, type Order, orderOf } from './objects/link.ts'
+import { quantiles } from './quantiles.ts'
+
+/** A sender flushes after each chunk of messages, and goes on while few flushes are unanswered. */
+const CHUNK = 1000
+const MAX_OPEN_CHUNKS = 4
+
+const systems: Readonly<Record<string, () => Promise<Connect>>> = {
+  hearsay: async () => (await import('./objects/hearsay.ts')).connect,
+  encrypted: async () => (await import('./objects/hearsay.ts')).connectEncrypted,
+  nats: async () => (await import('./objects/nats.ts')).connect,
+  moleculer: async () => (await import('./objects/moleculer.ts')).connect,
+  undici: async () => (await import('./objects/undici.ts')).connect,
+}
+
+let link: Link
+let sentCount = 0
+let receivedCount = 0
+let requestCount = 0
+/** By the clock that all processes of a machine share. */
+let lastChunkAt = 0n
+let onChunk = (): void => {}
+
+function onMessage(order: Order): void {
+  assertOrder(order, receivedCount)
+  if (++receivedCount % CHUNK !== 0) return
+  lastChunkAt = process.hrtime.bigint()
+  onChunk()
+}
+
+async function received(total: number): Promise<string> {
+  while (receivedCount < total) await new Promise<void>((resolve) => (onChunk = resolve))
+  return String(lastChunkAt)
+}
+
+async function send(ms: number): Promise<string> {
+  const oneWay = link.oneWay!
+  const startedAt = process.hrtime.bigint()
+  const before = sentCount
+  const open: Promise<unknown>[] = []
+  for (const until = performance.now() + ms; performance.now() < until; ) {
+    for (let index = 0; index < CHUNK; index++) oneWay.send(orderOf(sentCount++))
+    if (open.push(oneWay.flush()) >= MAX_OPEN_CHUNKS) await open.shift()
+  }
+  await Promise.all(open)
+  return `${startedAt} ${sentCount - before} ${sentCount}`
+}
+
+async function pipeline(ms: number, inFlight: number): Promise<string> {
+  const startedAt = process.hrtime.bigint()
+  const before = requestCount
+  let isOver = false
+  setTimeout(() => (isOver = true), ms)
+  const keepAsking = async (): Promise<void> => {
+    while (!isOver) {
+      const id = requestCount++
+      assertOrder(await link.request(orderOf(id)), id)
+    }
+  }
+  await Promise.all(Array.from({ length: inFlight }, keepAsking))
+  return `${requestCount - before} ${process.hrtime.bigint() - startedAt}`
+}
+
+async function request(ms: number): Promise<string> {
+  const waits: number[] = []
+  for (let askedAt = performance.now(), until = askedAt + ms; askedAt < until; ) {
+    const id = requestCount++
+    assertOrder(await link.request(orderOf(id)), id)
+    const answeredAt = performance.now()
+    waits.push(1e6 * (answeredAt - askedAt))
+    askedAt = answeredAt
+  }
+  return [waits.length, ...quantiles(waits)].join(' ')
+}
+
+answerLines({
+  connect: async ([system, address, name]) => {
+    link = await (await systems[system!]!())(address!, name!, onMessage)
+    return link.address
+  },
+  send: ([ms]) => send(Number(ms)),
+  received: ([total]) => received(Number(total)),
+  pipeline: ([ms, inFlight]) => pipeline(Number(ms), Number(inFlight)),
+  request: ([ms]) => request(Number(ms)),
+  cpu: () => {
+    const { user, system } = process.cpuUsage()
+    return String(1000 * (user + system))
+  },
+})
