@@ -1,0 +1,224 @@
+/**
+ * Checks and writes plain data in one pass. The bytes are those of the reference codec.
+ *
+ * Each function writes to `bytes` from `at` on and stays before `limit`. It returns the offset after what it wrote, or one of the
+ * negative results {@link NO_ROOM} and {@link DECLINED}.
+ */
+import { MAX_VALUE_DEPTH, TIMESTAMP_TYPE, wellFormed } from './values.ts'
+
+/** The value does not end before the limit. */
+export const NO_ROOM = -1
+/** The value is invalid or unusual, such as an object of another realm. The reference codec decides. */
+const DECLINED = -2
+
+const TWO_TO_32 = 0x1_0000_0000
+/** Up to this length a loop over ASCII is faster than the two native calls for UTF-8. */
+const MAX_LOOPED_TEXT_LENGTH = 64
+
+// Unlike `write`, it accepts any Uint8Array. Half a surrogate pair becomes U+FFFD.
+const { utf8Write } = Buffer.prototype as {
+  utf8Write(this: Uint8Array, text: string, at: number, size: number): number
+}
+/** Splits numbers into words, since a view of each target would cost more. */
+const words = new DataView(new ArrayBuffer(8))
+
+/** Writes any value. `depth` is the number of lists and objects around it. */
+export function fastEncode(value: unknown, bytes: Uint8Array, at: number, limit: number, depth: number): number {
+  if (typeof value === 'string') return writeString(value, bytes, at, limit)
+  if (typeof value === 'number') return writeNumber(value, bytes, at, limit)
+  if (typeof value === 'boolean') return writeToken(value ? 0xc3 : 0xc2, bytes, at, limit)
+  if (typeof value === 'bigint') return writeBigInt(value, bytes, at, limit)
+  if (typeof value !== 'object') return DECLINED
+  if (value === null) return writeToken(0xc0, bytes, at, limit)
+  if (Array.isArray(value)) return writeArray(value, bytes, at, limit, depth)
+  const prototype: unknown = Object.getPrototypeOf(value)
+  if (prototype === Object.prototype || prototype === null)
+    return writeObject(value as Record<string, unknown>, bytes, at, limit, depth)
+  if (value instanceof Uint8Array) return writeBytes(value, bytes, at, limit)
+  return prototype === Date.prototype ? writeDate(value as Date, bytes, at, limit) : DECLINED
+}
+
+function writeObject(
+  object: Record<string, unknown>,
+  bytes: Uint8Array,
+  start: number,
+  limit: number,
+  depth: number,
+): number {
+  if (depth >= MAX_VALUE_DEPTH) return DECLINED
+  if (start >= limit) return NO_ROOM
+  let at = start + 1
+  let count = 0
+  // V8 compiles `for … in` with this check to loads by index. `Object.keys` and `Object.hasOwn` look up each name.
+  for (const key in object) {
+    // biome-ignore lint/suspicious/noPrototypeBuiltins: only this form is optimized away
+    if (!Object.prototype.hasOwnProperty.call(object, key)) continue
+    const item = object[key]
+    if (key === '__proto__') return DECLINED
+    if (item === undefined) continue
+    at = writeKey(key, bytes, at, limit)
+    if (at < 0) return at
+    at = fastEncode(item, bytes, at, limit, depth + 1)
+    if (at < 0) return at
+    count++
+  }
+  if (count < 16) {
+    bytes[start] = 0x80 | count
+    return at
+  }
+  // The count is known only now, since properties that are `undefined` are left out.
+  const extraBytes = count < 0x1_0000 ? 2 : 4
+  if (at + extraBytes > limit) return NO_ROOM
+  bytes.copyWithin(start + 1 + extraBytes, start + 1, at)
+  writeCount(0xde, count, bytes, start, limit)
+  return at + extraBytes
+}
+
+function writeArray(array: readonly unknown[], bytes: Uint8Array, start: number, limit: number, depth: number): number {
+  if (depth >= MAX_VALUE_DEPTH) return DECLINED
+  const { length } = array
+  let at = length < 16 ? writeToken(0x90 | length, bytes, start, limit) : writeCount(0xdc, length, bytes, start, limit)
+  for (let index = 0; index < length && at >= 0; index++) at = fastEncode(array[index], bytes, at, limit, depth + 1)
+  return at
+}
+
+function writeKey(key: string, bytes: Uint8Array, at: number, limit: number): number {
+  const end = writeShortAscii(key, bytes, at, limit)
+  if (end !== DECLINED) return end
+  // Two names that differ only in half a surrogate pair would become the same.
+  return wellFormed(key) === key ? writeUtf8(key, bytes, at, limit) : DECLINED
+}
+
+function writeString(text: string, bytes: Uint8Array, at: number, limit: number): number {
+  const end = writeShortAscii(text, bytes, at, limit)
+  return end === DECLINED ? writeUtf8(text, bytes, at, limit) : end
+}
+
+function writeShortAscii(text: string, bytes: Uint8Array, at: number, limit: number): number {
+  const { length } = text
+  if (length > MAX_LOOPED_TEXT_LENGTH) return DECLINED
+  const start = at + (length < 32 ? 1 : 2)
+  if (start + length > limit) return NO_ROOM
+  let allUnits = 0
+  for (let index = 0; index < length; index++) {
+    const unit = text.charCodeAt(index)
+    allUnits |= unit
+    bytes[start + index] = unit
+  }
+  if (allUnits >= 0x80) return DECLINED
+  if (length < 32) bytes[at] = 0xa0 | length
+  else {
+    bytes[at] = 0xd9
+    bytes[at + 1] = length
+  }
+  return start + length
+}
+
+function writeUtf8(text: string, bytes: Uint8Array, at: number, limit: number): number {
+  if (at + text.length > limit) return NO_ROOM
+  const size = Buffer.byteLength(text)
+  const start = size < 32 ? writeToken(0xa0 | size, bytes, at, limit) : writeSize(0xd9, size, bytes, at, limit)
+  if (start < 0 || start + size > limit) return NO_ROOM
+  return utf8Write.call(bytes, text, start, size) === size ? start + size : DECLINED
+}
+
+function writeBytes(value: Uint8Array, bytes: Uint8Array, at: number, limit: number): number {
+  const { length } = value
+  const start = writeSize(0xc4, length, bytes, at, limit)
+  if (start < 0 || start + length > limit) return NO_ROOM
+  bytes.set(value, start)
+  return start + length
+}
+
+function writeNumber(value: number, bytes: Uint8Array, at: number, limit: number): number {
+  if (value >>> 0 === value)
+    return value < 0x80 ? writeToken(value, bytes, at, limit) : writeSize(0xcc, value, bytes, at, limit)
+  if ((value | 0) === value) {
+    if (value >= -0x20) return writeToken(value, bytes, at, limit)
+    if (value >= -0x80) return write8(0xd0, value, bytes, at, limit)
+    return value >= -0x8000 ? write16(0xd1, value, bytes, at, limit) : write32(0xd2, value, bytes, at, limit)
+  }
+  if (Number.isSafeInteger(value)) return write64(0xd3, Math.floor(value / TWO_TO_32) | 0, value | 0, bytes, at, limit)
+  words.setFloat64(0, value)
+  return write64(0xcb, words.getInt32(0), words.getInt32(4), bytes, at, limit)
+}
+
+function writeBigInt(value: bigint, bytes: Uint8Array, at: number, limit: number): number {
+  const isSigned = BigInt.asIntN(64, value) === value
+  if (!isSigned && BigInt.asUintN(64, value) !== value) return DECLINED
+  words.setBigUint64(0, value)
+  return write64(isSigned ? 0xd3 : 0xcf, words.getInt32(0), words.getInt32(4), bytes, at, limit)
+}
+
+/** The shortest of the three forms of a timestamp. As in the reference codec, the two short ones end at 2^32 seconds. */
+function writeDate(date: Date, bytes: Uint8Array, at: number, limit: number): number {
+  const time = date.getTime()
+  if (Number.isNaN(time)) return DECLINED
+  const seconds = Math.floor(time / 1000)
+  const nanoseconds = (time - seconds * 1000) * 1e6
+  if (seconds >>> 0 !== seconds) {
+    if (at + 15 > limit) return NO_ROOM
+    write16(0xc7, (12 << 8) | TIMESTAMP_TYPE, bytes, at, limit)
+    setInt32(bytes, at + 3, nanoseconds)
+    setInt32(bytes, at + 7, Math.floor(seconds / TWO_TO_32))
+    setInt32(bytes, at + 11, seconds)
+    return at + 15
+  }
+  if (writeToken(nanoseconds === 0 ? 0xd6 : 0xd7, bytes, at, limit) < 0) return NO_ROOM
+  return nanoseconds === 0
+    ? write32(TIMESTAMP_TYPE, seconds, bytes, at + 1, limit)
+    : write64(TIMESTAMP_TYPE, nanoseconds << 2, seconds | 0, bytes, at + 1, limit)
+}
+
+/** An unsigned number in 8, 16 or 32 bits. The tokens of the three forms are consecutive, from `token` on. */
+function writeSize(token: number, size: number, bytes: Uint8Array, at: number, limit: number): number {
+  return size < 0x100 ? write8(token, size, bytes, at, limit) : writeCount(token + 1, size, bytes, at, limit)
+}
+
+/** An unsigned number in 16 or 32 bits. The tokens of the two forms are consecutive, from `token` on. */
+function writeCount(token: number, count: number, bytes: Uint8Array, at: number, limit: number): number {
+  return count < 0x1_0000 ? write16(token, count, bytes, at, limit) : write32(token + 1, count, bytes, at, limit)
+}
+
+function writeToken(token: number, bytes: Uint8Array, at: number, limit: number): number {
+  if (at >= limit) return NO_ROOM
+  bytes[at] = token
+  return at + 1
+}
+
+function write8(token: number, value: number, bytes: Uint8Array, at: number, limit: number): number {
+  if (at + 2 > limit) return NO_ROOM
+  bytes[at] = token
+  bytes[at + 1] = value
+  return at + 2
+}
+
+function write16(token: number, value: number, bytes: Uint8Array, at: number, limit: number): number {
+  if (at + 3 > limit) return NO_ROOM
+  bytes[at] = token
+  bytes[at + 1] = value >> 8
+  bytes[at + 2] = value
+  return at + 3
+}
+
+function write32(token: number, value: number, bytes: Uint8Array, at: number, limit: number): number {
+  if (at + 5 > limit) return NO_ROOM
+  bytes[at] = token
+  setInt32(bytes, at + 1, value)
+  return at + 5
+}
+
+function write64(token: number, high: number, low: number, bytes: Uint8Array, at: number, limit: number): number {
+  if (at + 9 > limit) return NO_ROOM
+  bytes[at] = token
+  setInt32(bytes, at + 1, high)
+  setInt32(bytes, at + 5, low)
+  return at + 9
+}
+
+function setInt32(bytes: Uint8Array, at: number, value: number): void {
+  bytes[at] = value >> 24
+  bytes[at + 1] = value >> 16
+  bytes[at + 2] = value >> 8
+  bytes[at + 3] = value
+}

@@ -1,0 +1,193 @@
+/** The fast passes of the codec against the reference codec. */
+import { deepStrictEqual } from 'node:assert'
+import { runInNewContext } from 'node:vm'
+import fc from 'fast-check'
+import { describe, expect, it } from 'vitest'
+import { fastDecode } from '../src/plain-data/fast-decoder.ts'
+import { fastEncode } from '../src/plain-data/fast-encoder.ts'
+import { referenceDecode, referenceEncode } from '../src/plain-data/reference.ts'
+import { decodeData, decodeDataRange, encodeData, encodeDataInto } from '../src/plain-data.ts'
+import { damage } from './property-samples.ts'
+
+class Invalid extends Error {}
+const invalid = (message: string): Error => new Invalid(message)
+const runs = { numRuns: 1000 }
+
+/** The result, or the message of the refusal. Any other error fails the test. */
+function outcome(run: () => unknown): unknown {
+  try {
+    return { result: run() }
+  } catch (error) {
+    if (error instanceof Invalid) return { refused: error.message }
+    throw error
+  }
+}
+
+const around = (edges: readonly number[]): fc.Arbitrary<number> =>
+  fc.tuple(fc.constantFrom(...edges), fc.integer({ min: -2, max: 2 })).map(([edge, step]) => edge + step)
+const powers = [0, 5, 7, 8, 15, 16, 31, 32, 53, 63, 64]
+
+const numbers = fc.oneof(
+  fc.double(),
+  fc.maxSafeInteger(),
+  around(powers.flatMap((power) => [2 ** power, -(2 ** power)])),
+  fc.constantFrom(-0, Number.NaN),
+)
+const bigints = fc
+  .tuple(fc.constantFrom(...powers), fc.constantFrom(1n, -1n), fc.bigInt(-2n, 2n))
+  .map(([power, sign, step]) => sign * 2n ** BigInt(power) + step)
+const fitsIn64Bits = (value: bigint): boolean => value >= -(2n ** 63n) && value < 2n ** 64n
+const dates = fc.oneof(
+  fc.date({ noInvalidDate: true }),
+  around([0, 1000, -1000, 1.7e12, 2 ** 31 * 1000, 2 ** 32 * 1000, 2 ** 34 * 1000]).map((time) => new Date(time)),
+)
+const wellFormedTexts = fc.oneof(
+  fc.string({ maxLength: 20, size: 'max' }),
+  fc.string({ unit: 'binary' }),
+  fc
+    .tuple(fc.constantFrom('', '\ufeff', '\ufffd', '\x80', 'é', '\u0100', '😀'), around([2, 16, 31, 64, 255]))
+    .map(([first, length]) => first + 'x'.repeat(length)),
+)
+const texts = fc.oneof(wellFormedTexts, fc.string({ unit: fc.constantFrom('a', '\ud83d', '\ude00', '\ufffd') }))
+/** Few names, so that they recur in different orders. `Aa` and `BB` have the same hash. */
+const commonKeys = fc.constantFrom(
+  '',
+  'a',
+  'id',
+  'ie',
+  'idx',
+  'Aa',
+  'BB',
+  '0',
+  '7',
+  'constructor',
+  'toJSON',
+  '__proto_',
+)
+
+const treesOf = (leaves: fc.Arbitrary<unknown>, keys: fc.Arbitrary<string>): fc.Arbitrary<unknown> =>
+  fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 3 },
+      leaves,
+      fc.array(tie('value'), { maxLength: 18 }),
+      fc.array(leaves, { minLength: 14, maxLength: 18 }),
+      fc.dictionary(keys, fc.option(tie('value'), { nil: undefined })),
+      fc.dictionary(keys, fc.option(leaves, { nil: undefined }), { minKeys: 15, maxKeys: 20 }),
+    ),
+  })).value
+
+const usualLeaves = fc.oneof(
+  fc.constantFrom(null, true, false),
+  numbers,
+  bigints.filter(fitsIn64Bits),
+  dates,
+  texts,
+  fc.uint8Array(),
+  around([255]).map((length) => Buffer.alloc(length, length)),
+)
+const usualKeys = fc.oneof(commonKeys, wellFormedTexts).filter((key) => key !== '__proto__')
+const usualValues = treesOf(usualLeaves, usualKeys)
+
+const oddLeaves = fc.oneof(
+  bigints,
+  fc.constantFrom<unknown>(undefined, Symbol(), () => {}, new Map(), new Date(Number.NaN), new Int8Array(1)),
+  fc.constantFrom<unknown>(Object.create({ inherited: 1 }), new (class Point {})(), new Array(2)),
+  fc.constantFrom<unknown>(...runInNewContext('[{ a: [1] }, new Date(5), new Uint8Array(2)]')),
+)
+const anyValues = treesOf(
+  fc.oneof({ arbitrary: usualLeaves, weight: 30 }, oddLeaves),
+  fc.oneof({ arbitrary: usualKeys, weight: 30 }, texts, fc.constant('__proto__')),
+)
+
+const encoded = usualValues.map((value) => referenceEncode(value, '$', invalid))
+
+describe('the fast passes', () => {
+  it('write usual values themselves, with the bytes of the reference', () => {
+    const target = new Uint8Array(1 << 20)
+    fc.assert(
+      fc.property(usualValues, (value) => {
+        const expected = referenceEncode(value, '$', invalid)
+        expect(fastEncode(value, target, 0, target.length, 0)).toBe(expected.length)
+        expect(Buffer.compare(target.subarray(0, expected.length), expected)).toBe(0)
+      }),
+      runs,
+    )
+  })
+
+  it('read usual values themselves, with the result of the reference', () => {
+    fc.assert(
+      fc.property(encoded, (bytes) => {
+        const decoded = fastDecode(Buffer.from(bytes), 0, bytes.length)
+        // Not `toStrictEqual`, which takes a property called `constructor` for the class.
+        deepStrictEqual(decoded, referenceDecode(bytes, invalid))
+        // Equality ignores the order of properties.
+        expect(referenceEncode(decoded, '$', invalid)).toEqual(
+          referenceEncode(referenceDecode(bytes, invalid), '$', invalid),
+        )
+      }),
+      runs,
+    )
+  })
+})
+
+describe('the codec', () => {
+  it('encodes or refuses any value as the reference does', () => {
+    fc.assert(
+      fc.property(anyValues, (value) => {
+        expect(outcome(() => encodeData(value, '$', invalid))).toEqual(
+          outcome(() => referenceEncode(value, '$', invalid)),
+        )
+      }),
+      runs,
+    )
+  })
+
+  it('encodes into a buffer exactly when the value fits, and writes nothing before or after it', () => {
+    const foreign = fc.constantFrom<unknown>(runInNewContext('({ a: [1, "text"] })'))
+    fc.assert(
+      fc.property(
+        fc.oneof(usualValues, foreign),
+        fc.nat(9),
+        fc.integer({ min: -16, max: 3 }),
+        (value, offset, spare) => {
+          const expected = referenceEncode(value, '$', invalid)
+          const target = new Uint8Array(offset + Math.max(0, expected.length + spare)).fill(0xc1)
+          const end = encodeDataInto(value, target, offset, '$', invalid)
+          expect(end).toBe(spare < 0 ? -1 : offset + expected.length)
+          if (spare < 0) return
+          const whole = Buffer.concat([Buffer.alloc(offset, 0xc1), expected, Buffer.alloc(spare, 0xc1)])
+          expect(Buffer.compare(target, whole)).toBe(0)
+        },
+      ),
+      runs,
+    )
+  })
+
+  it('decodes or refuses damaged bytes as the reference does', () => {
+    fc.assert(
+      fc.property(encoded, encoded, damage, (bytes, others, spoil) => {
+        const damaged = spoil(bytes, others)
+        deepStrictEqual(
+          outcome(() => decodeData(damaged, invalid)),
+          outcome(() => referenceDecode(damaged, invalid)),
+        )
+      }),
+      runs,
+    )
+  })
+
+  it('decodes a range as if nothing were around it', () => {
+    fc.assert(
+      fc.property(encoded, fc.uint8Array(), fc.nat(9), (bytes, before, missing) => {
+        const length = Math.max(0, bytes.length - missing)
+        const all = Buffer.concat([before, bytes, before])
+        deepStrictEqual(
+          outcome(() => decodeDataRange(all, before.length, before.length + length, invalid)),
+          outcome(() => referenceDecode(bytes.subarray(0, length), invalid)),
+        )
+      }),
+      runs,
+    )
+  })
+})

@@ -1,0 +1,105 @@
+/** What the fast passes of the codec add to the reference codec: shared buffers, caches and size limits. */
+import { describe, expect, it } from 'vitest'
+import { fromHex, toHex } from '../src/index.ts'
+import { fastDecode } from '../src/plain-data/fast-decoder.ts'
+import { referenceEncode } from '../src/plain-data/reference.ts'
+import { decodeData, encodeData, encodeDataInto, encodePooledData, MAX_VALUE_OBJECTS } from '../src/plain-data.ts'
+
+const invalid = (message: string): Error => new Error(message)
+
+describe.each([
+  ['encodeData', encodeData],
+  ['encodePooledData', encodePooledData],
+])('%s', (_, encode) => {
+  it('lets a getter encode another value', () => {
+    let inner: Uint8Array | undefined
+    const outer = {
+      a: 'first',
+      get b() {
+        inner = encode(['inner', 'value'], '$', invalid)
+        return 2
+      },
+    }
+    expect(toHex(encode(outer, '$', invalid))).toBe('82a161a56669727374a16202')
+    expect(toHex(inner!)).toBe('92a5696e6e6572a576616c7565')
+  })
+
+  it('passes on the error of a getter, and then reads getters once again', () => {
+    const failing = {
+      get a(): never {
+        throw new RangeError('from the getter')
+      },
+    }
+    expect(() => encode(failing, '$', invalid)).toThrow(RangeError)
+    // The reference codec, which a stuck guard would select, reads an element twice.
+    let reads = 0
+    encode(Object.defineProperty([0], 0, { get: () => ++reads }), '$', invalid)
+    expect(reads).toBe(1)
+  })
+
+  it('leaves earlier results intact, whatever their size', () => {
+    const values = Array.from({ length: 400 }, (_, index) => [index, 'x'.repeat(index % 7 === 0 ? 30 * index : index)])
+    const results = values.map((value) => encode(value, '$', invalid))
+    expect(results.map(toHex)).toEqual(values.map((value) => toHex(referenceEncode(value, '$', invalid))))
+  })
+
+  it('ignores enumerable properties of Object.prototype', () => {
+    Object.assign(Object.prototype, { inherited: 1 })
+    let bytes: Uint8Array
+    try {
+      bytes = encode({ a: 1 }, '$', invalid)
+    } finally {
+      Reflect.deleteProperty(Object.prototype, 'inherited')
+    }
+    expect(toHex(bytes)).toBe('81a16101')
+  })
+})
+
+it('gives a value that may be stored a buffer with nothing else in it', () => {
+  encodeData('secret'.repeat(100), '$', invalid)
+  for (const value of [1, 'x'.repeat(100), 'x'.repeat(100_000)]) {
+    const bytes = encodeData(value, '$', invalid)
+    expect(bytes.buffer.byteLength).toBe(bytes.length)
+  }
+})
+
+it('writes the longer headers of a list and an object of 65,536 entries', () => {
+  for (const length of [65_535, 65_536]) {
+    const list = Array.from({ length }, (_, index) => index)
+    const value = { list, object: Object.fromEntries(list.map((index) => [`k${index}`, true])) }
+    const bytes = encodeData(value, '$', invalid)
+    expect(Buffer.compare(bytes, referenceEncode(value, '$', invalid))).toBe(0)
+    expect(fastDecode(bytes, 0, bytes.length)).toEqual(value)
+  }
+})
+
+it('encodes a value into a buffer beyond the size of the fast pass, and still counts its objects', () => {
+  const target = new Uint8Array(3 * MAX_VALUE_OBJECTS)
+  const text = 'x'.repeat(2 * MAX_VALUE_OBJECTS)
+  const end = encodeDataInto(text, target, 3, '$', invalid)
+  expect(decodeData(target.subarray(3, end), invalid) === text).toBe(true)
+  expect(encodeDataInto(text, target, MAX_VALUE_OBJECTS, '$', invalid)).toBe(-1)
+  const lists = Array.from({ length: MAX_VALUE_OBJECTS }, () => [])
+  expect(() => encodeDataInto(lists, target, 0, '$', invalid)).toThrow(/too large/)
+})
+
+it('allocates no more list elements than the input has bytes', () => {
+  // 60 nested lists, each of which claims 500,000 elements: 240 MB if all were allocated.
+  const bytes = new Uint8Array(600_000).fill(0xc1)
+  bytes.set(fromHex('dd0007a120'.repeat(60)))
+  const lengths: number[] = []
+  const { Array: original } = globalThis
+  globalThis.Array = new Proxy(original, { construct: (_, [length]) => new original(lengths.push(length)) })
+  try {
+    fastDecode(bytes, 0, bytes.length)
+  } finally {
+    globalThis.Array = original
+  }
+  expect(lengths).toEqual([500_000])
+})
+
+it('refuses __proto__ as a key each time, in every form of a string', () => {
+  const name = toHex(Buffer.from('__proto__'))
+  for (const header of ['a9', 'a9', 'd909', 'da0009', 'db00000009'])
+    expect(() => decodeData(fromHex(`82a16101${header}${name}81a16101`), invalid)).toThrow(/__proto__ is not allowed/)
+})
