@@ -34,6 +34,7 @@ import type {
   HearsayNode,
   LeaveOptions,
   NodeMetrics,
+  NotifyOptions,
   RequestHandler,
   RequestOptions,
   RingOptions,
@@ -150,7 +151,7 @@ class ClusterNode implements HearsayNode {
     })
     const store = this.kv.delegate()
     this.#messages = new Messages(this.#memberlist, {
-      payloadError: (payload) => this.#payloadError(payload),
+      payloadError: (payload, isOnConnection) => this.#payloadError(payload, isOnConnection),
       onStore: store.onPeerMessage,
       logger,
       system: settings.system,
@@ -163,7 +164,11 @@ class ClusterNode implements HearsayNode {
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
-    this.#listeners = new NodeListeners(this.#memberlist, ({ payload }) => settings.kvTraffic && isStorePair(payload))
+    this.#listeners = new NodeListeners(
+      this.#memberlist,
+      this.#messages,
+      ({ payload }) => settings.kvTraffic && isStorePair(payload),
+    )
     this.#rings = new Rings(this, this.#memberlist, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
     this.#memberlist.on('member', (event) => {
@@ -298,7 +303,7 @@ class ClusterNode implements HearsayNode {
         'INVALID_ARGUMENT',
         `gossip carries bytes alone, such as new TextEncoder().encode(text), not ${shown(body)}; broadcast(body, { to: 'all' }) sends data`,
       )
-    const problem = this.#payloadError(body)
+    const problem = this.#payloadError(body, false)
     if (problem) throw problem
     this.#memberlist.broadcast(options.key ?? uuid(this.#system), body)
   }
@@ -316,8 +321,12 @@ class ClusterNode implements HearsayNode {
     return this.#messages.request(nameOf(to), name, body, options)
   }
 
-  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: Abortable): Promise<void> {
+  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void> {
     return this.#messages.notify(nameOf(to), name, body, options)
+  }
+
+  announce(options?: Abortable): Promise<BroadcastResult> {
+    return this.#messages.announce(options)
   }
 
   on<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this {
@@ -348,7 +357,7 @@ class ClusterNode implements HearsayNode {
   }
 
   problems(): readonly MemberProblem[] {
-    return this.#memberlist.problems()
+    return [...this.#memberlist.problems(), ...this.#messages.reports.problems(this.#messages.messaging)]
   }
 
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult> {
@@ -404,6 +413,7 @@ class ClusterNode implements HearsayNode {
       if (!this.#closing) throw error
     }
     const wasClosed = this.#closing !== undefined
+    if (!wasClosed) this.#messages.reports.cutShort(this.#messages.messaging)
     await this.close()
     if (ringError && !wasClosed) throw ringError
   }
@@ -432,7 +442,7 @@ class ClusterNode implements HearsayNode {
   }
 
   /** Refuses a message that others would take for something else. */
-  #payloadError(payload: Uint8Array): NodeError | undefined {
+  #payloadError(payload: Uint8Array, isOnConnection: boolean): NodeError | undefined {
     const program = otherProgram(this.#settings)
     const hint = program === 'serf' ? ': use node.serf.event()' : ''
     if (program !== undefined)
@@ -440,7 +450,7 @@ class ClusterNode implements HearsayNode {
         'PAYLOAD_FOREIGN',
         `under the profile ${program}, members take every message for one of their own${hint}`,
       )
-    if (this.#settings.kvTraffic && isStorePair(payload))
+    if (!isOnConnection && this.#settings.kvTraffic && isStorePair(payload))
       return new NodeError(
         'PAYLOAD_AMBIGUOUS',
         'this payload is a well-formed pair of the key-value store and would be merged as one: wrap it',

@@ -3,12 +3,12 @@ import { channel } from 'node:diagnostics_channel'
 import type { KvChange } from '@hearsay/kv'
 import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
 import { demandListener } from '@hearsay/membership/internal'
-import type { NodeMessage } from '@hearsay/messaging/internal'
-import { EventStream, Fifo } from '@hearsay/runtime'
+import type { GapEvent, Messages, NodeMessage, RejoinEvent } from '@hearsay/messaging/internal'
 import { NodeError } from './errors.ts'
 import type { HearsayNode, SeedStatus } from './node.ts'
 
-export type { NodeMessage }
+export { MAX_WAITING_MESSAGES } from '@hearsay/messaging/internal'
+export type { GapEvent, NodeMessage, RejoinEvent }
 
 /** The events of a node, by name. */
 export interface NodeEvents {
@@ -16,24 +16,32 @@ export interface NodeEvents {
   message: NodeMessage
   /** A change of a member, with evidence. */
   member: MemberEvent
+  /** Broadcasts of a member may have been lost. Reload whatever depends on them. */
+  gap: GapEvent
+  /** This node had been declared dead, and is a member again. */
+  rejoin: RejoinEvent
 }
 
 type Type = keyof NodeEvents
 type Listener<T extends Type> = (event: NodeEvents[T]) => void
 
-/** Messages that may wait for a slow reader of a stream; further ones are lost to it. */
-export const MAX_WAITING_MESSAGES = 4096
-
-/** The listeners of a node. Each listens at the memberlist, which counts and logs what it throws. */
+/** The listeners of a node. What they throw is logged. */
 export class NodeListeners {
   readonly #memberlist: Memberlist
+  readonly #messages: Messages
   readonly #isOfStore: (message: Message) => boolean
-  /** What listens at the memberlist for each listener. */
-  readonly #added: { readonly [T in Type]: Map<Listener<T>, Listener<T>> } = { message: new Map(), member: new Map() }
+  /** What listens at the source of the events for each listener. */
+  readonly #added: { readonly [T in Type]: Map<Listener<T>, Listener<T>> } = {
+    message: new Map(),
+    member: new Map(),
+    gap: new Map(),
+    rejoin: new Map(),
+  }
   readonly #closing = new AbortController()
 
   /** The application does not get the messages of the store. */
-  constructor(memberlist: Memberlist, isOfStore: (message: Message) => boolean) {
+  constructor(memberlist: Memberlist, messages: Messages, isOfStore: (message: Message) => boolean) {
+    this.#messages = messages
     this.#memberlist = memberlist
     this.#isOfStore = isOfStore
   }
@@ -43,14 +51,14 @@ export class NodeListeners {
     const added = this.#of(type)
     if (!added || added.has(listener)) return
     demandListener(listener, type, Object.keys(this.#added))
-    const inner = (event: Message | MemberEvent): unknown => {
+    const inner = (event: NodeEvents[T]): unknown => {
       const given = type === 'message' ? this.#message(event as Message) : event
       if (given === undefined) return
       if (once) this.remove(type, listener)
       return listener(given as NodeEvents[T])
     }
     added.set(listener, inner)
-    this.#memberlist.on(type as 'member', inner as Listener<'member'>)
+    this.#sourceOf(type).on(type, inner)
   }
 
   remove<T extends Type>(type: T, listener: Listener<T>): void {
@@ -58,7 +66,11 @@ export class NodeListeners {
     const inner = added?.get(listener)
     if (!added || !inner) return
     added.delete(listener)
-    this.#memberlist.off(type as 'member', inner as Listener<'member'>)
+    this.#sourceOf(type).off(type, inner)
+  }
+
+  #sourceOf<T extends Type>(type: T): Record<'on' | 'off', (type: T, listener: Listener<T>) => unknown> {
+    return (type === 'gap' || type === 'rejoin' ? this.#messages.reports : this.#memberlist) as never
   }
 
   /** The message for the application, unless it is one of the store. */
@@ -68,25 +80,14 @@ export class NodeListeners {
     return this.#isOfStore(message) ? undefined : { ...message, data: message.payload }
   }
 
-  /** Messages from now on, at most {@link MAX_WAITING_MESSAGES} of them waiting, until the signal aborts or the node closes. */
+  /** Messages from now on, until the signal aborts or the node closes. */
   messages(signal: AbortSignal | undefined): AsyncIterableIterator<NodeMessage> {
-    const waiting = new Fifo<NodeMessage>()
-    const push = (message: NodeMessage): void => stream.push(message)
-    const signals = [signal, this.#closing.signal]
-    const stream: EventStream<NodeMessage> = new EventStream({
-      signals,
-      buffer: {
-        push: (message) => {
-          if (waiting.length === MAX_WAITING_MESSAGES) return false
-          waiting.push(message)
-          return true
-        },
-        shift: () => waiting.shift(),
-      },
-      onEnd: () => this.remove('message', push),
-    })
-    if (!signals.some((each) => each?.aborted)) this.add('message', push)
-    return stream.reader()
+    const subscribe = (push: Listener<'message'>): (() => void) => {
+      this.add('message', push)
+      return () => this.remove('message', push)
+    }
+    const feed = { subscribe, consumerCount: () => this.#added.message.size }
+    return this.#messages.readers.open(feed, [signal, this.#closing.signal])
   }
 
   /** Ends all streams. */
@@ -98,7 +99,7 @@ export class NodeListeners {
   #of<T extends Type>(type: T): Map<Listener<T>, Listener<T>> | undefined {
     if ((type as string) === 'error') return undefined
     if (Object.hasOwn(this.#added, type)) return this.#added[type] as Map<Listener<T>, Listener<T>>
-    const known = Object.keys(this.#added).join(' and ')
+    const known = 'message, member, gap and rejoin'
     throw new NodeError('EVENT_UNKNOWN', `a node has no event ${JSON.stringify(type)}; there are ${known}`)
   }
 }

@@ -123,12 +123,20 @@ export {
 export { cidrProblem, KEY_LENGTHS_BYTES, Keyring, KeyringError, keyFingerprint, MAX_KEYS } from '@hearsay/wire'
 export { createNode } from './create-node.ts'
 export { NodeError, type NodeErrorCode } from './errors.ts'
-export { type Diagnostics, MAX_WAITING_MESSAGES, type NodeEvents, type NodeMessage } from './events.ts'
+export {
+  type Diagnostics,
+  type GapEvent,
+  MAX_WAITING_MESSAGES,
+  type NodeEvents,
+  type NodeMessage,
+  type RejoinEvent,
+} from './events.ts'
 export type {
   BroadcastResult,
   HearsayNode,
   LeaveOptions,
   NodeMetrics,
+  NotifyOptions,
   RequestContext,
   RequestHandler,
   RequestOptions,

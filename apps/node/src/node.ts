@@ -16,6 +16,7 @@ import type { MessagingMetrics } from '@hearsay/messaging'
 import type {
   Abortable,
   BroadcastResult,
+  NotifyOptions,
   RequestContext,
   RequestHandler,
   RequestOptions,
@@ -28,7 +29,7 @@ import type { Keyring } from '@hearsay/wire'
 import type { NodeEvents, NodeMessage } from './events.ts'
 
 export type { RingInstanceOptions } from '@hearsay/ring'
-export type { Abortable, BroadcastResult, RequestContext, RequestHandler, RequestOptions, SeedStatus }
+export type { Abortable, BroadcastResult, NotifyOptions, RequestContext, RequestHandler, RequestOptions, SeedStatus }
 
 /** Counters of every layer. */
 export interface NodeMetrics {
@@ -127,6 +128,7 @@ export interface HearsayNode {
   /**
    * Gossips bytes to a few members, `retransmitMultiplier × digits of n`, which do not pass them on. `key`: a newer broadcast of the same key
    * replaces an older one that was not sent yet. With `to: 'all'`, each live member gets the message once, and the result says who has it.
+   * It is retained for a minute for members that are declared dead; a member that returns without it gets a `gap` event.
    */
   broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
   broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
@@ -146,19 +148,24 @@ export interface HearsayNode {
     options?: RequestOptions,
   ): Promise<Answer>
   /** Calls the handler of a member without waiting for its answer. Resolves when the member has the message. In order with `send`. */
-  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: Abortable): Promise<void>
-  /** Calls back for each `message` that others `send` or `broadcast`, or for each event of a `member`. Errors of a listener are counted and logged. */
+  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
+  /**
+   * Resolves when every live member knows this node, so that no broadcast sent afterwards skips it, and this node knows every member that they
+   * know. Await it before serving what depends on broadcasts. `missed` lists the members that did not answer.
+   */
+  announce(options?: Abortable): Promise<BroadcastResult>
+  /** Calls back for each of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors of a listener are logged. */
   on<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
   /** The same, for the next event only. */
   once<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
   off<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
-  /** Messages from now on, as for `on('message')`, until the node closes or `signal` aborts. A slow reader loses the newest. */
+  /** Messages from now on, as for `on('message')`, until the node closes or `signal` aborts. A slow reader slows its senders down. */
   messages(options?: Abortable): AsyncIterableIterator<NodeMessage>
   /** Joins seeds now. */
   join(seeds: readonly string[], options?: Abortable): Promise<JoinResult>
   /** The last outcome of each configured seed. */
   seeds(): readonly SeedStatus[]
-  /** What an operator has to mend so that other members see this one; empty when nothing is known to be wrong. */
+  /** What keeps other members from seeing this one, or this one from taking their messages; empty when nothing is known to be wrong. */
   problems(): readonly MemberProblem[]
   /** Replaces the metadata of this member. Returns whether others have received it within 10 s; they will in any case. */
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult>

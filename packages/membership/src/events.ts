@@ -82,6 +82,10 @@ export class EventListeners {
     for (const stream of [...this.#streams]) stream.end()
   }
 
+  get hasPending(): boolean {
+    return !this.#notifications.isEmpty
+  }
+
   /** Calls back when everything that waits now has been delivered. */
   afterNotifications(callback: () => void): void {
     if (this.#notifications.isEmpty) callback()
@@ -203,7 +207,7 @@ export function demandListener(listener: unknown, event: unknown, events: readon
   if (!events.includes(event as string))
     throw new MemberlistError(
       'INVALID_ARGUMENT',
-      `there is no event ${shown(event)}; there are ${events.join(' and ')}`,
+      `there is no event ${shown(event)}; there are ${events.join(', ').replace(/, (?=\w+$)/, ' and ')}`,
     )
   if (typeof listener !== 'function')
     throw new MemberlistError('INVALID_ARGUMENT', `a listener must be a function, not ${shown(listener)}`)

@@ -60,6 +60,7 @@ export class Memberlist {
   readonly #ownName: OwnName
   /** A transport that was given to two members is closed only by the one that listens on it. */
   #ownsTransport = false
+  #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
   #starting: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
@@ -187,6 +188,20 @@ export class Memberlist {
     return this.#call(() => this.#join(seedList(seeds), signal))
   }
 
+  /** Exchanges states with a live member now. Resolves with whether it has answered. Rejects: `ABORTED`, `LEFT`, `CLOSED`. */
+  exchangeWith(name: string, { signal }: SignalOption = {}): Promise<boolean> {
+    return this.#call(async (machine) => {
+      const member = machine.member(name)
+      const isLive = member?.status === 'alive' || member?.status === 'suspect'
+      return isLive && (await this.#contact(member.address, signal)).ok
+    })
+  }
+
+  /** Sets the one callback for gossip which says that the member `by` has declared this one dead. It must not throw. */
+  onDeclaredDead(callback: (by: string, incarnation: number) => void): void {
+    this.#onDeclaredDead = callback
+  }
+
   /** Membership events from now on. Ends on `signal` and when the memberlist closes. */
   events({ signal }: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
     return this.#listeners.stream(signal)
@@ -233,6 +248,11 @@ export class Memberlist {
   /** Tells the listeners of `message`, in turn. `next` gives each of the messages, or `undefined`, and must not throw. They hold `sizeBytes`. */
   deliver(count: number, sizeBytes: number, next: () => Message | undefined): void {
     this.#listeners.deliver(count, sizeBytes, next)
+  }
+
+  /** Whether events or messages wait for their listeners. */
+  get hasPendingEvents(): boolean {
+    return this.#listeners.hasPending
   }
 
   /** Calls back when the listeners have heard of everything before; at once, if they have. */
@@ -507,6 +527,8 @@ export class Memberlist {
         return this.#listeners.event(effect.event)
       case 'clusters-merged':
         return this.#listeners.clustersMerged(effect.other)
+      case 'declared-dead':
+        return this.#listeners.afterNotifications(() => this.#onDeclaredDead?.(effect.by, effect.incarnation))
       case 'reach':
         return this.#advertised?.changed(effect.reach)
       case 'name-in-use':

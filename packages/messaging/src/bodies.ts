@@ -1,9 +1,15 @@
 /** Converts between the values of an application and the bodies of messages. */
 import { isUint8Array } from 'node:util/types'
-import { decodeData, encodeData, type InvalidData } from '@hearsay/encoding/plain-data'
+import {
+  decodeData,
+  decodeDataRange,
+  encodeData,
+  encodePooledData,
+  type InvalidData,
+} from '@hearsay/encoding/plain-data'
 import { MessagingError } from './errors.ts'
 import { Format } from './frames.ts'
-import type { Body } from './requests.ts'
+import type { Body } from './handlers.ts'
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
 /** The cause has the code with which the store refuses the same value. It tells a bad body from other invalid arguments. */
@@ -34,3 +40,15 @@ export function decodeBody({ format, bytes }: Body): unknown {
   if (format === Format.data) return decodeData(bytes, unreadable)
   throw unreadable(`a body of the unknown format ${format}; the other member is newer`)
 }
+
+/** As {@link encodeBody}, but faster: the result may share a buffer with other bodies, so it has to be copied into a frame at once. */
+export function encodeLentBody(value: unknown, what = 'body'): Body {
+  if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)
+  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
+}
+
+/** As {@link decodeBody}, for a body between two offsets. */
+export const decodeBodyAt = (format: number, bytes: Uint8Array, start: number, end: number): unknown =>
+  format === Format.data
+    ? decodeDataRange(bytes, start, end, unreadable)
+    : decodeBody({ format, bytes: bytes.subarray(start, end) })

@@ -1,68 +1,66 @@
 /**
- * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to a member, and closed
- * when it is idle. Frames to a member stay in order as long as its connection lasts.
+ * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to a member, replaced
+ * when it breaks or falls silent, and closed when it is idle.
  */
 import type { DeadlineInput } from '@hearsay/runtime'
-import { Connection, MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from './connection.ts'
+import { Connection } from './connection.ts'
 import {
-  awaitsAnswer,
+  Flow,
+  type FlowFrame,
   type Frame,
+  type FramesRead,
   frameRoom,
   isInOrder,
   MAX_CARRIED_PACKET_BYTES,
+  type NoticeFrame,
   type PacketFrame,
   readFrames,
-  withOwnBody,
 } from './frames.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, PacketFallback, SendProblem } from './inputs-effects.ts'
+import { MAX_GATHERED_BYTES, MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
+import { endRequests, FailedCalls, type Failure, failSession, type Peer, restartSession } from './peer.ts'
+import { Peers } from './peers.ts'
+import { Retention } from './retention.ts'
+import { Session } from './session.ts'
 
 /** A connection without traffic is closed after this time. */
 export const IDLE_MS = 60_000
-/** A connection is given up when the other side has confirmed nothing for so long. */
+/** A connection is closed when the other side has acknowledged nothing for this long. */
 export const STALL_MS = 30_000
-/** A slow network is no stall: so much is confirmed in a millisecond at least. Only whole batches are. */
+/** A replacement is dialled when an acknowledgement is overdue by this long. The time doubles with each replacement that does not help. */
+export const REPLACE_AFTER_MS = 1500
+/** Calls fail when a session has had no connection for this long. */
+export const RESUME_MS = 3000
+/** A connection on which only the other side has something to send is tested after this time without an acknowledgement. */
+const KEEPALIVE_MS = 2000
+/** Lowest throughput that still counts as progress. Acknowledgements cover whole batches, so a large batch gets more time. */
 const SLOWEST_BYTES_PER_MS = 100
-/** How often both are checked. */
-const CHECK_MS = 5000
+/** Interval between checks of the connections, while something is in flight and while nothing is. */
+const BUSY_CHECK_MS = 1000
+const IDLE_CHECK_MS = 5000
+/** Connections in a row that may break or fall silent without an acknowledgement before calls fail. */
+const MAX_FRUITLESS_CONNECTIONS = 3
 /** A member that spoke only memberlist's protocol is asked again after this time. It may have another program now, or know us better. */
 const MEMBERLIST_ONLY_MS = 10_000
-/** Connections of one member. A member has one, or two if both sides began at the same time; the others are left over from before it restarted. */
+/** Connections of one member. A member has one, or two if both sides began at the same time; the others have been replaced. */
 export const MAX_CONNECTIONS_PER_MEMBER = 4
 /** Connections that stay open for the packets of membership, however idle they are otherwise. The oldest ones are chosen. */
 export const MAX_PACKET_CONNECTIONS = 64
+/** Memory of the large frames of all members that have arrived in part. A connection that brings more is closed. */
+export const MAX_REASSEMBLED_BYTES = 512 * 1024 * 1024
 
-interface Peer<Call> {
-  readonly name: string
-  /** Known once a connection was tried, until the member restarts. */
-  memberlistOnlyUntilMs: number
-  /** The connection that is being opened. */
-  attempt: number | undefined
-  /** What is sent goes here. */
-  current: Connection<Call> | undefined
-  readonly open: Set<Connection<Call>>
-  /** The process that the open connections lead to. */
-  run: string
-  /** The highest that it has named. */
-  epoch: number
-  /** Until a connection is open. */
-  waiting: Waiting<Call>[]
-  waitingBytes: number
-}
-
-interface Waiting<Call> {
-  readonly frame: Frame
-  readonly call: Call | undefined
-  /** A connection was being opened already, perhaps since a time when the network was cut. */
-  readonly isLate: boolean
-}
+type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>
 
 export class Connections<Call> {
-  readonly #peers = new Map<string, Peer<Call>>()
+  readonly #peers = new Peers<Call>()
+  readonly #retention = new Retention<Call>((effect) => this.#effects.push(effect))
   readonly #byId = new Map<number, Connection<Call>>()
   /** Something may have to be written there. */
-  readonly #toFlush = new Set<Connection<Call>>()
+  #toFlush = new Set<Connection<Call>>()
+  readonly #sequences = { last: 0 }
   #isFlushAsked = false
   #checkAt: number | undefined
+  #wasCheckSkipped = false
   #now = 0
   #attempts = 0
   /** Counts the changes of connection. */
@@ -75,10 +73,19 @@ export class Connections<Call> {
     this.#now = now
     switch (input.kind) {
       case 'send':
-        this.#send(input.member, input.frame, input.call)
+        this.#send(input)
+        break
+      case 'answer':
+        this.#answer(input)
+        break
+      case 'batch':
+        this.#read(input.connection, input.bytes)
+        break
+      case 'flush':
+        this.#flush()
         break
       case 'packet':
-        this.#sendPacket(input.member, input.packet, input.call)
+        this.#sendPacket(input)
         break
       case 'open':
         this.#open(input.member)
@@ -86,8 +93,8 @@ export class Connections<Call> {
       case 'cancel':
         this.#cancel(input.member, input.id)
         break
-      case 'answer':
-        this.#answer(input.connection, input.frame)
+      case 'flow':
+        this.#setFlow(input)
         break
       case 'opened':
         this.#opened(input)
@@ -95,23 +102,20 @@ export class Connections<Call> {
       case 'not-opened':
         this.#notOpened(input)
         break
-      case 'batch':
-        this.#read(input.connection, input.bytes)
-        break
       case 'closed':
-        this.#lose(this.#byId.get(input.connection), 'connection-lost')
+        this.#lose(this.#byId.get(input.connection), 'broken')
         break
       case 'gone':
-        this.#gone(input.member)
+        this.#gone(input)
         break
       case 'restarted':
-        this.#forget(input.member)
+        this.#joined(input.member)
         break
-      case 'flush':
-        this.#flush()
+      case 'returned':
+        this.#returned(input.member)
         break
       case 'shut-down':
-        for (const member of this.members()) this.#gone(member)
+        for (const member of this.members()) this.#gone({ kind: 'gone', member, hasLeft: true })
         effects.push({ kind: 'shut-down' })
         break
       case 'deadline':
@@ -130,108 +134,160 @@ export class Connections<Call> {
     return this.#byId.size
   }
 
-  /** Members to which something was sent, or that have connected. */
+  /** Members that have a connection, or for which something waits. */
   members(): string[] {
-    return Array.from(this.#peers.keys())
+    return Array.from(this.#peers.active(), ({ name }) => name)
   }
 
   isConnected(member: string): boolean {
-    return this.#peers.get(member)?.current !== undefined
+    return this.#peers.find(member)?.current !== undefined
+  }
+
+  /** Whether a connection has shown that the member is a hearsay process. */
+  isKnown(member: string): boolean {
+    return (this.#peers.find(member)?.run ?? '') !== ''
+  }
+
+  /** Whether the member is known to have sessions. */
+  hasSessions(member: string): boolean {
+    return this.#peers.find(member)?.session.isResumable ?? false
   }
 
   /** Members with an open connection. */
   connected(): string[] {
-    return Array.from(this.#peers.values()).flatMap(({ name, open }) => (open.size > 0 ? [name] : []))
+    return Array.from(this.#peers.active()).flatMap(({ name, open }) => (open.size > 0 ? [name] : []))
   }
 
-  /** Whether a member is known to speak only memberlist's protocol. */
-  isMemberlistOnly(member: string, now: number): boolean {
-    return (this.#peers.get(member)?.memberlistOnlyUntilMs ?? 0) > now
+  /** Members that were declared dead, and for which broadcasts are retained. */
+  absent(): string[] {
+    return this.#retention.absent()
   }
 
-  /** Whether nothing waits to be taken. */
-  get isAllTaken(): boolean {
-    for (const { waiting } of this.#peers.values()) if (waiting.length > 0) return false
-    for (const connection of this.#byId.values()) if (connection.hasPendingData) return false
-    return true
+  /** Notes a broadcast, which is lost to the dead members that it does not include. */
+  countBroadcast(): void {
+    this.#retention.countBroadcast()
+  }
+
+  /** Whether any member has paused the messages of this one. */
+  get isPaused(): boolean {
+    for (const { isWriting, peerFlow } of this.#byId.values()) if (isWriting && peerFlow !== Flow.open) return true
+    return false
+  }
+
+  /** Members that have not acknowledged everything, except for what is retained while they cannot be connected. */
+  unacknowledged(): string[] {
+    const isWaiting = ({ session, open, attempt, retries }: Peer<Call>): boolean =>
+      open.size > 0
+        ? Array.from(open).some((connection) => connection.session.hasPendingData)
+        : session.hasPendingData && attempt !== undefined && retries === 0
+    return Array.from(this.#peers.active()).flatMap((peer) => (isWaiting(peer) ? [peer.name] : []))
   }
 
   /** Why a packet for the member at `address` has to go through the transport; `undefined` if its connection can take it now. */
   packetFallback(member: string, address: string, sizeBytes: number, now: number): PacketFallback | undefined {
-    const connection = this.#peers.get(member)?.current
+    const connection = this.#peers.find(member)?.current
     if (connection === undefined) return 'no-connection'
     if (connection.packetAddress !== address) return 'unsupported'
     return sizeBytes > MAX_CARRIED_PACKET_BYTES ? 'too-large' : connection.packetObstacle(now)
   }
 
-  #sendPacket(member: string, packet: Uint8Array, call: Call | undefined): void {
-    const connection = this.#peers.get(member)?.current
-    if (connection?.packetAddress !== undefined) {
-      const batches = [connection.packetBatch(packet, call, this.#now)]
-      this.#effects.push({ kind: 'write', connection: connection.id, batches })
-    }
-    // The connection closed while this input waited for its turn.
-    else if (call !== undefined)
-      this.#effects.push({ kind: 'not-taken', calls: [call], member, problem: 'connection-lost', detail: '' })
-  }
+  // Sending
 
-  #open(member: string): void {
-    const peer = this.#peer(member)
-    if (!peer.current && peer.attempt === undefined && peer.memberlistOnlyUntilMs <= this.#now) this.#connect(peer)
-  }
-
-  #send(member: string, frame: Frame, call: Call | undefined): void {
-    const peer = this.#peer(member)
-    const { current } = peer
-    const calls = call === undefined ? [] : [call]
-    if (peer.memberlistOnlyUntilMs > this.#now) return this.#notTaken(peer, calls, 'memberlist-only', '')
-    const room = frameRoom(frame)
-    const waitingBytes = current ? current.waitingBytes : peer.waitingBytes
-    if (waitingBytes > 0 && waitingBytes + room > MAX_WAITING_BYTES)
-      return this.#notTaken(peer, calls, 'too-slow', `${waitingBytes} bytes wait for it already`)
-    if (current) return this.#add(current, frame, call)
-    peer.waiting.push({ frame: withOwnBody(frame), call, isLate: peer.attempt !== undefined })
-    peer.waitingBytes += room
-    if (peer.attempt === undefined) this.#connect(peer)
-  }
-
-  #connect(peer: Peer<Call>): void {
-    peer.attempt = ++this.#attempts
-    this.#effects.push({ kind: 'connect', member: peer.name, attempt: peer.attempt })
-  }
-
-  /** The other side still answers, so that both know when the request is over. */
-  #cancel(member: string, id: number): void {
+  #send({ member, frame, call, isRetained = false, isShared = false }: InputOf<Call, 'send'>): void {
     const peer = this.#peers.get(member)
-    for (const connection of peer?.open ?? [])
-      if (connection.asked.has(id)) return this.#add(connection, { kind: 'cancel', id }, undefined)
-    const at = peer?.waiting.findIndex(({ frame }) => frame.kind === 'request' && frame.id === id) ?? -1
-    if (at < 0) return
-    const [{ frame }] = peer!.waiting.splice(at, 1) as [Waiting<Call>]
-    peer!.waitingBytes -= frameRoom(frame)
+    const traffic = trafficOf(frame, isRetained)
+    const problem = this.#refusal(peer, frame, traffic)
+    if (problem !== undefined) {
+      if (isRetained && problem === 'too-slow') this.#retention.discarded(peer)
+      this.#notTaken(member, call, problem)
+      return this.#peers.settle(peer)
+    }
+    const { current, session } = peer
+    const isAway = isRetained && peer.isAbsent && current === undefined
+    const isDeferred = isAway || (isRetained && current?.peerFlow === Flow.stalled)
+    session.add(frame, isDeferred ? undefined : call, {
+      traffic,
+      isLate: current === undefined && peer.attempt !== undefined,
+      isStale: isDeferred,
+      isAlone: current === undefined && traffic === 'request',
+      isShared,
+    })
+    peer.wasIncluded ||= isRetained
+    if (isAway) this.#retention.limit(peer)
+    if (isDeferred) this.#notTaken(member, call, 'retained')
+    if (current) this.#added(current)
+    else if (!isAway && peer.attempt === undefined) this.#connect(peer, isShared)
   }
 
-  #answer(id: number, frame: Frame & { readonly id: number }): void {
-    const connection = this.#byId.get(id)
-    if (!connection?.answering.delete(frame.id)) return
-    const { waitingBytes } = connection
-    const isFull = waitingBytes > 0 && waitingBytes + frameRoom(frame) > MAX_WAITING_BYTES
-    this.#add(connection, isFull && frame.kind !== 'failure' ? unread(frame.id) : frame, undefined)
-    // It asks and asks, and reads nothing.
-    if (waitingBytes > 1.25 * MAX_WAITING_BYTES) this.#close(connection, 'stalled')
+  #refusal(peer: Peer<Call>, frame: Frame, traffic: Traffic): SendProblem | undefined {
+    if (peer.memberlistOnlyUntilMs > this.#now) return 'memberlist-only'
+    if (traffic === 'message' && peer.current?.peerFlow === Flow.stalled) return 'stalled'
+    // Messages that a member has paused leave room for requests and for the store.
+    const isPaused = (peer.current?.peerFlow ?? Flow.open) !== Flow.open
+    const limit = isPaused && (traffic === 'request' || traffic === 'store') ? 1.5 : 1
+    return isFull(peer.session, frame, limit * MAX_WAITING_BYTES) ? 'too-slow' : undefined
   }
 
-  #add(connection: Connection<Call>, frame: Frame, call: Call | undefined): void {
-    if (frame.kind === 'request' && frame.id !== 0) connection.asked.add(frame.id)
-    connection.add(frame, call, this.#now)
+  #answer({ session, frame }: InputOf<Call, 'answer'>): void {
+    if (!session.answering.delete(frame.id)) return
+    const peer = this.#peers.get(session.member)
+    const limit = (peer.current?.peerFlow ?? Flow.open) === Flow.open ? MAX_WAITING_BYTES : 1.5 * MAX_WAITING_BYTES
+    const isRefused = frame.kind !== 'failure' && isFull(session, frame, limit)
+    this.#reply(peer, session, isRefused ? unread(frame.id) : frame)
+    // The member keeps asking and reads nothing.
+    if (session.outbox.sizeBytes > 1.75 * MAX_WAITING_BYTES)
+      for (const connection of Array.from(peer.open)) this.#close(connection, 'stalled')
+  }
+
+  /** A request that the other side may have still gets an answer, so that both know when it is over. */
+  #cancel(member: string, id: number): void {
+    const peer = this.#peers.find(member)
+    const sessions = peer ? [peer.session, ...Array.from(peer.open, ({ session }) => session)] : []
+    const session = sessions.find(({ asked }) => asked.has(id))
+    if (!peer || !session) return
+    const segment = session.asked.get(id)!
+    if (segment.sequence > 0 || !segment.isAlone) return this.#reply(peer, session, { kind: 'cancel', id })
+    session.asked.delete(id)
+    session.outbox.withdraw(segment)
+  }
+
+  #reply(peer: Peer<Call>, session: Session<Call>, frame: Frame): void {
+    session.add(frame, undefined, replyPlacement)
+    const connection =
+      session === peer.session ? peer.current : Array.from(peer.open).find((each) => each.session === session)
+    if (connection) this.#added(connection)
+    else if (peer.attempt === undefined) this.#connect(peer)
+  }
+
+  #sendPacket({ member, packet, call }: InputOf<Call, 'packet'>): void {
+    const connection = this.#peers.find(member)?.current
+    // The connection closed while this input waited for its turn.
+    if (connection?.packetAddress === undefined) return this.#notTaken(member, call, 'connection-lost')
+    const batches = [connection.packetBatch(packet, call, this.#now)]
+    this.#effects.push({ kind: 'write', connection: connection.id, batches })
+  }
+
+  #setFlow({ member, flow }: InputOf<Call, 'flow'>): void {
+    const peer = this.#peers.get(member)
+    peer.flow = flow
+    for (const connection of peer.open) {
+      connection.setFlow(flow)
+      this.#flushSoon(connection)
+    }
+    this.#peers.settle(peer)
+  }
+
+  #added(connection: Connection<Call>): void {
     // The other side can read this while more is added.
-    if (connection.waitingBytes >= MAX_GATHERED_BYTES / 2) this.#write(connection)
+    if (connection.session.outbox.freshBytes >= MAX_GATHERED_BYTES / 2) this.#write(connection)
     this.#flushSoon(connection)
   }
 
   #write(connection: Connection<Call>): void {
-    const batches = connection.flush(this.#now)
-    if (batches.length > 0) this.#effects.push({ kind: 'write', connection: connection.id, batches })
+    const batches = connection.flush(this.#now, this.#sequences)
+    if (batches.length === 0) return
+    this.#effects.push({ kind: 'write', connection: connection.id, batches })
+    this.#checkBy(this.#now + BUSY_CHECK_MS)
   }
 
   #flushSoon(connection: Connection<Call>): void {
@@ -242,253 +298,395 @@ export class Connections<Call> {
   }
 
   #flush(): void {
+    const connections = this.#toFlush
+    this.#toFlush = new Set()
     this.#isFlushAsked = false
     // mutant: flush-all
-    for (const connection of this.#toFlush) {
+    for (const connection of connections) {
+      if (!this.#byId.has(connection.id)) continue
       this.#write(connection)
       this.#endIfDone(connection)
     }
-    this.#toFlush.clear()
   }
 
-  #opened({ connection: id, member, run, attempt, packetAddress }: OpenedInput): void {
-    const peer = this.#peer(member)
+  #notTaken(member: string, call: Call | undefined, problem: SendProblem): void {
+    if (call !== undefined) this.#effects.push({ kind: 'not-taken', calls: [call], member, problem, detail: '' })
+  }
+
+  // Receiving
+
+  #read(id: number, bytes: Uint8Array): void {
+    const connection = this.#byId.get(id)
+    if (connection === undefined) return
+    const { session } = connection
+    const peer = this.#peers.get(session.member)
+    const read = readFrames(bytes, session.isResumable)
+    const calls = read?.taken === undefined ? noCalls : connection.confirmed(read.taken, this.#now)
+    if (read === undefined || calls === undefined) return this.#close(connection, 'malformed')
+    if (calls.length > 0) this.#effects.push({ kind: 'taken', calls })
+    if (read.taken !== undefined && connection.isWriting) this.#retention.acknowledged(peer)
+    if (read.flow) this.#readFlow(peer, connection, read.flow)
+    if (read.epoch !== undefined) connection.peerEpoch = read.epoch
+    // A release without sessions has lost this connection and gone on elsewhere: what arrives here only now is too late.
+    const isLate = connection.peerEpoch < peer.epoch && read.frames.some(isInOrder) // mutant: too-late
+    if (isLate) return this.#close(connection, 'replaced')
+    if (!session.isResumable) peer.epoch = Math.max(peer.epoch, connection.peerEpoch)
+    const hasData = read.frames.length + read.unknown > 0 || read.sequence !== undefined
+    const problem = hasData ? this.#readData(session, read) : undefined
+    if (problem) return this.#close(connection, problem)
+    if (hasData) connection.took(this.#now) // mutant: confirm-taken
+    if (!hasData && read.packets?.some(wantsAck)) connection.tookPackets()
+    if (read.packets) this.#readPackets(connection, read.packets)
+    if (read.isClosing) connection.isPeerClosing = true
+    if (connection.hasWork) this.#flushSoon(connection)
+  }
+
+  #readData(session: Session<Call>, read: FramesRead): CloseReason | undefined {
+    const { sequence, notice, unknown } = read
+    const isRepeated = sequence !== undefined && sequence <= session.received // mutant: skip-repeated
+    if (isRepeated) return void this.#ignore('batch-repeated', 1)
+    if (read.frames[0]?.kind === 'chunk' && this.#reassembledBytes() > MAX_REASSEMBLED_BYTES) {
+      session.discardUnfinished()
+      return 'overloaded'
+    }
+    if (notice) this.#readNotice(session, notice)
+    const accepted = session.accept(read.frames)
+    if (accepted === undefined) return 'malformed'
+    session.received = sequence ?? session.received
+    const { frames, strayAnswers, repeatedRequests } = accepted
+    this.#ignore('frame-unknown', unknown)
+    this.#ignore('answer-unknown', strayAnswers)
+    this.#ignore('request-repeated', repeatedRequests)
+    if (frames.length > 0) this.#effects.push({ kind: 'frames', session, frames }) // mutant: hand-over
+    return undefined
+  }
+
+  #readNotice(session: Session<Call>, { resetAt, deadIncarnation: incarnation }: NoticeFrame): void {
+    if (incarnation !== undefined) this.#effects.push({ kind: 'declared-dead', member: session.member, incarnation })
+    if (resetAt === undefined) return
+    const asked = Array.from(session.asked).flatMap(([id, { sequence }]) =>
+      sequence > 0 && sequence <= resetAt ? [id] : [],
+    )
+    this.#effects.push(endRequests(session, asked, false))
+  }
+
+  #readFlow(peer: Peer<Call>, connection: Connection<Call>, { flow, isReplacement }: FlowFrame): void {
+    connection.peerFlow = flow
+    if (isReplacement && peer.current !== connection && !connection.isClosing) this.#setCurrent(peer, connection)
+    this.#effects.push({ kind: 'flow-changed' })
+    if (flow !== Flow.stalled || peer.current !== connection) return
+    // Their senders would wait without end, perhaps while the member waits for them.
+    const failed = new FailedCalls<Call>()
+    peer.session.filter((segment) => {
+      if (segment.sequence > 0 || (segment.traffic !== 'message' && segment.traffic !== 'retained')) return true
+      segment.isStale = segment.traffic === 'retained'
+      failed.add(segment.isStale ? 'retained' : 'stalled', segment)
+      return segment.isStale
+    })
+    this.#effects.push(...failed.effects(peer.name))
+  }
+
+  #readPackets({ packetAddress: from }: Connection<Call>, frames: readonly PacketFrame[]): void {
+    if (from === undefined) return this.#ignore('packet-unexpected', frames.length)
+    const packets = frames.map(({ body }) => body).filter(({ length }) => length <= MAX_CARRIED_PACKET_BYTES)
+    this.#ignore('packet-too-large', frames.length - packets.length)
+    this.#effects.push({ kind: 'packets', from, packets, wantsAck: frames.some(wantsAck) })
+  }
+
+  #ignore(reason: Extract<ConnectionsEffect<Call>, { kind: 'ignored' }>['reason'], count: number): void {
+    if (count > 0) this.#effects.push({ kind: 'ignored', reason, count })
+  }
+
+  #reassembledBytes(): number {
+    let sum = 0
+    for (const { session } of this.#peers.active()) sum += session.unfinishedBytes
+    return sum
+  }
+
+  // Opening and closing
+
+  #open(member: string): void {
+    const peer = this.#peers.get(member)
+    if (!peer.current && peer.attempt === undefined && peer.memberlistOnlyUntilMs <= this.#now) this.#connect(peer)
+    this.#peers.settle(peer)
+  }
+
+  #connect(peer: Peer<Call>, isForBroadcast = false): void {
+    peer.attempt = ++this.#attempts
+    peer.retryAtMs = undefined
+    const { name: member, attempt } = peer
+    this.#effects.push({ kind: 'connect', member, attempt, ...(isForBroadcast && { isForBroadcast }) })
+  }
+
+  #opened({ connection: id, member, run, attempt, packetAddress, hasSessions = false }: InputOf<Call, 'opened'>): void {
+    const peer = this.#peers.get(member)
+    const wasConnected = peer.open.size > 0
     peer.memberlistOnlyUntilMs = 0
     if (attempt === peer.attempt) peer.attempt = undefined
-    const connection = new Connection<Call>(id, member, this.#now, packetAddress)
+    if (peer.run !== run) this.#meet(peer, run)
+    const { current } = peer
+    const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
+    session.isResumable = hasSessions
+    const connection = new Connection<Call>(id, session, this.#now, packetAddress)
+    connection.setFlow(peer.flow)
     this.#byId.set(id, connection)
     peer.open.add(connection)
-    if (peer.open.size === 1) this.#effects.push({ kind: 'connected', member, isConnected: true })
-    if (peer.run !== run) {
-      for (const each of Array.from(peer.open)) if (each !== connection) this.#close(each, 'replaced')
-      peer.run = run
-      peer.epoch = 0
-    }
-    if (peer.open.size > MAX_CONNECTIONS_PER_MEMBER) {
-      const oldest = Array.from(peer.open).find((each) => each !== peer.current)!
-      this.#close(oldest, 'replaced')
-    }
-    if (peer.current === undefined) this.#setCurrent(peer, connection) // mutant: keep-current
-    this.#checkAt ??= this.#now + CHECK_MS
-    const { waiting } = peer
-    peer.waiting = [] // mutant: sent-once
-    peer.waitingBytes = 0
-    for (const { frame, call } of waiting) this.#add(peer.current!, frame, call)
+    if (!wasConnected) this.#effects.push({ kind: 'connected', member, isConnected: true })
+    if (current === undefined) this.#setCurrent(peer, connection)
+    else if (attempt !== undefined && this.#isOverdue(peer, current)) this.#replace(peer, current, connection)
+    else if (attempt !== undefined && attempt === peer.replacementAttempt) connection.beginClose(this.#now)
+    if (peer.open.size > MAX_CONNECTIONS_PER_MEMBER)
+      this.#close(Array.from(peer.open).find((each) => each !== peer.current)!, 'replaced')
+    if (connection.hasWork || connection.isClosing) this.#flushSoon(connection)
+    this.#checkBy(this.#now + IDLE_CHECK_MS)
   }
 
-  #notOpened({ member, attempt, problem, detail }: NotOpenedInput): void {
-    const peer = this.#peers.get(member)
+  /** The member is a process that this one has not been connected to. What was meant for its predecessor is discarded. */
+  #meet(peer: Peer<Call>, run: string): void {
+    const hadRun = peer.run !== ''
+    peer.run = run
+    peer.epoch = 0
+    if (!hadRun) return
+    for (const connection of Array.from(peer.open)) this.#close(connection, 'restarted')
+    this.#effects.push(...restartSession(peer.session))
+    this.#retention.restarted(peer)
+  }
+
+  #replace(peer: Peer<Call>, silent: Connection<Call>, connection: Connection<Call>): void {
+    this.#effects.push({ kind: 'reconnected', member: peer.name, silentMs: this.#now - silent.waitsSinceMs })
+    this.#setCurrent(peer, connection, true)
+    this.#close(silent, 'stalled')
+    if (++peer.replacements > MAX_FRUITLESS_CONNECTIONS) this.#fail(peer, { problem: 'connection-lost', retains: true })
+  }
+
+  #notOpened({ member, attempt, problem, detail }: InputOf<Call, 'not-opened'>): void {
+    const peer = this.#peers.find(member)
     // Another one may have begun, since the member was gone meanwhile.
     if (peer === undefined || peer.attempt !== attempt) return
     peer.attempt = undefined
     // The other side may have connected meanwhile.
     // mutant: fail-waiting
     if (peer.current === undefined) {
-      if (problem === 'memberlist-only') peer.memberlistOnlyUntilMs = this.#now + MEMBERLIST_ONLY_MS
-      const isRetried = ({ isLate }: Waiting<Call>): boolean => isLate && problem === 'unreachable'
-      const late = peer.waiting.filter(isRetried)
-      peer.waiting = peer.waiting.filter((each) => !isRetried(each))
-      this.#failWaiting(peer, problem, detail)
-      // What was sent meanwhile gets an attempt of its own.
-      peer.waiting = late.map((each) => ({ ...each, isLate: false }))
-      peer.waitingBytes = late.reduce((sum, { frame }) => sum + frameRoom(frame), 0)
-      if (late.length > 0) this.#connect(peer)
+      const isUnreachable = problem === 'unreachable'
+      if (problem === 'memberlist-only') {
+        peer.memberlistOnlyUntilMs = this.#now + MEMBERLIST_ONLY_MS
+        peer.run = ''
+      }
+      const retains =
+        isUnreachable || (problem === 'unknown-member' && !peer.hasLeft && peer.excludedAfter === undefined)
+      this.#fail(peer, { problem, detail, retains, keepsLate: isUnreachable })
+      if (problem === 'memberlist-only') peer.session = new Session(member)
+      if (peer.session.takeLate()) this.#connect(peer)
+      else if (isUnreachable) this.#retry(peer)
     }
-    this.#dropIfUnused(peer)
-  }
-
-  #read(id: number, bytes: Uint8Array): void {
-    const connection = this.#byId.get(id)
-    if (connection === undefined) return
-    const read = readFrames(bytes)
-    const calls = read?.taken === undefined ? [] : connection.confirmed(read.taken, this.#now)
-    if (read === undefined || calls === undefined) return this.#close(connection, 'malformed')
-    if (calls.length > 0) this.#effects.push({ kind: 'taken', calls })
-    if (read.epoch !== undefined) connection.peerEpoch = read.epoch
-    const peer = this.#peer(connection.member)
-    // The other side has lost this connection and gone on elsewhere: what arrives here only now is too late.
-    const isLate = connection.peerEpoch < peer.epoch && read.frames.some(isInOrder) // mutant: too-late
-    if (isLate) return this.#close(connection, 'replaced')
-    peer.epoch = Math.max(peer.epoch, connection.peerEpoch)
-    if (read.unknown > 0) this.#effects.push({ kind: 'ignored', reason: 'frame-unknown', count: read.unknown })
-    const { frames, strayAnswers, repeatedRequests } = connection.expected(read.frames)
-    if (strayAnswers > 0) this.#effects.push({ kind: 'ignored', reason: 'answer-unknown', count: strayAnswers })
-    if (repeatedRequests > 0)
-      this.#effects.push({ kind: 'ignored', reason: 'request-repeated', count: repeatedRequests })
-    const { member } = connection
-    if (frames.length > 0) this.#effects.push({ kind: 'frames', connection: id, member, frames }) // mutant: hand-over
-    const hasData = read.frames.length + read.unknown > 0
-    if (hasData) connection.took(this.#now) // mutant: confirm-taken
-    if (!hasData && read.packets.some(wantsAck)) connection.tookPackets()
-    if (read.packets.length > 0) this.#readPackets(connection, read.packets)
-    if (read.isClosing) connection.isPeerClosing = true
-    if (connection.hasWork) this.#flushSoon(connection)
-  }
-
-  #readPackets({ packetAddress: from }: Connection<Call>, frames: readonly PacketFrame[]): void {
-    const effects = this.#effects
-    if (from === undefined)
-      return void effects.push({ kind: 'ignored', reason: 'packet-unexpected', count: frames.length })
-    const packets = frames.map(({ body }) => body).filter(({ length }) => length <= MAX_CARRIED_PACKET_BYTES)
-    const count = frames.length - packets.length
-    if (count > 0) effects.push({ kind: 'ignored', reason: 'packet-too-large', count })
-    effects.push({ kind: 'packets', from, packets, wantsAck: frames.some(wantsAck) })
+    this.#peers.settle(peer)
   }
 
   /**
-   * The other side begins nothing new. This side goes on until everything is confirmed: only then may its next frame go on another connection
-   * without overtaking those before it.
+   * The other side begins nothing new. This side goes on until everything is acknowledged: only then may a release without sessions get the
+   * next frame on another connection without it overtaking those before it.
    */
   #endIfDone(connection: Connection<Call>): void {
     if (!connection.isPeerClosing || !connection.isQuiet) return // mutant: close-when-quiet
     if (!connection.isClosing) {
       this.#beginClose(connection)
-      this.#effects.push({ kind: 'write', connection: connection.id, batches: connection.flush(this.#now) })
+      this.#write(connection)
     }
     this.#close(connection, 'idle')
   }
 
   #beginClose(connection: Connection<Call>): void {
-    const peer = this.#peer(connection.member)
+    const peer = this.#peers.get(connection.session.member)
     connection.beginClose(this.#now)
     if (peer.current === connection) this.#changeCurrent(peer) // mutant: go-elsewhere
   }
 
   #changeCurrent(peer: Peer<Call>): void {
-    this.#setCurrent(
-      peer,
-      Array.from(peer.open).find(({ isClosing, isPeerClosing }) => !isClosing && !isPeerClosing),
-    )
+    const usable = Array.from(peer.open).filter(({ isClosing, isPeerClosing }) => !isClosing && !isPeerClosing)
+    this.#setCurrent(peer, usable.at(-1))
   }
 
-  #setCurrent(peer: Peer<Call>, connection: Connection<Call> | undefined): void {
+  #setCurrent(peer: Peer<Call>, connection: Connection<Call> | undefined, isReplacement = false): void {
+    const { current: previous, session } = peer
+    if (previous && session.isResumable) previous.isWriting = false
     peer.current = connection
-    connection?.begin(++this.#epoch)
-  }
-
-  #close(connection: Connection<Call>, reason: CloseReason): void {
-    this.#effects.push({ kind: 'close', connection: connection.id, reason })
-    this.#lose(connection, reason === 'gone' ? 'gone' : 'connection-lost')
-  }
-
-  /** Whoever waits for it is told. */
-  #lose(connection: Connection<Call> | undefined, problem: 'connection-lost' | 'gone'): void {
+    peer.session = connection?.session ?? (session.isResumable ? session : new Session(peer.name))
+    if (previous && previous.peerFlow !== Flow.open) this.#effects.push({ kind: 'flow-changed' })
     if (connection === undefined) return
-    const { id, member, asked, answering } = connection
-    this.#byId.delete(id)
-    this.#toFlush.delete(connection)
-    const peer = this.#peer(member)
-    peer.open.delete(connection)
-    if (peer.current === connection) this.#changeCurrent(peer)
-    const { unsentRequests, calls } = connection.lost()
-    this.#notSent(peer, unsentRequests, problem)
-    this.#notTaken(peer, calls, problem, '') // mutant: tell-lost
-    if (asked.size + answering.size > 0)
-      this.#effects.push({ kind: 'lost', connection: id, member, isGone: problem === 'gone', asked, answering })
-    if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
-    if (this.#byId.size === 0) this.#checkAt = undefined // mutant: stop-checks
-    this.#dropIfUnused(peer)
+    peer.resumeByMs = undefined
+    peer.retryAtMs = undefined
+    connection.begin(++this.#epoch, isReplacement)
+    if (connection.hasWork || peer.session.hasPendingData) this.#flushSoon(connection)
+    if (!peer.session.isQuiet) this.#checkBy(this.#now + BUSY_CHECK_MS)
   }
 
-  #gone(member: string): void {
+  #close(connection: Connection<Call>, reason: CloseReason | 'restarted'): void {
+    const told = reason === 'restarted' ? 'replaced' : reason
+    this.#effects.push({ kind: 'close', connection: connection.id, reason: told })
+    this.#lose(connection, reason)
+  }
+
+  #lose(connection: Connection<Call> | undefined, reason: CloseReason | 'restarted' | 'broken'): void {
+    if (connection === undefined || !this.#byId.delete(connection.id)) return
+    const { session } = connection
+    const { member } = session
     const peer = this.#peers.get(member)
-    if (peer === undefined) return
+    const wasCurrent = peer.current === connection
+    const problem = reason === 'gone' ? 'gone' : 'connection-lost'
+    peer.open.delete(connection)
+    if (wasCurrent) this.#changeCurrent(peer)
+    for (const call of connection.lost()) this.#notTaken(member, call, problem)
+    if (!session.isResumable) this.#effects.push(...failSession(session, { problem, retains: false }))
+    // The caller goes on with the record, and knows what becomes of the session.
+    if (reason === 'restarted') return
+    if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
+    if (reason === 'gone') return
+    if (session.isResumable && peer.current === undefined) this.#resume(peer, wasCurrent && reason === 'stalled')
+    this.#peers.settle(peer)
+    this.#stopIdleChecks()
+  }
+
+  /** Finds a session that has lost its connection another one, if it needs one. */
+  #resume(peer: Peer<Call>, hasStalled: boolean): void {
+    if (peer.session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
+    if (!peer.session.isQuiet && (hasStalled || ++peer.losses >= MAX_FRUITLESS_CONNECTIONS)) {
+      this.#fail(peer, { problem: 'connection-lost', retains: true })
+      this.#retry(peer)
+    } else if (!peer.session.isQuiet) {
+      peer.resumeByMs ??= this.#now + RESUME_MS
+      if (peer.attempt === undefined) this.#connect(peer) // mutant: redial
+    }
+    this.#checkBy(peer.nextDeadlineMs)
+  }
+
+  #fail(peer: Peer<Call>, failure: Failure): void {
+    peer.resumeByMs = undefined
+    this.#retention.fail(peer, failure, this.#now)
+    this.#checkBy(peer.nextDeadlineMs)
+  }
+
+  #retry(peer: Peer<Call>): void {
+    if (!peer.session.hasPendingData || peer.attempt !== undefined) return
+    peer.retryAtMs = this.#now + Math.min(STALL_MS, BUSY_CHECK_MS * Math.max(1, peer.retries++ / 2))
+    this.#checkBy(peer.retryAtMs)
+  }
+
+  // Membership
+
+  #gone({ member, hasLeft = false, incarnation }: InputOf<Call, 'gone'>): void {
+    const peer = this.#peers.get(member)
     for (const connection of Array.from(peer.open)) this.#close(connection, 'gone')
     peer.attempt = undefined
-    const unsentRequests = peer.waiting.flatMap(({ frame, call }) =>
-      call !== undefined && awaitsAnswer(frame) ? [call] : [],
-    )
-    this.#notSent(peer, unsentRequests, 'gone')
-    peer.waiting = peer.waiting.filter(({ frame }) => !awaitsAnswer(frame))
-    this.#failWaiting(peer, 'gone', '')
-    this.#forget(member)
+    peer.retryAtMs = undefined
+    peer.memberlistOnlyUntilMs = 0
+    this.#fail(peer, { problem: 'gone', retains: !hasLeft })
+    if (hasLeft) this.#retention.left(peer)
+    else this.#retention.died(peer, incarnation, this.#now)
+    this.#checkBy(peer.nextDeadlineMs)
+    this.#peers.settle(peer)
+    this.#stopIdleChecks()
   }
 
   /** What was learned of a member, and an attempt that began before, are of no use. */
-  #forget(member: string): void {
+  #joined(member: string): void {
+    if (this.#peers.find(member) === undefined) return
     const peer = this.#peers.get(member)
-    if (peer === undefined) return
     peer.memberlistOnlyUntilMs = 0
-    if (peer.waiting.length > 0) this.#connect(peer)
-    this.#dropIfUnused(peer)
+    peer.retries = 0
+    this.#retention.joined(peer)
+    this.#deliverPending(peer)
+  }
+
+  #returned(member: string): void {
+    const peer = this.#peers.get(member)
+    this.#retention.returned(peer)
+    this.#deliverPending(peer)
+  }
+
+  #deliverPending(peer: Peer<Call>): void {
+    if (peer.session.hasPendingData && peer.current) this.#flushSoon(peer.current)
+    else if (peer.session.hasPendingData) this.#connect(peer)
+    this.#peers.settle(peer)
+  }
+
+  // Timeouts
+
+  #checkBy(atMs: number): void {
+    if (atMs < (this.#checkAt ?? Number.POSITIVE_INFINITY)) this.#checkAt = atMs
+  }
+
+  #stopIdleChecks(): void {
+    if (!this.#peers.hasActive) this.#checkAt = undefined // mutant: stop-checks
   }
 
   #check(): void {
     const lateMs = this.#now - (this.#checkAt ?? Number.POSITIVE_INFINITY)
     if (lateMs < 0) return
-    this.#checkAt = this.#now + CHECK_MS
+    this.#checkAt = undefined
     // This process stood still. What has arrived meanwhile is read first.
-    if (lateMs >= CHECK_MS) return
+    this.#wasCheckSkipped = lateMs >= BUSY_CHECK_MS / 2 && !this.#wasCheckSkipped
+    if (this.#wasCheckSkipped) return this.#checkBy(this.#now + BUSY_CHECK_MS / 2)
     let keptCount = 0
     for (const connection of Array.from(this.#byId.values())) {
-      const isKept = this.#carriesPackets(connection) && ++keptCount <= MAX_PACKET_CONNECTIONS
-      const { isUnconfirmed, unconfirmedBytes, isClosing, waitsSinceMs, usedAtMs } = connection
-      const patienceMs = STALL_MS + unconfirmedBytes / SLOWEST_BYTES_PER_MS
-      const isStalled = isUnconfirmed && this.#now - waitsSinceMs >= patienceMs
-      if (isStalled || (isClosing && connection.isQuiet && this.#now - usedAtMs >= STALL_MS))
-        this.#close(connection, isStalled ? 'stalled' : 'idle')
-      else if (!isKept && !isClosing && connection.isQuiet && this.#now - usedAtMs >= IDLE_MS) {
-        this.#beginClose(connection)
-        this.#flushSoon(connection)
-      }
-      // Only an answer is awaited. A call-off of nothing must be confirmed, too, and shows whether anybody is there.
-      const isSilent = !isUnconfirmed && !connection.isQuiet && this.#now - waitsSinceMs >= STALL_MS // mutant: ask-the-silent
-      if (isSilent) this.#add(connection, { kind: 'cancel', id: 0 }, undefined)
+      const peer = this.#peers.get(connection.session.member)
+      const carriesPackets = connection.packetAddress !== undefined && peer.current === connection
+      this.#checkConnection(peer, connection, carriesPackets && ++keptCount <= MAX_PACKET_CONNECTIONS)
     }
+    for (const peer of Array.from(this.#peers.active())) this.#checkPeer(peer)
+    for (const { isQuiet } of this.#byId.values()) this.#checkBy(this.#now + (isQuiet ? IDLE_CHECK_MS : BUSY_CHECK_MS))
   }
 
-  #carriesPackets(connection: Connection<Call>): boolean {
-    return connection.packetAddress !== undefined && this.#peers.get(connection.member)?.current === connection
-  }
-
-  #failWaiting(peer: Peer<Call>, problem: SendProblem, detail: string): void {
-    const calls = peer.waiting.flatMap(({ call }) => (call === undefined ? [] : [call]))
-    peer.waiting = []
-    peer.waitingBytes = 0
-    this.#notTaken(peer, calls, problem, detail)
-  }
-
-  /** Fails requests that never left this process, with a problem that says so: they can safely be sent elsewhere. */
-  #notSent(peer: Peer<Call>, calls: readonly Call[], cause: 'connection-lost' | 'gone'): void {
-    if (cause === 'gone') this.#notTaken(peer, calls, 'unknown-member', '')
-    else this.#notTaken(peer, calls, 'unreachable', 'the connection broke before the request was sent')
-  }
-
-  #notTaken({ name: member }: Peer<Call>, calls: readonly Call[], problem: SendProblem, detail: string): void {
-    if (calls.length > 0) this.#effects.push({ kind: 'not-taken', calls, member, problem, detail })
-  }
-
-  #peer(name: string): Peer<Call> {
-    let peer = this.#peers.get(name)
-    if (peer === undefined) {
-      peer = {
-        name,
-        memberlistOnlyUntilMs: 0,
-        attempt: undefined,
-        current: undefined,
-        open: new Set(),
-        run: '',
-        epoch: 0,
-        waiting: [],
-        waitingBytes: 0,
-      }
-      this.#peers.set(name, peer)
+  #checkConnection(peer: Peer<Call>, connection: Connection<Call>, isKept: boolean): void {
+    const { isUnconfirmed, isQuiet, isClosing, session } = connection
+    const unusedMs = this.#now - connection.usedAtMs
+    if (this.#overdueMs(connection) >= STALL_MS) return this.#close(connection, 'stalled')
+    if (isClosing && isQuiet && unusedMs >= STALL_MS) return this.#close(connection, 'idle')
+    if (!isKept && !isClosing && isQuiet && unusedMs >= IDLE_MS) {
+      this.#beginClose(connection)
+      this.#flushSoon(connection)
     }
-    return peer
+    // mutant: replace-silent
+    if (peer.current === connection && peer.attempt === undefined && this.#isOverdue(peer, connection)) {
+      this.#connect(peer)
+      peer.replacementAttempt = peer.attempt
+    }
+    // A cancellation of nothing has to be acknowledged, too, and shows whether the connection still works.
+    const isSilent = !isUnconfirmed && !isQuiet && this.#now - connection.waitsSinceMs >= KEEPALIVE_MS // mutant: ask-the-silent
+    if (isSilent) this.#reply(peer, session, { kind: 'cancel', id: 0 })
   }
 
-  #dropIfUnused(peer: Peer<Call>): void {
-    const isUsed =
-      peer.memberlistOnlyUntilMs > this.#now ||
-      peer.attempt !== undefined ||
-      peer.open.size > 0 ||
-      peer.waiting.length > 0
-    if (!isUsed) this.#peers.delete(peer.name)
+  #checkPeer(peer: Peer<Call>): void {
+    const isDue = (atMs: number | undefined): boolean => atMs !== undefined && atMs <= this.#now
+    if (isDue(peer.resumeByMs)) this.#fail(peer, { problem: 'connection-lost', retains: true, keepsLate: true })
+    if (isDue(peer.retainUntilMs)) this.#retention.expire(peer, this.#now)
+    if (isDue(peer.retryAtMs)) this.#connect(peer)
+    this.#checkBy(peer.nextDeadlineMs)
+    this.#peers.settle(peer)
+  }
+
+  /** How long the next acknowledgement has taken beyond what the size of its batch explains. */
+  #overdueMs({ isUnconfirmed, waitsSinceMs, oldestUnconfirmedBytes }: Connection<Call>): number {
+    return isUnconfirmed ? this.#now - waitsSinceMs - oldestUnconfirmedBytes / SLOWEST_BYTES_PER_MS : 0
+  }
+
+  /** Whether a connection may have been dropped on the way, without a reset. Packets of membership have their own fallback. */
+  #isOverdue(peer: Peer<Call>, connection: Connection<Call>): boolean {
+    return !connection.session.isQuiet && this.#overdueMs(connection) >= REPLACE_AFTER_MS * 2 ** peer.replacements
   }
 }
 
-type OpenedInput = Extract<ConnectionsInput<never>, { readonly kind: 'opened' }>
-type NotOpenedInput = Extract<ConnectionsInput<never>, { readonly kind: 'not-opened' }>
+const noCalls: readonly never[] = []
+
+const replyPlacement = { traffic: 'reply', isLate: false, isStale: false, isAlone: false, isShared: false } as const
+
+function trafficOf(frame: Frame, isRetained: boolean): Traffic {
+  if (isRetained) return 'retained'
+  if (frame.kind === 'store') return 'store'
+  return frame.kind === 'request' && frame.id !== 0 ? 'request' : 'message'
+}
+
+const isFull = ({ outbox }: Session<unknown>, frame: Frame, limitBytes: number): boolean =>
+  !outbox.isEmpty && outbox.sizeBytes + frameRoom(frame) > limitBytes
 
 const wantsAck = (frame: PacketFrame): boolean => frame.wantsAck
 
@@ -497,5 +695,5 @@ const unread = (id: number): Frame => ({
   id,
   code: 'MEMBER_SLOW',
   cause: '',
-  message: `${MAX_WAITING_BYTES} bytes of answers wait already`,
+  message: 'its send queue for this member is full, since answers are read more slowly than they are produced',
 })

@@ -22,7 +22,22 @@ export const FrameKind = {
   epoch: 9,
   /** A packet of membership. Only sent when both sides have offered it in the handshake. */
   packet: 10,
+  // The remaining kinds are only sent when both sides have offered sessions in the handshake.
+  /** The number of the batch, by which a retransmission is recognized. */
+  sequence: 11,
+  /** A piece of a large frame. */
+  chunk: 12,
+  /** Whether the sender of this frame accepts messages. */
+  flow: 13,
+  /** What happened to the session while it had no connection. */
+  notice: 14,
+  /** Broadcasts were discarded at this point. */
+  gap: 15,
 } as const
+
+/** Whether a member accepts messages and notifications. `stalled`: its application has consumed none for a long time. */
+export const Flow = { open: 0, paused: 1, stalled: 2 } as const
+export type Flow = (typeof Flow)[keyof typeof Flow]
 
 /** How a body is to be read: as it is, as plain data in MessagePack, or as nothing at all. */
 export const Format = { bytes: 0, data: 1, nothing: 2 } as const
@@ -40,6 +55,9 @@ export const MAX_CARRIED_PACKET_BYTES = 64 * 1024
 
 /** Flag in the first byte of a packet frame: the sender wants its batch acknowledged. */
 const WANTS_ACK = 1
+/** Flags in the first byte of a notice. */
+const IS_RESET = 1
+const WAS_DECLARED_DEAD = 2
 
 /** Only to be sent: {@link readFrames} gives `messages`. */
 export interface MessageFrame {
@@ -93,14 +111,56 @@ export interface StoreFrame {
   readonly body: Uint8Array
 }
 
+export interface GapFrame {
+  readonly kind: 'gap'
+}
+
 /** Frames that an application or a store causes. */
-export type Frame = MessageFrame | MessagesFrame | RequestFrame | AnswerFrame | FailureFrame | CancelFrame | StoreFrame
+export type Frame =
+  | MessageFrame
+  | MessagesFrame
+  | RequestFrame
+  | AnswerFrame
+  | FailureFrame
+  | CancelFrame
+  | StoreFrame
+  | GapFrame
+
+export interface ChunkFrame {
+  readonly kind: 'chunk'
+  /** Each lane carries one large frame at a time. */
+  readonly lane: number
+  /** The size of the whole frame. 0 discards the unfinished frame of the lane. */
+  readonly totalBytes: number
+  readonly offset: number
+  readonly body: Uint8Array
+}
+
+export interface FlowFrame {
+  readonly kind: 'flow'
+  readonly flow: Flow
+  /** The sender has moved to this connection because its previous one stopped working. */
+  readonly isReplacement: boolean
+}
+
+export interface NoticeFrame {
+  readonly kind: 'notice'
+  /** The sender has given up its own requests, and those that it received in batches up to this number. */
+  readonly resetAt: number | undefined
+  /** The incarnation at which the sender took the receiver for dead. */
+  readonly deadIncarnation: number | undefined
+}
 
 /** Frames as {@link readFrames} gives them. */
 export type ReceivedFrame = Exclude<Frame, MessageFrame>
 
 /** Frames of the connection itself. */
-export type ControlFrame = { readonly kind: 'taken' | 'epoch'; readonly count: number } | { readonly kind: 'close' }
+export type ControlFrame =
+  | { readonly kind: 'taken' | 'epoch' | 'sequence'; readonly count: number }
+  | { readonly kind: 'close' }
+  | ChunkFrame
+  | FlowFrame
+  | NoticeFrame
 
 /** A packet of membership. It is not ordered with other frames, and never queued. */
 export interface PacketFrame {
@@ -128,6 +188,18 @@ export class BatchWriter {
     return this.#length - BATCH_HEADER_BYTES
   }
 
+  /** The memory that the writer holds. */
+  get capacity(): number {
+    return this.#bytes.length
+  }
+
+  /** Adds frames that are encoded already. */
+  append(frames: Uint8Array): void {
+    this.#reserve(frames.length)
+    this.#bytes.set(frames, this.#length)
+    this.#length += frames.length
+  }
+
   /** The frames. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(BATCH_HEADER_BYTES, this.#length)
@@ -140,20 +212,11 @@ export class BatchWriter {
         this.#length = writeMessage(this.#bytes, this.#length, frame.format, frame.body)
         return
       case 'messages':
-        this.#reserve(frame.body.length)
-        this.#bytes.set(frame.body, this.#length)
-        this.#length += frame.body.length
+        return this.append(frame.body)
+      case 'request':
+        this.#reserve(requestBytes(frame.name, frame.body))
+        this.#length = writeRequest(this.#bytes, this.#length, frame)
         return
-      case 'request': {
-        const name = encodeText(frame.name)
-        const at = this.#begin(FrameKind.request, 6 + name.length + frame.body.length)
-        this.#uint32(at, frame.id)
-        this.#bytes[at + 4] = frame.format
-        this.#bytes[at + 5] = name.length
-        this.#bytes.set(name, at + 6)
-        this.#bytes.set(frame.body, at + 6 + name.length)
-        return
-      }
       case 'answer': {
         const at = this.#begin(FrameKind.answer, 5 + frame.body.length)
         this.#uint32(at, frame.id)
@@ -179,7 +242,32 @@ export class BatchWriter {
       case 'epoch':
         return this.#uint32(this.#begin(FrameKind[frame.kind], 4), frame.count)
       case 'close':
-        return void this.#begin(FrameKind.close, 0)
+      case 'gap':
+        return void this.#begin(FrameKind[frame.kind], 0)
+      case 'sequence':
+        return this.#uint48(this.#begin(FrameKind.sequence, 6), frame.count)
+      case 'chunk': {
+        const at = this.#begin(FrameKind.chunk, 9 + frame.body.length)
+        this.#bytes[at] = frame.lane
+        this.#uint32(at + 1, frame.totalBytes)
+        this.#uint32(at + 5, frame.offset)
+        this.#bytes.set(frame.body, at + 9)
+        return
+      }
+      case 'flow': {
+        const at = this.#begin(FrameKind.flow, 2)
+        this.#bytes[at] = frame.flow
+        this.#bytes[at + 1] = frame.isReplacement ? 1 : 0
+        return
+      }
+      case 'notice': {
+        const { resetAt, deadIncarnation } = frame
+        const at = this.#begin(FrameKind.notice, 11)
+        this.#bytes[at] =
+          (resetAt === undefined ? 0 : IS_RESET) | (deadIncarnation === undefined ? 0 : WAS_DECLARED_DEAD)
+        this.#uint48(at + 1, resetAt ?? 0)
+        return this.#uint32(at + 7, deadIncarnation ?? 0)
+      }
       case 'packet': {
         const at = this.#begin(FrameKind.packet, 1 + frame.body.length)
         this.#bytes[at] = frame.wantsAck ? WANTS_ACK : 0
@@ -206,7 +294,7 @@ export class BatchWriter {
   #reserve(sizeBytes: number): void {
     const needed = this.#length + sizeBytes
     if (needed <= this.#bytes.length) return
-    const larger = Buffer.allocUnsafe(Math.max(needed, 4 * this.#bytes.length))
+    const larger = Buffer.allocUnsafe(Math.max(needed, 2 * this.#bytes.length))
     larger.set(this.#bytes.subarray(0, this.#length))
     this.#bytes = larger
   }
@@ -214,6 +302,56 @@ export class BatchWriter {
   #uint32(at: number, value: number): void {
     writeUint32(this.#bytes, at, value)
   }
+
+  #uint48(at: number, value: number): void {
+    const high = Math.floor(value / 2 ** 32)
+    this.#bytes[at] = high >>> 8
+    this.#bytes[at + 1] = high
+    this.#uint32(at + 2, value >>> 0)
+  }
+}
+
+/** A frame as it is in a batch, in memory of its own. */
+export function encodeFrame(frame: Frame | ControlFrame): Uint8Array {
+  const writer = new BatchWriter('body' in frame ? frameRoom(frame as Frame) : 0)
+  writer.write(frame)
+  return writer.finish()
+}
+
+/** The last request name in each direction. Most requests repeat it, and converting text costs more than the rest of a frame. */
+let sentName = { text: '', bytes: encodeText('') }
+let receivedName = sentName
+
+function nameBytes(text: string): Uint8Array {
+  if (text !== sentName.text) sentName = { text, bytes: encodeText(text) }
+  return sentName.bytes
+}
+
+function readName(bytes: Uint8Array, start: number, end: number): string {
+  const known = receivedName.bytes
+  let isSame = known.length === end - start
+  for (let at = 0; isSame && at < known.length; at++) isSame = known[at] === bytes[start + at]
+  if (!isSame) {
+    const own = new Uint8Array(bytes.subarray(start, end))
+    receivedName = { text: decodeText(own), bytes: own }
+  }
+  return receivedName.text
+}
+
+/** How many bytes a request takes in a batch. */
+export const requestBytes = (name: string, body: Uint8Array): number =>
+  FRAME_HEADER_BYTES + 6 + nameBytes(name).length + body.length
+
+/** Writes a request as it is in a batch. Returns where it ends. */
+export function writeRequest(bytes: Uint8Array, at: number, { id, name, format, body }: RequestFrame): number {
+  const text = nameBytes(name)
+  const start = writeHeader(bytes, at, FrameKind.request, 6 + text.length + body.length)
+  writeUint32(bytes, start, id)
+  bytes[start + 4] = format
+  bytes[start + 5] = text.length
+  for (let index = 0; index < text.length; index++) bytes[start + 6 + index] = text[index]!
+  bytes.set(body, start + 6 + text.length)
+  return start + 6 + text.length + body.length
 }
 
 /** Frames of a {@link BatchWriter} with the room in front of them. */
@@ -246,7 +384,7 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
 }
 
 /** Whether others must not overtake it. Answers and cancellations belong to their requests. */
-export const isInOrder = ({ kind }: Frame): boolean =>
+export const isInOrder = ({ kind }: Frame | ChunkFrame): boolean =>
   kind === 'message' || kind === 'messages' || kind === 'request' || kind === 'store'
 
 /** For a frame that is sent later: its bytes belong to the caller. */
@@ -255,7 +393,7 @@ export const withOwnBody = <F extends Frame>(frame: F): F =>
 
 /** How many bytes a frame takes in a batch, or a little more. */
 export function frameRoom(frame: Frame): number {
-  if (frame.kind === 'cancel') return FRAME_HEADER_BYTES + 4
+  if (frame.kind === 'cancel' || frame.kind === 'gap') return FRAME_HEADER_BYTES + 4
   if (frame.kind === 'failure')
     return FRAME_HEADER_BYTES + 16 + textRoom(frame.code) + textRoom(frame.cause) + textRoom(frame.message)
   const nameRoom = frame.kind === 'request' ? 3 * frame.name.length : 0
@@ -272,24 +410,38 @@ function shortText(text: string): Uint8Array {
 
 /** What {@link readFrames} found. */
 export interface FramesRead {
-  readonly frames: readonly ReceivedFrame[]
-  readonly packets: readonly PacketFrame[]
+  readonly frames: (ReceivedFrame | ChunkFrame)[]
+  packets: PacketFrame[] | undefined
   /** The last count of batches that the other side has taken, if it named one. */
-  readonly taken: number | undefined
-  readonly epoch: number | undefined
-  readonly isClosing: boolean
+  taken: number | undefined
+  epoch: number | undefined
+  sequence: number | undefined
+  flow: FlowFrame | undefined
+  notice: NoticeFrame | undefined
+  isClosing: boolean
   /** Frames of unknown kinds, which were skipped. */
-  readonly unknown: number
+  unknown: number
 }
 
-/** The frames of a batch; `undefined` when a length is wrong, or there are too many. Never throws. */
-export function readFrames(bytes: Uint8Array): FramesRead | undefined {
-  const frames: ReceivedFrame[] = []
-  const packets: PacketFrame[] = []
-  let taken: number | undefined
-  let epoch: number | undefined
-  let isClosing = false
-  let unknown = 0
+/**
+ * The frames of a batch; `undefined` when a length is wrong, or there are too many. Never throws.
+ *
+ * @param hasSessions Whether the kinds that sessions add are known.
+ */
+export function readFrames(bytes: Uint8Array, hasSessions = true): FramesRead | undefined {
+  const frames: FramesRead['frames'] = []
+  const read: FramesRead = {
+    frames,
+    packets: undefined,
+    taken: undefined,
+    epoch: undefined,
+    sequence: undefined,
+    flow: undefined,
+    notice: undefined,
+    isClosing: false,
+    unknown: 0,
+  }
+  const lastKind = hasSessions ? FrameKind.gap : FrameKind.packet
   let count = 0
   /** Messages that nothing else has followed yet, and where they began. */
   let messages = 0
@@ -300,38 +452,73 @@ export function readFrames(bytes: Uint8Array): FramesRead | undefined {
     const start = at + FRAME_HEADER_BYTES
     const end = start + uint32(bytes, at + 1)
     if (end > bytes.length) return undefined
-    if (messages > 0 && kind !== FrameKind.message) {
-      frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt, at) })
-      messages = 0
-    }
     if (kind === FrameKind.message) {
       if (end === start) return undefined
       if (messages++ === 0) messagesAt = at
-      at = end
-      continue
+    } else {
+      if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt, at) })
+      messages = 0
+      if (kind === 0 || kind > lastKind) read.unknown++
+      else if (!readInto(read, kind, bytes, start, end)) return undefined
     }
     at = end
-    if (kind === FrameKind.taken || kind === FrameKind.epoch) {
-      if (end - start !== 4) return undefined
-      if (kind === FrameKind.taken) taken = uint32(bytes, start)
-      else epoch = uint32(bytes, start)
-    } else if (kind === FrameKind.close) isClosing = true
-    else if (kind === FrameKind.packet) {
-      if (end === start) return undefined
-      packets.push({
+  }
+  if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt) })
+  return read
+}
+
+/** Returns false for a malformed frame. Flow frames and notices may be longer, so that later versions can add fields. */
+function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
+  const size = end - start
+  switch (kind) {
+    case FrameKind.taken:
+      read.taken = uint32(bytes, start)
+      return size === 4
+    case FrameKind.epoch:
+      read.epoch = uint32(bytes, start)
+      return size === 4
+    case FrameKind.sequence:
+      read.sequence = uint48(bytes, start)
+      return size === 6
+    case FrameKind.close:
+      read.isClosing = true
+      return true
+    case FrameKind.gap:
+      read.frames.push({ kind: 'gap' })
+      return true
+    case FrameKind.packet:
+      read.packets ??= []
+      read.packets.push({
         kind: 'packet',
         wantsAck: (bytes[start]! & WANTS_ACK) !== 0,
         body: bytes.subarray(start + 1, end),
       })
-    } else if (kind === 0 || kind > FrameKind.packet) unknown++
-    else {
+      return size >= 1
+    case FrameKind.chunk:
+      read.frames.push({
+        kind: 'chunk',
+        lane: bytes[start]!,
+        totalBytes: uint32(bytes, start + 1),
+        offset: uint32(bytes, start + 5),
+        body: bytes.subarray(start + 9, end),
+      })
+      return size >= 9
+    case FrameKind.flow:
+      read.flow = { kind: 'flow', flow: bytes[start] as Flow, isReplacement: (bytes[start + 1]! & 1) !== 0 }
+      return size >= 2 && read.flow.flow <= Flow.stalled
+    case FrameKind.notice:
+      read.notice = {
+        kind: 'notice',
+        resetAt: bytes[start]! & IS_RESET ? uint48(bytes, start + 1) : undefined,
+        deadIncarnation: bytes[start]! & WAS_DECLARED_DEAD ? uint32(bytes, start + 7) : undefined,
+      }
+      return size >= 11
+    default: {
       const frame = readFrame(kind, bytes, start, end)
-      if (frame === undefined) return undefined
-      frames.push(frame)
+      if (frame) read.frames.push(frame)
+      return frame !== undefined
     }
   }
-  if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt) })
-  return { frames, packets, taken, epoch, isClosing, unknown }
 }
 
 function readFrame(kind: number, bytes: Uint8Array, start: number, end: number): ReceivedFrame | undefined {
@@ -351,7 +538,7 @@ function readFrame(kind: number, bytes: Uint8Array, start: number, end: number):
   if (kind === FrameKind.answer) return { kind: 'answer', id, format, body: bytes.subarray(start + 5, end) }
   const nameEnd = size < 6 ? end + 1 : start + 6 + bytes[start + 5]!
   if (nameEnd > end) return undefined
-  const name = decodeText(bytes.subarray(start + 6, nameEnd))
+  const name = readName(bytes, start + 6, nameEnd)
   return { kind: 'request', id, name, format, body: bytes.subarray(nameEnd, end) }
 }
 
@@ -371,5 +558,5 @@ function readTexts(bytes: Uint8Array, start: number, end: number): string[] | un
 export const uint32 = (bytes: Uint8Array, at: number): number =>
   ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0
 
-/** Whether a frame is a request other than a notification. */
-export const awaitsAnswer = (frame: Frame): boolean => frame.kind === 'request' && frame.id !== 0
+const uint48 = (bytes: Uint8Array, at: number): number =>
+  ((bytes[at]! << 8) | bytes[at + 1]!) * 2 ** 32 + uint32(bytes, at + 2)

@@ -6,8 +6,9 @@ const VERSION = 1
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
-/** Flag in the byte of features, which follows the other fields. A hello without that byte offers none. */
+/** Flags in the byte of features, which follows the other fields. A hello without that byte offers none. */
 const CARRIES_PACKETS = 1
+const HAS_SESSIONS = 2
 
 /** The side of this process. */
 export class Handshake {
@@ -15,7 +16,7 @@ export class Handshake {
   readonly #features: Uint8Array
 
   constructor({ carriesPackets }: { readonly carriesPackets: boolean }) {
-    this.#features = carriesPackets ? Uint8Array.of(CARRIES_PACKETS) : new Uint8Array(0)
+    this.#features = Uint8Array.of(HAS_SESSIONS | (carriesPackets ? CARRIES_PACKETS : 0))
   }
 
   newHello(): Uint8Array {
@@ -27,6 +28,9 @@ export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && h
 
 /** Whether the sender of a hello accepts packet frames. */
 export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & CARRIES_PACKETS) !== 0
+
+/** Whether the sender of a hello resumes its session on a new connection. */
+export const hasSessions = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_SESSIONS) !== 0
 
 /** Names the process that sent it. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

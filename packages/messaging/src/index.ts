@@ -1,9 +1,19 @@
 export { decodeBody, encodeBody } from './bodies.ts'
 export * from './errors.ts'
 export { Format, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from './frames.ts'
+export type { Body, HandlerFailure, RequestContext, RequestHandler, UnfinishedCalls } from './handlers.ts'
 export { Messaging } from './messaging.ts'
 export type { MessagingMetrics } from './metrics.ts'
-export type { Call, MemberConnection, MessagingHost, MessagingOptions, PacketEndpoint } from './options.ts'
+export type {
+  Broadcast,
+  Call,
+  MemberConnection,
+  MessagingHost,
+  MessagingOptions,
+  PacketEndpoint,
+  RetainedCall,
+  StalledConsumer,
+} from './options.ts'
 export { ReceivedMessages } from './received-messages.ts'
-export type { Body, HandlerFailure, RequestContext, RequestHandler, RequestOptions } from './requests.ts'
+export type { RequestOptions } from './requests.ts'
 export type { MessagingSystem } from './system.ts'

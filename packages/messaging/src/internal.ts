@@ -4,9 +4,14 @@ export { isBytes } from './bodies.ts'
 export type {
   Abortable,
   BroadcastResult,
+  GapEvent,
   NodeMessage,
+  NotifyOptions,
+  RejoinEvent,
   RequestContext,
   RequestHandler,
   RequestOptions,
 } from './member-calls.ts'
 export { Messages, nameOf } from './member-messages.ts'
+export { MAX_WAITING_MESSAGES } from './message-readers.ts'
+export type { DeliveryEvents } from './reports.ts'

@@ -20,13 +20,38 @@ export interface BroadcastResult {
   readonly reached: readonly string[]
   /** Members that did not confirm it. They may have it all the same. */
   readonly missed: readonly string[]
+  /**
+   * Members that were declared dead within the last minute. Each gets the message if its process returns in time, and a `gap` event if it
+   * returns later. Only present if there are any.
+   */
+  readonly retained?: readonly string[]
+}
+
+export interface NotifyOptions extends Abortable {
+  /**
+   * Gives the notification the guarantees of a broadcast: it is retained for a minute while the member is declared dead or cannot be
+   * connected, and the call resolves then. If it is discarded, the member gets a `gap` event. Default false.
+   */
+  readonly retain?: boolean | undefined
+}
+
+/** Broadcasts of a member may have been lost on their way to this one. State that depends on them, such as a cache, has to be reloaded. */
+export interface GapEvent {
+  /** The sender. */
+  readonly member: string
+}
+
+/** This member has learned that it had been declared dead, as happens after a long GC pause or a partition. It is a member again. */
+export interface RejoinEvent {
+  /** The first member from which it has learned that. */
+  readonly member: string
 }
 
 /** What a handler learns beside the body of a request. */
 export interface RequestContext {
   /** The member that asks. */
   readonly from: string
-  /** Aborts when the answer is no longer wanted: the request was called off or timed out, or its member is gone. */
+  /** Aborts when the answer is no longer wanted: the request was cancelled or timed out, or its member is gone. */
   readonly signal: AbortSignal
 }
 

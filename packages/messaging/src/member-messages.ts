@@ -3,30 +3,39 @@
  * protocol get bytes on a stream for each message.
  */
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
-import { droppableFailure, droppableIf, nodeClock, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
 import { abortSignal, assertOptions, type Checks, flag, must } from '@hearsay/runtime/internal'
-import { decodeBody, encodeBody, isBytes } from './bodies.ts'
+import { Announcements } from './announcements.ts'
+import { decodeBody, encodeLentBody } from './bodies.ts'
+import { BroadcastOutcome } from './broadcast-outcome.ts'
+import { assertValidRequestName, invalidArgument, tooLarge } from './call-errors.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { Format } from './frames.ts'
-import type { Abortable, BroadcastResult, NodeMessage, RequestHandler, RequestOptions } from './member-calls.ts'
+import { type Body, type RequestHandler as EncodedHandler, isThenable } from './handlers.ts'
+import type {
+  Abortable,
+  BroadcastResult,
+  NodeMessage,
+  NotifyOptions,
+  RequestHandler,
+  RequestOptions,
+} from './member-calls.ts'
+import { MessageReaders } from './message-readers.ts'
 import { Messaging } from './messaging.ts'
+import { ReceivedMessage } from './node-message.ts'
 import type { Call } from './options.ts'
 import type { ReceivedMessages } from './received-messages.ts'
-import type { Body, RequestHandler as EncodedHandler, HandlerFailure } from './requests.ts'
-import type { MessagingSystem } from './system.ts'
-
-/** Members that are sent a message for all at the same time. The others follow, so that not all connections are opened at once. */
-const MAX_RECEIVERS_AT_ONCE = 64
-
-/** Names that were members once. Further ones count as such. */
-const MAX_NAMES = 65_536
+import { Reports } from './reports.ts'
+import type { Caller } from './requests.ts'
+import { type MessagingSystem, nodeSystem } from './system.ts'
 
 interface SendOptions extends Abortable {
   readonly reliable?: boolean
 }
 
+const abortChecks: Checks<Abortable> = { signal: abortSignal }
 const sendChecks: Checks<SendOptions> = { signal: abortSignal, reliable: flag }
-const notifyChecks: Checks<Abortable> = { signal: abortSignal }
+const notifyChecks: Checks<NotifyOptions> = { signal: abortSignal, retain: flag }
 const broadcastChecks: Checks<Abortable & { readonly to?: 'all' }> = {
   signal: abortSignal,
   to: must("'all', or left out for gossip", (value) => value === 'all'),
@@ -36,15 +45,9 @@ const requestChecks: Checks<RequestOptions> = {
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
 }
 
-/** What a node was told to send, and its form on the wire. */
-interface Outgoing {
-  readonly body: unknown
-  readonly encoded: Body
-}
-
 interface MessagesOptions {
-  /** Why members would take some bytes for something else. */
-  readonly payloadError: (payload: Uint8Array) => Error | undefined
+  /** Why members would take some bytes for something else. On a connection, messages have frames of their own. */
+  readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
   /** What the store of another member says. Lent for the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
   readonly logger: ProblemLogger | undefined
@@ -53,244 +56,314 @@ interface MessagesOptions {
 
 export class Messages {
   readonly messaging: Messaging
+  readonly reports: Reports
+  readonly readers: MessageReaders
   readonly #memberlist: Memberlist
-  readonly #payloadError: (payload: Uint8Array) => Error | undefined
-  readonly #log: ThrottledLogger
-  /** Members since the start, living or not. */
-  readonly #names = new Set<string>()
+  readonly #announcements: Announcements
+  readonly #payloadError: MessagesOptions['payloadError']
+  /** The last incarnation at which this member is known to have been declared dead. */
+  #deadIncarnation = -1
+  /** Calls that fail with the same cause share their error, too. */
+  readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
-  constructor(memberlist: Memberlist, { payloadError, onStore, logger, system }: MessagesOptions) {
+  constructor(memberlist: Memberlist, { payloadError, onStore, logger, system = nodeSystem }: MessagesOptions) {
+    const reports = new Reports(memberlist, system, logger)
+    const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     this.#memberlist = memberlist
     this.#payloadError = payloadError
-    this.#log = new ThrottledLogger(system ?? nodeClock, logger)
-    this.messaging = new Messaging(memberlist, {
-      onMessages: (messages) => {
-        const { count, sizeBytes } = messages
-        memberlist.deliver(count, sizeBytes, () => this.#next(messages))
+    this.reports = reports
+    this.readers = new MessageReaders({
+      now: () => system.now(),
+      resume: () => messaging.resume(),
+      dropped: () => {
+        messaging.refuse('reader-full')
+        reports.readerDropped()
       },
-      onStore,
+    })
+    const messaging: Messaging = new Messaging(memberlist, {
       system,
-      onHandlerFailed: (failure) => this.#handlerFailed(failure),
+      onStore,
+      onMessages: (messages) => this.#deliver(messages),
+      acceptsMessages: () => this.readers.accepts(),
+      onGap: (member) => reports.gap(member, true),
+      onDeclaredDead: declaredDead,
+      onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
+      onStalled: (consumer) => reports.stalled(consumer),
+      onOverloaded: (calls) => reports.overloaded(calls),
+      onHandlerFailed: (failure) => reports.handlerFailed(failure),
     })
-    memberlist.on('member', ({ type, member: { name } }) => {
-      if (type === 'join' && this.#names.size < MAX_NAMES) this.#names.add(name)
-    })
+    this.messaging = messaging
+    const senderGone = (member: string): void => reports.gap(member, false)
+    this.#announcements = new Announcements({ memberlist, messaging, system, senderGone })
+    memberlist.onDeclaredDead(declaredDead)
   }
 
   send(to: string, body: unknown, options?: SendOptions): Promise<void> {
-    if (options?.reliable === false)
-      return this.#call(to, options, sendChecks, () => {
-        this.#outgoing(body)
-        return this.#memberlist.send(to, bytesOnly(to, body), options)
-      })
+    if (options?.reliable === false) return this.#sendPacket(to, body, options)
     try {
-      demandCall(to, options, sendChecks)
-      return this.#send(to, this.#outgoing(body), options?.signal)
+      assertValidCall(to, options, sendChecks)
+      const encoded = this.#encodeMessage(body)
+      const signal = options?.signal
+      const joined = signal ? undefined : this.messaging.join(to, encoded)
+      if (joined) return joined
+      const sending = new Sending(to, this.#sendFailed, this.#fallbackBytes([to], encoded), signal)
+      this.messaging.post(to, encoded, sending, signal)
+      return sending.promise
     } catch (mistake) {
       return Promise.reject(mistake)
     }
   }
 
-  /** Sends to each live member. */
-  async sendToAll(body: unknown, options: Abortable = {}): Promise<BroadcastResult> {
-    demandOptions(options, broadcastChecks)
-    if (this.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
-    const outgoing = this.#outgoing(body)
-    const others = this.#memberlist.members().filter(({ isSelf, status }) => !isSelf && isLive(status))
-    const waiting = others.map(({ name }) => name)
-    const result: { readonly reached: string[]; readonly missed: string[] } = { reached: [], missed: [] }
-    const sendOneByOne = async (): Promise<void> => {
-      for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
-        const sent = this.#send(name, outgoing, options.signal)
-        const isReached = await sent.then(
-          () => true,
-          () => false,
-        )
-        result[isReached ? 'reached' : 'missed'].push(name)
-      }
+  /** Sends to each live member, and to those that may only be paused. */
+  sendToAll(body: unknown, options: Abortable = {}): Promise<BroadcastResult> {
+    try {
+      assertOptions(options, broadcastChecks, invalidArgument)
+      if (this.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
+      const encoded = this.#encodeMessage(body)
+      const joined = options.signal ? undefined : this.messaging.joinBroadcast(encoded)
+      return (joined as Promise<BroadcastResult> | undefined) ?? this.#broadcast(encoded, options.signal)
+    } catch (mistake) {
+      return Promise.reject(mistake)
     }
-    await Promise.all(Array.from({ length: MAX_RECEIVERS_AT_ONCE }, sendOneByOne))
-    return result
   }
 
   request<Answer>(to: string, name: string, body: unknown, options?: RequestOptions): Promise<Answer> {
-    return this.#call(to, options, requestChecks, async () => {
-      const answer = await this.messaging.request(to, name, encodeBody(body), options)
-      try {
-        return decodeBody(answer) as Answer
-      } catch (cause) {
-        throw new MessagingError('ANSWER_INVALID', `the answer of ${to} cannot be read`, { cause })
-      }
-    })
+    try {
+      assertValidCall(to, options, requestChecks)
+      assertValidRequestName(name)
+      const encoded = encodeLentBody(body)
+      const asking = new Asking<Answer>(to, this.#failed)
+      this.messaging.ask(to, name, encoded, options, asking)
+      return asking.promise
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
   }
 
-  notify(to: string, name: string, body: unknown, options?: Abortable): Promise<void> {
-    return this.#call(to, options, notifyChecks, () =>
-      this.messaging.notify(to, name, encodeBody(body), options?.signal),
-    )
+  notify(to: string, name: string, body: unknown, options?: NotifyOptions): Promise<void> {
+    try {
+      assertValidCall(to, options, notifyChecks)
+      assertValidRequestName(name)
+      const encoded = encodeLentBody(body)
+      const signal = options?.signal
+      const retains = options?.retain === true
+      const joined = signal ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
+      if (joined) return joined
+      const sending = retains ? new Retaining(to, this.#failed) : new Sending(to, this.#failed)
+      this.messaging.postNotification(to, name, encoded, sending, signal)
+      return sending.promise
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
-    const answer: EncodedHandler = async (body, context) => {
-      const asked = decodeBody(body) as Asked
-      // Messages that came before it are on their way to the listeners.
-      const answered = new Promise((resolve, reject) =>
-        this.#memberlist.inTurn(() => {
-          try {
-            resolve(handler(asked, context))
-          } catch (error) {
-            reject(error)
-          }
-        }),
-      )
-      return encodeBody(await answered, 'answer')
+    const run: EncodedHandler = (body, context) => {
+      const answer = handler(decodeBody(body) as Asked, context)
+      return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)
     }
-    return this.messaging.handle(name, typeof handler === 'function' ? answer : handler)
+    // Messages that came before the request may still be on their way to the listeners.
+    const runInTurn: EncodedHandler = (body, context) =>
+      this.#memberlist.hasPendingEvents
+        ? new Promise((resolve) => this.#memberlist.inTurn(() => resolve((async () => run(body, context))())))
+        : run(body, context)
+    return this.messaging.handle(name, typeof handler === 'function' ? runInTurn : handler)
+  }
+
+  async announce(options: Abortable = {}): Promise<BroadcastResult> {
+    assertOptions(options, abortChecks, invalidArgument)
+    return this.#announcements.announce(options.signal)
+  }
+
+  #declaredDead(by: string, incarnation: number): void {
+    const { self } = this.#memberlist
+    if (incarnation <= this.#deadIncarnation || incarnation > self.incarnation || self.status === 'left') return
+    this.#deadIncarnation = incarnation
+    this.reports.rejoin(by)
+    this.#announcements.returned()
+  }
+
+  #deliver(messages: ReceivedMessages): void {
+    const { count, sizeBytes } = messages
+    const delivered = this.readers.isEmpty ? undefined : this.readers.expect(count, sizeBytes)
+    this.#memberlist.deliver(count, sizeBytes, () => {
+      try {
+        return messages.read(readMessage)
+      } catch {
+        this.messaging.refuse('message-unreadable')
+        return undefined
+      }
+    })
+    if (delivered) this.#memberlist.inTurn(delivered)
+  }
+
+  #broadcast(encoded: Body, signal: AbortSignal | undefined): Promise<BroadcastResult> {
+    const problem = tooLarge(encoded.bytes)
+    if (problem) throw problem
+    const live = this.#announcements.recipients()
+    if (signal?.aborted) return Promise.resolve({ reached: [], missed: live })
+    const absent = this.messaging.absent().filter((name) => !live.includes(name))
+    const bytes = this.#fallbackBytes(live, encoded)
+    const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
+    const isAlone = live.length + absent.length === 0
+    const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
+    // Even without recipients, since it is lost to those that have been dead for longer.
+    this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
+    return isAlone ? this.messaging.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
+  }
+
+  /** A copy of a message of bytes, if a recipient may turn out to speak only memberlist's protocol. The caller may change the original. */
+  #fallbackBytes(members: readonly string[], { format, bytes }: Body): Uint8Array | undefined {
+    const isNeeded = format === Format.bytes && !members.every((member) => this.messaging.isHearsay(member))
+    return isNeeded ? new Uint8Array(bytes) : undefined
   }
 
   /** Where nobody awaits the call, what another member does must not end this process. A mistake of the caller does. */
-  #call<T, Options extends object>(
-    to: string,
-    options: Options | undefined,
-    checks: Checks<Options>,
-    run: () => Promise<T>,
-  ): Promise<T> {
-    return droppableIf(
-      (error) => this.#isOfOthers(error, to),
-      () => {
-        demandCall(to, options, checks)
-        return run()
-      },
-    )
+  readonly #failed = <T>({ to, promise, settle }: Pending<T>, error: Error): void =>
+    settle(droppableFailure(error, this.#isOfOthers(error, to), promise))
+
+  readonly #sendFailed = (sending: Sending, error: MessagingError): void => {
+    const { to, bytes, signal } = sending
+    if (error.code === 'NOT_SUPPORTED')
+      return void this.#sendOnStream(to, bytes, signal).then(
+        () => sending.resolve(),
+        (failure: Error) => this.#failed(sending, failure),
+      )
+    const failure =
+      this.#sendErrors.get(error) ??
+      new MemberlistError(sendCodes[error.code] ?? 'SEND_FAILED', error.message, { cause: error })
+    this.#sendErrors.set(error, failure)
+    this.#failed(sending, failure)
   }
 
   #isOfOthers(error: unknown, to: string): boolean {
     const { code } = error as { readonly code?: string }
-    if (code === 'UNKNOWN_MEMBER') return this.#names.has(to) || this.#names.size >= MAX_NAMES
-    return !mistakes.has(code)
+    return code === 'UNKNOWN_MEMBER' ? this.#announcements.wasMember(to) : !mistakes.has(code)
   }
 
-  #handlerFailed({ name, from, error }: HandlerFailure): void {
-    this.#log.warn(name, 'a request of a member failed here', {
-      request: name,
-      from,
-      error: error instanceof Error ? (error.stack ?? error.message) : String(error),
-      code: 'HEARSAY_HANDLER_FAILED',
-    })
-  }
-
-  #send(to: string, { body, encoded }: Outgoing, signal: AbortSignal | undefined): Promise<void> {
-    const joined = signal ? undefined : this.messaging.join(to, encoded)
-    if (joined) return joined
-    if (to === this.#memberlist.name && !this.messaging.isClosed) {
-      const message = new ReceivedMessage(new Uint8Array(encoded.bytes), encoded.format, to, this.#memberlist.address)
-      this.#memberlist.deliver(1, encoded.bytes.length, () => message)
-      return Promise.resolve()
-    }
-    // It is needed again if the member knows only memberlist's protocol, and belongs to the caller after this turn.
-    const isConnected = this.messaging.isConnected(to)
-    const again = isConnected ? undefined : isBytes(body) ? new Uint8Array(body) : body
-    const sending = new Sending(to, again, signal, this.#notTaken)
-    this.messaging.post(to, encoded, sending, signal)
-    return sending.promise
-  }
-
-  readonly #notTaken: NotTaken = (sending, error) => {
-    const { to, body, signal, promise } = sending
-    const fail = (failure: Error): void =>
-      sending.resolve(droppableFailure(failure, this.#isOfOthers(failure, to), promise))
-    if (error.code === 'NOT_SUPPORTED') this.#sendOnStream(to, body, signal).then(() => sending.resolve(), fail)
-    else fail(new MemberlistError(sendCodes[error.code] ?? 'SEND_FAILED', error.message, { cause: error }))
-  }
-
-  #next(messages: ReceivedMessages): NodeMessage | undefined {
-    const bytes = messages.next()!
-    try {
-      return new ReceivedMessage(bytes, messages.format, messages.member, messages.from)
-    } catch {
-      this.messaging.refuse('message-unreadable')
-      return undefined
-    }
+  #sendPacket(to: string, body: unknown, options: SendOptions): Promise<void> {
+    return droppableIf(
+      (error) => this.#isOfOthers(error, to),
+      () => {
+        assertValidCall(to, options, sendChecks)
+        const { format, bytes } = this.#encodeMessage(body)
+        return this.#memberlist.send(
+          to,
+          this.#memberlistPayload(to, format === Format.bytes ? bytes : undefined),
+          options,
+        )
+      },
+    )
   }
 
   /** To members that know only memberlist's protocol. */
-  async #sendOnStream(to: string, body: unknown, signal: AbortSignal | undefined): Promise<void> {
-    await this.#memberlist.send(to, bytesOnly(to, body), signal ? { signal } : {})
+  async #sendOnStream(to: string, bytes: Uint8Array | undefined, signal: AbortSignal | undefined): Promise<void> {
+    await this.#memberlist.send(to, this.#memberlistPayload(to, bytes), signal ? { signal } : {})
   }
 
-  #outgoing(body: unknown): Outgoing {
-    if (isBytes(body)) {
-      const problem =
-        body.length === 0 ? new MemberlistError('EMPTY', 'an empty message is not delivered') : this.#payloadError(body)
-      if (problem) throw problem
-    }
-    return { body, encoded: encodeBody(body) }
-  }
-}
-
-/** A message that came over a connection. */
-class ReceivedMessage implements NodeMessage {
-  readonly data: unknown
-  readonly from: string
-  readonly member: string
-  readonly channel = 'stream'
-  /** With a buffer of its own, whose allocation costs more than all the rest. So it is made when it is first read. */
-  declare readonly payload: Uint8Array
-  readonly #bytes: Uint8Array
-  #payload: Uint8Array | undefined
-
-  /** `bytes` belong to it. */
-  constructor(bytes: Uint8Array, format: number, member: string, from: string) {
-    this.data = format === Format.bytes ? bytes : decodeBody({ format, bytes })
-    this.from = from
-    this.member = member
-    this.#bytes = bytes
-    Object.defineProperty(this, 'payload', ReceivedMessage.#ownPayload)
+  #memberlistPayload(to: string, bytes: Uint8Array | undefined): Uint8Array {
+    if (bytes === undefined)
+      throw new MessagingError(
+        'NOT_SUPPORTED',
+        `only bytes can be sent to ${to} this way: it is a Go program or an older release, or \`reliable\` is false`,
+      )
+    const problem = this.#payloadError(bytes, false)
+    if (problem) throw problem
+    return bytes
   }
 
-  /** A property of each message, so that a copy such as `{ ...message }` has it. */
-  static readonly #ownPayload: PropertyDescriptor & ThisType<ReceivedMessage> = {
-    enumerable: true,
-    configurable: true,
-    get() {
-      this.#payload ??= new Uint8Array(this.#bytes)
-      return this.#payload
-    },
+  #encodeMessage(body: unknown): Body {
+    const encoded = encodeLentBody(body)
+    if (encoded.format !== Format.bytes) return encoded
+    const { bytes } = encoded
+    const problem =
+      bytes.length === 0
+        ? new MemberlistError('EMPTY', 'an empty message is not delivered')
+        : this.#payloadError(bytes, true)
+    if (problem) throw problem
+    return encoded
   }
 }
 
-type NotTaken = (sending: Sending, error: MessagingError) => void
+const readMessage = (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number): NodeMessage =>
+  new ReceivedMessage(messages, bytes, start, end)
 
-/** A message on its way. There may be many thousands, so each has one promise and no functions of its own. */
-class Sending implements Call {
-  readonly isMessage = true
+const encodeAnswer = (answer: unknown): Body => encodeLentBody(answer, 'answer')
+
+/** A call in flight. There may be many thousands, so each has one promise and no functions of its own. */
+class Pending<T> {
   readonly to: string
-  readonly body: unknown
-  readonly signal: AbortSignal | undefined
-  readonly promise: Promise<void>
-  resolve!: (failure?: Promise<never>) => void
-  readonly #notTaken: NotTaken
+  readonly promise: Promise<T>
+  settle!: (outcome: T | Promise<never>) => void
 
-  constructor(to: string, body: unknown, signal: AbortSignal | undefined, notTaken: NotTaken) {
+  constructor(to: string) {
     this.to = to
-    this.body = body
-    this.signal = signal
-    this.#notTaken = notTaken
     this.promise = new Promise((resolve) => {
-      this.resolve = resolve as () => void
+      this.settle = resolve
     })
+  }
+}
+
+/** A message or a notification. */
+class Sending extends Pending<void> implements Call {
+  readonly isMessage = true
+  count = 1
+  /** For a member that speaks only memberlist's protocol. */
+  readonly bytes: Uint8Array | undefined
+  readonly signal: AbortSignal | undefined
+  readonly #failed: (sending: Sending, error: MessagingError) => void
+
+  constructor(
+    to: string,
+    failed: (sending: Sending, error: MessagingError) => void,
+    bytes?: Uint8Array,
+    signal?: AbortSignal,
+  ) {
+    super(to)
+    this.#failed = failed
+    this.bytes = bytes
+    this.signal = signal
+  }
+
+  resolve(): void {
+    this.settle()
   }
 
   reject(error: MessagingError): void {
-    this.#notTaken(this, error)
+    this.#failed(this, error)
+  }
+}
+
+class Retaining extends Sending {
+  retained(): void {
+    this.resolve()
+  }
+}
+
+class Asking<Answer> extends Pending<Answer> implements Caller {
+  readonly #failed: (asking: Asking<Answer>, error: MessagingError) => void
+
+  constructor(to: string, failed: (asking: Asking<Answer>, error: MessagingError) => void) {
+    super(to)
+    this.#failed = failed
+  }
+
+  answered(answer: Body): void {
+    try {
+      this.settle(decodeBody(answer) as Answer)
+    } catch (cause) {
+      this.failed(new MessagingError('ANSWER_INVALID', `the answer of ${this.to} cannot be read`, { cause }))
+    }
+  }
+
+  failed(error: MessagingError): void {
+    this.#failed(this, error)
   }
 }
 
 /** Members may be given in place of their names. */
 export const nameOf = (member: string | Pick<Member, 'name'>): string =>
   typeof member === 'object' && member !== null ? member.name : member
-
-const isLive = (status: string): boolean => status === 'alive' || status === 'suspect'
 
 /** The codes that `send` of a memberlist has for the same problems. All others are SEND_FAILED. */
 const sendCodes: Partial<Readonly<Record<MessagingErrorCode, MemberlistErrorCode>>> = {
@@ -309,20 +382,12 @@ const mistakes: ReadonlySet<string | undefined> = new Set([
   'PAYLOAD_AMBIGUOUS',
 ])
 
-function demandCall<Options extends object>(to: unknown, options: Options | undefined, checks: Checks<Options>): void {
+function assertValidCall<Options extends object>(
+  to: unknown,
+  options: Options | undefined,
+  checks: Checks<Options>,
+): void {
   if (typeof to !== 'string')
-    throw new MessagingError('INVALID_ARGUMENT', `a member is named by a string, such as member.name, not ${shown(to)}`)
-  if (options !== undefined) demandOptions(options, checks)
-}
-
-function demandOptions<Options extends object>(options: Options, checks: Checks<Options>): void {
-  assertOptions(options, checks, (message) => new MessagingError('INVALID_ARGUMENT', message))
-}
-
-function bytesOnly(to: string, body: unknown): Uint8Array {
-  if (isBytes(body)) return body
-  throw new MessagingError(
-    'NOT_SUPPORTED',
-    `only bytes can be sent to ${to} this way: it is a Go program or an older release, or \`reliable\` is false`,
-  )
+    throw invalidArgument(`a member is named by a string, such as member.name, not ${shown(to)}`)
+  if (options !== undefined) assertOptions(options, checks, invalidArgument)
 }

@@ -1,112 +1,116 @@
 /** `Messaging`: messages and requests between the members of a cluster. It runs the connections of one member. */
-import { concatBytes } from '@hearsay/encoding'
+import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
-import type { TransportStream } from '@hearsay/transport'
-import { BatchReader, BatchSealer } from './batches.ts'
+import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Connections } from './connections.ts'
 import { MessagingError } from './errors.ts'
-import { type Frame, MAX_BODY_BYTES, withOwnBody } from './frames.ts'
-import { GatheredMessages } from './gathered-messages.ts'
-import { carriesPackets, Handshake, isHello, runOf } from './handshake.ts'
-import { HeldFrames } from './held-frames.ts'
-import type { ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
+import { encodeFrame, type Frame, type MessagesFrame, type ReceivedFrame, withOwnBody } from './frames.ts'
+import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
+import { type Body, Handlers, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
+import type { ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
+import { LocalTurns } from './local-turns.ts'
 import { Counters, type MessagingMetrics } from './metrics.ts'
-import type { Call, MemberConnection, MessagingHost, MessagingOptions } from './options.ts'
+import type { Broadcast, Call, MessagingHost, MessagingOptions, RetainedCall, StalledConsumer } from './options.ts'
 import { type CarrierConnections, PacketCarrier } from './packet-carrier.ts'
-import { ReceivedMessages } from './received-messages.ts'
-import {
-  abortedBy,
-  type Body,
-  demandName,
-  type RequestHandler,
-  type RequestOptions,
-  Requests,
-  sendError,
-  tooLong,
-} from './requests.ts'
+import { Receiver } from './receiver.ts'
+import { type Caller, type RequestOptions, Requests } from './requests.ts'
+import type { Session } from './session.ts'
+import { Streams } from './streams.ts'
 import { type MessagingSystem, nodeSystem } from './system.ts'
 
-/** Unfinished batches of all connections together. Beyond that, the connection with the largest one is closed. */
-export const MAX_UNFINISHED_BYTES = 256 * 1024 * 1024
-
-/** A finished connection is broken off when the other side does not finish it, too. */
-const FINISH_MS = 10_000
-
-interface Open {
-  readonly member: string
-  readonly stream: TransportStream
-  readonly sealer: BatchSealer
-  readonly reader: BatchReader
-  /** Of the reader, as counted in the sum of all. */
-  heldBytes: number
+/** What has not finished, for a member that is about to close. */
+interface Unfinished {
+  readonly handlers: readonly UnfinishedCalls[]
+  /** Members that have not acknowledged everything. */
+  readonly members: readonly string[]
+  /** Requests of this member without an answer. */
+  readonly requests: number
+  /** Whether received messages wait for the application. */
+  readonly hasUnread: boolean
 }
 
-type EffectOf<Kind> = Extract<ConnectionsEffect<Call>, { readonly kind: Kind }>
+type FramesEffect = Extract<ConnectionsEffect<Call>, { readonly kind: 'frames' }>
+
+/** The name of requests that members send each other on their own behalf. Applications cannot use it. */
+const SYSTEM_REQUEST = ''
 
 export class Messaging {
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem
+  readonly #counters = new Counters()
   readonly #machine = new Connections<Call>()
   readonly #driver: Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>
+  readonly #streams: Streams
+  readonly #handlers: Handlers<Session<Call>>
+  readonly #receiver: Receiver<Session<Call>>
   readonly #requests: Requests
-  readonly #open = new Map<number, Open>()
-  /** Streams that are finished here, and how to cancel their timers. */
-  readonly #finishing = new Map<TransportStream, () => void>()
-  readonly #handshake: Handshake
+  readonly #localTurns: LocalTurns
   /** `undefined`: the packets of membership need no connections. */
   readonly #packets: PacketCarrier | undefined
-  #lastConnection = 0
-  #heldBytes = 0
-  #held: HeldFrames | undefined
+  readonly #gathered = new GatheredMessages()
+  /** The frames of the batch that is being read. The application gets them when the machine is ready for what it sends in turn. */
+  #arrived: FramesEffect | undefined
   /** What is sent meanwhile waits for its turn. */
   #isPerforming = false
-  #closed: MessagingError | undefined
-  readonly #gathered = new GatheredMessages()
   #isFlushAsked = false
+  #closed: MessagingError | undefined
+  readonly #sharedErrors = new Map<string, MessagingError>()
   readonly #whenTaken = new Set<() => void>()
-  readonly #counters = new Counters()
 
   constructor(host: MessagingHost, options: MessagingOptions = {}) {
+    const system = options.system ?? nodeSystem
+    const counters = this.#counters
+    const { name } = host
     this.#host = host
     this.#options = options
-    this.#system = options.system ?? nodeSystem
-    this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(
-      this.#machine,
-      {
-        perform: (effect) => {
-          this.#isPerforming = true
-          try {
-            this.#perform(effect)
-          } finally {
-            this.#isPerforming = false
-          }
-        },
-      },
-      this.#system,
-    )
+    this.#system = system
+    this.#localTurns = new LocalTurns(system)
+    const perform = (effect: ConnectionsEffect<Call>): void => {
+      this.#isPerforming = true
+      try {
+        this.#perform(effect)
+      } finally {
+        this.#isPerforming = false
+      }
+    }
+    this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(this.#machine, { perform }, system)
+    const handlers: Handlers<Session<Call>> = new Handlers({
+      counters,
+      answer: (session, frame) => this.#input({ kind: 'answer', session, frame: this.#kept(frame) }),
+      failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
+      overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
+      finished: () => this.#receiver.resume(),
+    })
+    this.#handlers = handlers
+    this.#receiver = new Receiver({
+      ...{ name, options, handlers, counters, system },
+      guard: (call) => this.#guard(call),
+      setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
+      isPaused: () => this.#machine.isPaused,
+    })
     this.#requests = new Requests({
-      name: host.name,
-      system: this.#system,
-      send: (member, frame, failed) => this.#hand(member, frame, { resolve: nothing, reject: failed }),
+      ...{ name, handlers, counters, system, localTurns: this.#localTurns },
+      send: (member, frame, call) => this.#queue(member, frame, call),
       cancel: (member, id) => this.#input({ kind: 'cancel', member, id }),
-      answer: (connection, frame) => this.#input({ kind: 'answer', connection, frame }),
-      handlerFailed: (failure) => this.#guard(() => this.#options.onHandlerFailed?.(failure)),
-      counters: this.#counters,
+      hasSessions: (member) => this.#machine.hasSessions(member),
+      sharedError: (key, make) => this.#sharedError(key, make),
     })
     this.#packets = this.#carryPackets()
-    this.#handshake = new Handshake({ carriesPackets: this.#packets !== undefined })
-    host.on?.('member', ({ type, member: { name } }) => {
-      if (type === 'fail' || type === 'leave') this.memberGone(name)
-      else if (type === 'join') this.memberJoined(name)
+    host.on?.('member', ({ type, member }) => {
+      if (type === 'fail') this.memberGone(member.name, { incarnation: member.incarnation })
+      else if (type === 'leave') this.memberGone(member.name, { hasLeft: true })
+      else if (type === 'join') this.memberJoined(member.name)
     })
-    host.acceptConnections({
-      answer: (_member, hello) => (this.#closed || !isHello(hello) ? undefined : this.#handshake.newHello()),
-      opened: (connection) => this.#opened(connection),
+    this.#streams = new Streams({
+      ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
+      input: (input) => this.#input(input as ConnectionsInput<Call>),
+      onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
+      onUnsupported: (member) => this.#packets?.unsupported(member),
     })
   }
 
-  /** Sends a message. Resolves when the other member has taken it. In order for each member. */
+  /** Sends a message. Resolves when the other member has acknowledged it. In order for each member. */
   send(member: string, body: Body, signal?: AbortSignal): Promise<void> {
     const joined = signal ? undefined : this.join(member, body)
     if (joined) return joined
@@ -116,80 +120,143 @@ export class Messaging {
   }
 
   /** The same without a promise of its own. */
-  post(member: string, { format, bytes }: Body, call: Call, signal?: AbortSignal): void {
+  post(member: string, body: Body, call: Call, signal?: AbortSignal): void {
     this.#counters.messagesSent++
-    const mayShare = call.promise && !signal && !this.#closed && !this.#isPerforming && this.isConnected(member)
-    if (mayShare) {
-      this.#handOver()
-      if (this.#gathered.begin(member, format, bytes, call)) return this.#flushSoon()
-    }
-    this.#post(member, { kind: 'message', format, body: bytes }, call, signal)
+    this.#post('send', member, undefined, body, call, signal)
   }
 
   /**
    * Sends a message together with the last one, if that was for the same member and has not gone on yet. Returns the promise of its call;
    * `undefined`: nothing was sent.
    */
-  join(member: string, { format, bytes }: Body): Promise<void> | undefined {
-    const call = this.#gathered.add(member, format, bytes)
-    if (call === undefined) return undefined
-    this.#counters.messagesSent++
-    return call.promise
+  join(member: string, body: Body): Promise<void> | undefined {
+    const promise = this.#gathered.add('send', member, undefined, body)
+    if (promise) this.#counters.messagesSent++
+    return promise as Promise<void> | undefined
   }
 
   /** Calls the handler of this name at another member, or here, and waits for no answer. In order with {@link send}. */
   async notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
-    demandName(name)
+    assertValidRequestName(name)
+    const call = new MessageCall()
+    this.postNotification(member, name, body, call, signal)
+    return call.promise
+  }
+
+  /** The same without a promise of its own. With a {@link RetainedCall} it has the guarantees of a broadcast. */
+  postNotification(member: string, name: string, body: Body, call: Call | RetainedCall, signal?: AbortSignal): void {
     this.#counters.requestsSent++
-    if (member === this.#host.name && !this.#closed) return this.#requests.notifyHere(name, body)
-    return this.#send(member, { kind: 'request', id: 0, name, format: body.format, body: body.bytes }, signal)
+    if (isRetained(call)) this.#machine.countBroadcast()
+    this.#post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
+  }
+
+  /** As {@link join}, for a notification. */
+  joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
+    const promise = this.#gathered.add(retains ? 'retained' : 'notify', member, name, body)
+    if (promise) this.#counters.requestsSent++
+    return promise as Promise<void> | undefined
+  }
+
+  /**
+   * Sends a message to many members, in order with {@link send}. It is retained for a member that cannot be connected or is declared dead, and
+   * that member gets a gap if it is discarded. The members should include {@link absent}.
+   */
+  broadcast(body: Body, { members, promise, callFor }: Broadcast): void {
+    const problem = this.#closed ?? tooLarge(body.bytes)
+    if (problem) throw problem
+    this.#machine.countBroadcast()
+    const send = ({ count, body: lent }: MessagesFrame, own: Uint8Array = new Uint8Array(lent)): void => {
+      const frame = { kind: 'messages', count, body: own } as const
+      this.#counters.messagesSent += count * members.length
+      for (const member of members) {
+        const call = Object.assign(callFor(member), { count })
+        this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true })
+      }
+    }
+    if (promise && !this.#isPerforming) {
+      const takesBytes = members.every((member) => this.#machine.isKnown(member))
+      this.#gathered.send()
+      if (this.#gathered.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
+        return this.#flushSoon()
+    }
+    const bytes = encodeFrame({ kind: 'message', format: body.format, body: body.bytes })
+    send({ kind: 'messages', count: 1, body: bytes }, bytes)
+  }
+
+  /** As {@link join}, for a broadcast. */
+  joinBroadcast(body: Body): Promise<unknown> | undefined {
+    return this.#gathered.add('broadcast', '', undefined, body)
   }
 
   /** Sends bytes to the store of another member. */
   sendToStore(member: string, bytes: Uint8Array): Promise<void> {
-    return this.#send(member, { kind: 'store', body: bytes }, undefined)
+    return new Promise((resolve, reject) => {
+      const problem = this.#closed ?? tooLarge(bytes)
+      if (problem) reject(problem)
+      else this.#queue(member, { kind: 'store', body: bytes }, { resolve, reject })
+    })
   }
 
   /** Asks the handler of this name at another member, or here. */
   request(member: string, name: string, body: Body, options?: RequestOptions): Promise<Body> {
-    if (this.#closed) return Promise.reject(this.#closed)
-    const problem = tooLarge(body.bytes)
-    if (problem) return Promise.reject(problem)
-    this.#counters.requestsSent++
-    return this.#requests.ask(member, name, body, options)
+    return new Promise((answered, failed) => {
+      assertValidRequestName(name)
+      this.ask(member, name, body, options, { answered, failed })
+    })
+  }
+
+  /** The same without a promise of its own. Without a name, it asks the handler of {@link handleSystem}. Throws for invalid options. */
+  ask(member: string, name: string | undefined, body: Body, options: RequestOptions | undefined, caller: Caller): void {
+    const problem = this.#closed ?? tooLarge(body.bytes)
+    if (problem) return caller.failed(problem)
+    if (name !== undefined) this.#counters.requestsSent++
+    this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
   }
 
   /** Answers requests of a name. Returns a function that ends it. */
   handle(name: string, handler: RequestHandler): () => void {
-    return this.#requests.handle(name, handler)
+    assertValidRequestName(name)
+    return this.#handlers.handle(name, handler)
+  }
+
+  /** Answers the requests without a name, which members send each other on their own behalf. */
+  handleSystem(handler: RequestHandler): void {
+    this.#handlers.handle(SYSTEM_REQUEST, handler)
   }
 
   /** Messages and requests of others wait from now on, until the application has added its listeners and handlers. */
   hold(): void {
-    this.#held ??= new HeldFrames()
+    this.#receiver.hold()
   }
 
   /** The application is ready. */
   release(): void {
-    const held = this.#held?.all() ?? []
-    this.#held = undefined
-    for (const received of held) {
-      this.#receive(received)
-      const { connection, member } = received
-      if (!this.#open.has(connection)) this.#requests.lost(connection, [], sendError(member, 'connection-lost', ''))
-    }
+    this.#receiver.release()
   }
 
-  /** Membership found that a member died or left. Whoever waits for it is told. */
-  memberGone(member: string): void {
+  /** The application has read a message, and may have room for more. See `acceptsMessages` of the options. */
+  resume(): void {
+    this.#receiver.read()
+  }
+
+  /** Membership found that a member died or left. Whoever waits for it is told. Unless it has left, broadcasts are retained for it. */
+  memberGone(
+    member: string,
+    how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
+  ): void {
     this.#packets?.forget(member)
-    this.#input({ kind: 'gone', member })
+    this.#input({ kind: 'gone', member, ...how })
   }
 
   /** A member has joined, perhaps with another version of its program. */
   memberJoined(member: string): void {
     this.#packets?.forget(member)
     this.#input({ kind: 'restarted', member })
+  }
+
+  /** A member says that it was declared dead. It gets a gap if this one has never included it in its broadcasts. */
+  memberReturned(member: string): void {
+    this.#input({ kind: 'returned', member })
   }
 
   /** Counts a message that the application cannot read. */
@@ -206,12 +273,47 @@ export class Messaging {
     return this.#machine.isConnected(member)
   }
 
+  /** Whether a connection has shown that a member speaks more than memberlist's protocol. */
+  isHearsay(member: string): boolean {
+    return member === this.#host.name || this.#machine.isKnown(member)
+  }
+
+  /** Whether a connection has shown that a member resumes its session, and reports gaps. */
+  hasSessions(member: string): boolean {
+    return this.#machine.hasSessions(member)
+  }
+
   /** Members with an open connection. */
   connected(): readonly string[] {
     return this.#machine.connected()
   }
 
-  /** Resolves when everything that was sent is taken and every request answered, or the signal aborts. */
+  /** Members that were declared dead within the last minute, and for which broadcasts are retained. */
+  absent(): readonly string[] {
+    return this.#machine.absent()
+  }
+
+  /** What keeps this member from taking messages or requests. */
+  overload(): { readonly stalled: readonly StalledConsumer[]; readonly handlers: readonly UnfinishedCalls[] } {
+    return { stalled: this.#receiver.stalled(), handlers: this.#handlers.overloaded() }
+  }
+
+  /** What closing now would cut off. */
+  unfinished(): Unfinished {
+    return {
+      handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
+      members: this.#machine.unacknowledged(),
+      requests: this.#requests.count,
+      hasUnread: !this.#receiver.isEmpty,
+    }
+  }
+
+  /** Resolves now, or after the pending I/O when calls that need none have kept the event loop busy. */
+  yieldIfBusy(): Promise<void> {
+    return this.#localTurns.next()
+  }
+
+  /** Resolves when everything that was sent is acknowledged, everything received is consumed and every request answered, or the signal aborts. */
   async idle(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && !this.#closed && !this.#isIdle)
       await new Promise<void>((resolve) => {
@@ -228,7 +330,8 @@ export class Messaging {
   }
 
   get #isIdle(): boolean {
-    return this.#gathered.isEmpty && this.#machine.isAllTaken && this.#requests.isIdle
+    const isAnswered = this.#requests.count === 0 && this.#handlers.isIdle
+    return isAnswered && this.#gathered.isEmpty && this.#receiver.isEmpty && this.#machine.unacknowledged().length === 0
   }
 
   metrics(): MessagingMetrics {
@@ -238,9 +341,10 @@ export class Messaging {
   /** Ends every connection. What waits is rejected with CLOSED. */
   close(): void {
     if (this.#closed) return
-    this.#handOver()
+    this.#gathered.send()
     this.#closed = new MessagingError('CLOSED', 'this member was closed')
     this.#packets?.close()
+    this.#streams.close()
     // In its turn: whoever sent something before is told, too.
     this.#driver.input({ kind: 'shut-down' })
   }
@@ -264,49 +368,70 @@ export class Messaging {
 
   #input(input: ConnectionsInput<Call>): void {
     if (this.#closed) return
-    this.#handOver() // mutant: gathered-first
+    if (!this.#gathered.isEmpty) this.#gathered.send() // mutant: gathered-first
     this.#driver.input(input)
-  }
-
-  /** Messages that were gathered come before everything else. */
-  #handOver(): void {
-    if (this.#gathered.isEmpty) return
-    const { member, frame, call } = this.#gathered.take()
-    this.#hand(member, frame, call)
   }
 
   /** Writes what waits when the current turn is over. */
   #flushSoon(): void {
     if (this.#isFlushAsked) return
     this.#isFlushAsked = true
-    this.#system.afterIo(() => {
-      this.#handOver()
-      this.#isFlushAsked = false
-      this.#input({ kind: 'flush' })
-    })
+    this.#system.afterIo(this.#flush)
   }
 
-  #send(member: string, frame: Frame & { readonly body: Uint8Array }, signal: AbortSignal | undefined): Promise<void> {
-    const isMessage = frame.kind !== 'store'
-    return new Promise((resolve, reject) => this.#post(member, frame, { isMessage, resolve, reject }, signal))
+  readonly #flush = (): void => {
+    this.#gathered.send()
+    this.#isFlushAsked = false
+    this.#input({ kind: 'flush' })
+    if (this.#sharedErrors.size > 0) this.#sharedErrors.clear()
   }
 
-  #post(member: string, frame: Frame & { readonly body: Uint8Array }, call: Call, signal?: AbortSignal): void {
-    const problem = this.#closed ?? tooLarge(frame.body) ?? (signal?.aborted ? abortedBy(signal) : undefined)
+  /** Sends a message, or with a `name` a notification. */
+  #post(kind: GroupKind, member: string, name: string | undefined, body: Body, call: Call, signal?: AbortSignal): void {
+    const problem = this.#closed ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
     if (problem) return this.#fail(call, problem)
-    if (!signal) return this.#hand(member, frame, call)
+    const { format, bytes } = body
+    const frame: Frame =
+      name === undefined
+        ? { kind: 'message', format, body: bytes }
+        : { kind: 'request', id: 0, name, format, body: bytes }
+    if (member === this.#host.name) return this.#postHere(frame, call)
+    if (signal) return this.#queue(member, frame, this.#abortable(call, signal))
+    const { promise } = call
+    if (promise && !this.#isPerforming) {
+      const takesBytes = name !== undefined || this.#machine.isKnown(member)
+      const send = (frames: MessagesFrame): void => {
+        call.count = frames.count
+        this.#queue(member, frames, call)
+      }
+      this.#gathered.send()
+      if (this.#gathered.begin({ kind, member, takesBytes, promise, send }, name, body)) return this.#flushSoon()
+    }
+    this.#queue(member, frame, call)
+  }
+
+  #postHere(frame: Frame, call: Call): void {
+    if (!this.#receiver.acceptsLocal) return this.#fail(call, this.#sendError(this.#host.name, 'too-slow', ''))
+    const address = frame.kind === 'message' ? this.#host.address : undefined
+    const received: ReceivedFrame =
+      frame.kind === 'request'
+        ? withOwnBody({ ...frame, name: asReceived(frame.name) })
+        : { kind: 'messages', count: 1, body: new Uint8Array(encodeFrame(frame)) }
+    void (this.#receiver.receiveLocal(received, address) ?? this.#localTurns.next()).then(() => call.resolve())
+  }
+
+  /** The frame goes on after an abort, and the call has ended. */
+  #abortable(call: Call, signal: AbortSignal): Call | RetainedCall {
     const stopListening = whenAborted(signal, () => this.#fail(call, abortedBy(signal)))
-    // The frame goes on after an abort, and the call has ended.
-    this.#hand(member, frame, {
-      resolve: () => {
-        stopListening()
-        if (!signal.aborted) call.resolve()
-      },
-      reject: (error) => {
-        stopListening()
-        if (!signal.aborted) this.#fail(call, error)
-      },
-    })
+    const unlessAborted = (settle: () => void): void => {
+      stopListening()
+      if (!signal.aborted) settle()
+    }
+    return {
+      resolve: () => unlessAborted(() => call.resolve()),
+      reject: (error) => unlessAborted(() => this.#fail(call, error)),
+      ...(isRetained(call) && { retained: () => unlessAborted(() => call.retained()) }),
+    }
   }
 
   #fail(call: Call, error: MessagingError): void {
@@ -314,199 +439,130 @@ export class Messaging {
     call.reject(error)
   }
 
-  #hand(member: string, frame: Frame, call: Call): void {
-    this.#input({ kind: 'send', member, frame: this.#isPerforming ? withOwnBody(frame) : frame, call })
+  #queue(member: string, frame: Frame, call: Call): void {
+    this.#input({ kind: 'send', member, frame: this.#kept(frame), call, isRetained: isRetained(call), isShared: false })
+  }
+
+  /** The bytes of a frame belong to the caller again when its input has to wait. */
+  #kept<F extends Frame>(frame: F): F {
+    return this.#isPerforming ? withOwnBody(frame) : frame
+  }
+
+  #sharedError(key: string, make: () => MessagingError): MessagingError {
+    const error = this.#sharedErrors.get(key) ?? make()
+    this.#sharedErrors.set(key, error)
+    this.#flushSoon()
+    return error
+  }
+
+  #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
+    const make = (): MessagingError => sendError(member, problem, detail)
+    const isOverload = problem === 'too-slow' || problem === 'stalled'
+    return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())
   }
 
   #perform(effect: ConnectionsEffect<Call>): void {
     switch (effect.kind) {
-      case 'connect':
-        return void this.#connect(effect)
       case 'flush-soon':
         return this.#flushSoon()
       case 'write':
-        return this.#write(effect)
-      case 'close':
-        return this.#end(effect)
+        return this.#streams.write(effect.connection, effect.batches)
       case 'frames':
-        return this.#receive(effect)
-      case 'packets':
-        return this.#receivePackets(effect)
+        this.#arrived = effect
+        return
       case 'taken':
         for (const call of effect.calls) call.resolve()
-        for (const resolve of this.#whenTaken) resolve()
+        if (this.#whenTaken.size > 0) for (const resolve of this.#whenTaken) resolve()
         return
-      case 'not-taken': {
-        const error = this.#closed ?? sendError(effect.member, effect.problem, effect.detail)
-        for (const call of effect.calls) this.#fail(call, error)
-        return
-      }
+      case 'not-taken':
+        return this.#notTaken(effect)
+      case 'packets':
+        return this.#receivePackets(effect)
+      case 'connect':
+        return this.#streams.connect(effect)
+      case 'close':
+        return this.#streams.end(effect.connection, effect.reason)
       case 'lost': {
-        const { connection, member, asked, isGone } = effect
-        const error = this.#closed ?? sendError(member, isGone ? 'gone' : 'connection-lost', '')
-        return this.#requests.lost(connection, asked, error)
+        const { session, asked, isGone } = effect
+        if (asked.length > 0)
+          this.#requests.lost(asked, this.#sendError(session.member, isGone ? 'gone' : 'connection-lost', ''))
+        return this.#receiver.lost(session)
       }
       case 'connected':
+        this.#requests.sendWaiting(effect.member)
         return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
+      case 'flow-changed':
+        return this.#receiver.resume()
+      case 'reconnected':
+        return this.#guard(() => this.#options.onReconnected?.(effect.member, effect.silentMs))
+      case 'declared-dead':
+        return this.#guard(() => this.#options.onDeclaredDead?.(effect.member, effect.incarnation))
       case 'shut-down':
         this.#requests.close(this.#closed!)
-        for (const stream of this.#finishing.keys()) stream.destroy()
+        this.#receiver.close()
         return this.#driver.stop()
       case 'ignored':
         return this.#counters.drop(effect.reason, effect.count)
     }
   }
 
-  async #connect({ member, attempt }: EffectOf<'connect'>): Promise<void> {
-    const notOpened = (problem: NotOpened, detail: string): void =>
-      this.#input({ kind: 'not-opened', member, attempt, problem, detail })
-    try {
-      const connection = await this.#host.connect(member, this.#handshake.newHello())
-      if (connection && isHello(connection.hello)) return this.#opened(connection, attempt)
-      connection?.stream.destroy()
-      this.#packets?.unsupported(member)
-      notOpened('memberlist-only', '')
-    } catch (error) {
-      const { code, message } = Object(error) as NodeJS.ErrnoException
-      notOpened(code === 'UNKNOWN_MEMBER' ? 'unknown-member' : 'unreachable', message)
-    }
-  }
-
-  /** `attempt`: it was begun here. */
-  #opened(connection: MemberConnection, attempt?: number): void {
-    const { member, address, hello, ownHello, label = this.#host.label, stream } = connection
-    if (this.#closed) return stream.destroy()
-    const id = ++this.#lastConnection
-    const isDialler = attempt !== undefined
-    const { encryption } = this.#host
-    const hellos = isDialler ? [ownHello, hello] : [hello, ownHello]
-    const sealing = { label, encryption, connection: concatBytes(hellos), isDialler }
-    const open: Open = {
-      member,
-      stream,
-      sealer: new BatchSealer(sealing),
-      reader: new BatchReader(sealing),
-      heldBytes: 0,
-    }
-    this.#open.set(id, open)
-    const run = runOf(hello)
-    const packetAddress = this.#packets && carriesPackets(hello) ? address : undefined
-    this.#input({ kind: 'opened', connection: id, member, run, attempt, packetAddress })
-    const take = (bytes: Uint8Array): void => this.#input({ kind: 'batch', connection: id, bytes })
-    stream.receive({
-      onData: (chunk) => {
-        if (this.#open.get(id) !== open) return
-        this.#counters.bytesReceived += chunk.length
-        const problem = open.reader.read(chunk, take)
-        // What was read may have ended the connection.
-        if (this.#open.get(id) !== open) return
-        this.#heldBytes += open.reader.heldBytes - open.heldBytes
-        open.heldBytes = open.reader.heldBytes
-        if (problem) this.#breakOff(id, problem)
-        else if (this.#heldBytes > MAX_UNFINISHED_BYTES) this.#breakOffLargest()
-      },
-      onEnd: () => {
-        this.#lost(id)
-        this.#finish(stream)
-      },
-      onClose: () => {
-        this.#lost(id)
-        this.#finishing.get(stream)?.()
-        this.#finishing.delete(stream)
-      },
-    })
-  }
-
-  #lost(id: number): void {
-    const open = this.#forget(id)
-    if (!open) return
-    if (open.heldBytes > 0) this.#counters.drop('batch-unfinished')
-    this.#input({ kind: 'closed', connection: id })
-  }
-
-  #forget(id: number): Open | undefined {
-    const open = this.#open.get(id)
-    this.#heldBytes -= open?.heldBytes ?? 0
-    this.#open.delete(id)
-    return open
-  }
-
-  #breakOff(id: number, reason: string): void {
-    this.#counters.drop(reason)
-    const { stream } = this.#open.get(id)!
-    this.#lost(id)
-    stream.destroy()
-  }
-
-  #breakOffLargest(): void {
-    const [first, ...others] = this.#open
-    const [id] = others.reduce((most, next) => (next[1].heldBytes > most[1].heldBytes ? next : most), first!)
-    this.#breakOff(id, 'too-many-unfinished-bytes')
-  }
-
-  #write({ connection, batches }: EffectOf<'write'>): void {
-    const open = this.#open.get(connection)
-    if (!open) return
-    for (const frames of batches) {
-      const batch = open.sealer.seal(frames)
-      this.#counters.bytesSent += batch.length
-      open.stream.write(batch)
-    }
-  }
-
-  #end({ connection, reason }: EffectOf<'close'>): void {
-    const stream = this.#forget(connection)?.stream
-    if (!stream) return
-    if (reason === 'idle') return this.#finish(stream)
-    if (!this.#closed) this.#counters.drop(`connection-${reason}`)
-    stream.destroy()
-  }
-
-  #finish(stream: TransportStream): void {
-    if (this.#finishing.has(stream)) return
-    const disarm = this.#system.arm(FINISH_MS, () => stream.destroy())
-    this.#finishing.set(stream, disarm)
-    stream.end()
-  }
-
-  #receive(received: Omit<EffectOf<'frames'>, 'kind'>): void {
-    const { connection, member } = received
-    const frames = this.#held ? this.#held.add(received) : received.frames
-    if (frames === undefined) return this.#breakOff(connection, 'too-many-held-bytes')
-    const from = this.#open.get(connection)?.stream.remote ?? ''
-    for (const frame of frames)
-      if (this.#closed) return
-      else if (frame.kind === 'messages') {
-        this.#counters.messagesReceived += frame.count
-        this.#guard(() => this.#options.onMessages?.(new ReceivedMessages(member, from, frame)))
-      } else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, member))
-      else {
-        if (frame.kind === 'request') this.#counters.requestsReceived++
-        this.#requests.received(connection, member, frame)
+  #notTaken({ calls, member, problem, detail }: Extract<ConnectionsEffect<Call>, { kind: 'not-taken' }>): void {
+    let error: MessagingError | undefined
+    for (const call of calls) {
+      if (problem === 'retained' && isRetained(call)) {
+        call.retained()
+        continue
       }
+      error ??= this.#sendError(member, problem, detail)
+      this.#fail(call, error)
+    }
   }
 
-  #receivePackets({ from, packets, wantsAck }: EffectOf<'packets'>): void {
+  #read(connection: number, bytes: Uint8Array, remote: string): void {
+    this.#input({ kind: 'batch', connection, bytes })
+    const arrived = this.#arrived
+    if (arrived === undefined) return
+    this.#arrived = undefined
+    const { session, frames } = arrived
+    session.address = remote
+    for (const frame of frames) {
+      if (this.#closed) return
+      if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
+      else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, session.member))
+      else {
+        if (frame.kind === 'messages') this.#counters.messagesReceived += frame.count
+        else if (frame.kind === 'request' && frame.name !== SYSTEM_REQUEST) this.#counters.requestsReceived++
+        this.#receiver.receive(session, frame)
+      }
+    }
+  }
+
+  #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
     for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
     // The end of a slow turn would be too late. The answer to a ping is ahead of this input, and takes the acknowledgement along.
     if (wantsAck) this.#input({ kind: 'flush' })
   }
 
-  /** What the application does wrong must not end the connection. */
-  #guard(call: () => void): void {
+  /** What the application does wrong must not end the connection, or the process. */
+  #guard(call: () => unknown): void {
     try {
-      call()
+      const result = call()
+      if (result instanceof Promise) result.catch(this.#listenerFailed)
     } catch (error) {
-      this.#counters.drop('listener-failed')
-      this.#options.onFault?.(error)
+      this.#listenerFailed(error)
     }
+  }
+
+  readonly #listenerFailed = (error: unknown): void => {
+    this.#counters.drop('listener-failed')
+    this.#options.onFault?.(error)
   }
 }
 
 /** How often {@link Messaging.idle} looks again. */
 const IDLE_CHECK_MS = 50
 
-const nothing = (): void => {}
+const isRetained = (call: Call): call is RetainedCall => (call as Partial<RetainedCall>).retained !== undefined
 
 /** A message on its way, for a caller who awaits it. */
 class MessageCall implements Call {
@@ -518,6 +574,3 @@ class MessageCall implements Call {
     this.reject = reject
   })
 }
-
-const tooLarge = (bytes: Uint8Array): MessagingError | undefined =>
-  bytes.length > MAX_BODY_BYTES ? new MessagingError('TOO_LARGE', tooLong(bytes)) : undefined

@@ -26,12 +26,20 @@ export class ReceivedMessages {
 
   /** The body of the next message; `undefined` after the last one. It is a part of what was read from the socket. */
   next(): Uint8Array | undefined {
+    return this.read(viewOf)
+  }
+
+  /** The same without creating a view: `use` gets the place of the body among the bytes of all messages. */
+  read<T>(use: (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number) => T): T | undefined {
     const bytes = this.#bytes
     const at = this.#at
     if (at === bytes.length) return undefined
     const start = at + FRAME_HEADER_BYTES
     this.#at = start + uint32(bytes, at + 1)
     this.format = bytes[start]!
-    return bytes.subarray(start + 1, this.#at)
+    return use(this, bytes, start + 1, this.#at)
   }
 }
+
+const viewOf = (_: ReceivedMessages, bytes: Uint8Array, start: number, end: number): Uint8Array =>
+  bytes.subarray(start, end)

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MAX_UNCONFIRMED_BYTES, MAX_WAITING_BYTES } from '../src/connection.ts'
+import { MAX_UNCONFIRMED_BYTES } from '../src/connection.ts'
+import { MAX_WAITING_BYTES } from '../src/outbox.ts'
 import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
 import { each, Members, text, textOf } from './members.ts'
 

@@ -3,7 +3,8 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MAX_BATCH_BYTES } from '../src/batches.ts'
 import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
-import { MAX_HANDLED_BYTES, MAX_REQUESTS_PER_MEMBER } from '../src/requests.ts'
+import { MAX_HANDLED_BYTES } from '../src/handlers.ts'
+import { MAX_REQUESTS_PER_MEMBER } from '../src/request-slots.ts'
 import { Members, text, textOf } from './members.ts'
 
 let members: Members

@@ -36,6 +36,17 @@ export type WarningCode =
    */
   | 'HEARSAY_CLUSTERS_MERGED'
   /**
+   * A connection to a live member stopped acknowledging without being closed, and a new one works. Nothing was lost.
+   * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows.
+   */
+  | 'HEARSAY_CONNECTION_REPLACED'
+  /**
+   * A reader of `messages()` or a handler of notifications has consumed nothing for 30 s while messages wait for it.
+   * Once they take 4 MiB, the calls of their senders fail with `MEMBER_SLOW`. Fix: find what the reader or the
+   * handler is waiting for, and end iterators that are no longer read.
+   */
+  | 'HEARSAY_CONSUMER_STALLED'
+  /**
    * This process was stopped for seconds, and another one took its `dataDir`. This one no longer writes there. Fix:
    * stop one of them, or give each its own directory.
    */
@@ -301,3 +312,19 @@ export type WarningCode =
    * written. Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
    */
   | 'HEARSAY_EDIT_DISCARDED'
+  /**
+   * So many calls of one handler have not finished that it refuses requests with `TOO_MANY_REQUESTS`. Other handlers
+   * are not affected. Fix: make the handler finish when its `signal` aborts, or send it fewer requests at once.
+   */
+  | 'HEARSAY_HANDLER_OVERLOADED'
+  /**
+   * A member closed at the end of `leave()` while handlers were running, or messages were unacknowledged or unread.
+   * Fix: raise `flushTimeoutMs`, or finish that work before leaving.
+   */
+  | 'HEARSAY_LEAVE_CUT_SHORT'
+  /**
+   * Messages for this member were discarded: broadcasts while it was away or too slow, or messages that a reader of
+   * `messages()` had no room for. Fix: listen for the `gap` event and reload the state that depends on broadcasts;
+   * read faster, or end iterators that are no longer read.
+   */
+  | 'HEARSAY_MESSAGES_LOST'

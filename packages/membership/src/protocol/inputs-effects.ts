@@ -136,6 +136,8 @@ export type Effect =
   | { readonly kind: 'event'; readonly event: MemberEvent }
   /** Two living members have one name: the one at `address`, and the one at `claimedBy`. */
   | { readonly kind: 'name-in-use'; readonly name: string; readonly address: string; readonly claimedBy: string }
+  /** A member has declared the local one dead. The claim may have been refuted already. */
+  | { readonly kind: 'declared-dead'; readonly by: string; readonly incarnation: number }
   /** Two clusters have become one. */
   | { readonly kind: 'clusters-merged'; readonly other: OtherCluster }
   /** Whether others reach the local member has changed. */

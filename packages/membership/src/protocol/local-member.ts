@@ -18,8 +18,12 @@ export class LocalMember {
   /** The leave message may be repeated at another incarnation; only the end of the latest one counts. */
   #leaveMessage: Part | undefined
 
+  /** Deaths at lower incarnations are those of an earlier process, or are known. */
+  #firstUnknownDeath: number
+
   constructor(context: Context) {
     this.#context = context
+    this.#firstUnknownDeath = this.incarnation
   }
 
   /** Whether the member has left. Nothing but `rejoin` makes it alive again. */
@@ -35,6 +39,13 @@ export class LocalMember {
   /** Whether the last incarnation is reached. Others would ignore whatever comes after it. */
   get isExhausted(): boolean {
     return this.incarnation >= MAX_INCARNATION
+  }
+
+  /** Notes that this member was declared dead at an incarnation. Returns whether that is news about this process. */
+  isNewDeath(incarnation: number): boolean {
+    if (incarnation < this.#firstUnknownDeath || incarnation > this.incarnation) return false
+    this.#firstUnknownDeath = incarnation + 1
+    return true
   }
 
   /** The first announcement, at the start. */

@@ -386,9 +386,12 @@ export class StatusChanges {
     localMember.refute(message.incarnation)
   }
 
-  #accusedSelf({ type, incarnation }: Suspect | Dead, now: number, from?: string): void {
+  #accusedSelf({ type, incarnation, from: by }: Suspect | Dead, now: number, from?: string): void {
     const { localMember } = this.#parts
-    const { out, reachability } = this.#context
+    const { out, reachability, self } = this.#context
+    // After a pause the suspicion is read and refuted first, so the verdict that followed it is stale, and still news.
+    const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
+    if (isVerdict && localMember.isNewDeath(incarnation)) out.push({ kind: 'declared-dead', by, incarnation })
     if (localMember.hasLeft || incarnation < localMember.incarnation)
       return out.ignored(type === 'suspect' ? 'stale-suspect' : 'stale-dead', from)
     reachability.missed(now)

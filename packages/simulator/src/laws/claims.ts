@@ -84,6 +84,7 @@ export const isQuiet: ReadonlySet<string> = new Set([
   'name-in-use',
   'reach',
   'clusters-merged',
+  'declared-dead',
 ])
 /** Of messages that are no claims: bits of {@link Interest}. */
 export const heard: Readonly<Record<string, number>> = {

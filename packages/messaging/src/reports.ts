@@ -1,0 +1,134 @@
+/** What a node tells its application and its operator about messaging: events, warnings and problems. */
+import type { Memberlist, MemberProblem } from '@hearsay/membership'
+import { ListenerList, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import type { HandlerFailure, UnfinishedCalls } from './handlers.ts'
+import type { GapEvent, RejoinEvent } from './member-calls.ts'
+import type { Messaging } from './messaging.ts'
+import type { StalledConsumer } from './options.ts'
+
+/** The events about delivery, by name. */
+export interface DeliveryEvents {
+  gap: GapEvent
+  rejoin: RejoinEvent
+}
+
+/** Names in one line of the log. */
+const MAX_LOGGED_NAMES = 10
+
+export class Reports {
+  readonly #memberlist: Memberlist
+  readonly #logger: ProblemLogger | undefined
+  readonly #log: ThrottledLogger
+  readonly #listeners = { gap: new ListenerList<GapEvent>(), rejoin: new ListenerList<RejoinEvent>() }
+
+  constructor(memberlist: Memberlist, clock: { now(): number }, logger: ProblemLogger | undefined) {
+    this.#memberlist = memberlist
+    this.#logger = logger
+    this.#log = new ThrottledLogger(clock, logger)
+  }
+
+  on<Type extends keyof DeliveryEvents>(type: Type, listener: (event: DeliveryEvents[Type]) => void): void {
+    this.#listeners[type].add(listener)
+  }
+
+  off<Type extends keyof DeliveryEvents>(type: Type, listener: (event: DeliveryEvents[Type]) => void): void {
+    this.#listeners[type].remove(listener)
+  }
+
+  /** `isCertain`: the sender has said so. Otherwise it has stopped, and may have sent nothing. */
+  gap(member: string, isCertain: boolean): void {
+    if (isCertain && this.#listeners.gap.all.length === 0)
+      this.#log.warn(`gap ${member}`, "broadcasts of a member were lost; listen for 'gap' to resynchronize", {
+        member,
+        code: 'HEARSAY_MESSAGES_LOST',
+      })
+    else this.#logger?.info('broadcasts of a member may have been lost', { member })
+    this.#emit('gap', { member })
+  }
+
+  rejoin(member: string): void {
+    this.#logger?.info('this member had been declared dead, and is back', { member })
+    this.#emit('rejoin', { member })
+  }
+
+  readerDropped(): void {
+    this.#log.warn('reader', 'a reader of messages() is full and drops messages; read faster, or end the iterator', {
+      code: 'HEARSAY_MESSAGES_LOST',
+    })
+  }
+
+  reconnected(member: string, silentMs: number): void {
+    this.#log.warn(`connection ${member}`, 'a connection stopped working without being closed, and was replaced', {
+      member,
+      silentMs: Math.round(silentMs),
+      code: 'HEARSAY_CONNECTION_REPLACED',
+    })
+  }
+
+  handlerFailed({ name, from, error }: HandlerFailure): void {
+    this.#log.warn(`handler ${name}`, 'a request of a member failed here', {
+      request: name,
+      from,
+      error: errorText(error),
+      code: 'HEARSAY_HANDLER_FAILED',
+    })
+  }
+
+  stalled(consumer: StalledConsumer): void {
+    this.#warn(stalledProblem(consumer))
+  }
+
+  overloaded(calls: UnfinishedCalls): void {
+    this.#warn(overloadedProblem(calls), `overloaded ${calls.name}`)
+  }
+
+  problems(messaging: Messaging): MemberProblem[] {
+    const { stalled, handlers } = messaging.overload()
+    return [...stalled.map(stalledProblem), ...handlers.map(overloadedProblem)]
+  }
+
+  /** Says what the end of `leave()` cuts off, if anything. */
+  cutShort(messaging: Messaging): void {
+    const { handlers, members, requests, hasUnread } = messaging.unfinished()
+    if (handlers.length + members.length + requests === 0 && !hasUnread) return
+    const listed = (names: readonly string[]): string | undefined =>
+      names.slice(0, MAX_LOGGED_NAMES).join(', ') || undefined
+    this.#logger?.warn('this member leaves with unfinished work; raise flushTimeoutMs, or finish it before leave()', {
+      runningHandlers: listed(handlers.map(({ name, count }) => `${name} (${count})`)),
+      unacknowledgedBy: listed(members),
+      unansweredRequests: requests || undefined,
+      hasUnreadMessages: hasUnread || undefined,
+      code: 'HEARSAY_LEAVE_CUT_SHORT',
+    })
+  }
+
+  #warn({ code, message }: MemberProblem, subject = message): void {
+    this.#log.warn(subject, message, { code })
+  }
+
+  /** In order with messages and membership events. */
+  #emit<Type extends keyof DeliveryEvents>(type: Type, event: DeliveryEvents[Type]): void {
+    const failed = (error: unknown): void =>
+      this.#logger?.error('a hook of the application threw', {
+        error: errorText(error),
+        code: 'HEARSAY_LISTENER_FAILED',
+      })
+    this.#memberlist.inTurn(() => {
+      for (const listener of this.#listeners[type].all) void (async () => listener(event))().catch(failed)
+    })
+  }
+}
+
+const errorText = (error: unknown): string => (error instanceof Error ? (error.stack ?? error.message) : String(error))
+
+const stalledProblem = ({ handler }: StalledConsumer): MemberProblem => ({
+  code: 'HEARSAY_CONSUMER_STALLED',
+  message:
+    `${handler === undefined ? 'a reader of messages()' : `the handler of ${shown(handler)}`} has consumed nothing for 30 s, ` +
+    'and later messages wait behind it; find what it is waiting for',
+})
+
+const overloadedProblem = ({ name, count }: UnfinishedCalls): MemberProblem => ({
+  code: 'HEARSAY_HANDLER_OVERLOADED',
+  message: `the handler of ${shown(name)} refuses requests because ${count} of its calls have not finished; make it finish when its signal aborts`,
+})

@@ -1,0 +1,132 @@
+/**
+ * Keeps broadcasts for a member that was declared dead or cannot be connected, since a GC pause or a short partition is no crash. If the same
+ * process returns in time it gets them in order. Whenever one is discarded instead, a gap takes its place.
+ */
+import type { ConnectionsEffect } from './inputs-effects.ts'
+import { type Failure, failSession, type Peer } from './peer.ts'
+
+/** How long broadcasts are retained for a member. */
+export const RETENTION_MS = 60_000
+/** Memory of the broadcasts that are retained for one member. */
+export const MAX_RETAINED_BYTES = 16 * 1024 * 1024
+/** Memory of the broadcasts that are retained for all dead members, who get equal shares. */
+export const MAX_TOTAL_RETAINED_BYTES = 64 * 1024 * 1024
+
+export class Retention<Call> {
+  readonly #emit: (effect: ConnectionsEffect<Call>) => void
+  readonly #absent = new Set<string>()
+  #broadcasts = 0
+
+  constructor(emit: (effect: ConnectionsEffect<Call>) => void) {
+    this.#emit = emit
+  }
+
+  absent(): string[] {
+    return Array.from(this.#absent)
+  }
+
+  countBroadcast(): void {
+    this.#broadcasts++
+  }
+
+  /** Fails the calls of a member. Its broadcasts are retained only if its process can be recognized later. */
+  fail(peer: Peer<Call>, failure: Failure, now: number): void {
+    const { session, run } = peer
+    const hasBroadcasts = session.has(({ traffic }) => traffic === 'retained')
+    const retains = failure.retains && run !== ''
+    for (const effect of failSession(session, { ...failure, retains })) this.#emit(effect)
+    const mayReturn = failure.retains || (failure.problem === 'unknown-member' && !peer.hasLeft)
+    if (!hasBroadcasts || !mayReturn) return
+    if (!retains) return this.discarded(peer)
+    this.hold(peer, now)
+    this.limit(peer)
+  }
+
+  /** Starts the retention time, unless it runs already. */
+  hold(peer: Peer<Call>, now: number): void {
+    peer.retainUntilMs ??= now + RETENTION_MS
+  }
+
+  /** Discards what is retained for a member if it is too much. */
+  limit(peer: Peer<Call>): void {
+    const limit = Math.min(MAX_RETAINED_BYTES, MAX_TOTAL_RETAINED_BYTES / Math.max(1, this.#absent.size))
+    if (peer.session.outbox.sizeBytes > limit) this.#discard(peer)
+  }
+
+  /** A broadcast for a member was not queued, or no longer is. */
+  discarded(peer: Peer<Call>): void {
+    // A release without sessions knows no gaps.
+    if (peer.session.isResumable || peer.run === '') peer.session.addGap() // mutant: tell-gap
+    this.#emit({ kind: 'ignored', reason: 'broadcasts-discarded', count: 1 })
+  }
+
+  /** The connection of a member works. */
+  acknowledged(peer: Peer<Call>): void {
+    peer.losses = 0
+    peer.replacements = 0
+    peer.retries = 0
+    if (!peer.isAbsent) peer.retainUntilMs = undefined
+  }
+
+  died(peer: Peer<Call>, incarnation: number | undefined, now: number): void {
+    peer.session.addNotice({ deadIncarnation: incarnation })
+    if (peer.run === '') {
+      peer.excludedAfter ??= this.#broadcasts
+      return
+    }
+    if (peer.isAbsent || peer.excludedAfter !== undefined) return
+    this.#setAbsent(peer, true) // mutant: include-absent
+    peer.retainUntilMs = now + RETENTION_MS
+  }
+
+  left(peer: Peer<Call>): void {
+    peer.hasLeft = true
+    this.#setAbsent(peer, false)
+    peer.excludedAfter = undefined
+    peer.retainUntilMs = undefined
+    peer.session.discardUnfinished()
+  }
+
+  /** Membership lists a member as alive again. */
+  joined(peer: Peer<Call>): void {
+    if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer) // mutant: gap-after-expiry
+    peer.hasLeft = false
+    peer.excludedAfter = undefined
+    this.#setAbsent(peer, false)
+  }
+
+  /** A member says that it was away. If this one has started meanwhile, its broadcasts did not include that member. */
+  returned(peer: Peer<Call>): void {
+    if (this.#broadcasts > 0 && !peer.wasIncluded && peer.excludedAfter === undefined) this.discarded(peer)
+    peer.wasIncluded = true
+  }
+
+  /** Another process has the name of a member now. It has missed nothing. */
+  restarted(peer: Peer<Call>): void {
+    peer.excludedAfter = undefined
+    peer.wasIncluded = peer.session.has(({ traffic }) => traffic === 'retained')
+  }
+
+  /** The retention time of a member is over. */
+  expire(peer: Peer<Call>, now: number): void {
+    if (peer.isAbsent) peer.excludedAfter = this.#broadcasts
+    this.#setAbsent(peer, false)
+    // An open connection either delivers what is retained, or is closed.
+    peer.retainUntilMs = peer.current && peer.session.hasPendingData ? now + RETENTION_MS : undefined
+    if (peer.current) return
+    this.#discard(peer)
+    peer.session.discardUnfinished()
+  }
+
+  #discard(peer: Peer<Call>): void {
+    if (!peer.session.has(({ isStale }) => isStale)) return
+    peer.session.filter(({ isStale }) => !isStale)
+    this.discarded(peer)
+  }
+
+  #setAbsent(peer: Peer<Call>, isAbsent: boolean): void {
+    peer.isAbsent = isAbsent
+    if (isAbsent) this.#absent.add(peer.name)
+    else this.#absent.delete(peer.name)
+  }
+}
