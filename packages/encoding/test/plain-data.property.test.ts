@@ -1,5 +1,6 @@
 /** The fast passes of the codec against the reference codec. */
 import { deepStrictEqual } from 'node:assert'
+import { inspect } from 'node:util'
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -22,6 +23,9 @@ function outcome(run: () => unknown): unknown {
     throw error
   }
 }
+
+/** For comparisons. Damage can make an invalid date, which `deepStrictEqual` of Node.js 20 takes for different from itself. */
+const show = (value: unknown): string => inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null })
 
 const around = (edges: readonly number[]): fc.Arbitrary<number> =>
   fc.tuple(fc.constantFrom(...edges), fc.integer({ min: -2, max: 2 })).map(([edge, step]) => edge + step)
@@ -119,12 +123,12 @@ describe('the fast passes', () => {
     fc.assert(
       fc.property(encoded, (bytes) => {
         const decoded = fastDecode(Buffer.from(bytes), 0, bytes.length)
+        const expected = referenceDecode(bytes, invalid)
         // Not `toStrictEqual`, which takes a property called `constructor` for the class.
-        deepStrictEqual(decoded, referenceDecode(bytes, invalid))
+        deepStrictEqual(decoded, expected)
         // Equality ignores the order of properties.
-        expect(referenceEncode(decoded, '$', invalid)).toEqual(
-          referenceEncode(referenceDecode(bytes, invalid), '$', invalid),
-        )
+        const [ours, theirs] = [decoded, expected].map((value) => referenceEncode(value, '$', invalid))
+        expect(Buffer.compare(ours!, theirs!)).toBe(0)
       }),
       runs,
     )
@@ -168,9 +172,8 @@ describe('the codec', () => {
     fc.assert(
       fc.property(encoded, encoded, damage, (bytes, others, spoil) => {
         const damaged = spoil(bytes, others)
-        deepStrictEqual(
-          outcome(() => decodeData(damaged, invalid)),
-          outcome(() => referenceDecode(damaged, invalid)),
+        expect(show(outcome(() => decodeData(damaged, invalid)))).toBe(
+          show(outcome(() => referenceDecode(damaged, invalid))),
         )
       }),
       runs,

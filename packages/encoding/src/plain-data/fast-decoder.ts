@@ -6,7 +6,7 @@ const TWO_TO_32 = 0x1_0000_0000
 /** The reference codec decodes 64-bit integers up to this magnitude as numbers. */
 const MAX_NUMBER = 2n ** 53n
 /** The last second a Date can hold. */
-const MAX_DATE_SECONDS = 8_640_000_000_000
+const LAST_DATE_SECOND = 8_640_000_000_000
 
 /** Joins words to numbers, since a view of each input would cost more. */
 const words = new DataView(new ArrayBuffer(8))
@@ -23,26 +23,26 @@ export function fastDecode(bytes: Uint8Array, start: number, end: number): Plain
 
 /** Each method returns `undefined` to decline the input. */
 class Decoder {
-  declare at: number
-  declare private readonly bytes: Uint8Array
-  declare private readonly end: number
+  at: number
+  readonly #bytes: Uint8Array
+  readonly #end: number
   /** Each list element takes a byte. One budget for all lists keeps nested ones from each claiming the whole input. */
-  declare private elementsLeft: number
+  #elementsLeft: number
 
   constructor(bytes: Uint8Array, start: number, end: number) {
     this.at = start
-    this.bytes = bytes
-    this.end = end
-    this.elementsLeft = end - start
+    this.#bytes = bytes
+    this.#end = end
+    this.#elementsLeft = end - start
   }
 
   value(depth: number): PlainValue | undefined {
-    if (this.at >= this.end) return undefined
-    const token = this.bytes[this.at++]!
+    if (this.at >= this.#end) return undefined
+    const token = this.#bytes[this.at++]!
     if (token <= 0x7f) return token
-    if (token <= 0x8f) return this.object(token & 0x0f, depth)
-    if (token <= 0x9f) return this.array(token & 0x0f, depth)
-    if (token <= 0xbf) return this.string(token & 0x1f)
+    if (token <= 0x8f) return this.#object(token & 0x0f, depth)
+    if (token <= 0x9f) return this.#array(token & 0x0f, depth)
+    if (token <= 0xbf) return this.#string(token & 0x1f)
     if (token >= 0xe0) return token - 0x100
     switch (token) {
       case 0xc0:
@@ -54,48 +54,48 @@ class Decoder {
       case 0xc4:
       case 0xc5:
       case 0xc6:
-        return this.binary(this.uint(1 << (token - 0xc4)))
+        return this.#binary(this.#uint(1 << (token - 0xc4)))
       case 0xc7:
-        return this.uint(1) === 12 ? this.date(12) : undefined
+        return this.#uint(1) === 12 ? this.#date(12) : undefined
       case 0xca:
-        return this.float32()
+        return this.#float32()
       case 0xcb:
-        return this.loadWords() ? words.getFloat64(0) : undefined
+        return this.#loadWords() ? words.getFloat64(0) : undefined
       case 0xcc:
       case 0xcd:
       case 0xce:
-        return this.uint(1 << (token - 0xcc))
+        return this.#uint(1 << (token - 0xcc))
       case 0xcf:
       case 0xd3:
-        return this.int64(token === 0xd3)
+        return this.#int64(token === 0xd3)
       case 0xd0:
       case 0xd1:
       case 0xd2:
-        return this.int(1 << (token - 0xd0))
+        return this.#int(1 << (token - 0xd0))
       case 0xd6:
-        return this.date(4)
+        return this.#date(4)
       case 0xd7:
-        return this.date(8)
+        return this.#date(8)
       case 0xd9:
       case 0xda:
       case 0xdb:
-        return this.string(this.uint(1 << (token - 0xd9)))
+        return this.#string(this.#uint(1 << (token - 0xd9)))
       case 0xdc:
       case 0xdd:
-        return this.array(this.uint(token === 0xdc ? 2 : 4), depth)
+        return this.#array(this.#uint(token === 0xdc ? 2 : 4), depth)
       case 0xde:
       case 0xdf:
-        return this.object(this.uint(token === 0xde ? 2 : 4), depth)
+        return this.#object(this.#uint(token === 0xde ? 2 : 4), depth)
       default:
         return undefined
     }
   }
 
-  private object(count: number | undefined, depth: number): PlainValue | undefined {
+  #object(count: number | undefined, depth: number): PlainValue | undefined {
     if (count === undefined || depth >= MAX_VALUE_DEPTH) return undefined
     const object: Record<string, PlainValue> = {}
     for (let index = 0; index < count; index++) {
-      const key = this.key()
+      const key = this.#key()
       if (key === undefined) return undefined
       const item = this.value(depth + 1)
       if (item === undefined) return undefined
@@ -104,18 +104,18 @@ class Decoder {
     return object
   }
 
-  private key(): string | undefined {
-    if (this.at >= this.end) return undefined
-    const token = this.bytes[this.at++]!
+  #key(): string | undefined {
+    if (this.at >= this.#end) return undefined
+    const token = this.#bytes[this.at++]!
     let length: number | undefined
     if (token >= 0xa0 && token <= 0xbf) length = token & 0x1f
-    else if (token >= 0xd9 && token <= 0xdb) length = this.uint(1 << (token - 0xd9))
-    return length !== undefined && this.skip(length) ? readKey(this.bytes, this.at - length, length) : undefined
+    else if (token >= 0xd9 && token <= 0xdb) length = this.#uint(1 << (token - 0xd9))
+    return length !== undefined && this.#skip(length) ? readKey(this.#bytes, this.at - length, length) : undefined
   }
 
-  private array(length: number | undefined, depth: number): PlainValue | undefined {
-    if (length === undefined || length > this.elementsLeft || depth >= MAX_VALUE_DEPTH) return undefined
-    this.elementsLeft -= length
+  #array(length: number | undefined, depth: number): PlainValue | undefined {
+    if (length === undefined || length > this.#elementsLeft || depth >= MAX_VALUE_DEPTH) return undefined
+    this.#elementsLeft -= length
     const array = new Array<PlainValue>(length)
     for (let index = 0; index < length; index++) {
       const item = this.value(depth + 1)
@@ -125,35 +125,36 @@ class Decoder {
     return array
   }
 
-  private string(length: number | undefined): string | undefined {
-    return length !== undefined && this.skip(length) ? readString(this.bytes, this.at - length, length) : undefined
+  #string(length: number | undefined): string | undefined {
+    return length !== undefined && this.#skip(length) ? readString(this.#bytes, this.at - length, length) : undefined
   }
 
-  private binary(length: number | undefined): Uint8Array | undefined {
-    if (length === undefined || !this.skip(length)) return undefined
+  #binary(length: number | undefined): Uint8Array | undefined {
+    if (length === undefined || !this.#skip(length)) return undefined
     // Not `slice`, which does not copy a Buffer.
-    return new Uint8Array(this.bytes.subarray(this.at - length, this.at))
+    return new Uint8Array(this.#bytes.subarray(this.at - length, this.at))
   }
 
-  private date(length: 4 | 8 | 12): Date | undefined {
-    if (this.uint(1) !== TIMESTAMP_TYPE || !this.skip(length)) return undefined
-    const { bytes, at: end } = this
+  #date(length: 4 | 8 | 12): Date | undefined {
+    if (this.#uint(1) !== TIMESTAMP_TYPE || !this.#skip(length)) return undefined
+    const bytes = this.#bytes
+    const end = this.at
     const low = int32(bytes, end - 4) >>> 0
     if (length === 4) return new Date(low * 1000)
     const high = int32(bytes, end - 8)
     const seconds = (length === 8 ? high & 3 : high) * TWO_TO_32 + low
     const nanoseconds = length === 8 ? high >>> 2 : int32(bytes, end - 12)
-    return Math.abs(seconds) > MAX_DATE_SECONDS ? undefined : new Date(nanoseconds / 1e6 + seconds * 1000)
+    return Math.abs(seconds) > LAST_DATE_SECOND ? undefined : new Date(nanoseconds / 1e6 + seconds * 1000)
   }
 
-  private float32(): number | undefined {
-    if (!this.skip(4)) return undefined
-    words.setInt32(0, int32(this.bytes, this.at - 4))
+  #float32(): number | undefined {
+    if (!this.#skip(4)) return undefined
+    words.setInt32(0, int32(this.#bytes, this.at - 4))
     return words.getFloat32(0)
   }
 
-  private int64(isSigned: boolean): number | bigint | undefined {
-    if (!this.loadWords()) return undefined
+  #int64(isSigned: boolean): number | bigint | undefined {
+    if (!this.#loadWords()) return undefined
     const number = (isSigned ? words.getInt32(0) : words.getUint32(0)) * TWO_TO_32 + words.getUint32(4)
     if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number
     const exact = isSigned ? words.getBigInt64(0) : words.getBigUint64(0)
@@ -161,31 +162,32 @@ class Decoder {
   }
 
   /** Moves eight bytes into `words`. */
-  private loadWords(): boolean {
-    if (!this.skip(8)) return false
-    words.setInt32(0, int32(this.bytes, this.at - 8))
-    words.setInt32(4, int32(this.bytes, this.at - 4))
+  #loadWords(): boolean {
+    if (!this.#skip(8)) return false
+    words.setInt32(0, int32(this.#bytes, this.at - 8))
+    words.setInt32(4, int32(this.#bytes, this.at - 4))
     return true
   }
 
   /** @param width 1, 2 or 4 bytes. */
-  private int(width: number): number | undefined {
-    const unsigned = this.uint(width)
+  #int(width: number): number | undefined {
+    const unsigned = this.#uint(width)
     const unusedBits = 32 - 8 * width
     return unsigned === undefined ? undefined : (unsigned << unusedBits) >> unusedBits
   }
 
   /** @param width 1, 2 or 4 bytes. */
-  private uint(width: number): number | undefined {
-    const { bytes, at } = this
-    if (!this.skip(width)) return undefined
+  #uint(width: number): number | undefined {
+    const bytes = this.#bytes
+    const { at } = this
+    if (!this.#skip(width)) return undefined
     if (width === 1) return bytes[at]!
     return width === 2 ? (bytes[at]! << 8) | bytes[at + 1]! : int32(bytes, at) >>> 0
   }
 
   /** False if fewer bytes are left. */
-  private skip(length: number): boolean {
-    if (length > this.end - this.at) return false
+  #skip(length: number): boolean {
+    if (length > this.#end - this.at) return false
     this.at += length
     return true
   }

@@ -13,7 +13,7 @@ const DECLINED = -2
 
 const TWO_TO_32 = 0x1_0000_0000
 /** Up to this length a loop over ASCII is faster than the two native calls for UTF-8. */
-const MAX_LOOPED_TEXT_LENGTH = 64
+const SHORT_TEXT_LENGTH = 64
 
 // Unlike `write`, it accepts any Uint8Array. Half a surrogate pair becomes U+FFFD.
 const { utf8Write } = Buffer.prototype as {
@@ -96,7 +96,7 @@ function writeString(text: string, bytes: Uint8Array, at: number, limit: number)
 
 function writeShortAscii(text: string, bytes: Uint8Array, at: number, limit: number): number {
   const { length } = text
-  if (length > MAX_LOOPED_TEXT_LENGTH) return DECLINED
+  if (length > SHORT_TEXT_LENGTH) return DECLINED
   const start = at + (length < 32 ? 1 : 2)
   if (start + length > limit) return NO_ROOM
   let allUnits = 0

@@ -5,11 +5,11 @@ import { isUtf8 } from 'node:buffer'
 const { utf8Slice } = Buffer.prototype as { utf8Slice(this: Uint8Array, start: number, end: number): string }
 
 /** The longest string for {@link shortAscii}. */
-const MAX_SHORT_TEXT_BYTES = 16
+const SHORT_TEXT_BYTES = 16
 
 /** The string of `length` bytes at `start`; `undefined` if they are not UTF-8. */
 export function readString(bytes: Uint8Array, start: number, length: number): string | undefined {
-  if (length <= MAX_SHORT_TEXT_BYTES) {
+  if (length <= SHORT_TEXT_BYTES) {
     let allBytes = 0
     for (let index = 0; index < length; index++) allBytes |= bytes[start + index]!
     if (allBytes < 0x80) return shortAscii(bytes, start, length)
