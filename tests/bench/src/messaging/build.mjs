@@ -11,7 +11,8 @@ const folder = join(import.meta.dirname, '..', '..', '.build', 'messaging')
 export function buildProcesses() {
   const names = ['messenger', 'objects', 'members', 'socket-io', 'prober', 'crowd']
   const entryPoints = names.map((name) => join(import.meta.dirname, 'processes', `${name}.ts`))
-  return bundle({ entryPoints, outdir: folder })
+  // With splitting, a process loads only the libraries of the system that it runs.
+  return bundle({ entryPoints, outdir: folder, splitting: true })
 }
 
 /** Replaces `outdir` with one unminified bundle for each entry point. `options` are esbuild's. */
