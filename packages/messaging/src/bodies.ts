@@ -1,6 +1,6 @@
 /** Converts between the values of an application and the bodies of messages. */
 import { isUint8Array } from 'node:util/types'
-import { decodeData, encodeData, type InvalidData } from '@hearsay/encoding/plain-data'
+import { decodeData, encodeData, encodePooledData, type InvalidData } from '@hearsay/encoding/plain-data'
 import { MessagingError } from './errors.ts'
 import { Format } from './frames.ts'
 import type { Body } from './requests.ts'
@@ -25,6 +25,15 @@ export function encodeBody(value: unknown, what = 'body'): Body {
   if (value instanceof Uint8Array) return { format: Format.bytes, bytes: value }
   if (isBytes(value)) return encodeBody(new Uint8Array(value.buffer, value.byteOffset, value.length))
   return value === undefined ? nothing : { format: Format.data, bytes: encodeData(value, what, invalidArgument) }
+}
+
+/**
+ * As {@link encodeBody}, in half the time. Small bodies share a buffer of 8 KiB, which each of them keeps in memory and exposes. So it is
+ * for a body that is copied into a batch soon.
+ */
+export function encodePooledBody(value: unknown, what = 'body'): Body {
+  if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)
+  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
 }
 
 /** The value that {@link encodeBody} was given. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
