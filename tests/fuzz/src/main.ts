@@ -13,6 +13,7 @@ import { replay } from './replay.ts'
 import { runStores } from './store-stage.ts'
 import { runStreams } from './stream-stage.ts'
 import { real } from './subject.ts'
+import { runValues } from './value-stage.ts'
 
 /** Longer inputs go into a file instead of onto the screen. */
 const MAX_PRINTED_BYTES = 1024
@@ -77,7 +78,7 @@ async function runStage(stage: Stage, options: Options, seed: number, untilMs: n
 
 async function linesOf(
   stage: Stage,
-  { packets, chunks, connections, deep }: Options,
+  { packets, chunks, connections, values, deep }: Options,
   common: Omit<StageOptions, 'count'>,
 ): Promise<readonly string[]> {
   switch (stage) {
@@ -87,6 +88,8 @@ async function linesOf(
       return runStreams({ ...common, count: chunks })
     case 'connections':
       return runConnections({ ...common, count: connections })
+    case 'values':
+      return runValues({ ...common, count: values })
     case 'stores':
       return runStores({ ...common, count: Math.ceil(packets * deep) })
     case 'members':

@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 
 /** Parts of a run. */
-export const stages = ['packets', 'streams', 'connections', 'stores', 'members', 'costs'] as const
+export const stages = ['packets', 'streams', 'connections', 'values', 'stores', 'members', 'costs'] as const
 /** See {@link stages}. */
 export type Stage = (typeof stages)[number]
 
@@ -11,6 +11,7 @@ export interface Options {
   readonly packets: number
   readonly chunks: number
   readonly connections: number
+  readonly values: number
   /** Packets that go to whole members, and messages that go to stores, for each that is only decoded. */
   readonly deep: number
   readonly seed: number
@@ -27,6 +28,7 @@ export const usage = `npm run fuzz -- [options]
   --packets N    hostile packets to decode (300000)
   --chunks M     hostile pieces of streams to read (50000)
   --connections C  hostile connections to a member (10000)
+  --values V     values to encode, damage and decode (30000)
   --deep SHARE   packets against whole members, for each that is decoded (0.03)
   --seed S       of the first round (1)
   --minutes T    further rounds, each with the next seed, until the time is over
@@ -42,6 +44,7 @@ export function readOptions(args: readonly string[]): Options {
       packets: { type: 'string', default: '300000' },
       chunks: { type: 'string', default: '50000' },
       connections: { type: 'string', default: '10000' },
+      values: { type: 'string', default: '30000' },
       deep: { type: 'string', default: '0.03' },
       seed: { type: 'string', default: '1' },
       minutes: { type: 'string' },
@@ -60,6 +63,7 @@ export function readOptions(args: readonly string[]): Options {
     packets: number('packets', values.packets),
     chunks: number('chunks', values.chunks),
     connections: number('connections', values.connections),
+    values: number('values', values.values),
     deep: number('deep', values.deep),
     seed: number('seed', values.seed),
     minutes: values.minutes === undefined ? undefined : number('minutes', values.minutes),

@@ -11,12 +11,13 @@ import { Finding, type FindingKind } from './finding.ts'
 import { runPackets, type StageOptions } from './packet-stage.ts'
 import { runStreams } from './stream-stage.ts'
 import { real, type StreamSubject, type Subject } from './subject.ts'
+import { runValues } from './value-stage.ts'
 
 /** One fault, and where and as what it must be found. */
 interface Planted {
   readonly name: string
   readonly subject: () => Subject
-  readonly stage: 'packets' | 'streams' | 'connections' | 'samples'
+  readonly stage: 'packets' | 'streams' | 'connections' | 'values' | 'samples'
   readonly found: readonly FindingKind[]
 }
 
@@ -151,6 +152,29 @@ const touchy = (handler: StreamHandler): StreamHandler => ({
   },
 })
 
+/** A value that is cut short is completed by the byte after its range. */
+const overreading: Subject['decodeValue'] = (bytes, start, end, invalid) => {
+  try {
+    return real.decodeValue(bytes, start, end + 1, invalid)
+  } catch {
+    return real.decodeValue(bytes, start, end, invalid)
+  }
+}
+
+/** A key that becomes `__proto__` is read under its old name, as a cache that compares too little would do. */
+const confusingKeys: Subject['decodeValue'] = (bytes, start, end, invalid) => {
+  const copy = Buffer.from(bytes)
+  const at = copy.indexOf('__proto__')
+  if (at >= 0) copy.write('__proto_^', at)
+  return real.decodeValue(copy, start, end, invalid)
+}
+
+/** A list of 16 elements gets the header of a shorter one. */
+const miscounting: Subject['encodeValue'] = (value, path, invalid) => {
+  const bytes = real.encodeValue(value, path, invalid)
+  return Array.isArray(value) && value.length === 16 ? Uint8Array.of(0x90 | 16, ...bytes.subarray(3)) : bytes
+}
+
 const faults: readonly Planted[] = [
   {
     name: 'memory for what a length promises',
@@ -199,11 +223,30 @@ const faults: readonly Planted[] = [
     found: ['escape'],
   },
   { name: 'connections that are kept', subject: keptConnections, stage: 'connections', found: ['growth'] },
+  {
+    name: 'a value that is read beyond its range',
+    subject: () => ({ ...real, decodeValue: overreading }),
+    stage: 'values',
+    found: ['wrong-message'],
+  },
+  {
+    name: 'a key that is taken for a similar one',
+    subject: () => ({ ...real, decodeValue: confusingKeys }),
+    stage: 'values',
+    found: ['wrong-message'],
+  },
+  {
+    name: 'a wrong header at the edge of a form',
+    subject: () => ({ ...real, encodeValue: miscounting }),
+    stage: 'values',
+    found: ['wrong-message'],
+  },
 ]
 
 const PACKETS = 100_000
 const CHUNKS = 60_000
 const CONNECTIONS = 20_000
+const VALUES = 100_000
 
 /**
  * Runs all of them. True when each was found for what it is, and nothing is found without them; says so line by line.
@@ -212,7 +255,7 @@ export async function runPlanted(seed: number, say: (line: string) => void): Pro
   let isShown = true
   const stageOf = (stage: Planted['stage'], subject: Subject): Promise<Finding | undefined> =>
     runStage({ seed, count: 0, untilMs: Number.POSITIVE_INFINITY, subject, say: () => {} }, stage)
-  for (const stage of ['packets', 'streams', 'connections', 'samples'] as const) {
+  for (const stage of ['packets', 'streams', 'connections', 'values', 'samples'] as const) {
     const finding = await stageOf(stage, real)
     // What is found without the faults would be found with them, too, and would show nothing.
     if (finding) isShown = false
@@ -236,6 +279,7 @@ async function runStage(options: StageOptions, stage: Planted['stage']): Promise
     if (stage === 'packets') runPackets({ ...options, count: PACKETS })
     else if (stage === 'streams') runStreams({ ...options, count: CHUNKS })
     else if (stage === 'connections') await runConnections({ ...options, count: CONNECTIONS })
+    else if (stage === 'values') runValues({ ...options, count: VALUES })
     else return runCosts(options.subject, options.seed, ['samples']).findings[0]
     return undefined
   } catch (error) {

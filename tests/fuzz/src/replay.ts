@@ -8,6 +8,7 @@ import { checkPacket } from './packet-check.ts'
 import { receivers } from './packet-source.ts'
 import { checkStream } from './stream-check.ts'
 import type { Subject } from './subject.ts'
+import { checkDecoding } from './value-stage.ts'
 
 /** Letters of a message that are shown. */
 const SHOWN_LETTERS = 300
@@ -36,6 +37,7 @@ export function replay(hex: string, subject: Subject, say: (line: string) => voi
       const { messages, drops } = checkPacket(subject, packet)
       return { messages, drops }
     })
+  attempt('as a value', () => checkDecoding(subject, bytes))
   const every = Array.from({ length: Math.max(0, Math.min(bytes.length, MAX_BYTEWISE_BYTES) - 1) }, (_, at) => at + 1)
   for (const { name, ...surroundings } of Object.values(receivers))
     for (const role of ['acceptor', 'initiator'] as const)
@@ -49,7 +51,6 @@ export function replay(hex: string, subject: Subject, say: (line: string) => voi
 }
 
 const shown = (value: unknown): string =>
-  JSON.stringify(value, (_key, each) => (each instanceof Uint8Array ? `${each.length} bytes` : each)).slice(
-    0,
-    SHOWN_LETTERS,
-  )
+  JSON.stringify(value, (_key, each) =>
+    each instanceof Uint8Array ? `${each.length} bytes` : typeof each === 'bigint' ? `${each}n` : each,
+  ).slice(0, SHOWN_LETTERS)

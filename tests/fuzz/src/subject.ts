@@ -1,4 +1,5 @@
 /** What is tested, as a value: planted faults are other values. */
+import { decodeDataRange, encodePooledData } from '@hearsay/encoding/plain-data'
 import type { StreamHandler } from '@hearsay/transport'
 import { decodePacket, openPacket, StreamReader, type StreamReaderOptions, type StreamResult } from '@hearsay/wire'
 
@@ -16,6 +17,8 @@ export interface Subject {
   readonly openStream: (options: StreamReaderOptions) => StreamSubject
   /** Stands between a connection of two members and its reader. */
   readonly streamHandler: (handler: StreamHandler) => StreamHandler
+  readonly encodeValue: typeof encodePooledData
+  readonly decodeValue: typeof decodeDataRange
 }
 
 /** The real ones. */
@@ -24,4 +27,6 @@ export const real: Subject = {
   decodePacket,
   openStream: (options) => new StreamReader(options),
   streamHandler: (handler) => handler,
+  encodeValue: encodePooledData,
+  decodeValue: decodeDataRange,
 }
