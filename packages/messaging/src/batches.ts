@@ -3,9 +3,8 @@
  * connection, the direction and the number of the batch, so that none can be recorded and sent again.
  */
 import { concatBytes } from '@hearsay/encoding'
-import { type Encryption, labelBytes, openBody, sealBody } from '@hearsay/wire'
+import { BodyOpener, BodySealer, type Encryption, labelBytes } from '@hearsay/wire'
 import { BATCH_HEADER_BYTES, MAX_BODY_BYTES, uint32, withHeaderRoom, writeUint32 } from './frames.ts'
-import { nonce } from './system.ts'
 
 const PLAIN = 0
 const SEALED = 1
@@ -29,7 +28,6 @@ const COUNT_BYTES = 8
 /** Authenticated with each batch of one direction. */
 class Context {
   readonly #bytes: Uint8Array
-  readonly #view: DataView
   #count = 0
 
   constructor({ label, connection }: Sealing, fromDialler: boolean) {
@@ -39,12 +37,40 @@ class Context {
       Uint8Array.of(fromDialler ? 1 : 2),
       new Uint8Array(COUNT_BYTES),
     ])
-    this.#view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset)
   }
 
   next(): Uint8Array {
-    this.#view.setBigUint64(this.#bytes.length - COUNT_BYTES, BigInt(++this.#count))
+    const at = this.#bytes.length - COUNT_BYTES
+    writeUint32(this.#bytes, at, Math.floor(++this.#count / 2 ** 32))
+    writeUint32(this.#bytes, at + 4, this.#count >>> 0)
     return this.#bytes
+  }
+}
+
+/** The ciphers of both directions of one connection. */
+class Ciphers {
+  static readonly #bySealing = new WeakMap<Sealing, Ciphers>()
+
+  /** The sealer and the reader of a connection share them through their `sealing`. */
+  static of(sealing: Sealing): Ciphers {
+    const ciphers = Ciphers.#bySealing.get(sealing) ?? new Ciphers()
+    Ciphers.#bySealing.set(sealing, ciphers)
+    return ciphers
+  }
+
+  readonly sealer = new BodySealer()
+  readonly opener = new BodyOpener()
+  #isScheduled = false
+
+  /** Prepares the next batch of each direction once the current one is written, while the other side works on it. */
+  prepareSoon(key: Uint8Array): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    void Promise.resolve().then(() => {
+      this.#isScheduled = false
+      this.opener.prepare(key)
+      this.sealer.prepare(key)
+    })
   }
 }
 
@@ -52,6 +78,7 @@ class Context {
 export class BatchSealer {
   readonly #sealing: Sealing
   readonly #context: Context
+  #ciphers: Ciphers | undefined
 
   constructor(sealing: Sealing) {
     this.#sealing = sealing
@@ -63,12 +90,16 @@ export class BatchSealer {
     const { keyring, verifyOutgoing } = this.#sealing.encryption
     const key = verifyOutgoing === false ? undefined : keyring.primary
     const context = this.#context.next()
-    const batch = key
-      ? concatBytes([new Uint8Array(BATCH_HEADER_BYTES), sealBody(frames, key, context, 1, nonce())])
-      : withHeaderRoom(frames)
+    const batch = key ? this.#encrypt(frames, key, context) : withHeaderRoom(frames)
     batch[0] = key ? SEALED : PLAIN
     writeUint32(batch, 1, batch.length - BATCH_HEADER_BYTES)
     return batch
+  }
+
+  #encrypt(frames: Uint8Array, key: Uint8Array, context: Uint8Array): Uint8Array {
+    this.#ciphers ??= Ciphers.of(this.#sealing)
+    this.#ciphers.prepareSoon(key)
+    return this.#ciphers.sealer.seal(frames, key, context, BATCH_HEADER_BYTES)
   }
 }
 
@@ -76,14 +107,15 @@ const noBytes = new Uint8Array(0)
 
 /** Reads the batches of one connection from the pieces in which they arrive. */
 export class BatchReader {
-  readonly #encryption: Encryption
+  readonly #sealing: Sealing
   readonly #context: Context
+  #ciphers: Ciphers | undefined
   /** The beginning of a batch. */
   #held = noBytes
   #length = 0
 
   constructor(sealing: Sealing) {
-    this.#encryption = sealing.encryption
+    this.#sealing = sealing
     this.#context = new Context(sealing, !sealing.isDialler)
   }
 
@@ -135,11 +167,12 @@ export class BatchReader {
   }
 
   #open(type: number, body: Uint8Array): Uint8Array | BatchProblem {
-    const { keyring, verifyIncoming } = this.#encryption
+    const { keyring, verifyIncoming } = this.#sealing.encryption
     const context = this.#context.next()
     if (type === SEALED) {
       if (keyring.size === 0) return 'encrypted'
-      return openBody(body, keyring.keys(), context) ?? 'decrypt-failed'
+      this.#ciphers ??= Ciphers.of(this.#sealing)
+      return this.#ciphers.opener.open(body, keyring.keys(), context) ?? 'decrypt-failed'
     }
     if (type !== PLAIN) return 'batch-malformed'
     return keyring.size > 0 && verifyIncoming !== false ? 'not-encrypted' : body

@@ -1,7 +1,6 @@
 /** The clocks, timers and random numbers of this package. */
 import { randomFillSync } from 'node:crypto'
 import { type DriverSystem, nodeClock } from '@hearsay/runtime'
-import { NONCE_BYTES } from '@hearsay/wire'
 
 /** What messaging needs of its process. A simulation has its own. */
 export interface MessagingSystem extends DriverSystem {
@@ -13,6 +12,3 @@ export const nodeSystem: MessagingSystem = { ...nodeClock, arm: (delayMs, run) =
 
 /** So many random bytes. */
 export const randomBytes = (count: number): Uint8Array => randomFillSync(new Uint8Array(count))
-
-/** A nonce that was never used before. */
-export const nonce = (): Uint8Array => randomBytes(NONCE_BYTES)

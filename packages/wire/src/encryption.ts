@@ -3,7 +3,7 @@
  * A body is version, nonce, ciphertext and tag.
  */
 
-import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash } from 'node:crypto'
+import { type CipherGCMTypes, createCipheriv, createDecipheriv, createHash, type DecipherGCM } from 'node:crypto'
 import { concatBytes, equalBytes } from '@hearsay/encoding'
 import { brandError, brandValue } from '@hearsay/runtime/internal'
 import { labelBytes } from './label.ts'
@@ -168,9 +168,9 @@ function checkKeyLength({ length }: Uint8Array): void {
 /** 0 pads the plaintext to blocks of 16 bytes, 1 does not. Every member can read both. */
 export type EncryptionVersion = 0 | 1
 
-const NONCE_OFFSET = 1
-const CIPHERTEXT_OFFSET = NONCE_OFFSET + NONCE_BYTES
-const TAG_BYTES = 16
+export const NONCE_OFFSET = 1
+export const CIPHERTEXT_OFFSET = NONCE_OFFSET + NONCE_BYTES
+export const TAG_BYTES = 16
 const BLOCK_BYTES = 16
 
 /** The most that a version adds to the plaintext, which is also the size of its smallest body. */
@@ -236,10 +236,15 @@ export function openBody(body: Uint8Array, keys: readonly Uint8Array[], aad: Uin
 let lastMatch: Uint8Array | undefined
 
 function decrypt(body: Uint8Array, key: Uint8Array, aad: Uint8Array): Uint8Array | undefined {
+  return decryptWith(createDecipher(key, body.subarray(NONCE_OFFSET, CIPHERTEXT_OFFSET)), body, aad)
+}
+
+export const createDecipher = (key: Uint8Array, nonce: Uint8Array): DecipherGCM =>
+  createDecipheriv(algorithmFor(key), key, nonce, { authTagLength: TAG_BYTES })
+
+/** Decrypts with a new decipher for the nonce of `body`. `undefined`: the body is not authentic. */
+export function decryptWith(decipher: DecipherGCM, body: Uint8Array, aad: Uint8Array): Uint8Array | undefined {
   const tagAt = body.length - TAG_BYTES
-  const decipher = createDecipheriv(algorithmFor(key), key, body.subarray(NONCE_OFFSET, CIPHERTEXT_OFFSET), {
-    authTagLength: TAG_BYTES,
-  })
   decipher.setAAD(aad)
   decipher.setAuthTag(body.subarray(tagAt))
   const plaintext = decipher.update(body.subarray(CIPHERTEXT_OFFSET, tagAt))
@@ -265,7 +270,7 @@ function padding(sizeBytes: number): Uint8Array {
   return new Uint8Array(count).fill(count)
 }
 
-const algorithmFor = (key: Uint8Array): CipherGCMTypes => `aes-${8 * key.length}-gcm` as CipherGCMTypes
+export const algorithmFor = (key: Uint8Array): CipherGCMTypes => `aes-${8 * key.length}-gcm` as CipherGCMTypes
 
 /* Encrypted messages of streams: a type byte, the size of the body, and the body. */
 

@@ -1,5 +1,6 @@
 export { decodeName } from '@hearsay/encoding/internal'
 export * from './address.ts'
+export { BodyOpener, BodySealer } from './body-sequence.ts'
 export type { Compression } from './compression.ts'
 export * from './drop.ts'
 export {

@@ -1,0 +1,98 @@
+/**
+ * Encrypted bodies of version 1 that follow each other on one connection. They are ordinary bodies, whose nonces count up from a random
+ * start. Creating a cipher takes as long as encrypting a short message, and with a known nonce both sides can do it while they wait.
+ */
+import { type CipherGCM, createCipheriv, type DecipherGCM } from 'node:crypto'
+import {
+  algorithmFor,
+  CIPHERTEXT_OFFSET,
+  createDecipher,
+  decryptWith,
+  ENCRYPTION_OVERHEAD_BYTES,
+  NONCE_OFFSET,
+  openBody,
+  TAG_BYTES,
+} from './encryption.ts'
+import { freshNonce, NONCE_BYTES } from './system.ts'
+
+const VERSION = 1
+
+/** Encrypts the bodies of one direction of a connection. {@link openBody} reads them, too. */
+export class BodySealer {
+  /** The nonce of the next body. */
+  readonly #nonce = freshNonce()
+  #prepared: CipherGCM | undefined
+  #preparedKey: Uint8Array | undefined
+
+  /** Optional: does the part of the next {@link seal} that needs no plaintext. */
+  prepare(key: Uint8Array): void {
+    if (this.#prepared && this.#preparedKey === key) return
+    this.#prepared = createCipheriv(algorithmFor(key), key, this.#nonce)
+    this.#preparedKey = key
+  }
+
+  /** Encrypts, and authenticates `aad`, too. The body follows `headerBytes` bytes, which the caller must overwrite. */
+  seal(plaintext: Uint8Array, key: Uint8Array, aad: Uint8Array, headerBytes: number): Uint8Array {
+    const target = Buffer.allocUnsafe(headerBytes + plaintext.length + ENCRYPTION_OVERHEAD_BYTES[VERSION])
+    target[headerBytes] = VERSION
+    target.set(this.#nonce, headerBytes + NONCE_OFFSET)
+    this.prepare(key)
+    const cipher = this.#prepared!
+    // Before anything can throw, so that no nonce is used twice.
+    this.#prepared = undefined
+    increment(this.#nonce)
+    cipher.setAAD(aad)
+    target.set(cipher.update(plaintext), headerBytes + CIPHERTEXT_OFFSET)
+    cipher.final()
+    target.set(cipher.getAuthTag(), target.length - TAG_BYTES)
+    return target
+  }
+}
+
+/** Decrypts the bodies of one direction of a connection. They may have any nonces. */
+export class BodyOpener {
+  /** The successor of the last nonce. */
+  readonly #expectedNonce = new Uint8Array(NONCE_BYTES)
+  /** Whether the last body had the expected nonce. Older releases choose each one at random. */
+  #isCounting = false
+  #prepared: DecipherGCM | undefined
+  #preparedKey: Uint8Array | undefined
+
+  /** Optional: does the part of the next {@link open} that needs no body, in case it is encrypted with `key`. */
+  prepare(key: Uint8Array): void {
+    if (!this.#isCounting || (this.#prepared && this.#preparedKey === key)) return
+    this.#prepared = createDecipher(key, this.#expectedNonce)
+    this.#preparedKey = key
+  }
+
+  /** The same as {@link openBody}. */
+  open(body: Uint8Array, keys: readonly Uint8Array[], aad: Uint8Array): Uint8Array | undefined {
+    const decipher = this.#prepared
+    this.#prepared = undefined
+    this.#isCounting = body[0] === VERSION && body.length >= ENCRYPTION_OVERHEAD_BYTES[VERSION] && this.#follow(body)
+    // The key may have been removed since the decipher was prepared.
+    const isUsable = decipher && this.#isCounting && keys.includes(this.#preparedKey!)
+    return (isUsable ? decryptWith(decipher, body, aad) : undefined) ?? openBody(body, keys, aad)
+  }
+
+  /** Expects the successor of the nonce of `body`. Returns whether that nonce was expected. */
+  #follow(body: Uint8Array): boolean {
+    const expected = this.#expectedNonce
+    let difference = 0
+    for (let index = 0; index < NONCE_BYTES; index++) {
+      const byte = body[NONCE_OFFSET + index]!
+      difference |= byte ^ expected[index]!
+      expected[index] = byte
+    }
+    increment(expected)
+    return difference === 0
+  }
+}
+
+/** Adds 1 to a big-endian number. */
+function increment(nonce: Uint8Array): void {
+  for (let index = nonce.length - 1; index >= 0; index--) {
+    nonce[index]!++
+    if (nonce[index] !== 0) return
+  }
+}

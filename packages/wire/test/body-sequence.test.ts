@@ -1,0 +1,101 @@
+/** Bodies with counted nonces: they stay ordinary bodies, and preparing a cipher never changes what is accepted. */
+import crypto from 'node:crypto'
+import { syncBuiltinESMExports } from 'node:module'
+import { toHex } from '@hearsay/encoding'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { BodyOpener, BodySealer, openBody, sealBody } from '../src/index.ts'
+
+// Not `vi.mock`, which misses modules that another test file has loaded.
+beforeEach(() => {
+  vi.spyOn(crypto, 'createCipheriv')
+  vi.spyOn(crypto, 'createDecipheriv')
+  syncBuiltinESMExports()
+  return () => {
+    vi.restoreAllMocks()
+    syncBuiltinESMExports()
+  }
+})
+
+const [key, otherKey] = [new Uint8Array(32).fill(1), new Uint8Array(16).fill(2)]
+const aad = Uint8Array.of(9, 9)
+const text = Uint8Array.of(1, 2, 3)
+
+const nonceOf = (body: Uint8Array): bigint => BigInt(`0x${toHex(body.subarray(1, 13))}`)
+
+/** A connection on which the opener has seen enough to prepare the next body. */
+function warmedUp(): { sealer: BodySealer; opener: BodyOpener } {
+  const [sealer, opener] = [new BodySealer(), new BodyOpener()]
+  for (let count = 0; count < 2; count++) opener.open(sealer.seal(text, key, aad, 0), [key], aad)
+  opener.prepare(key)
+  return { sealer, opener }
+}
+
+describe('BodySealer', () => {
+  it('writes bodies that openBody reads, each with the next nonce, whatever was prepared', () => {
+    const sealer = new BodySealer()
+    const nonces: bigint[] = []
+    // Enough to carry into the second byte of the nonce twice.
+    for (let count = 0; count < 600; count++) {
+      if (count % 3 !== 0) sealer.prepare(count % 3 === 1 ? key : otherKey)
+      const body = sealer.seal(text, key, aad, 5).subarray(5)
+      expect(openBody(body, [key], aad)).toEqual(text)
+      nonces.push(nonceOf(body))
+    }
+    expect(nonces).toEqual(nonces.map((_, count) => nonces[0]! + BigInt(count)))
+  })
+
+  it('starts each connection at another nonce', () => {
+    const firsts = Array.from({ length: 1000 }, () => nonceOf(new BodySealer().seal(text, key, aad, 0)) >> 32n)
+    expect(new Set(firsts).size).toBe(1000)
+  })
+})
+
+describe('a prepared body', () => {
+  it('is sealed and opened without creating a cipher', () => {
+    const { sealer, opener } = warmedUp()
+    sealer.prepare(key)
+    vi.clearAllMocks()
+    expect(opener.open(sealer.seal(text, key, aad, 0), [key], aad)).toEqual(text)
+    expect(crypto.createCipheriv).not.toHaveBeenCalled()
+    expect(crypto.createDecipheriv).not.toHaveBeenCalled()
+    expect(opener.open(sealer.seal(text, key, aad, 0), [key], aad)).toEqual(text)
+    expect(crypto.createDecipheriv).toHaveBeenCalledOnce()
+  })
+
+  it('is refused when any byte is changed, or with other additional data', () => {
+    for (let at = 0; at < 1 + 12 + text.length + 16; at++) {
+      const { sealer, opener } = warmedUp()
+      const body = sealer.seal(text, key, aad, 0)
+      body[at]! ^= 1
+      expect(opener.open(body, [key], aad), `byte ${at}`).toBeUndefined()
+    }
+    const { sealer, opener } = warmedUp()
+    expect(opener.open(sealer.seal(text, key, aad, 0), [key], Uint8Array.of(9))).toBeUndefined()
+  })
+
+  it('is refused when it is cut short', () => {
+    for (let length = 0; length < 1 + 12 + text.length + 16; length++) {
+      const { sealer, opener } = warmedUp()
+      expect(opener.open(sealer.seal(text, key, aad, 0).subarray(0, length), [key], aad)).toBeUndefined()
+    }
+  })
+
+  it('is refused when its key was removed meanwhile', () => {
+    const { sealer, opener } = warmedUp()
+    expect(opener.open(sealer.seal(text, key, aad, 0), [otherKey], aad)).toBeUndefined()
+  })
+
+  it('is read when the sender has changed its key', () => {
+    const { sealer, opener } = warmedUp()
+    expect(opener.open(sealer.seal(text, otherKey, aad, 0), [key, otherKey], aad)).toEqual(text)
+  })
+})
+
+it('reads random nonces, as older releases send them, with one decipher for each', () => {
+  const opener = new BodyOpener()
+  for (const version of [1, 1, 0, 1] as const) {
+    opener.prepare(key)
+    expect(opener.open(sealBody(text, key, aad, version, crypto.randomBytes(12)), [key], aad)).toEqual(text)
+  }
+  expect(crypto.createDecipheriv).toHaveBeenCalledTimes(4)
+})
