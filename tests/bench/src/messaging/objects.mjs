@@ -4,7 +4,7 @@ import { median } from '../statistics.mjs'
 import { startProcess } from './build.mjs'
 import { compare, takeTurns, withPairs } from './contest.mjs'
 
-const ROUND_MS = 250
+const ROUND_MS = 200
 const WARM_UP_ROUNDS = 3
 /** About 300 pings. */
 const PROBED_MS = 750
@@ -63,8 +63,17 @@ async function messageRows(run) {
 
 async function requestRows(run) {
   const what = `requests with objects, ${IN_FLIGHT} in flight`
-  const found = await measure(run, workloads.requests, ['hearsay', ...Object.keys(peerNames)])
-  return [...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }), ...cpuRows(run, what, found.hearsay)]
+  // The encrypted pair runs here too, so that its round trips are measured with code that is as warm as the other pair's.
+  const found = await measure(run, workloads.requests, ['hearsay', 'encrypted', ...Object.keys(peerNames)])
+  return [
+    ...besidePeers({ what, unit: '/s' }, found, 'rate', { least: 3 }),
+    compare(
+      { what: `${what}, with encryptionKeys`, other: 'the same without', unit: '/s' },
+      column(found.encrypted, 'rate'),
+      column(found.hearsay, 'rate'),
+    ),
+    ...cpuRows(run, what, found.hearsay),
+  ]
 }
 
 async function roundTripRows(run) {
@@ -104,7 +113,7 @@ async function probeRows({ pairs, rounds, quick }) {
   }
 }
 
-/** The rounds of those `systems` that are running, by system. `cpu` is the time that `a` and `b` spent on one operation. */
+/** The rounds of those `systems` that are running, by system. `cpuOfA` and `cpuOfB` are for one operation. */
 async function measure({ pairs, rounds, quick }, workload, systems) {
   const running = Object.fromEntries(Object.entries(pairs).filter(([system]) => systems.includes(system)))
   const cpuOf = async ({ a, b }) => [Number(await a.ask('cpu')), Number(await b.ask('cpu'))]
