@@ -33,18 +33,21 @@ export function encodeBody(value: unknown, what = 'body'): Body {
   return value === undefined ? nothing : { format: Format.data, bytes: encodeData(value, what, invalidArgument) }
 }
 
+/**
+ * As {@link encodeBody}, in half the time. Small bodies share a buffer of 8 KiB, which each of them keeps in memory and exposes. So it is
+ * for a body that is copied into a batch soon.
+ */
+export function encodePooledBody(value: unknown, what = 'body'): Body {
+  if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)
+  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
+}
+
 /** The value that {@link encodeBody} was given. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
 export function decodeBody({ format, bytes }: Body): unknown {
   if (format === Format.nothing) return undefined
   if (format === Format.bytes) return bytes
   if (format === Format.data) return decodeData(bytes, unreadable)
   throw unreadable(`a body of the unknown format ${format}; the other member is newer`)
-}
-
-/** As {@link encodeBody}, but faster: the result may share a buffer with other bodies, so it has to be copied into a frame at once. */
-export function encodeLentBody(value: unknown, what = 'body'): Body {
-  if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)
-  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
 }
 
 /** As {@link decodeBody}, for a body between two offsets. */

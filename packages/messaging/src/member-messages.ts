@@ -6,7 +6,7 @@ import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode
 import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
 import { abortSignal, assertOptions, type Checks, flag, must } from '@hearsay/runtime/internal'
 import { Announcements } from './announcements.ts'
-import { decodeBody, encodeLentBody } from './bodies.ts'
+import { decodeBody, encodePooledBody } from './bodies.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
 import { assertValidRequestName, invalidArgument, tooLarge } from './call-errors.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
@@ -131,7 +131,7 @@ export class Messages {
     try {
       assertValidCall(to, options, requestChecks)
       assertValidRequestName(name)
-      const encoded = encodeLentBody(body)
+      const encoded = encodePooledBody(body)
       const asking = new Asking<Answer>(to, this.#failed)
       this.messaging.ask(to, name, encoded, options, asking)
       return asking.promise
@@ -144,7 +144,7 @@ export class Messages {
     try {
       assertValidCall(to, options, notifyChecks)
       assertValidRequestName(name)
-      const encoded = encodeLentBody(body)
+      const encoded = encodePooledBody(body)
       const signal = options?.signal
       const retains = options?.retain === true
       const joined = signal ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
@@ -273,7 +273,7 @@ export class Messages {
   }
 
   #encodeMessage(body: unknown): Body {
-    const encoded = encodeLentBody(body)
+    const encoded = encodePooledBody(body)
     if (encoded.format !== Format.bytes) return encoded
     const { bytes } = encoded
     const problem =
@@ -288,7 +288,7 @@ export class Messages {
 const readMessage = (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number): NodeMessage =>
   new ReceivedMessage(messages, bytes, start, end)
 
-const encodeAnswer = (answer: unknown): Body => encodeLentBody(answer, 'answer')
+const encodeAnswer = (answer: unknown): Body => encodePooledBody(answer, 'answer')
 
 /** A call in flight. There may be many thousands, so each has one promise and no functions of its own. */
 class Pending<T> {
