@@ -21,6 +21,7 @@ const BATCH_OVERHEAD_BYTES = 48
 /** A batch that was written and awaits its acknowledgement. */
 interface Unconfirmed<Call> {
   readonly sizeBytes: number
+  readonly writtenAtMs: number
   /** Of the session's batch; 0 for a packet. */
   readonly sequence: number
   /** Waits for a packet. */
@@ -57,6 +58,8 @@ export class Connection<Call> {
   peerFlow: Flow = Flow.open
   /** The time of the last acknowledgement, or since when one is due. */
   waitsSinceMs: number
+  /** How long acknowledgements have taken lately. */
+  roundTripMs: number | undefined
   usedAtMs: number
   /** This side begins nothing new. */
   isClosing = false
@@ -143,7 +146,7 @@ export class Connection<Call> {
     writer.write({ kind: 'packet', wantsAck, body })
     this.#writeStatus(writer)
     if (wantsAck) {
-      this.#await({ sizeBytes: this.#untrackedPacketBytes, sequence: 0, call }, now)
+      this.#await({ sizeBytes: this.#untrackedPacketBytes, writtenAtMs: now, sequence: 0, call })
       this.#untrackedPacketBytes = 0
     }
     return writer.finish()
@@ -191,7 +194,12 @@ export class Connection<Call> {
     let newly = (count - this.#confirmed) >>> 0
     if (newly > this.#unconfirmed.length) return undefined
     this.#confirmed = count
-    if (newly > 0) this.waitsSinceMs = now
+    if (newly > 0) {
+      // It rises slowly, so that one pause of the other side does not count as a slow network.
+      const sampleMs = now - this.#unconfirmed.first!.writtenAtMs
+      this.roundTripMs = Math.min(sampleMs, 2 * (this.roundTripMs ?? sampleMs) + 100)
+      this.waitsSinceMs = now
+    }
     let ofPackets: Call[] | undefined
     let last = 0
     for (; newly > 0; newly--) {
@@ -226,12 +234,12 @@ export class Connection<Call> {
     this.#writeStatus(writer)
     this.#written = sequence
     this.usedAtMs = now
-    this.#await({ sizeBytes: writer.length, sequence, call: undefined }, now)
+    this.#await({ sizeBytes: writer.length, writtenAtMs: now, sequence, call: undefined })
     return writer.finish()
   }
 
-  #await(batch: Unconfirmed<Call>, now: number): void {
-    if (!this.isUnconfirmed) this.waitsSinceMs = now
+  #await(batch: Unconfirmed<Call>): void {
+    if (!this.isUnconfirmed) this.waitsSinceMs = batch.writtenAtMs
     this.#unconfirmed.push(batch)
     this.#unconfirmedBytes += batch.sizeBytes
   }

@@ -27,7 +27,7 @@ import { Session } from './session.ts'
 export const IDLE_MS = 60_000
 /** A connection is closed when the other side has acknowledged nothing for this long. */
 export const STALL_MS = 30_000
-/** A replacement is dialled when an acknowledgement is overdue by this long. The time doubles with each replacement that does not help. */
+/** A replacement is dialled when an acknowledgement is overdue by this long, beyond two round trips. The time doubles with each replacement that does not help. */
 export const REPLACE_AFTER_MS = 1500
 /** Calls fail when a session has had no connection for this long. */
 export const RESUME_MS = 3000
@@ -433,8 +433,9 @@ export class Connections<Call> {
     peer.open.add(connection)
     if (!wasConnected) this.#effects.push({ kind: 'connected', member, isConnected: true })
     if (current === undefined) this.#setCurrent(peer, connection)
-    else if (attempt !== undefined && this.#isOverdue(peer, current)) this.#replace(peer, current, connection)
-    else if (attempt !== undefined && attempt === peer.replacementAttempt) connection.beginClose(this.#now)
+    else if (attempt !== undefined && attempt === peer.replacement?.attempt) this.#offerReplacement(peer, connection)
+    peer.joinedAfter = undefined
+    peer.hasFailedSinceJoin = false
     if (peer.open.size > MAX_CONNECTIONS_PER_MEMBER)
       this.#close(Array.from(peer.open).find((each) => each !== peer.current)!, 'replaced')
     if (connection.hasWork || connection.isClosing) this.#flushSoon(connection)
@@ -452,10 +453,29 @@ export class Connections<Call> {
     this.#retention.restarted(peer)
   }
 
-  #replace(peer: Peer<Call>, silent: Connection<Call>, connection: Connection<Call>): void {
+  /** A release without sessions loses what is in flight, so its silent connection gets time to show that it was only slow. */
+  #offerReplacement(peer: Peer<Call>, connection: Connection<Call>): void {
+    const replacement = peer.replacement!
+    const graceMs = Math.min(2 * (this.#now - replacement.dialledAtMs) + REPLACE_AFTER_MS / 3, STALL_MS / 2)
+    replacement.connection = connection
+    replacement.dueAtMs = this.#now + graceMs
+    if (connection.session.isResumable) this.#replaceIfSilent(peer)
+    else this.#checkBy(replacement.dueAtMs)
+  }
+
+  #replaceIfSilent(peer: Peer<Call>): void {
+    const { current: silent, replacement } = peer
+    const connection = replacement?.connection
+    peer.replacement = undefined
+    if (!connection || !peer.open.has(connection) || connection === silent) return
+    if (silent === undefined || !this.#isOverdue(peer, silent)) {
+      this.#beginClose(connection)
+      return this.#flushSoon(connection)
+    }
     this.#effects.push({ kind: 'reconnected', member: peer.name, silentMs: this.#now - silent.waitsSinceMs })
     this.#setCurrent(peer, connection, true)
-    this.#close(silent, 'stalled')
+    // The other side of a session may still be writing there. The connection closes when it stalls or is idle.
+    if (!silent.session.isResumable) this.#close(silent, 'stalled')
     if (++peer.replacements > MAX_FRUITLESS_CONNECTIONS) this.#fail(peer, { problem: 'connection-lost', retains: true })
   }
 
@@ -541,22 +561,23 @@ export class Connections<Call> {
     if (reason === 'restarted') return
     if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
     if (reason === 'gone') return
-    if (session.isResumable && peer.current === undefined) this.#resume(peer, wasCurrent && reason === 'stalled')
+    if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
+    if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
+    this.#checkBy(peer.nextDeadlineMs)
     this.#peers.settle(peer)
     this.#stopIdleChecks()
   }
 
   /** Finds a session that has lost its connection another one, if it needs one. */
   #resume(peer: Peer<Call>, hasStalled: boolean): void {
-    if (peer.session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
-    if (!peer.session.isQuiet && (hasStalled || ++peer.losses >= MAX_FRUITLESS_CONNECTIONS)) {
+    if (peer.session.isQuiet) return
+    if (hasStalled || ++peer.losses >= MAX_FRUITLESS_CONNECTIONS) {
       this.#fail(peer, { problem: 'connection-lost', retains: true })
       this.#retry(peer)
-    } else if (!peer.session.isQuiet) {
+    } else {
       peer.resumeByMs ??= this.#now + RESUME_MS
       if (peer.attempt === undefined) this.#connect(peer) // mutant: redial
     }
-    this.#checkBy(peer.nextDeadlineMs)
   }
 
   #fail(peer: Peer<Call>, failure: Failure): void {
@@ -645,10 +666,11 @@ export class Connections<Call> {
       this.#beginClose(connection)
       this.#flushSoon(connection)
     }
+    const mayDial = peer.current === connection && peer.attempt === undefined && !peer.replacement?.connection
     // mutant: replace-silent
-    if (peer.current === connection && peer.attempt === undefined && this.#isOverdue(peer, connection)) {
+    if (mayDial && this.#isOverdue(peer, connection)) {
       this.#connect(peer)
-      peer.replacementAttempt = peer.attempt
+      peer.replacement = { attempt: peer.attempt!, dialledAtMs: this.#now }
     }
     // A cancellation of nothing has to be acknowledged, too, and shows whether the connection still works.
     const isSilent = !isUnconfirmed && !isQuiet && this.#now - connection.waitsSinceMs >= KEEPALIVE_MS // mutant: ask-the-silent
@@ -658,6 +680,7 @@ export class Connections<Call> {
   #checkPeer(peer: Peer<Call>): void {
     const isDue = (atMs: number | undefined): boolean => atMs !== undefined && atMs <= this.#now
     if (isDue(peer.resumeByMs)) this.#fail(peer, { problem: 'connection-lost', retains: true, keepsLate: true })
+    if (isDue(peer.replacement?.dueAtMs)) this.#replaceIfSilent(peer)
     if (isDue(peer.retainUntilMs)) this.#retention.expire(peer, this.#now)
     if (isDue(peer.retryAtMs)) this.#connect(peer)
     this.#checkBy(peer.nextDeadlineMs)
@@ -671,7 +694,8 @@ export class Connections<Call> {
 
   /** Whether a connection may have been dropped on the way, without a reset. Packets of membership have their own fallback. */
   #isOverdue(peer: Peer<Call>, connection: Connection<Call>): boolean {
-    return !connection.session.isQuiet && this.#overdueMs(connection) >= REPLACE_AFTER_MS * 2 ** peer.replacements
+    const patienceMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** peer.replacements
+    return !connection.session.isQuiet && this.#overdueMs(connection) >= patienceMs
   }
 }
 

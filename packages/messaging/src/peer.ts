@@ -15,6 +15,14 @@ export interface Failure {
   readonly keepsLate?: boolean
 }
 
+interface Replacement<Call> {
+  readonly attempt: number
+  readonly dialledAtMs: number
+  /** Once it is open. It takes over at `dueAtMs` if the current connection is still silent. */
+  connection?: Connection<Call>
+  dueAtMs?: number
+}
+
 export class Peer<Call> {
   readonly name: string
   /** What is sent goes here. */
@@ -25,7 +33,7 @@ export class Peer<Call> {
   /** The connection that is being opened. */
   attempt: number | undefined
   /** The last attempt that was made because {@link current} had fallen silent. */
-  replacementAttempt: number | undefined
+  replacement: Replacement<Call> | undefined
   /** Known once a connection was tried, until the member restarts. */
   memberlistOnlyUntilMs = 0
   /** The process that the last connection led to; empty if there was none. */
@@ -47,6 +55,10 @@ export class Peer<Call> {
   /** It was declared dead, and broadcasts are still retained for it. */
   isAbsent = false
   hasLeft = false
+  /** It has joined again and not been connected since, so it may be another process. The value is the number of broadcasts until then. */
+  joinedAfter: number | undefined
+  /** It could not be connected after it had joined again. If it is another process, that one has missed the broadcasts since. */
+  hasFailedSinceJoin = false
   /** Whether a broadcast was ever queued for its process. */
   wasIncluded = false
   /** It is dead, and broadcasts no longer include it. The value is the number of broadcasts until then. */
@@ -59,7 +71,12 @@ export class Peer<Call> {
 
   get nextDeadlineMs(): number {
     const never = Number.POSITIVE_INFINITY
-    return Math.min(this.resumeByMs ?? never, this.retryAtMs ?? never, this.retainUntilMs ?? never)
+    return Math.min(
+      this.resumeByMs ?? never,
+      this.retryAtMs ?? never,
+      this.retainUntilMs ?? never,
+      this.replacement?.dueAtMs ?? never,
+    )
   }
 
   /** Whether the record waits for nothing, and is only kept to recognize the member later. */
@@ -120,7 +137,7 @@ export function restartSession<Call>(session: Session<Call>): ConnectionsEffect<
   const kept = new Set<Segment<Call>>()
   session.filter((segment) => {
     const { traffic, sequence, offset, isStale } = segment
-    const keeps = sequence + offset === 0 && traffic !== 'reply' && !isStale // mutant: same-process
+    const keeps = sequence + offset === 0 && traffic !== 'reply' && !isStale
     if (keeps) kept.add(segment)
     else failed.add(problemOf(segment, 'connection-lost'), segment)
     return keeps

@@ -32,6 +32,7 @@ export class Retention<Call> {
   /** Fails the calls of a member. Its broadcasts are retained only if its process can be recognized later. */
   fail(peer: Peer<Call>, failure: Failure, now: number): void {
     const { session, run } = peer
+    peer.hasFailedSinceJoin = peer.joinedAfter !== undefined
     const hasBroadcasts = session.has(({ traffic }) => traffic === 'retained')
     const retains = failure.retains && run !== ''
     for (const effect of failSession(session, { ...failure, retains })) this.#emit(effect)
@@ -91,6 +92,7 @@ export class Retention<Call> {
   joined(peer: Peer<Call>): void {
     if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer) // mutant: gap-after-expiry
     peer.hasLeft = false
+    if (peer.current === undefined) peer.joinedAfter ??= this.#broadcasts
     peer.excludedAfter = undefined
     this.#setAbsent(peer, false)
   }
@@ -101,8 +103,9 @@ export class Retention<Call> {
     peer.wasIncluded = true
   }
 
-  /** Another process has the name of a member now. It has missed nothing. */
+  /** Another process has the name of a member now. It is owed only the broadcasts since it has joined. */
   restarted(peer: Peer<Call>): void {
+    if (peer.hasFailedSinceJoin && (peer.joinedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
     peer.excludedAfter = undefined
     peer.wasIncluded = peer.session.has(({ traffic }) => traffic === 'retained')
   }

@@ -1,9 +1,9 @@
 // Goal: what the other side does has a counted outcome, and memory stays within its bounds. Method: batches by hand into the state machine.
 import { describe, expect, it } from 'vitest'
-import { MAX_WAITING_BYTES } from '../src/outbox.ts'
 import { Connections, MAX_CONNECTIONS_PER_MEMBER } from '../src/connections.ts'
 import { BatchWriter, type ControlFrame, type Frame, MAX_FRAMES_PER_BATCH, readFrames } from '../src/frames.ts'
 import type { ConnectionsEffect } from '../src/inputs-effects.ts'
+import { MAX_WAITING_BYTES } from '../src/outbox.ts'
 import { singly } from './members.ts'
 
 type Effect = ConnectionsEffect<string>
@@ -90,19 +90,17 @@ describe('a connection', () => {
     const each = new Alone()
     each.open(1)
     const body = new Uint8Array(MAX_WAITING_BYTES / 4)
-    const answer = (id: number) => {
-      each.get(1, request(id))
-      return each.do({ kind: 'answer', connection: 1, frame: { kind: 'answer', id, format: 0, body } })
-    }
+    const asked = (id: number) => each.get(1, request(id)).find((effect) => effect.kind === 'frames')!.session
+    const answer = (id: number) =>
+      each.do({ kind: 'answer', session: asked(id), frame: { kind: 'answer', id, format: 0, body } })
     for (let id = 1; id <= 6; id++) expect(closes(answer(id))).toEqual([])
     each.flush()
     let id = 7
     let ended: unknown[] = []
     const text = 'x'.repeat(4096)
     for (; ended.length === 0 && id < 100_000; id++) {
-      each.get(1, request(id))
       const frame = { kind: 'failure', id, code: text, cause: text, message: text } as const
-      ended = closes(each.do({ kind: 'answer', connection: 1, frame }))
+      ended = closes(each.do({ kind: 'answer', session: asked(id), frame }))
     }
     expect(ended).toEqual([[1, 'stalled']])
     expect(id * 3 * text.length).toBeLessThan(2 * MAX_WAITING_BYTES)
@@ -146,7 +144,7 @@ describe('a member that has not answered a request', () => {
     each.flush()
     each.get(1, { kind: 'taken', count: 1 })
     const written: string[] = []
-    for (let confirmed = 1; each.now < 600_000; each.now += 5000) {
+    for (let confirmed = 1; each.now < 600_000; each.now += 1000) {
       expect(closes(each.do({ kind: 'deadline' }))).toEqual([])
       for (const { kind } of each.flush()) {
         written.push(kind)
@@ -154,12 +152,12 @@ describe('a member that has not answered a request', () => {
       }
     }
     expect(new Set(written)).toEqual(new Set(['cancel']))
-    expect(written.length).toBeLessThan(21)
+    expect(written.length).toBeLessThanOrEqual(600 / 2)
     let ended: unknown[] = []
-    for (const since = each.now; ended.length === 0 && each.now < since + 80_000; each.now += 5000) {
+    for (const since = each.now; ended.length === 0 && each.now < since + 40_000; each.now += 1000) {
       const effects = each.do({ kind: 'deadline' })
       ended = closes(effects)
-      if (ended.length > 0) expect(effects.find(({ kind }) => kind === 'lost')).toMatchObject({ asked: new Set([1]) })
+      if (ended.length > 0) expect(effects.find(({ kind }) => kind === 'lost')).toMatchObject({ asked: [1] })
       each.flush()
     }
     expect(ended).toEqual([[1, 'stalled']])
@@ -243,7 +241,7 @@ describe('what waits for a connection', () => {
     expect(each.machine.members()).toEqual([])
   })
 
-  it('has room again for what was called off', () => {
+  it('has room again for what was cancelled', () => {
     const each = new Alone()
     const body = new Uint8Array(MAX_WAITING_BYTES / 2)
     for (let id = 1; id <= 10; id++) {
@@ -263,7 +261,6 @@ it('a member that spoke only memberlist is asked again after some seconds', () =
   each.do({ kind: 'not-opened', member: 'b', attempt: 1, problem: 'memberlist-only', detail: '' })
   each.now = 9000
   expect(send()).toEqual(['not-taken'])
-  expect(each.machine.isMemberlistOnly('b', each.now)).toBe(true)
   each.now = 10_000
   expect(send()).toEqual(['connect'])
 })

@@ -93,6 +93,8 @@ export class Members {
   keys: readonly Uint8Array[] = []
   /** Names that speak only memberlist's protocol. */
   readonly memberlistOnly = new Set<string>()
+  /** Names that offer no sessions, as older releases. */
+  readonly older = new Set<string>()
   readonly unreachable = new Set<string>()
   readonly #accepts = new Map<string, Accept>()
 
@@ -104,14 +106,16 @@ export class Members {
       label: 'test',
       encryption: { keyring: new Keyring(this.keys) },
       acceptConnections: (accept) => void this.#accepts.set(name, accept),
-      connect: async (to, hello) => {
+      connect: async (to, offer) => {
+        const hello = this.#greeting(name, offer)
         await new Promise((resolve) => setImmediate(resolve))
         if (this.memberlistOnly.has(to)) return undefined
         const accept = this.#accepts.get(to)
         if (!accept) throw Object.assign(new Error(`no live member is called ${to}`), { code: 'UNKNOWN_MEMBER' })
         if (this.unreachable.has(to)) throw Object.assign(new Error('refused'), { code: 'CONNECT_FAILED' })
-        const answer = accept.answer(name, hello)
-        if (!answer) return undefined
+        const offered = accept.answer(name, hello)
+        if (!offered) return undefined
+        const answer = this.#greeting(to, offered)
         const link = { written: [], pieceBytes: this.pieceBytes }
         const [near, far] = [new End(to, link), new End(name, link)]
         near.other = far
@@ -129,6 +133,11 @@ export class Members {
     })
     this.all.set(name, { host, messaging, received })
     return messaging
+  }
+
+  /** Byte 25 of a hello has the features, and 2 is the flag for sessions. */
+  #greeting(name: string, hello: Uint8Array): Uint8Array {
+    return this.older.has(name) ? hello.map((byte, at) => (at === 25 ? byte & ~2 : byte)) : hello
   }
 
   received(name: string): Member['received'] {

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MAX_UNCONFIRMED_BYTES } from '../src/connection.ts'
+import type { Messaging, RequestHandler } from '../src/index.ts'
 import { MAX_WAITING_BYTES } from '../src/outbox.ts'
-import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
 import { each, Members, text, textOf } from './members.ts'
 
 let members: Members
@@ -48,6 +48,7 @@ describe('messages', () => {
     members.links[0]!.far.stalled = true
     const lost = Array.from({ length: 500 }, (_, index) => a.send('b', text(`${index}`)).catch(({ code }) => code))
     await new Promise((resolve) => setImmediate(resolve))
+    members.unreachable.add('b')
     members.links[0]!.near.destroy()
     expect(new Set(await Promise.all(lost))).toEqual(new Set(['CONNECTION_LOST']))
     expect(a.metrics().failures.get('CONNECTION_LOST')).toBe(500)
@@ -85,8 +86,7 @@ describe('messages', () => {
     const a = members.add('a')
     members.add('b', { onMessages: (messages) => void kinds.push(Buffer.isBuffer(messages.next())) })
     await a.send('b', text('x'))
-    const { far, written } = members.links[0]!
-    far.arrive(Buffer.from(written[0]!))
+    members.links[0]!.far.arrive(Buffer.of(0, 0, 0, 0, 7, 1, 0, 0, 0, 2, 0, 65))
     await expect.poll(() => kinds).toEqual([false, false])
   })
 
@@ -99,17 +99,39 @@ describe('messages', () => {
     expect(members.received('b').map(([, each]) => each.length)).toEqual([6, long.length, 5])
   })
 
-  it('wait for an application that is not ready, up to a bound', async () => {
+  it.each([
+    ['with sessions', false],
+    ['without sessions', true],
+  ])('of a sender %s wait for an application that is not ready', async (_, isOlder) => {
+    if (isOlder) members.older.add('a')
     const [a, b] = [members.add('a'), members.add('b')]
     b.hold()
-    const body = { format: 0, bytes: new Uint8Array(MAX_BODY_BYTES - 100) }
-    for (let sent = 0; sent < 3; sent++) await a.send('b', body)
-    await expect(a.send('b', body)).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
-    await a.send('b', text('next'))
-    expect([b.metrics().drops.get('too-many-held-bytes'), members.received('b').length]).toEqual([1, 0])
+    let acknowledged = 0
+    const sent = Array.from({ length: 20 }, (_, index) =>
+      a.send('b', text(String(index).padEnd(1 << 20))).then(() => acknowledged++),
+    )
+    for (let turn = 0; turn < 500; turn++) await new Promise((resolve) => setImmediate(resolve))
+    expect(acknowledged).toBeGreaterThan(0)
+    expect([acknowledged < 6, members.received('b').length]).toEqual([true, 0])
     b.release()
-    const { length } = body.bytes
-    expect(members.received('b').map(([, each]) => each.length)).toEqual([length, length, length, 4])
+    await Promise.all(sent)
+    expect(members.received('b').map(([, each]) => Number(each))).toEqual(sent.map((_, index) => index))
+  })
+
+  it('arrive once when the connection breaks, whether they or their acknowledgement were lost', async () => {
+    const a = members.add('a')
+    const b = members.add('b')
+    await a.send('b', text('first'))
+    for (const end of ['far', 'near'] as const) {
+      const link = members.links.at(-1)!
+      link[end].stalled = true
+      const sent = a.send('b', text(end))
+      await new Promise((resolve) => setTimeout(resolve, 5))
+      link[end].destroy()
+      await sent
+    }
+    expect(members.received('b').map(([, each]) => each)).toEqual(['first', 'far', 'near'])
+    expect(b.metrics().drops.get('batch-repeated')).toBe(1)
   })
 
   it('wait for a member that does not read, up to a bound, and then go on', async () => {
@@ -154,7 +176,8 @@ describe('messages', () => {
     await expect(a.request('b', 'x', text('x'))).rejects.toMatchObject({ code })
   })
 
-  it('that nobody confirmed are rejected when the member dies or the connection breaks, and the next ones go on', async () => {
+  it('that nobody confirmed are rejected when the member dies or the connection to an older release breaks', async () => {
+    members.older.add('b')
     const a = members.add('a')
     members.add('b')
     await a.send('b', text('first'))
@@ -186,6 +209,8 @@ describe('a request that was never written', () => {
     ['the member dies', 'MEMBER_GONE', 'UNKNOWN_MEMBER'],
     ['the connection breaks', 'CONNECTION_LOST', 'UNREACHABLE'],
   ])('says so when %s, unlike one that was written before it', async (_, writtenCode, queuedCode) => {
+    // A member with sessions would get the first request in chunks, and the second one between them.
+    members.older.add('b')
     const a = members.add('a')
     members.add('b')
     await a.send('b', text('first'))
@@ -202,23 +227,24 @@ describe('a request that was never written', () => {
 describe('a member whose application is not ready', () => {
   it('gets answers, and keeps messages and requests until it is', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
-    const reasons: string[] = []
+    const handled: string[] = []
     a.handle('echo', (body) => body)
     b.hold()
     expect(textOf(await b.request('a', 'echo', text('x')))).toBe('x')
-    const lost = a.request('b', 'wait', text('lost')).catch(({ code }) => code)
+    const lost = a.request('b', 'echo', text('lost')).catch(({ code }) => code)
     await a.send('b', text('first'))
-    members.links[0]!.far.destroy()
-    expect(await lost).toBe('CONNECTION_LOST')
+    a.memberGone('b')
+    expect(await lost).toBe('MEMBER_GONE')
+    const kept = a.request('b', 'echo', text('kept'))
     await a.send('b', text('second'))
     expect(members.received('b')).toEqual([])
-    b.handle('wait', (body, { signal }) => {
-      signal.addEventListener('abort', () => reasons.push(textOf(body)))
-      return new Promise<never>(() => {})
+    b.handle('echo', (body) => {
+      handled.push(textOf(body))
+      return body
     })
     b.release()
     expect(members.received('b').map(([, each]) => each)).toEqual(['first', 'second'])
-    expect(reasons).toEqual(['lost'])
+    expect([textOf(await kept), handled]).toEqual(['kept', ['kept']])
   })
 })
 
@@ -243,7 +269,7 @@ describe('requests', () => {
     expect(error.message).toContain('the disk is full')
   })
 
-  it('that are called off abort the signal of the handler, and so do timeouts and dead members', async () => {
+  it('that are cancelled abort the signal of the handler, and so do timeouts and dead members', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
     const reasons: string[] = []
     b.handle(
@@ -269,7 +295,8 @@ describe('requests', () => {
     await expect.poll(() => reasons).toEqual(['timeout', 'signal', 'dead'])
   })
 
-  it('beyond those that a member answers at once wait for their turn', async () => {
+  it('beyond those that an older release answers at once wait for their turn', async () => {
+    members.older.add('b')
     const [a, b] = [members.add('a'), members.add('b')]
     let atOnce = 0
     let most = 0

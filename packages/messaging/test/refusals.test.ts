@@ -2,8 +2,8 @@
 // Method: members in memory, with bytes put onto their streams by hand.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MAX_BATCH_BYTES } from '../src/batches.ts'
-import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
 import { MAX_HANDLED_BYTES } from '../src/handlers.ts'
+import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
 import { MAX_REQUESTS_PER_MEMBER } from '../src/request-slots.ts'
 import { Members, text, textOf } from './members.ts'
 
@@ -58,6 +58,7 @@ describe('bytes from a member', () => {
     far.stalled = true
     const lost = a.send('b', text('lost'))
     await turns()
+    members.unreachable.add('b')
     near.destroy()
     await expect(lost).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
     await turns()
@@ -103,14 +104,15 @@ describe('a handler', () => {
   it('that never ends keeps a bounded number of requests', async () => {
     b.handle('never', never)
     const part = text('x'.repeat(MAX_HANDLED_BYTES / 16))
-    for (let index = 0; index < 15; index++) await a.notify('b', 'never', part)
-    const code = await a.request('b', 'never', part, { timeoutMs: 5000 }).catch((error) => error.code)
+    // Half of the memory for handlers, less what each call takes beside its body.
+    for (let index = 0; index < 8; index++) void b.request('b', 'never', part).catch(() => {})
+    const code = await a.request('b', 'never', part).catch((error) => error.code)
     expect(code).toBe('TOO_MANY_REQUESTS')
     expect(b.metrics().drops.get('TOO_MANY_REQUESTS')).toBe(1)
   })
 })
 
-it('a message that is called off ends once, whatever becomes of it', async () => {
+it('a message that is aborted ends once, whatever becomes of it', async () => {
   await a.send('b', text('first'))
   members.links[0]!.far.stalled = true
   const ends: string[] = []
@@ -133,6 +135,7 @@ it('a message that is called off ends once, whatever becomes of it', async () =>
 
 describe('requests that time out together', () => {
   it('make room for those that wait behind them', async () => {
+    members.older.add('b')
     b.handle('never', never)
     b.handle('echo', (body) => body)
     const options = { timeoutMs: 50 }
@@ -156,7 +159,8 @@ describe('keys that are removed while a connection is open', () => {
     ring.use(next)
     ring.remove(old)
     await expect(c.send('d', text('old'))).rejects.toMatchObject({ code: 'CONNECTION_LOST' })
-    expect(d.metrics().drops.get('decrypt-failed')).toBe(1)
+    // The sender tries three connections.
+    expect(d.metrics().drops.get('decrypt-failed')).toBe(3)
     expect(members.received('d')).toEqual([['c', 'first']])
   })
 })
@@ -223,4 +227,11 @@ it('a listener that throws does not end a connection, and is told when the last 
   members.links[0]!.far.destroy()
   await expect.poll(() => seen).toEqual([true, false])
   expect([faults.length, c.metrics().drops.get('listener-failed')]).toEqual([2, 2])
+})
+
+it('an asynchronous listener that rejects is counted, and does not end the process', async () => {
+  const faults: unknown[] = []
+  members.add('c', { onMessages: () => Promise.reject('of a listener'), onFault: (error) => faults.push(error) })
+  await a.send('c', text('x'))
+  expect(faults).toEqual(['of a listener'])
 })

@@ -23,9 +23,14 @@ export type Step = { readonly atMs: number } & (
       readonly sizeBytes: number
       readonly name: RequestName
       readonly timeoutMs: number
-      /** 0: they are not called off. */
+      /** 0: they are not cancelled. */
       readonly abortMs: number
     }
+  | { readonly kind: 'broadcast'; readonly node: number; readonly count: number; readonly sizeBytes: number }
+  /** The application of a member takes no messages. */
+  | { readonly kind: 'busy'; readonly node: number; readonly forMs: number }
+  /** The open connections of a pair carry nothing any more, and neither side is told. New ones work. */
+  | { readonly kind: 'drop'; readonly from: number; readonly to: number }
   /** A process ends, and starts again under the same name. `silent`: the network is gone, too, and nobody is told. */
   | { readonly kind: 'crash'; readonly node: number; readonly downMs: number; readonly silent: boolean }
   /** Nothing gets through in either direction. */
@@ -48,6 +53,8 @@ export interface MessagingCase {
   readonly nodes: number
   /** Members that speak only memberlist's protocol. */
   readonly others: readonly number[]
+  /** Members that offer no sessions, as older releases. */
+  readonly older: readonly number[]
   readonly latencyMs: number
   readonly pieceBytes: number
   readonly encrypts: boolean
@@ -61,7 +68,7 @@ const CLOSING_MS = 30_000
 const small = { count: 2, sizeBytes: 100 }
 const plain = { kind: 'send', mixed: false, replies: false } as const
 const endless = { kind: 'request', name: 'never', timeoutMs: 30_000, abortMs: 0 } as const
-const faultKinds = ['crash', 'cut', 'break', 'slow', 'stall', 'doubt'] as const
+const faultKinds = ['crash', 'cut', 'break', 'slow', 'stall', 'doubt', 'busy', 'drop'] as const
 
 /** Draws a case. */
 export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase {
@@ -77,6 +84,7 @@ export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase
   const traffic = (atMs: number, most: number): Step => {
     const count = one([1, 1, between(2, 20), most])
     const sizeBytes = one([40, 100, between(40, 3000), Math.min(1_200_000, Math.floor(2_000_000 / count))])
+    if (random() < 0.15) return { atMs, kind: 'broadcast', node: pair().from, count, sizeBytes }
     if (random() < 0.6)
       return { atMs, kind: 'send', ...pair(), count, sizeBytes, mixed: random() < 0.3, replies: random() < 0.2 }
     const [timeoutMs, abortMs] = [one([200, 5000, 30_000]), one([0, 0, 1, between(1, 3000)])]
@@ -99,30 +107,48 @@ export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase
   for (const { atMs, ...step } of steps.slice())
     if (step.kind === 'send' && random() < 0.1)
       steps.push({ atMs, ...small, ...plain, from: step.from, to: (step.to + 1) % nodes })
+  // A small request behind a large body.
+  if (random() < 0.1) {
+    const both = { atMs: between(0, atMs), ...pair() }
+    steps.push({ ...both, ...plain, count: 1, sizeBytes: 6_000_000 }, { ...both, ...small, ...endless, name: 'echo' })
+  }
   const faults = random() < 0.35 ? [] : faultKinds.filter(() => random() < 0.5)
   for (const kind of faults)
     for (let count = between(1, 4); count > 0; count--) {
       const at = { atMs: between(0, atMs + 5000) }
-      const forMs = one([between(1, 3000), between(1, 8000), between(20_000, 70_000)])
+      const forMs = one([between(1, 3000), between(1, 8000), between(20_000, 90_000)])
       if (kind === 'crash') {
         const both = pair()
         steps.push({ ...at, kind, node: both.from, downMs: forMs, silent: random() < 0.5 })
         // Somebody is just answering it.
         if (random() < 0.5) steps.push({ ...both, ...small, ...endless, atMs: Math.max(0, at.atMs - 1000) })
       } else if (kind === 'stall') steps.push({ ...at, kind, node: between(0, nodes - 1), forMs })
-      else if (kind === 'break') steps.push({ ...at, kind, ...pair() })
-      else {
+      else if (kind === 'busy') {
+        const both = pair()
+        steps.push({ ...at, kind, node: both.to, forMs })
+        if (random() < 0.3) steps.push({ ...at, ...both, ...plain, count: 400, sizeBytes: 20_000 })
+      } else if (kind === 'break' || kind === 'drop') {
+        const both = pair()
+        // Something is in flight.
+        if (random() < 0.7) steps.push({ ...both, ...small, ...plain, atMs: Math.max(0, at.atMs - between(0, 150)) })
+        steps.push({ ...at, kind, ...both })
+      } else {
         const both = pair()
         steps.push({ ...at, kind, ...both, forMs })
         // The pair goes on meanwhile and afterwards.
         for (let more = one([0, 10, 30]); more > 0; more--)
-          steps.push({ ...both, ...small, ...plain, atMs: at.atMs + between(0, 2 * forMs) })
+          steps.push({
+            ...(random() < 0.3 ? { kind: 'broadcast', node: both.from } : { ...both, ...plain }),
+            ...small,
+            atMs: at.atMs + between(0, 2 * forMs),
+          })
       }
     }
   return {
     seed,
     nodes,
     others: nodes > 2 && random() < 0.2 ? [between(0, nodes - 1)] : [],
+    older: random() < 0.3 ? [between(0, nodes - 1)] : [],
     latencyMs: isSparse ? one([1, 100, 2500]) : one([0.2, 5, 100]),
     pieceBytes: one([65_536, 65_536, 9000]),
     encrypts: random() < 0.2,
@@ -143,6 +169,9 @@ const stepForms: Readonly<Record<Step['kind'], Readonly<Record<string, Field>>>>
     timeoutMs: atLeast(0),
     abortMs: atLeast(0),
   },
+  broadcast: { node, count: whole(1), sizeBytes: whole(40) },
+  busy: { node, forMs: atLeast(0) },
+  drop: pairForm,
   crash: { node, downMs: atLeast(0), silent: flag },
   cut: spell,
   break: pairForm,
@@ -156,6 +185,7 @@ export const messagingCaseForm: Form<MessagingCase> = {
   seed: whole(),
   nodes: whole(2),
   others: listOf(whole()),
+  older: listOf(whole()),
   latencyMs: atLeast(0),
   pieceBytes: whole(1),
   encrypts: flag,

@@ -1,15 +1,19 @@
 /** What was sent, delivered and answered in one run, and the laws about it. */
 import { MAX_VIOLATIONS, type Violation, type World } from '@hearsay/simulator'
-import type { Process } from './network.ts'
+import { DIAL_MS, type Process } from './network.ts'
 
 /** What must hold, by the name of the law. */
 export const messagingLaws = {
-  order: 'What one member sends to another arrives in the order of sending, and nothing twice',
+  order: 'The messages of one member to another arrive in the order of sending, and so do the frames of its store',
   settled: 'Every send and every request comes to an end, a request within its time',
   confirmed: 'What was confirmed has been delivered, and what was said not to be sent never is',
-  lossless: 'Between members without faults nothing is refused and nothing is lost',
+  lossless: 'Between members without faults nothing is refused or lost, even if a connection breaks or is dropped',
+  broadcasts: 'A process gets every broadcast of a member that it was known to, or a gap afterwards',
+  retained: 'A process that was connected before, and away for less than a minute, gets no gap',
+  backpressure: 'A member whose application takes nothing acknowledges only a few megabytes',
+  interleaved: 'A small request does not wait for large bodies',
   'handled-once': 'A handler runs at most once for each request, and its answer is that of the request',
-  bounded: 'At most half a megabyte, or one larger frame, is on its way to a member that has not confirmed it',
+  bounded: 'At most half a megabyte is in flight on a connection, plus one large frame for a release without sessions',
   quiet: 'When everything is over and the idle time, too, no connection, no timer and no handler is left',
   prompt: 'Between members without faults everything is soon confirmed, whatever others do',
   packets: 'A packet on a connection arrives at most once, and a probe or ack that does not arrive is resent',
@@ -20,7 +24,7 @@ export type MessagingLaw = keyof typeof messagingLaws
 /** Codes that say that nothing was sent. */
 const unsent = ['UNKNOWN_MEMBER', 'UNREACHABLE', 'NOT_SUPPORTED']
 /** Codes of a fault of the other member or of the network. */
-const faulty = [...unsent, 'MEMBER_GONE', 'CONNECTION_LOST']
+const faulty = [...unsent, 'MEMBER_GONE', 'CONNECTION_LOST', 'MEMBER_SLOW', 'RETAINED']
 /** After a fault so much can still go wrong: a stall is noticed after 30 s, later if much is under way. */
 const AFTERMATH_MS = 60_000
 /** Delays that together are shorter end no connection. */
@@ -29,6 +33,16 @@ const HARMLESS_MS = 20_000
 const ROUNDS = 8
 /** So many bytes go out in one round trip at least, if so many wait. */
 const BYTES_PER_ROUND = 200_000
+/** A body of more than this is large. */
+const LARGE_BYTES = 64 * 1024
+/** A dropped connection is replaced within this time, which is less than it takes to detect a crash. */
+export const RECONNECT_MS = 5000
+/** Broadcasts are retained for at least this long, if they are no more than this. */
+const RETAINED_MS = 50_000
+const RETAINED_BYTES = 4_000_000
+/** The inbox of a member, and what may be in flight from each sender when it is paused. */
+const INBOX_BYTES = 4 * 1024 * 1024
+const IN_FLIGHT_BYTES = 1024 * 1024
 
 /** One message, notification or request. */
 export interface Sent {
@@ -43,6 +57,13 @@ export interface Sent {
   readonly untilMs: number | undefined
   /** Codes besides those of faults that it may end with. `undefined`: success. */
   readonly mayEnd: readonly (string | undefined)[]
+  /** Among {@link aheadBytes}, those of small bodies. */
+  readonly smallAheadBytes: number
+  /** What keeps its order. */
+  lane: 'messages' | 'store'
+  isBroadcast: boolean
+  /** Set for a broadcast: the process that has to get it, or a gap. */
+  owedTo: Process | undefined
   code: string | undefined
   isSettled: boolean
   timesDelivered: number
@@ -53,6 +74,8 @@ interface Trouble {
   readonly fromMs: number
   readonly untilMs: number
   readonly isHard: boolean
+  /** A connection was broken or dropped, and nothing else is wrong. */
+  readonly isDrop: boolean
 }
 
 export class Journal {
@@ -65,6 +88,12 @@ export class Journal {
   readonly #latencyMs: number
   readonly #troubles: Trouble[] = []
   readonly #unconfirmedBytes = new Map<string, number>()
+  /** Members without sessions. */
+  readonly older = new Set<string>()
+  /** Processes whose application takes nothing now, with what they have acknowledged meanwhile. */
+  readonly #busy = new Map<Process, Sent[]>()
+  /** By receiver and sender, the time of the last gap. */
+  readonly #gaps = new Map<Process, Map<string, number>>()
   /** The last that each process has got of each member. */
   readonly #last = new Map<Process, Map<string, Sent>>()
 
@@ -84,24 +113,37 @@ export class Journal {
   }
 
   /** A fault of one member, or of a pair. A hard one ends connections; others delay. */
-  trouble(members: readonly string[], forMs: number, isHard: boolean): void {
+  trouble(members: readonly string[], forMs: number, isHard: boolean, isDrop = false): void {
     const { now } = this.#world
     // What waits is late for as long again.
-    this.#troubles.push({ members, fromMs: now, untilMs: now + 2 * forMs + (isHard ? AFTERMATH_MS : 0), isHard })
+    this.#troubles.push({
+      members,
+      fromMs: now,
+      untilMs: now + 2 * forMs + (isHard ? AFTERMATH_MS : 0),
+      isHard,
+      isDrop,
+    })
   }
 
   begin(from: Process, to: string, sizeBytes: number, mayEnd: Sent['mayEnd'], timeoutMs?: number): Sent {
     const pair = `${from.member}/${from.life}>${to}`
     const aheadBytes = (this.#unconfirmedBytes.get(pair) ?? 0) + sizeBytes
     this.#unconfirmedBytes.set(pair, aheadBytes)
+    const smallAheadBytes = this.#addSmall(pair, sizeBytes, 1)
     const { now } = this.#world
     const sent: Sent = {
-      ...{ number: this.sent.length, from, to, atMs: now, sizeBytes, aheadBytes, mayEnd },
+      ...{ number: this.sent.length, from, to, atMs: now, sizeBytes, aheadBytes, smallAheadBytes, mayEnd },
+      ...{ lane: 'messages', isBroadcast: false, owedTo: undefined },
       untilMs: timeoutMs === undefined ? undefined : now + timeoutMs,
       ...{ code: undefined, isSettled: false, timesDelivered: 0 },
     }
     this.sent.push(sent)
     return sent
+  }
+
+  /** A broadcast did not include a member. */
+  excluded(sent: Sent): void {
+    this.settled(sent, this.#isSlow(sent) ? 'UNKNOWN_MEMBER' : 'EXCLUDED', false)
   }
 
   /** `soon`: it does not wait for a handler that takes its time. */
@@ -113,19 +155,28 @@ export class Journal {
     this.count(`${untilMs === undefined ? 'sent' : 'asked'}: ${code ?? 'fine'}`)
     const pair = `${from.member}/${from.life}>${to}`
     this.#unconfirmedBytes.set(pair, this.#unconfirmedBytes.get(pair)! - sent.sizeBytes)
+    this.#addSmall(pair, sent.sizeBytes, -1)
     const title = (): string => `${number} to ${to}, sent at ${atMs.toFixed(1)}, ended with ${code ?? 'success'}`
     const isFaulty = code !== undefined && faulty.includes(code)
     const isLate = code === 'TIMEOUT' && this.#isSlow(sent)
     if (!isFaulty) this.check('lossless', mayEnd.includes(code) || isLate, from.member, title)
     else if (!mayEnd.includes(code)) this.check('lossless', this.#isTroubled(sent), from.member, title)
-    if (code === undefined)
+    const [busy, waiting] = Array.from(this.#busy).findLast(([{ member }]) => member === to) ?? []
+    if (code === undefined && busy && sent.timesDelivered === 0) this.#acknowledgedWhileBusy(busy, waiting!, sent)
+    else if (code === undefined && !this.#mayHaveDiedUnread(sent))
       this.check('confirmed', sent.timesDelivered > 0, from.member, () => `${title()}, and was not delivered`)
     if (untilMs !== undefined) this.check('settled', now <= untilMs + 1 || this.#isSlow(sent), from.member, title)
-    if (!soon || code !== undefined || this.#isSlow(sent)) return
-    const rounds = ROUNDS + aheadBytes / BYTES_PER_ROUND
+    if (!soon || code !== undefined) return
+    const troubles = this.#of(sent, atMs - AFTERMATH_MS)
+    if (troubles.length > 1 || troubles.some(({ isDrop }) => !isDrop)) return
+    const isRequest = untilMs !== undefined
+    if (isRequest && (sent.sizeBytes > LARGE_BYTES || this.older.has(to) || this.older.has(from.member))) return
+    // An answer shares the connection with what the other side sends, which is not counted here.
+    if (isRequest && this.sent.some((other) => this.#isSmallFlood(other, sent))) return
+    const rounds = ROUNDS + (isRequest ? 3 * sent.smallAheadBytes : 2 * aheadBytes) / BYTES_PER_ROUND
     this.check(
-      'prompt',
-      now - atMs <= 3 * this.#latencyMs * rounds + 1,
+      isRequest ? 'interleaved' : 'prompt',
+      now - atMs <= (isRequest ? 2 : 3) * this.#latencyMs * rounds + 1 + troubles.length * RECONNECT_MS,
       from.member,
       () => `${title()}, with ${aheadBytes} bytes under way`,
     )
@@ -133,7 +184,9 @@ export class Journal {
 
   /** A message, a notification or a request was handed to the application. */
   delivered(number: number, sizeBytes: number, from: string, to: Process): void {
-    const sent = this.sent[number]
+    // A broadcast has the number of its first recipient.
+    let sent = this.sent[number]
+    while (sent?.isBroadcast && sent.to !== to.member) sent = this.sent[sent.number + 1]
     this.count('delivered')
     if (!sent || sent.to !== to.member || sent.from.member !== from || sent.sizeBytes !== sizeBytes)
       return this.check('confirmed', false, to.member, () => `it got ${number} with ${sizeBytes} bytes from ${from}`)
@@ -145,8 +198,8 @@ export class Journal {
     if (sent.untilMs !== undefined) return
     const own = this.#last.get(to) ?? new Map<string, Sent>()
     this.#last.set(to, own)
-    const before = own.get(from)
-    own.set(from, sent)
+    const before = own.get(`${from} ${sent.lane}`)
+    own.set(`${from} ${sent.lane}`, sent)
     const isLater = before === undefined || before.number < number
     this.check('order', isLater, to.member, () => `${number} of ${from} arrived after ${before?.number}`)
   }
@@ -154,9 +207,73 @@ export class Journal {
   end(): void {
     for (const { from, isSettled, number, to, atMs } of this.sent)
       if (from.isUp) this.check('settled', isSettled, from.member, () => `${number} to ${to} of ${atMs} has no end`)
+    for (const { from, owedTo, number, atMs, timesDelivered } of this.sent) {
+      if (!from.isUp || !owedTo?.isUp) continue
+      const isTold = timesDelivered > 0 || (this.#gaps.get(owedTo)?.get(from.member) ?? -1) >= atMs
+      this.check('broadcasts', isTold, owedTo.member, () => `broadcast ${number} of ${from.member} was lost silently`)
+    }
   }
 
-  #of({ from, to }: Sent, sinceMs: number): Trouble[] {
+  /** `connectedAtMs`: when the two processes first had a connection. */
+  gap(from: Process, to: Process, connectedAtMs: number): void {
+    const { now } = this.#world
+    this.count('gap')
+    this.#gaps.set(to, (this.#gaps.get(to) ?? new Map<string, number>()).set(from.member, now))
+    const troubles = this.#of({ from, to: to.member }, 0)
+    const awayMs = troubles.reduce(
+      (sum, { fromMs, untilMs, isHard }) => sum + (untilMs - fromMs - (isHard ? AFTERMATH_MS : 0)) / 2 + DIAL_MS,
+      0,
+    )
+    const broadcasts = this.sent.filter((sent) => sent.isBroadcast && sent.from === from && sent.to === to.member)
+    const isExplained =
+      awayMs >= RETAINED_MS ||
+      troubles.some(({ fromMs }) => fromMs <= connectedAtMs) ||
+      broadcasts.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) > RETAINED_BYTES
+    this.check('retained', isExplained, to.member, () => `a gap of ${from.member} after ${awayMs} ms at most`)
+  }
+
+  /** The application of a process takes nothing from now on. */
+  busy(process: Process): void {
+    if (!this.#busy.has(process)) this.#busy.set(process, [])
+  }
+
+  /** It has been offered everything again. */
+  ready(process: Process): void {
+    for (const { number, timesDelivered } of this.#busy.get(process) ?? [])
+      this.check('confirmed', timesDelivered > 0, process.member, () => `${number} was acknowledged, and then lost`)
+    this.#busy.delete(process)
+  }
+
+  #acknowledgedWhileBusy(process: Process, waiting: Sent[], sent: Sent): void {
+    // A process that has crashed meanwhile has taken its inbox with it.
+    if (!process.isUp) return
+    waiting.push(sent)
+    const sizeBytes = waiting.reduce((sum, each) => sum + each.sizeBytes, 0)
+    const senders = new Set(waiting.map(({ from }) => from)).size
+    const largest = waiting.reduce((most, each) => Math.max(most, each.sizeBytes), 0)
+    const limit = INBOX_BYTES + senders * (IN_FLIGHT_BYTES + largest)
+    // Two members that pause each other take more, and a new connection brings another window.
+    const isExcused = this.#busy.size > 1 || this.#of(sent, 0).length > 1
+    this.check('backpressure', isExcused || sizeBytes <= limit, process.member, () => `${sizeBytes} bytes wait`)
+  }
+
+  #mayHaveDiedUnread({ to }: Sent): boolean {
+    return Array.from(this.#busy.keys()).some(({ member, isUp }) => member === to && !isUp)
+  }
+
+  #isSmallFlood(other: Sent, { from, to, atMs }: Sent): boolean {
+    const isOpposite = other.from.member === to && other.to === from.member
+    return isOpposite && other.atMs >= atMs - AFTERMATH_MS && other.smallAheadBytes > BYTES_PER_ROUND
+  }
+
+  #addSmall(pair: string, sizeBytes: number, sign: number): number {
+    const key = `${pair} small`
+    const sum = (this.#unconfirmedBytes.get(key) ?? 0) + (sizeBytes > LARGE_BYTES ? 0 : sign * sizeBytes)
+    this.#unconfirmedBytes.set(key, sum)
+    return sum
+  }
+
+  #of({ from, to }: Pick<Sent, 'from' | 'to'>, sinceMs: number): Trouble[] {
     return this.#troubles.filter(
       ({ members, fromMs, untilMs }) =>
         untilMs >= sinceMs &&

@@ -3,7 +3,10 @@ import type { MemberConnection, MessagingHost, MessagingSystem } from '@hearsay/
 import type { World } from '@hearsay/simulator'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 
-const DIAL_MS = 10_000
+export const DIAL_MS = 10_000
+/** The place of the features in a hello, and the flag for sessions. */
+const FEATURES_AT = 25
+const HAS_SESSIONS = 2
 
 type Acceptor = Parameters<MessagingHost['acceptConnections']>[0]
 
@@ -15,6 +18,8 @@ export class Process {
   /** `undefined` for a member that speaks only memberlist's protocol. */
   acceptor: Acceptor | undefined
   isUp = true
+  /** False for an older release. */
+  hasSessions = true
   /** Whom it takes for alive. */
   readonly view = new Set<string>()
   readonly ends = new Set<End>()
@@ -45,6 +50,11 @@ export class Process {
     if (!this.isUp) return
     if (this.#isStalled) this.#held.push(() => task())
     else task()
+  }
+
+  /** What this process says in a handshake. */
+  greeting(hello: Uint8Array): Uint8Array {
+    return this.hasSessions ? hello : hello.map((byte, at) => (at === FEATURES_AT ? byte & ~HAS_SESSIONS : byte))
   }
 
   stall(forMs: number): void {
@@ -107,6 +117,10 @@ export class Network {
     for (const end of this.processes.get(a)?.ends ?? []) if (end.remote === b) end.reset()
   }
 
+  dropAll(a: string, b: string): void {
+    for (const end of this.processes.get(a)?.ends ?? []) if (end.remote === b) end.drop()
+  }
+
   latencyMs(): number {
     return this.options.latencyMs * (0.5 + this.random())
   }
@@ -123,7 +137,7 @@ export class Network {
         new Promise((resolve, reject) => {
           const fail = (code: string): void => process.run(() => reject(Object.assign(new Error(code), { code })))
           if (!process.view.has(member)) return fail('UNKNOWN_MEMBER')
-          this.#dial(process, member, hello, resolve, fail)
+          this.#dial(process, member, process.greeting(hello), resolve, fail)
         }),
     }
   }
@@ -152,7 +166,8 @@ export class Network {
       const target = this.processes.get(member)
       if (!target?.isUp) return this.#carry(member, process.member, () => isOver || finish(() => fail('DIAL_REFUSED')))
       target.run(() => {
-        const ownHello = target.acceptor?.answer(process.member, hello)
+        const answer = target.acceptor?.answer(process.member, hello)
+        const ownHello = answer && target.greeting(answer)
         if (!ownHello)
           return this.#carry(
             member,
@@ -192,6 +207,7 @@ class End implements TransportStream {
   #isClosed = false
   #hasEnded = false
   #sawEnd = false
+  #isDropped = false
   /** What is under way to this end. */
   #coming: { readonly item: Item; readonly atMs: number }[] = []
   #unread = 0
@@ -236,6 +252,14 @@ class End implements TransportStream {
     }
   }
 
+  /** Nothing arrives at either end any more, not even a reset. */
+  drop(): void {
+    for (const end of [this, this.other]) {
+      end.#isDropped = true
+      end.#coming = []
+    }
+  }
+
   /** Loses what comes last, if chance wants it. */
   #lose(): void {
     if (this.#network.random() < 0.5) return
@@ -244,7 +268,7 @@ class End implements TransportStream {
   }
 
   #arrive(item: Item): void {
-    if (this.#isClosed) return
+    if (this.#isClosed || this.#isDropped) return
     const { world } = this.#network
     const atMs = Math.max(this.#coming.at(-1)?.atMs ?? 0, world.now + this.#network.latencyMs())
     this.#coming.push({ item, atMs })

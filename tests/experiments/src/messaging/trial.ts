@@ -1,9 +1,9 @@
 /** Runs one case of messaging: real members on virtual time, under every law. */
-import { type Body, Messaging, type MessagingHost } from '@hearsay/messaging'
+import { type Body, Messaging, type MessagingHost, type RetainedCall } from '@hearsay/messaging'
 import { type Violation, World } from '@hearsay/simulator'
 import { Keyring } from '@hearsay/wire'
 import type { MessagingCase, RequestName, Step } from './case.ts'
-import { Journal, type Sent } from './journal.ts'
+import { Journal, RECONNECT_MS, type Sent } from './journal.ts'
 import { Network, Process } from './network.ts'
 import { Packets } from './packets.ts'
 
@@ -57,6 +57,8 @@ interface Member {
   /** Everything is sent from here, and then written over. */
   readonly scratch: Buffer
   readonly running: Set<number>
+  /** Its application takes no messages until then. */
+  busyUntilMs: number
 }
 
 class Members {
@@ -67,6 +69,10 @@ class Members {
   readonly #packets: Packets | undefined
   readonly #members = new Map<string, Member>()
   readonly #random: () => number
+  /** By sending and receiving process, when the first had a connection to the second for the first time. */
+  readonly #connectedAtMs = new Map<string, number>()
+  /** The processes that each process has counted among the members. */
+  readonly #known = new Map<Process, Set<Process>>()
   #mostBytes = 0
 
   constructor(each: MessagingCase) {
@@ -81,6 +87,8 @@ class Members {
       this.#start(name, 0)
       for (const other of names) if (other !== name) this.#process(name).view.add(other)
     }
+    const processes = names.map((name) => this.#process(name))
+    for (const process of processes) this.#known.set(process, new Set(processes))
   }
 
   take(step: Step): void {
@@ -99,16 +107,25 @@ class Members {
         for (let index = 0; index < step.count; index++) this.#ask(from, to, step)
         this.#packets?.send(this.#process(from), to, 'ping')
         return
+      case 'broadcast':
+        for (let index = 0; index < step.count; index++) this.#broadcast(from, step.sizeBytes)
+        return
+      case 'busy':
+        return this.#keepBusy(from, step.forMs)
+      case 'drop':
+        journal.trouble([from, to], RECONNECT_MS, !this.#resumes(from, to), this.#resumes(from, to))
+        return this.#network.dropAll(from, to)
       case 'crash':
         return this.#crash(from, step.downMs, step.silent)
       case 'cut':
         journal.trouble([from, to], step.forMs, true)
         return this.#network.cut(from, to, step.forMs)
       case 'break':
-        journal.trouble([from, to], 0, true)
+        journal.trouble([from, to], 1000, !this.#resumes(from, to), this.#resumes(from, to))
         return this.#network.breakAll(from, to)
       case 'slow':
-        journal.trouble([from, to], step.forMs, false)
+        // An older release loses what is in flight when its silent connection is replaced.
+        journal.trouble([from, to], step.forMs, !this.#resumes(from, to))
         return this.#network.block(from, to, step.forMs)
       case 'stall':
         journal.trouble([from], step.forMs, false)
@@ -143,9 +160,50 @@ class Members {
       )
     }
     journal.check('quiet', world.pendingCount === 0, undefined, () => `${world.pendingCount} timers are left`)
-    const most = Math.max(MOST_UNREAD_BYTES, this.#mostBytes + 1024)
+    const most = MOST_UNREAD_BYTES + (this.#case.older.length > 0 ? this.#mostBytes : 0)
     const { mostUnread } = this.#network
     journal.check('bounded', mostUnread <= most, undefined, () => `${mostUnread} bytes were on their way at once`)
+  }
+
+  /** Whether the session of a pair outlives its connection. On a very slow network, calls fail before the next one is open. */
+  #resumes(a: string, b: string): boolean {
+    return this.#process(a).hasSessions && this.#process(b).hasSessions && this.#case.latencyMs <= SHORT_LATENCY_MS
+  }
+
+  #keepBusy(name: string, forMs: number): void {
+    const member = this.#members.get(name)!
+    const { process, messaging } = member
+    member.busyUntilMs = Math.max(member.busyUntilMs, this.world.now + forMs)
+    this.journal.trouble([name], forMs, this.#case.older.length > 0)
+    this.journal.busy(process)
+    process.system.arm(forMs, () => {
+      if (this.world.now < member.busyUntilMs) return
+      messaging?.resume()
+      this.journal.ready(process)
+    })
+  }
+
+  #broadcast(from: string, sizeBytes: number): void {
+    const member = this.#members.get(from)!
+    const { process, messaging } = member
+    if (!process.isUp || !messaging) return
+    this.#mostBytes = Math.max(this.#mostBytes, sizeBytes)
+    const members = [...new Set([...process.view, ...messaging.absent()])]
+    const all = [...this.#members].flatMap(([to, { process: other }]) => {
+      if (to === from) return []
+      const sent = this.journal.begin(process, to, sizeBytes, [this.#fate(to)])
+      const isOwed = !this.#fate(to) && process.hasSessions && other.hasSessions && this.#known.get(process)?.has(other)
+      return [Object.assign(sent, { isBroadcast: true, owedTo: isOwed ? other : undefined })]
+    })
+    const end = (to: string, code?: string): void =>
+      this.journal.settled(all.find((sent) => sent.to === to)!, code, true)
+    const callFor = (to: string): RetainedCall => ({
+      resolve: () => end(to),
+      reject: ({ code }) => end(to, code),
+      retained: () => end(to, 'RETAINED'),
+    })
+    for (const sent of all) if (!members.includes(sent.to)) this.journal.excluded(sent)
+    this.#lend(member, all[0]!.number, sizeBytes, false, (body) => messaging.broadcast(body, { members, callFor }))
   }
 
   #process(name: string): Process {
@@ -156,6 +214,8 @@ class Members {
     const { world, journal } = this
     const process = new Process(world, name, life)
     this.#network.processes.set(name, process)
+    process.hasSessions = !this.#case.older.map(nameOf).includes(name)
+    if (!process.hasSessions) journal.older.add(name)
     const speaksMore = !this.#case.others.map(nameOf).includes(name)
     const keyring = new Keyring(this.#case.encrypts ? [new Uint8Array(16).fill(7)] : [])
     const running = new Set<number>()
@@ -177,11 +237,20 @@ class Members {
               if (replies) this.#send(name, member, HEADER_BYTES, 'message', false)
             }
           },
+          acceptsMessages: () => world.now >= this.#members.get(name)!.busyUntilMs,
+          onConnected: (member, isConnected) => {
+            const pair = pairOf(process, this.#process(member))
+            if (isConnected && !this.#connectedAtMs.has(pair)) this.#connectedAtMs.set(pair, world.now)
+          },
+          onGap: (member) => {
+            const sender = this.#process(member)
+            journal.gap(sender, process, this.#connectedAtMs.get(pairOf(sender, process)) ?? world.now)
+          },
           onStore: (bytes, member) => journal.delivered(headerOf(bytes).number, bytes.length, member, process),
           onFault: (error) => journal.check('no-exception', false, name, () => String(error)),
         })
       : undefined
-    this.#members.set(name, { process, messaging, scratch, running })
+    this.#members.set(name, { process, messaging, scratch, running, busyUntilMs: 0 })
     if (messaging) this.#handle(messaging, process, running)
   }
 
@@ -233,6 +302,7 @@ class Members {
     if (!process.isUp || !messaging) return
     this.#mostBytes = Math.max(this.#mostBytes, sizeBytes)
     const sent = this.journal.begin(process, to, sizeBytes, [this.#fate(to)])
+    if (way === 'store') sent.lane = 'store'
     const result = this.#lend(member, sent.number, sizeBytes, replies, (body) => {
       if (way === 'store') return messaging.sendToStore(to, body.bytes)
       return way === 'notification' ? messaging.notify(to, 'note', body) : messaging.send(to, body)
@@ -262,7 +332,7 @@ class Members {
       const isRight = bytes.length === sizeBytes && headerOf(bytes).number === sent.number
       this.journal.check('handled-once', isRight, from, () => `${sent.number} got the answer of another request`)
     })
-    this.#settles(sent, checked, false)
+    this.#settles(sent, checked, name === 'echo')
   }
 
   /** How everything to a member ends that speaks another protocol. */
@@ -309,12 +379,15 @@ class Members {
     process.run(() => {
       if (process.view.has(member) || !this.#process(member).isUp) return
       process.view.add(member)
+      this.#known.set(process, (this.#known.get(process) ?? new Set<Process>()).add(this.#process(member)))
       this.#members.get(process.member)?.messaging?.memberJoined(member)
     })
   }
 }
 
 const nameOf = (index: number): string => `m${index}`
+
+const pairOf = (from: Process, to: Process): string => `${from.member}/${from.life}>${to.member}/${to.life}`
 
 const headerOf = (bytes: Uint8Array): { readonly number: number; readonly replies: boolean } => ({
   number: Buffer.from(bytes.buffer, bytes.byteOffset).readUInt32BE(0),
