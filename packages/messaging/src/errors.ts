@@ -12,8 +12,8 @@ export type MessagingErrorCode =
    */
   | 'NOT_SUPPORTED'
   /**
-   * More than 64 MiB wait for the member already, with answers that it does not read. Fix: await each call before the
-   * next.
+   * The send queue for the member is full (64 MiB), or the member has consumed no message for 30 s. Fix: await each
+   * call to apply backpressure, and see `problems()` of that member.
    */
   | 'MEMBER_SLOW'
   /**
@@ -22,8 +22,8 @@ export type MessagingErrorCode =
    */
   | 'MEMBER_GONE'
   /**
-   * The connection broke before the other side answered or confirmed. It may have done what was asked. Fix: ask
-   * again, if twice does no harm. The next call connects again.
+   * The connection broke before the other side answered or acknowledged, and could not be resumed. It may have done
+   * what was asked. Fix: retry if the call is idempotent. The next call connects again.
    */
   | 'CONNECTION_LOST'
   /**

@@ -15,6 +15,8 @@ export interface Hellos {
 export interface HostileConnection {
   readonly kind: ConnectionKind
   readonly isSealed: boolean
+  /** Whether its hello offers sessions. */
+  readonly hasSessions: boolean
   /** Where one piece ends and the next begins, in order. */
   readonly cuts: readonly number[]
   /** The bytes depend on the handshake when they are encrypted. */
@@ -49,6 +51,9 @@ export const KEY = new Uint8Array(32).fill(5)
 export const handlers = ['echo', 'wait'] as const
 /** Unknown kinds of frames are skipped, from here on. */
 const FIRST_UNKNOWN_KIND = 11
+const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 16
+/** Stands for a gap among the bodies that arrive. */
+export const GAP = 'a gap'
 /** One byte more than a connection carries: it is dropped, and the connection goes on. */
 const OVERSIZED_PACKET_BYTES = 64 * 1024 + 1
 const FLOOD_REQUESTS = 5000
@@ -97,7 +102,8 @@ export class ConnectionSource {
     const kind = random.pick(lottery)
     const isSealed = kind === 'wrong-key' || random.oneIn(5)
     const key = isSealed ? (kind === 'wrong-key' ? KEY.slice(16) : KEY) : undefined
-    const { all, sent, packets } = kind === 'flood' ? flood() : this.#batches()
+    const hasSessions = random.oneIn(2)
+    const { all, sent, packets } = kind === 'flood' ? flood() : this.#batches(hasSessions)
     const cuts = Array.from({ length: random.below(6) }, () => random.below(3000)).sort((a, b) => a - b)
     // Damage is random: it must be the same each time that the bytes are asked for.
     const plain = isSealed && kind !== 'wrong-key' ? all.map((each) => this.#spoil(kind, each)) : all
@@ -106,6 +112,7 @@ export class ConnectionSource {
     return {
       kind,
       isSealed,
+      hasSessions,
       cuts,
       bytes: (hellos) => whole ?? batches(plain, hellos, key),
       sent: isRead ? sent : undefined,
@@ -123,7 +130,7 @@ export class ConnectionSource {
       case 'cut':
         return bytes.slice(0, random.below(bytes.length))
       case 'splice':
-        return this.#damage.splice(bytes, concat(...this.#batches().all)).slice()
+        return this.#damage.splice(bytes, concat(...this.#batches(true).all)).slice()
       case 'stretch':
         return this.#damage.stretch(bytes).slice()
       case 'noise':
@@ -138,7 +145,7 @@ export class ConnectionSource {
   }
 
   /** Everything that a member may say, and some things that it may not know yet. */
-  #batches(): {
+  #batches(hasSessions: boolean): {
     readonly all: readonly Uint8Array[]
     readonly sent: readonly string[]
     readonly packets: readonly string[]
@@ -177,7 +184,10 @@ export class ConnectionSource {
         case 7:
           return random.oneIn(2)
             ? frame(6, bigEndian(0, 4))
-            : frame(FIRST_UNKNOWN_KIND + random.below(240), random.bytes(9))
+            : frame(
+                (hasSessions ? FIRST_UNKNOWN_KIND_WITH_SESSIONS : FIRST_UNKNOWN_KIND) + random.below(240),
+                random.bytes(9),
+              )
         case 8:
           return random.oneIn(500)
             ? packet(random.below(256), new Uint8Array(OVERSIZED_PACKET_BYTES))
@@ -186,12 +196,59 @@ export class ConnectionSource {
           return message(body())
       }
     }
-    const all = Array.from({ length: 1 + random.below(4) }, () =>
-      concat(...Array.from({ length: 1 + random.below(random.oneIn(10) ? 100 : 6) }, one)),
-    )
-    return { all: [concat(frame(9, bigEndian(1, 4)), all[0]!), ...all.slice(1)], sent, packets }
+    const some = (): Uint8Array => concat(...Array.from({ length: 1 + random.below(random.oneIn(10) ? 100 : 6) }, one))
+    if (!hasSessions) {
+      const all = Array.from({ length: 1 + random.below(4) }, some)
+      return { all: [concat(frame(9, bigEndian(1, 4)), all[0]!), ...all.slice(1)], sent, packets }
+    }
+    const all: Uint8Array[] = []
+    let sequence = random.pick([0, 2 ** 32 - 2, 2 ** 40])
+    const numbered = (frames: Uint8Array): void => {
+      sequence += 1 + random.below(3)
+      all.push(
+        concat(frame(11, bigEndian(Math.floor(sequence / 2 ** 32), 2), bigEndian(sequence % 2 ** 32, 4)), frames),
+      )
+    }
+    for (let count = 1 + random.below(4); count > 0; count--)
+      switch (random.below(7)) {
+        case 0: {
+          // A frame in chunks, with other batches between them.
+          const own = random.bytes(1 + random.below(300))
+          const [whole, lane] = [message(own), random.below(6)]
+          if (random.oneIn(3)) numbered(chunk(lane, 1000, 0, random.bytes(10)))
+          for (let at = 0; at < whole.length; ) {
+            if (random.oneIn(3)) numbered(some())
+            const piece = whole.subarray(at, at + 1 + random.below(200))
+            numbered(chunk(lane, whole.length, at, piece))
+            at += piece.length
+          }
+          sent.push(Buffer.from(own).toString('latin1'))
+          break
+        }
+        case 1:
+          // A retransmission, which is skipped.
+          numbered(message(body()))
+          all.push(all.at(-1)!)
+          break
+        case 2:
+          all.push(frame(13, Uint8Array.of(random.below(3), random.below(256))))
+          break
+        case 3:
+          numbered(frame(14, random.bytes(11 + random.below(3))))
+          break
+        case 4:
+          sent.push(GAP)
+          numbered(frame(15))
+          break
+        default:
+          numbered(some())
+      }
+    return { all, sent, packets }
   }
 }
+
+const chunk = (lane: number, totalBytes: number, offset: number, piece: Uint8Array): Uint8Array =>
+  frame(12, Uint8Array.of(lane), bigEndian(totalBytes, 4), bigEndian(offset, 4), piece)
 
 /** Very many small requests. */
 function flood(): { readonly all: readonly Uint8Array[]; readonly sent: undefined; readonly packets: undefined } {

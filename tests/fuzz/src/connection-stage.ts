@@ -6,6 +6,7 @@ import {
   batch,
   ConnectionSource,
   frame,
+  GAP,
   type Hellos,
   type HostileConnection,
   handlers,
@@ -127,6 +128,7 @@ export class Victim {
         for (let body = messages.next(); body; body = messages.next()) take(body)
       },
       onStore: take,
+      onGap: () => void this.#received.push(GAP),
       onFault: (error) => {
         throw error
       },
@@ -147,7 +149,7 @@ export class Victim {
     const before = this.#drops()
     this.#received = []
     this.#packets = []
-    const { line, hellos } = this.open('stranger')
+    const { line, hellos } = this.open('stranger', connection.hasSessions)
     const bytes = connection.bytes(hellos)
     try {
       let from = 0
@@ -202,11 +204,11 @@ export class Victim {
   }
 
   /** Another member connects to it. */
-  open(member: string): { readonly line: Line; readonly hellos: Hellos } {
+  open(member: string, hasSessions = false): { readonly line: Line; readonly hellos: Hellos } {
     const own = new Uint8Array(26)
     own[0] = 1
-    // It offers to carry packets.
-    own[25] = 1
+    // It offers to carry packets, and perhaps sessions.
+    own[25] = hasSessions ? 3 : 1
     own.set(bigEndian(++this.#runs, 8), 1)
     const other = this.#acceptor.answer(member, own)!
     const line = new Line(this.#subject.streamHandler)

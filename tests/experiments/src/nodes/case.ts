@@ -15,7 +15,7 @@ export const settleMs = {
   pause: 15_000,
   'clock-step': 5000,
   'clock-jump': 5000,
-  'dropped-connections': 15_000,
+  'dropped-connections': 5000,
   'scale-to-zero': 20_000,
   'long-absence': 65_000,
   'expiring-keys': 5000,

@@ -1,0 +1,47 @@
+/** A TCP proxy on loopback that limits bandwidth, and can drop its open flows as a NAT gateway does. */
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+
+export class Link implements Disposable {
+  targetPort = 0
+  /** For each direction of each flow. */
+  bytesPerMs = Number.POSITIVE_INFINITY
+  readonly #server = createServer({ allowHalfOpen: true }, (near) => this.#forward(near))
+  readonly #sockets = new Set<Socket>()
+  readonly #dropped = new Set<Socket>()
+
+  /** Resolves with the port. */
+  async listen(): Promise<number> {
+    await once(this.#server.listen(0, '127.0.0.1'), 'listening')
+    return (this.#server.address() as AddressInfo).port
+  }
+
+  /** The open flows carry nothing any more, not even a reset. New ones work. */
+  dropFlows(): void {
+    for (const socket of this.#sockets) this.#dropped.add(socket)
+  }
+
+  [Symbol.dispose](): void {
+    this.#server.close()
+    for (const socket of this.#sockets) socket.destroy()
+  }
+
+  #forward(near: Socket): void {
+    const far = connect({ port: this.targetPort, host: '127.0.0.1', allowHalfOpen: true })
+    for (const [from, to] of [
+      [near, far],
+      [far, near],
+    ] as const) {
+      const works = (): boolean => !this.#dropped.has(from)
+      this.#sockets.add(from.setNoDelay())
+      from.on('end', () => works() && to.end())
+      from.on('error', () => works() && to.destroy())
+      from.on('data', (chunk) => {
+        if (works()) to.write(chunk)
+        if (chunk.length < this.bytesPerMs) return
+        from.pause()
+        setTimeout(() => from.resume(), chunk.length / this.bytesPerMs)
+      })
+    }
+  }
+}

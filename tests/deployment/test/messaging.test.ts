@@ -1,0 +1,162 @@
+// Goal: the delivery guarantees hold for real processes with default options, also beside both releases. Method: blocked event loops, heap
+// limits, and a proxy that is slow or drops flows.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { createNode } from '@hearsay/node'
+import { describe, expect, it, vi } from 'vitest'
+import { freePort } from '../../../scripts/free-port.mjs'
+import { Link } from '../src/link.ts'
+import { type Messenger, startMessenger } from '../src/messengers.ts'
+
+const upTo = (count: number) => Array.from({ length: count }, (_, index) => index)
+const MiB = 1024 * 1024
+/** Unlike `expect.poll`, it also works in concurrent tests. */
+const soon = (check: () => Promise<void>) => vi.waitFor(check, { timeout: 30_000 })
+const allSee = async (size: number, ...members: Messenger[]) => {
+  for (const member of members) await soon(async () => expect((await member.state()).alive).toBe(size))
+}
+
+describe.concurrent('processes that wait', () => {
+  it.for([undefined, '46ded5b'] as const)(
+    'one (release %s) is blocked for 12 s and misses no broadcast',
+    async (release) => {
+      using a = await startMessenger('a')
+      using b = await startMessenger('b', { join: a, ...(release && { release }) })
+      using c = await startMessenger('c', { join: a })
+      await allSee(3, a, b, c)
+      await a.broadcast(0)
+      const blocked = b.block(12_000)
+      const results = []
+      for (let number = 1; number < 150; number++) {
+        results.push(a.broadcast(number))
+        await sleep(100)
+      }
+      await blocked
+      const missed = (await Promise.all(results)).flatMap(({ missed }, index) => (missed.length > 0 ? [index + 1] : []))
+      expect((await a.state()).events).toContain('fail b')
+      await soon(async () => expect((await b.state()).heard.at(-1)).toBe(149))
+      const { heard, events } = await b.state()
+      // A release without sessions loses what was in flight when it was declared dead, and the sender is told of that.
+      expect(heard).toEqual(
+        upTo(150).filter((number) => !release || heard.includes(number) || !missed.includes(number)),
+      )
+      expect(events.filter((event) => event === 'rejoin' || event === 'gap')).toEqual(release ? [] : ['rejoin'])
+    },
+  )
+
+  it('a new member that has announced itself misses no broadcast', async () => {
+    using a = await startMessenger('a')
+    using b = await startMessenger('b', { join: a })
+    using old = await startMessenger('old', { join: a, release: '46ded5b' })
+    using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
+    await allSee(4, a, b, old, oldest)
+    using fresh = await startMessenger('fresh', { join: a })
+    const { reached, missed } = await fresh.announce()
+    await Promise.all([a.broadcast(1), b.broadcast(2), old.broadcast(3)])
+    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'old', 'oldest'], []])
+    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3]))
+    expect((await oldest.state()).alive).toBe(5)
+    expect((await fresh.broadcastBytes(7)).reached.length).toBe(4)
+    await soon(async () => expect((await oldest.state()).heard).toEqual([7]))
+  })
+
+  /** Two nodes in this process, each of which is reached through a link. */
+  async function linked() {
+    const warnings: unknown[] = []
+    const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(fields?.code)
+    const links = [new Link(), new Link()]
+    const start = async (name: string, link: Link, join: string[]) => {
+      const advertisePort = await link.listen()
+      link.targetPort = await freePort()
+      const address = {
+        bindAddress: '127.0.0.1',
+        bindPort: link.targetPort,
+        advertiseAddress: '127.0.0.1',
+        advertisePort,
+      }
+      return createNode({
+        name,
+        transport: 'tcp',
+        ...address,
+        join,
+        logger: { debug() {}, info() {}, warn, error: warn },
+      })
+    }
+    const a = await start('a', links[0]!, [])
+    const b = await start('b', links[1]!, [a.address])
+    b.handle('size', (body: Uint8Array) => body.length)
+    await a.request('b', 'size', Uint8Array.of(1))
+    const dispose = async () => {
+      await Promise.all([a.close(), b.close()])
+      for (const link of links) link[Symbol.dispose]()
+    }
+    return { a, b, links, warnings, [Symbol.asyncDispose]: dispose }
+  }
+
+  it('at 50 Mbit/s, small requests pass a body of 20 MiB', async () => {
+    await using pair = await linked()
+    for (const link of pair.links) link.bytesPerMs = 6250
+    let isDone = false
+    const large = pair.a.request('b', 'size', new Uint8Array(20 * MiB)).finally(() => (isDone = true))
+    let passed = 0
+    for (; !isDone; passed++) await pair.a.request('b', 'size', Uint8Array.of(1))
+    expect(await large).toBe(20 * MiB)
+    // Each waits for one window of 512 KiB at most, which is a fortieth of the body.
+    expect(passed).toBeGreaterThan(30)
+  })
+
+  it('a dropped flow is replaced, and no request fails', async () => {
+    await using pair = await linked()
+    for (const link of pair.links) link.dropFlows()
+    const asked = upTo(10).map((size) => pair.a.request('b', 'size', new Uint8Array(size), { timeoutMs: 6000 }))
+    expect(await Promise.all(asked)).toEqual(upTo(10))
+    expect(pair.warnings).toContain('HEARSAY_CONNECTION_REPLACED')
+  })
+})
+
+it('a loop of requests to the local owner keeps its member alive', async () => {
+  using a = await startMessenger('a')
+  using b = await startMessenger('b', { join: a })
+  await allSee(2, a, b)
+  await b.askOwnRing(4000)
+  expect((await a.state()).events.filter((event) => /suspect|fail/.test(event))).toEqual([])
+})
+
+describe('unawaited calls under a heap limit of 256 MB', () => {
+  it.each([
+    ['notify', 200_000],
+    ['notifySingly', 200_000],
+  ] as const)('%s %i times: each is delivered or refused', async (command, count) => {
+    using a = await startMessenger('a', { heapMegabytes: 256 })
+    using b = await startMessenger('b', { join: a, heapMegabytes: 256 })
+    const { fine = 0, MEMBER_SLOW: refused = 0 } = await a[command]('b', count)
+    expect([fine + refused, fine > 50_000]).toEqual([count, true])
+    await soon(async () => expect((await b.state()).notified).toBe(fine))
+  })
+
+  it('30,000 requests of 32 KiB take a bounded amount of memory', async () => {
+    using a = await startMessenger('a', { heapMegabytes: 256 })
+    using _b = await startMessenger('b', { join: a, heapMegabytes: 256 })
+    const { fine = 0, MEMBER_SLOW: refused = 0, TOO_MANY_REQUESTS: held = 0 } = await a.request('b', 30_000, 32 * 1024)
+    expect([fine + refused + held, fine > 1000]).toEqual([30_000, true])
+    expect((await a.state()).peakBytes).toBeLessThan(500 * MiB)
+  })
+})
+
+it('release 46ded5b and this one exchange large bodies and many requests, and it waits for a slow reader', async () => {
+  using today = await startMessenger('today')
+  using old = await startMessenger('old', { join: today, release: '46ded5b' })
+  await allSee(2, today, old)
+  await today.readSlowly()
+  for (const [from, to, name] of [
+    [today, old, 'old'],
+    [old, today, 'today'],
+  ] as const) {
+    expect(await from.request(name, 5000, 100)).toEqual({ fine: 5000 })
+    expect(await from.request(name, 2, 20 * MiB)).toEqual({ fine: 2 })
+    expect(await from.send(name, 20, MiB)).toEqual({ fine: 20 })
+    expect(await from.send(name, 30_000, 0)).toEqual({ fine: 30_000 })
+    await soon(async () => expect((await to.state()).heard.length).toBe(30_020))
+    expect((await to.state()).heard).toEqual([...upTo(20).map((index) => MiB + index), ...upTo(30_000)])
+  }
+  expect([(await today.state()).warnings, (await old.state()).warnings]).toEqual([[], []])
+})
