@@ -13,7 +13,7 @@ const ASSERTIONS = [
   /^(expect|expectTypeOf|assert)\b/,
   /^fc\.assert$/,
   /^(waitFor|vi\.waitFor|vi\.waitUntil|world\.until)$/,
-  /^(shouldNotHappen|times|followGettingStarted|keepsHolderWhileClockIsSet)$/,
+  /^(followGettingStarted|keepsHolderWhileClockIsSet)$/,
 ]
 
 /** The problems of one test file, each as `file:line: text`. */

@@ -242,10 +242,22 @@ export type WarningCode =
    */
   | 'HEARSAY_SETTINGS_IGNORED'
   /**
-   * A Socket.IO server has the option `connectionStateRecovery`, which the adapter does not support. Fix: remove the
-   * option, and let clients ask for what they have missed.
+   * A Socket.IO server has missed messages of another server or an emitter, for instance during a network partition of
+   * more than a minute. Its clients are made to reconnect, unless `reconnectClientsOnGap` is `false`. Fix: let clients
+   * reload their state when they connect, and find out why the members could not reach each other.
+   */
+  | 'HEARSAY_SOCKET_IO_GAP'
+  /**
+   * Some Socket.IO clients cannot be recovered with `connectionStateRecovery`, and get a new session when they reconnect.
+   * Fix: see the message. Update servers with an older adapter, raise `maxRecoveryBytes`, or keep `socket.data` free of
+   * circular references.
    */
   | 'HEARSAY_SOCKET_IO_NO_RECOVERY'
+  /**
+   * A Socket.IO message was not sent to other servers: it is too large or cannot be encoded, or the node was closed.
+   * Fix: keep events below 20 MiB, and call `node.leave()` after the last emit, or after `emitter.flush()`.
+   */
+  | 'HEARSAY_SOCKET_IO_NOT_SENT'
   /**
    * Another Socket.IO server did not get a message, or did not answer. Its clients may have missed a broadcast. Fix:
    * see `error` and the log of that server, which may be overloaded.

@@ -1,352 +1,281 @@
-/** Socket.IO's cluster adapter on a hearsay node. What a message does is Socket.IO's own code; who gets it, and who answers, is ours. */
-import type { RequestContext } from '@hearsay/node'
-import { type Logger, loggerOf, nodeClock, OptionProblems, ThrottledLogger, whenAborted } from '@hearsay/runtime'
-import {
-  type Checks,
-  checkOptions,
-  configError,
-  hasMethods,
-  loggerWith,
-  text,
-  throwIfAny,
-} from '@hearsay/runtime/internal'
+/**
+ * The adapter of one namespace. Whatever concerns the clients of this server happens at once, so that the application's next call cannot
+ * overtake it.
+ */
 import {
   Adapter,
   type BroadcastOptions,
   ClusterAdapter,
   type ClusterMessage,
-  type ClusterResponse,
   MessageType,
+  type Session,
 } from 'socket.io-adapter'
 import { PacketType } from 'socket.io-parser'
-import { decodePacket, type EncodedPacket, encodePacket } from './codec.ts'
-import { corkPackets, type Engine } from './cork.ts'
-import { type ClusterNode, type Receiver, type ServerAddress, Servers } from './servers.ts'
+import { Answers, DEFAULT_TIMEOUT_MS, plainOptions } from './answers.ts'
+import type { ClusterServer, Receiver } from './cluster-server.ts'
+import { copyOf, encodeValues, sizeOf } from './codec.ts'
+import { corkPackets } from './cork.ts'
+import { Payload } from './payload.ts'
+import type { Answer } from './questions.ts'
+import type { Reply } from './replies.ts'
+import type { ServerSocket, SocketIoNamespace, SocketIoServer } from './socket-io-types.ts'
+import { fromTagged, toTagged } from './tagged-values.ts'
 
-/** Options of {@link createAdapter}. */
-export interface AdapterOptions {
-  /** Socket.IO servers of one cluster belong together when they have the same key. Default: `default`. */
-  readonly key?: string | undefined
-  /** Gets a warning when another server cannot be reached. Default: warnings of the process; `false`: none. */
-  readonly logger?: Pick<Logger, 'warn'> | false | undefined
+interface EventPacket {
+  readonly data: unknown[]
+  /** Set when the sender waits for an acknowledgement. */
+  readonly id?: number
 }
 
-/** What we read of a namespace of Socket.IO. */
-interface Namespace {
-  readonly name: string
-  readonly server: object
-}
-
-/** Its server has these, too. Its types leave out some of them. */
-interface SocketIoServer {
-  readonly encoder: { encode(packet: object): EncodedPacket }
-  /** Older versions set it after the first namespace. */
-  readonly opts?: { readonly parser?: unknown; readonly connectionStateRecovery?: unknown }
-  /** Once it listens. */
-  readonly engine?: Engine
-}
-
-/** The longest `key`. */
-export const MAX_KEY_BYTES = 200
-
-/** How long Socket.IO waits for other servers when it is told nothing else. */
-const DEFAULT_TIMEOUT_MS = 5000
-
-/** The option `adapter` of a Socket.IO server: with it, the server is one with all others of the cluster that have the same `key`. */
-export function createAdapter(
-  node: ClusterNode,
-  options: AdapterOptions = {},
-): (namespace: Namespace) => ClusterAdapter {
-  demandOptions(node, options)
-  const { key = 'default', logger } = options
-  const all = new WeakMap<object, Servers>()
-  // Socket.IO calls it with `new`.
-  return function adapter(namespace) {
-    const { server } = namespace
-    let servers = all.get(server)
-    if (!servers) {
-      servers = new Servers(node, key, logger)
-      all.set(server, servers)
-      if ((server as SocketIoServer).opts?.connectionStateRecovery) warnOfRecovery(logger)
-    }
-    return new HearsayAdapter(namespace, servers)
-  }
-}
-
-const checks: Checks<AdapterOptions> = { key: text(1, MAX_KEY_BYTES), logger: loggerWith('warn') }
-
-function demandOptions(node: ClusterNode, options: AdapterOptions): void {
-  const problems = new OptionProblems()
-  const isNode = hasMethods(node, 'handle', 'watchPublished')
-  problems.require(isNode, 'the first argument', 'must be a node: createAdapter(await createNode(…))')
-  if (problems.group(options, 'the second argument')) checkOptions(problems, options, checks)
-  throwIfAny(problems, configError('createAdapter'))
-}
-
-/** Otherwise the option would be ignored without a word. */
-function warnOfRecovery(logger: AdapterOptions['logger']): void {
-  new ThrottledLogger(nodeClock, loggerOf<'warn'>(logger)).warn(
-    'recovery',
-    'connectionStateRecovery has no effect with this adapter: a client that reconnects has missed what was sent meanwhile',
-    { code: 'HEARSAY_SOCKET_IO_NO_RECOVERY' },
-  )
-}
-
-/** A message that is answered. */
-type Request = ClusterMessage & { readonly data: { readonly requestId: string } }
-type ClusterOptions = Extract<ClusterMessage, { readonly type: MessageType.FETCH_SOCKETS }>['data']['opts']
-type ClientCount = ClusterResponse & { readonly type: MessageType.BROADCAST_CLIENT_COUNT }
-type Answer<Type extends MessageType> = Extract<ClusterResponse, { readonly type: Type }>
-
-/** Another server that waits for our answer. */
-interface Waiting {
-  readonly from: ServerAddress
-  answer(response?: ClusterResponse): void
-  /** How many clients have got a broadcast, and how many have acknowledged it. */
-  count?: ClientCount
-  acknowledged: number
-}
-
-/** An event that is encoded already. Its text and binary values go to the clients of all servers as they are. */
+/** An event whose JSON encoding is shared by the clients of all servers. */
 class EncodedEvent {
   readonly type = PacketType.EVENT
   /** Socket.IO sets it. */
   nsp = '/'
-  readonly parts: EncodedPacket
-  #data: unknown[] | undefined
+  readonly payload: Payload
 
-  constructor(parts: EncodedPacket, data?: unknown[]) {
-    this.parts = parts
-    this.#data = data
+  constructor(payload: Payload) {
+    this.payload = payload
   }
 
-  /** Read by listeners of what goes out, and by other encoders. */
+  /** Read by listeners of outgoing packets. */
   get data(): unknown[] {
-    this.#data ??= decodePacket(this.parts).data as unknown[]
-    return this.#data
+    return this.payload.data
   }
 }
 
-class HearsayAdapter extends ClusterAdapter implements Receiver {
-  readonly #servers: Servers
-  /** By request. */
-  readonly #waiting = new Map<string, Waiting>()
-  /** How many clients of each other server have acknowledged a broadcast, by request and server. */
-  readonly #acknowledged = new Map<string, Map<string, number>>()
-  #requestCount = 0
+export class HearsayAdapter extends ClusterAdapter implements Receiver {
+  readonly #namespace: SocketIoNamespace
+  readonly #server: ClusterServer
+  readonly #answers: Answers
+  /** Sockets that have missed events. Their sessions must not be recovered. */
+  readonly #outOfSync = new WeakSet<ServerSocket>()
 
-  constructor(namespace: Namespace, servers: Servers) {
+  constructor(namespace: SocketIoNamespace, server: ClusterServer) {
     super(namespace)
-    this.#servers = servers
-    const { encoder } = namespace.server as SocketIoServer
-    // Socket.IO's adapter encodes with it what clients get.
+    this.#namespace = namespace
+    this.#server = server
+    this.#answers = new Answers(this, namespace)
+    const { encoder } = namespace.server
+    // The base class encodes with it what clients get.
     const once: SocketIoServer['encoder'] = {
-      encode: (packet) => (packet instanceof EncodedEvent ? packet.parts : encoder.encode(packet)),
+      encode: (packet) => (packet instanceof EncodedEvent ? packet.payload.encode('json') : encoder.encode(packet)),
     }
     Object.assign(this, { encoder: once })
-    servers.add(namespace.name, this)
+    server.add(namespace.name, this)
+    // A client that connected before the other servers know this one would miss their broadcasts.
+    if (!server.isReady) namespace.use((_socket, next) => (server.isReady ? next() : void server.ready.then(next)))
+  }
+
+  /** Resolves when the other servers know this one, and this one knows them. May be called any number of times. */
+  override init(): Promise<void> {
+    return this.#server.ready
   }
 
   override close(): void {
-    this.#servers.remove(this.nsp.name, this)
-    for (const { answer } of [...this.#waiting.values()]) answer()
+    this.#answers.close()
+    this.#server.remove(this.#namespace.name, this)
   }
 
+  /** Socket.IO compares it with the number of servers that {@link broadcastWithAck} has asked, so both are taken in the same order. */
   override serverCount(): Promise<number> {
-    return Promise.resolve(1 + this.#servers.otherCount)
+    const { outbox, link } = this.#server
+    return new Promise((resolve) => outbox.inOrder(() => resolve(1 + link.questions.othersOf(outbox).length)))
   }
 
-  // Socket.IO's cluster adapter does the following later at this server, so that what the application does next overtakes it.
-
-  override broadcast(packet: { data: unknown[] }, options: BroadcastOptions): Promise<void> {
-    const { data } = packet
-    const nsp = this.nsp.name
-    const encoded = encodePacket({ type: PacketType.EVENT, nsp, data })
-    if (!options.flags?.local) this.#servers.sendPacket({ nsp, options }, encoded)
-    this.#broadcastHere(new EncodedEvent(encoded, data), options)
+  override broadcast(packet: EventPacket, options: BroadcastOptions): Promise<void> {
+    // With connection state recovery, `socket.emit` comes here too. Only this server knows the id of its acknowledgement.
+    if (packet.id !== undefined) Adapter.prototype.broadcast.call(this, packet, options)
+    else {
+      const target = { nsp: this.#namespace.name, options }
+      const payload = Payload.of(target.nsp, packet.data)
+      const { outbox, recovery, encoding } = this.#server
+      const needed = encoding === 'json' || recovery ? encoding : undefined
+      const sequence = options.flags?.local ? undefined : outbox.broadcast(target, payload, needed)
+      const offset = sequence === undefined ? undefined : recovery?.record(outbox.id, sequence, target, payload)
+      this.deliver(payload, options, offset)
+    }
     return Promise.resolve()
   }
 
-  receivePacket(packet: EncodedPacket, options: BroadcastOptions): void {
-    const { rooms } = options
-    if (rooms.size === 0 || [...rooms].some((room) => this.rooms.has(room)))
-      this.#broadcastHere(new EncodedEvent(packet), options)
-  }
-
   /** Throws what listeners of outgoing packets throw. */
-  #broadcastHere(event: EncodedEvent, options: BroadcastOptions): void {
-    const { engine, opts } = this.nsp.server as SocketIoServer
+  deliver(payload: Payload, options: BroadcastOptions, offset: string | undefined): void {
+    const { rooms } = options
+    if (rooms.size > 0 && ![...rooms].some((room) => this.rooms.has(room))) return
+    const { engine } = this.#namespace.server
+    const { encoding } = this.#server
     if (engine) corkPackets(engine)
-    // Clients of a server with a parser of its own get another encoding.
-    const packet = opts?.parser ? { type: event.type, data: event.data } : event
+    const event = offset === undefined ? payload : payload.withOffset(offset, encoding)
+    const packet = encoding === 'json' ? new EncodedEvent(event) : { type: PacketType.EVENT, data: event.data }
     Adapter.prototype.broadcast.call(this, packet, options)
   }
 
+  override broadcastWithAck(
+    packet: EventPacket,
+    options: BroadcastOptions,
+    onClientCount: (count: number) => void,
+    onAck: (value: unknown) => void,
+  ): void {
+    const { outbox, link } = this.#server
+    const ask = ({ data }: Payload): void => {
+      const requestId = link.questions.nextId()
+      // Socket.IO reports a timeout with a timer of its own.
+      void link.questions.ask(outbox, {
+        requestId,
+        timeoutMs: options.flags?.timeout || DEFAULT_TIMEOUT_MS,
+        encode: (format) => {
+          const sent = format === 'tagged' ? { tagged: toTagged(data) } : { type: PacketType.EVENT, data }
+          return encodeValues(
+            this.#values(MessageType.BROADCAST, { packet: sent, opts: plainOptions(options), requestId }),
+          )
+        },
+        onPart: (part) => onAck('tagged' in part ? fromTagged(part.tagged) : part.packet),
+        // A server that has gone had as many clients as have acknowledged.
+        onEnd: (answer, partCount) => onClientCount(Number(answer?.clientCount ?? partCount)),
+      })
+    }
+    if (!options.flags?.local) outbox.withPayload(Payload.of(this.#namespace.name, packet.data), ask)
+    Adapter.prototype.broadcastWithAck.call(this, packet, options, onClientCount, onAck)
+    // Socket.IO expects a count from every server, also for a local broadcast.
+    if (options.flags?.local)
+      outbox.inOrder(() => {
+        for (const _peer of link.questions.othersOf(outbox)) onClientCount(0)
+      })
+  }
+
   override addSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
-    if (!options.flags?.local) this.publish({ type: MessageType.SOCKETS_JOIN, data: { opts: plain(options), rooms } })
-    return super.addSockets(atOnce(options), rooms)
+    this.#sendCommand(MessageType.SOCKETS_JOIN, options, { rooms })
+    Adapter.prototype.addSockets.call(this, options, rooms)
+    return Promise.resolve()
   }
 
   override delSockets(options: BroadcastOptions, rooms: string[]): Promise<void> {
-    if (!options.flags?.local) this.publish({ type: MessageType.SOCKETS_LEAVE, data: { opts: plain(options), rooms } })
-    return super.delSockets(atOnce(options), rooms)
+    this.#sendCommand(MessageType.SOCKETS_LEAVE, options, { rooms })
+    Adapter.prototype.delSockets.call(this, options, rooms)
+    return Promise.resolve()
   }
 
   override disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void> {
-    if (!options.flags?.local)
-      this.publish({ type: MessageType.DISCONNECT_SOCKETS, data: { opts: plain(options), close } })
-    return super.disconnectSockets(atOnce(options), close)
+    this.#sendCommand(MessageType.DISCONNECT_SOCKETS, options, { close })
+    Adapter.prototype.disconnectSockets.call(this, options, close)
+    return Promise.resolve()
   }
 
   override async fetchSockets(options: BroadcastOptions): Promise<unknown[]> {
-    const { flags } = options
-    const local = await super.fetchSockets(atOnce(options))
-    if (flags?.local) return local
-    const { answers, error } = await this.#ask<MessageType.FETCH_SOCKETS_RESPONSE>(
-      { type: MessageType.FETCH_SOCKETS, data: { opts: plain(options), requestId: this.#nextRequest() } },
-      flags?.timeout,
-    )
+    const local = Adapter.prototype.fetchSockets.call(this, options)
+    if (options.flags?.local) return local
+    const data = { opts: plainOptions(options) }
+    const { answers, error } = await this.#ask(MessageType.FETCH_SOCKETS, data, options.flags?.timeout)
     if (error) throw error
-    return [...local, ...answers.flatMap(({ data }) => data.sockets)]
+    return [...(await local), ...answers.flatMap(({ sockets }) => sockets)]
   }
 
-  /** Throws here what cannot be encoded: nobody awaits it. */
+  /** The rooms of all servers, as in the Redis adapter. */
+  async allRooms(): Promise<Set<string>> {
+    const sockets = (await this.fetchSockets({ rooms: new Set() })) as readonly ServerSocket[]
+    return new Set(sockets.flatMap(({ rooms }) => [...rooms]))
+  }
+
+  /** Throws synchronously for what cannot be encoded, because Socket.IO does not await it. */
   override serverSideEmit(packet: unknown[]): Promise<void> {
     const callback = packet.at(-1)
     if (typeof callback !== 'function') {
-      this.publish({ type: MessageType.SERVER_SIDE_EMIT, data: { packet } })
+      this.#server.outbox.send(this.#values(MessageType.SERVER_SIDE_EMIT, { packet }))
       return Promise.resolve()
     }
-    const asked = this.#ask<MessageType.SERVER_SIDE_EMIT_RESPONSE>({
-      type: MessageType.SERVER_SIDE_EMIT,
-      data: { packet: packet.slice(0, -1), requestId: this.#nextRequest() },
-    })
-    return asked.then(({ answers, error }) =>
+    return this.#ask(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) }).then(({ answers, error }) =>
       callback(
         error,
-        answers.map(({ data }) => data.packet),
+        answers.map((answer) => answer.packet),
       ),
     )
   }
 
-  receive(message: ClusterMessage, from: ServerAddress, context: RequestContext): Promise<unknown> | undefined {
-    if (!isRequest(message)) {
-      // Acknowledgements of clients come one by one, apart from the answer of their server.
-      const response = message as ClusterMessage | ClusterResponse
-      if (response.type === MessageType.BROADCAST_ACK) this.#countAcknowledgement(response.data.requestId, from)
-      // Without connection state recovery, Socket.IO's offset is an empty string.
-      this.onMessage(message, '')
-      return undefined
-    }
-    const { requestId } = message.data
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        forget()
-        this.#waiting.delete(requestId)
-      }
-      const answer = (response?: ClusterResponse): void => {
-        end()
-        resolve(response)
-      }
-      const forget = whenAborted(context.signal, answer)
-      this.#waiting.set(requestId, { from, answer, acknowledged: 0 })
-      try {
-        this.onMessage(message)
-      } catch (error) {
-        end()
-        reject(error)
-      }
-    })
+  override persistSession(session: Omit<Session, 'missedPackets'>): void {
+    const socket = this.#namespace.sockets.get(session.sid)
+    if (!socket || !this.#outOfSync.has(socket)) this.#server.recovery?.persist(this.#namespace.name, session)
   }
 
-  /** Does not wait for slow servers: local clients get a broadcast after it. */
+  override async restoreSession(pid: string, offset: string): Promise<Session> {
+    await this.#server.ready
+    // Socket.IO's type omits that there may be no session.
+    return ((await this.#server.recovery?.restore(this.#namespace.name, pid, offset)) ?? null) as Session
+  }
+
+  /** Socket.IO calls it when a socket has passed the middlewares, among other times. */
+  override addAll(id: string, rooms: Set<string>): void {
+    void super.addAll(id, rooms)
+    const { recovery } = this.#server
+    const socket = recovery && this.#namespace.sockets.get(id)
+    if (!socket) return
+    const missed = recovery.takeMissedSinceRestore(id)
+    if (missed) for (const data of missed) socket.packet({ type: PacketType.EVENT, data })
+    else this.#reconnect(socket)
+  }
+
+  override delAll(id: string): void {
+    super.delAll(id)
+    this.#server.recovery?.onSocketClosed(id)
+  }
+
+  receive(message: ClusterMessage): void {
+    this.onMessage(message, '')
+  }
+
+  answer(question: ClusterMessage, reply: Reply): void {
+    this.#answers.answer(question, reply, this.#server.encoding)
+  }
+
+  reconnectClients(connectedBy: number): void {
+    for (const socket of [...this.#namespace.sockets.values()])
+      if (socket.handshake.issued <= connectedBy) this.#reconnect(socket)
+  }
+
+  /** Required by the base class, whose methods that call it are all overridden. */
   protected override doPublish(message: ClusterMessage): Promise<string> {
-    if (isRequest(message)) this.#askClients(message)
-    else this.#servers.send(message)
+    this.#server.outbox.send([this.#server.number, message])
     return Promise.resolve('')
   }
 
-  protected override async doPublishResponse(_requester: string, response: ClusterResponse): Promise<void> {
-    const waiting = this.#waiting.get(response.data.requestId)
-    if (!waiting) return
-    if (response.type === MessageType.BROADCAST_ACK) {
-      waiting.acknowledged++
-      this.#servers.sendTo(waiting.from, response)
-    } else if (response.type === MessageType.BROADCAST_CLIENT_COUNT) waiting.count = response
-    else return waiting.answer(response)
-    // The count is the answer, and comes last. If this server dies before, the other one need not wait for our clients.
-    if (waiting.count?.data.clientCount === waiting.acknowledged) waiting.answer(waiting.count)
+  /** Required by the base class, which never gets a question: {@link answer} takes them. */
+  protected override doPublishResponse(): Promise<void> {
+    return Promise.resolve()
   }
 
-  #nextRequest(): string {
-    return `${this.uid}-${++this.#requestCount}`
+  /** Clients reconnect by themselves after their transport is closed, but not after `socket.disconnect()`. */
+  #reconnect(socket: ServerSocket): void {
+    this.#outOfSync.add(socket)
+    socket.conn.close()
   }
 
-  /** The answers of all servers that are there. The error is Socket.IO's own. */
-  #ask<Type extends MessageType>(
-    request: Omit<Request, 'uid' | 'nsp'>,
-    timeoutMs = DEFAULT_TIMEOUT_MS,
-  ): Promise<{ readonly answers: readonly Answer<Type>[]; readonly error: Error | null }> {
-    const asked = this.#servers.ask({ ...request, uid: this.uid, nsp: this.nsp.name }, timeoutMs)
-    return Promise.allSettled(asked.map(({ answer }) => answer)).then((outcomes) => {
-      const failure = outcomes.find(({ status }) => status === 'rejected') as PromiseRejectedResult | undefined
-      const answered = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
-      const isLate = Object(failure?.reason).code === 'TIMEOUT'
-      const counts = `only ${answered.length} responses received out of ${outcomes.length}`
-      const text = isLate ? `timeout reached: ${counts}` : `${counts}: ${Object(failure?.reason).message}`
-      return {
-        answers: answered.filter((answer) => answer !== undefined) as Answer<Type>[],
-        error: failure ? new Error(text, { cause: failure.reason }) : null,
-      }
-    })
+  #values(type: MessageType, data: object): readonly unknown[] {
+    return [this.#server.number, { uid: this.uid, nsp: this.#namespace.name, type, data }]
   }
 
-  /** Asks for acknowledgements of clients. Socket.IO waits for them until it has a count of each server. */
-  #askClients(request: Request): void {
-    const { uid, nsp, data } = request
-    const { requestId } = data
-    const timeoutMs = ('opts' in data && data.opts.flags.timeout) || DEFAULT_TIMEOUT_MS
-    const asked = this.#servers.ask(request, timeoutMs)
-    const acknowledged = new Map(asked.map(({ server }) => [keyOf(server), 0]))
-    this.#acknowledged.set(requestId, acknowledged)
-    const settled = asked.map(async ({ server, answer }) => {
-      // One that has gone had as many clients as have acknowledged it.
-      const count = (await answer) ?? {
-        uid,
-        nsp,
-        type: MessageType.BROADCAST_CLIENT_COUNT,
-        data: { requestId, clientCount: acknowledged.get(keyOf(server)) },
-      }
-      this.onResponse(count as ClientCount)
-    })
-    // Socket.IO has a timer of its own.
-    void Promise.allSettled(settled).then(() => this.#acknowledged.delete(requestId))
+  #sendCommand(type: MessageType, options: BroadcastOptions, data: object): void {
+    if (!options.flags?.local) this.#server.outbox.send(this.#values(type, { opts: plainOptions(options), ...data }))
   }
 
-  #countAcknowledgement(requestId: string, from: ServerAddress): void {
-    const acknowledged = this.#acknowledged.get(requestId)
-    const count = acknowledged?.get(keyOf(from))
-    if (count !== undefined) acknowledged!.set(keyOf(from), count + 1)
+  /** The answers of all live servers, and their parts. */
+  #ask(
+    type: MessageType,
+    data: object,
+    timeoutMs?: number,
+  ): Promise<{ readonly answers: readonly Answer[]; readonly error: Error | null }> {
+    const { outbox, link } = this.#server
+    const requestId = link.questions.nextId()
+    const parts = copyOf(encodeValues(this.#values(type, { ...data, requestId })))
+    const answers: Answer[] = []
+    const collect = (answer: Answer | undefined): void => void (answer && answers.push(answer))
+    const question = {
+      requestId,
+      timeoutMs: timeoutMs || DEFAULT_TIMEOUT_MS,
+      encode: () => parts,
+      onPart: collect,
+      onEnd: collect,
+    }
+    return new Promise<Error | null>((resolve) =>
+      outbox.inOrder(() => resolve(link.questions.ask(outbox, question)), sizeOf(parts)),
+    ).then((error) => ({ answers, error }))
   }
 }
-
-/** For Socket.IO's cluster adapter, which does what concerns only this server at once. */
-const atOnce = (options: BroadcastOptions): BroadcastOptions => ({
-  ...options,
-  flags: { ...options.flags, local: true },
-})
-
-/** As values that can be sent. */
-const plain = ({ rooms, except, flags = {} }: BroadcastOptions): ClusterOptions => ({
-  rooms: [...rooms],
-  except: [...(except ?? [])],
-  flags,
-})
-
-const isRequest = (message: ClusterMessage): message is Request =>
-  (message.type === MessageType.BROADCAST ||
-    message.type === MessageType.FETCH_SOCKETS ||
-    message.type === MessageType.SERVER_SIDE_EMIT) &&
-  message.data.requestId !== undefined
-
-const keyOf = ({ member, number }: ServerAddress): string => `${number} ${member}`

@@ -32,6 +32,17 @@ const encoder = new Encoder()
 export const encodePacket = (packet: Packet): EncodedPacket =>
   encoder.encode(packet).map((part) => (typeof part === 'string' ? part : bytesOf(part)))
 
+/** Encodes values as JSON with binary attachments. Throws what `JSON.stringify` throws. */
+export const encodeValues = (values: readonly unknown[]): EncodedPacket =>
+  encodePacket({ type: PacketType.ACK, nsp: '/', data: values as unknown[] })
+
+/** Size in bytes. */
+export const sizeOf = (parts: EncodedPacket): number => parts.reduce((sum, part) => sum + Buffer.byteLength(part), 0)
+
+/** Copies the binary parts, which may be views of a network buffer or of memory that the application reuses. */
+export const copyOf = (parts: EncodedPacket): EncodedPacket =>
+  parts.map((part) => (typeof part === 'string' ? part : Buffer.from(new Uint8Array(part).buffer)))
+
 export function decodePacket(parts: EncodedPacket): Packet {
   const packets: Packet[] = []
   const decoder = new Decoder({ maxAttachments: MAX_ATTACHMENTS })
@@ -52,7 +63,10 @@ export class BodyWriter {
   }
 
   addValues(values: readonly unknown[]): this {
-    const [text, ...attachments] = encodePacket({ type: PacketType.ACK, nsp: '/', data: values as unknown[] })
+    return this.addEncodedValues(encodeValues(values))
+  }
+
+  addEncodedValues([text, ...attachments]: EncodedPacket): this {
     this.#add(PartKind.values, text!)
     for (const part of attachments) this.#add(PartKind.valueBytes, part)
     return this
@@ -120,7 +134,7 @@ function decodeTarget(text: string): Target {
   return { nsp, options: { rooms: new Set(rooms), except: new Set(except), flags: { ...flags } } }
 }
 
-function decodeValues(parts: EncodedPacket): readonly unknown[] {
+export function decodeValues(parts: EncodedPacket): readonly unknown[] {
   const { type, data } = decodePacket(parts)
   if (type !== PacketType.ACK) throw new TypeError('not a message of a Socket.IO server')
   return data

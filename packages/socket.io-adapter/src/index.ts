@@ -1,2 +1,4 @@
-export { type AdapterOptions, createAdapter } from './adapter.ts'
-export type { ClusterNode } from './servers.ts'
+export type { ClusterNode } from './cluster-node.ts'
+export { createAdapter } from './create-adapter.ts'
+export { type BroadcastOperator, Emitter } from './emitter.ts'
+export type { AdapterOptions, EmitterOptions } from './options.ts'

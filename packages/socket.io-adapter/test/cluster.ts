@@ -1,14 +1,12 @@
-// Three Socket.IO servers, each on a node of its own, with a client each. After `test/util.ts` of the tests that Socket.IO has for all
-// adapters: https://github.com/socketio/socket.io-redis-adapter, copyright (c) 2016 Guillermo Rauch (@rauchg), MIT licence.
+// Nodes on a memory network, and Socket.IO servers on them.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
 import { Server, type ServerOptions, type Socket as ServerSocket } from 'socket.io'
-import { io as connect } from 'socket.io-client'
-import { expect, vi } from 'vitest'
-import { createAdapter } from '../src/index.ts'
+import { type Socket as ClientSocket, io as connect } from 'socket.io-client'
+import { expect, onTestFinished, vi } from 'vitest'
+import { type AdapterOptions, type ClusterNode, createAdapter } from '../src/index.ts'
 
-const SERVER_COUNT = 3
 const WAIT = { timeout: 20_000, interval: 5 }
 
 /** Deaths, and the end of a cut, are known sooner than by default. */
@@ -44,67 +42,57 @@ export class Nodes {
   }
 }
 
-/** A server and a client on each of the first three nodes. */
-export async function startServers(nodes: Nodes) {
-  while (nodes.all.length < SERVER_COUNT) await nodes.add()
-  const started = await Promise.all(nodes.all.slice(0, SERVER_COUNT).map((node) => startServer(node)))
-  const servers = started.map(({ server }) => server)
-  await settled(servers)
-  return {
-    servers,
-    serverSockets: started.map(({ serverSocket }) => serverSocket),
-    clientSockets: started.map(({ clientSocket }) => clientSocket),
-    /** Ends when all nodes know it, so that the servers of the next test are not taken for these. */
-    async close() {
-      await Promise.all(started.map((each) => each.close()))
-      for (const node of nodes.all)
-        await vi.waitFor(() => expect(node.published('socket.io/default').size).toBe(0), WAIT)
-    },
-  }
+/** A cluster that ends with the test. */
+export function cluster(): Nodes {
+  const nodes = new Nodes()
+  onTestFinished(() => nodes.close())
+  return nodes
 }
 
-export async function startServer(node: HearsayNode, options = {}, serverOptions: Partial<ServerOptions> = {}) {
-  const httpServer = createServer()
-  const adapter = createAdapter(node, { logger: false, ...options })
-  const server = new Server(httpServer, { ...serverOptions, adapter })
-  const serverSocket = new Promise<ServerSocket>((resolve) => server.once('connection', resolve))
-  await new Promise<void>((resolve) => httpServer.listen(0, '127.0.0.1', resolve))
-  const url = `http://127.0.0.1:${(httpServer.address() as AddressInfo).port}`
-  const clientSocket = connect(url, { forceNew: true })
-  return {
-    server,
-    url,
-    clientSocket,
-    serverSocket: await serverSocket,
-    async close() {
-      clientSocket.disconnect()
-      await server.close()
-    },
-  }
+/** A listening server with one client. */
+export interface Site {
+  readonly io: Server
+  readonly url: string
+  readonly client: ClientSocket
+  /** The server's side of `client`. */
+  readonly socket: ServerSocket
+  /** The codes of the adapter's warnings. */
+  readonly warnings: readonly unknown[]
 }
+
+/** Starts a server that ends with the test. */
+export async function site(
+  node: ClusterNode,
+  options: AdapterOptions = {},
+  serverOptions: Partial<ServerOptions> = {},
+): Promise<Site> {
+  const warnings: unknown[] = []
+  const logger = { warn: (_text: string, fields?: Record<string, unknown>) => warnings.push(fields?.code) }
+  const httpServer = createServer()
+  const io = new Server(httpServer, { ...serverOptions, adapter: createAdapter(node, { logger, ...options }) })
+  await once(httpServer.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${(httpServer.address() as AddressInfo).port}`
+  const client = connect(url, { forceNew: true, transports: ['websocket'], reconnectionDelay: 10 })
+  onTestFinished(async () => {
+    client.disconnect()
+    await io.close()
+  })
+  await once(client, 'connect')
+  return { io, url, client, socket: io.sockets.sockets.get(client.id!)!, warnings }
+}
+
+/** Three new nodes with a site each. */
+export const threeSites = async (nodes: Nodes): Promise<[Site, Site, Site]> => [
+  await site(await nodes.add()),
+  await site(await nodes.add()),
+  await site(await nodes.add()),
+]
 
 /** Waits until each server counts all of them. */
 export async function settled(servers: readonly Server[], count = servers.length): Promise<void> {
   for (const server of servers)
     await vi.waitFor(async () => expect(await server.of('/').adapter.serverCount()).toBe(count), WAIT)
 }
-
-type Done = (error?: unknown) => void
-
-/** A test that ends when it calls back. What its listeners throw fails it as well, since vitest reports uncaught errors. */
-export const calledBack = (test: (done: Done) => void) => () =>
-  new Promise<void>((resolve, reject) => test((error) => (error ? reject(error) : resolve())))
-
-export const times = (count: number, done: Done) => {
-  let calls = 0
-  return () => {
-    calls++
-    if (calls === count) done()
-    else if (calls > count) throw new Error(`too many calls: ${calls} instead of ${count}`)
-  }
-}
-
-export const shouldNotHappen = (done: Done) => () => done(new Error('should not happen'))
 
 /** The arguments of the next event. */
 export const once = (

@@ -2,29 +2,20 @@
 import type { Server } from 'socket.io'
 import { MessageType } from 'socket.io-adapter'
 import { io as connect } from 'socket.io-client'
-import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it } from 'vitest'
 import { BodyWriter, encode } from '../src/codec.ts'
-import { Nodes, once, settled, startServer, startServers } from './cluster.ts'
+import { cluster, type Nodes, once, type Site, settled, site, threeSites } from './cluster.ts'
 
-const nodes = new Nodes()
-let three: Awaited<ReturnType<typeof startServers>>
+let nodes: Nodes
+let three: readonly Site[]
 let servers: readonly Server[]
-const added: Awaited<ReturnType<typeof startServer>>[] = []
 beforeEach(async () => {
-  three = await startServers(nodes)
-  servers = three.servers
+  nodes = cluster()
+  three = await threeSites(nodes)
+  servers = three.map(({ io }) => io)
 })
-afterEach(async () => {
-  for (const server of [...added.splice(0), three]) await server.close()
-})
-afterAll(() => nodes.close())
 
-/** Another Socket.IO server, which ends with the test. */
-async function add(...options: Parameters<typeof startServer>) {
-  const server = await startServer(...options)
-  added.push(server)
-  return server
-}
+const clients = () => three.map(({ client }) => client)
 
 it('counts those that it reaches while the network is cut, and all of them afterwards', async () => {
   const third = nodes.all[2]!
@@ -40,25 +31,23 @@ it('counts those that it reaches while the network is cut, and all of them after
 
 it('waits for no answer of a server that dies', async () => {
   const dying = await nodes.add()
-  const { server, url, clientSocket } = await add(dying)
+  const { io: server, url, client } = await site(dying)
   await settled(servers, 4)
   const second = connect(url, { forceNew: true })
-  await once(server, 'connection')
+  await once(second, 'connect')
   second.on('question', (answer) => answer('in time'))
-  for (const [index, socket] of three.clientSockets.entries()) socket.on('question', (answer) => answer(index))
+  for (const [index, socket] of clients().entries()) socket.on('question', (answer) => answer(index))
   for (const [index, each] of servers.entries()) each.on('hello', (answer) => answer(index))
-  const hasAsked = once(clientSocket, 'question')
+  const hasAsked = Promise.all([client, second].map((each) => once(each, 'question')))
   const hasHeard = once(server, 'hello')
-
-  const received = () => nodes.all[0]!.metrics().messaging.requestsReceived
-  const before = received()
 
   // A timeout would be an error.
   const ofClients = servers[0]!.timeout(60_000).emitWithAck('question')
   const ofServers = servers[0]!.serverSideEmitWithAck('hello')
   await Promise.all([hasAsked, hasHeard])
-  // An acknowledgement from each other server: the dying one has passed on that of its second client.
-  await expect.poll(() => received() - before).toBe(3)
+  // The answer of the dying server follows the acknowledgement of its second client.
+  await expect.poll(() => Object(server.sockets.sockets.get(second.id!)).acks.size).toBe(0)
+  await servers[0]!.fetchSockets()
   await nodes.kill(dying)
   second.disconnect()
 
@@ -70,7 +59,7 @@ it('waits for no answer of a server that dies', async () => {
 
 it('goes on after a listener that throws, and whatever else another member sends', async () => {
   const [node, other] = nodes.all
-  const { server, serverSocket } = await add(node!, { key: 'strange' })
+  const { io: server, socket } = await site(node!, { key: 'strange' })
   const failures = () => node!.metrics().messaging.drops.get('HANDLER_FAILED')
   server.on('hello', () => {
     throw new Error('a mistake of the application')
@@ -81,7 +70,7 @@ it('goes on after a listener that throws, and whatever else another member sends
   expect(failures()).toBe(1)
 
   // A packet for clients is read only for such listeners.
-  serverSocket.onAnyOutgoing(() => {})
+  socket.onAnyOutgoing(() => {})
   const everybody = { nsp: '/', options: { rooms: new Set<string>() } }
   await expect(send(new BodyWriter().addPacket(everybody, ['no packet']).finish())).rejects.toThrow(
     'unknown packet type',
@@ -100,6 +89,7 @@ it('goes on after a listener that throws, and whatever else another member sends
       return Buffer.concat([message, message])
     }),
     ...types.map((type) => encode([1, { type, nsp: '/', data: { requestId: 'x', opts: 1 } }])),
+    ...types.map((type) => encode([1, { type, nsp: '/', data: { opts: 1 } }])),
   ]
   await Promise.allSettled(messages.map(send))
   expect(failures()).toBeGreaterThan(5)

@@ -5,13 +5,13 @@ import type { Server } from 'socket.io'
 import { io as connect } from 'socket.io-client'
 import { afterAll, expect, it } from 'vitest'
 import { createAdapter } from '../src/index.ts'
-import { Nodes, once, settled, startServer } from './cluster.ts'
+import { Nodes, once, settled, site } from './cluster.ts'
 
 const nodes = new Nodes()
 afterAll(() => nodes.close())
 
 it('connects servers of the oldest version and of the newest', async () => {
-  const newest = await startServer(await nodes.add())
+  const newest = await site(await nodes.add())
   // Its types cannot be imported.
   const { Server: OldestServer } = await import('socket.io-oldest' as string)
   const httpServer = createServer()
@@ -19,15 +19,14 @@ it('connects servers of the oldest version and of the newest', async () => {
   await new Promise<void>((resolve) => httpServer.listen(0, '127.0.0.1', resolve))
   const client = connect(`http://127.0.0.1:${(httpServer.address() as AddressInfo).port}`)
   await once(client, 'connect')
-  await settled([newest.server, oldest])
+  await settled([newest.io, oldest])
 
-  for (const server of [newest.server, oldest]) {
-    const heard = [client, newest.clientSocket].map((socket) => once(socket, 'news'))
+  for (const server of [newest.io, oldest]) {
+    const heard = [client, newest.client].map((socket) => once(socket, 'news'))
     server.emit('news', Buffer.from([1]))
     expect(await Promise.all(heard)).toEqual([[Buffer.from([1])], [Buffer.from([1])]])
     expect(await server.fetchSockets()).toHaveLength(2)
   }
   client.disconnect()
   await new Promise<void>((resolve) => void oldest.close(() => resolve()))
-  await newest.close()
 })

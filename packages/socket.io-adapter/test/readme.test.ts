@@ -1,4 +1,4 @@
-// Goal: the program of the README makes one chat of two servers. Method: it runs twice in this process, on loopback, with a client at each.
+// Goal: the programs of the README make one chat of two servers and a worker. Method: they run in this process, on loopback.
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import * as http from 'node:http'
@@ -17,39 +17,57 @@ const modules = {
   'socket.io': socketIo,
 }
 const readme = readFileSync(join(import.meta.dirname, '..', 'README.md'), 'utf8')
-const program = /^```js\n([\s\S]*?)^```$/m
-  .exec(readme)![1]!
-  .replace(/^import (.*) from (.*)$/gm, 'const $1 = modules[$2]')
-  .replace("join: ['10.0.0.1:7946']", "join: seeds, bindAddress: '127.0.0.1', bindPort: 0")
-  .replace('listen(3000)', "listen(0, '127.0.0.1')")
+const [serverProgram, workerProgram] = [...readme.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(([, code]) =>
+  code!
+    .replace(/^import (.*) from (.*)$/gm, 'const $1 = modules[$2]')
+    .replace(/join: \[.*\]/, "join: seeds, bindAddress: '127.0.0.1', bindPort: 0")
+    .replace('listen(3000)', "listen(0, '127.0.0.1')"),
+)
+const env = { CLUSTER_KEY: Buffer.alloc(32, 1).toString('base64') }
+const AsyncFunction = (async () => {}).constructor as FunctionConstructor
 
 interface Server {
   readonly node: hearsay.HearsayNode
+  readonly io: socketIo.Server
   readonly httpServer: http.Server
   readonly stop: () => Promise<void>
 }
 
 async function start(seeds: readonly string[]): Promise<Server> {
-  const AsyncFunction = (async () => {}).constructor as FunctionConstructor
-  const run = new AsyncFunction('modules', 'seeds', 'process', `${program}\nreturn { node, httpServer }`)
+  const run = new AsyncFunction('modules', 'seeds', 'process', `${serverProgram}\nreturn { node, io, httpServer }`)
   let stop: Server['stop'] | undefined
-  const started = await run(modules, seeds, { once: (_signal: string, listener: Server['stop']) => (stop = listener) })
+  const started = await run(modules, seeds, {
+    env,
+    once: (_signal: string, listener: Server['stop']) => (stop = listener),
+  })
   if (!started.httpServer.listening) await once(started.httpServer, 'listening')
   return { ...started, stop: stop! }
 }
 
-it('the program of the README', async () => {
+it('runs the programs of the README', async () => {
+  // A program that kept the addresses of the README would dial them.
+  expect(`${serverProgram}${workerProgram}`).not.toContain('10.0.0.')
   const one = await start([])
   const two = await start([one.node.address])
   const clients = [one, two].map(({ httpServer }) =>
     connect(`http://127.0.0.1:${(httpServer.address() as AddressInfo).port}`),
   )
-  await Promise.all(clients.map((client) => once(client as never, 'connect')))
-  const heard = Promise.all(clients.map((client) => once(client as never, 'chat')))
-  // The servers learn of each other soon after they have started.
-  const repeating = setInterval(() => clients[0]!.emit('chat', 'hello'), 50)
-  expect(await heard).toEqual([['hello'], ['hello']])
-  clearInterval(repeating)
+  const next = (name: string) => Promise.all(clients.map((client) => once(client as never, name)))
+  await next('connect')
+  clients[0]!.emit('chat', 'hello')
+  expect(await next('chat')).toEqual([['hello'], ['hello']])
+
+  one.io.socketsJoin('reports')
+  await one.io.fetchSockets()
+  const finished = next('finished')
+  await new AsyncFunction('modules', 'seeds', 'process', workerProgram!)(modules, [two.node.address], { env })
+  expect(await finished).toEqual([[{ id: 7 }], [{ id: 7 }]])
+
+  // What a server emits while it stops still arrives.
+  for (const socket of one.io.sockets.sockets.values()) socket.on('disconnect', () => one.io.emit('left'))
+  const left = once(clients[1] as never, 'left')
+  await one.stop()
+  await left
   for (const client of clients) client.close()
-  await Promise.all([one.stop(), two.stop()])
+  await two.stop()
 })

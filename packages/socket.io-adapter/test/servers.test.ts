@@ -2,56 +2,47 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Server } from 'socket.io'
 import { Decoder, Encoder } from 'socket.io-parser'
-import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
+import { beforeEach, expect, it } from 'vitest'
 import { createAdapter } from '../src/index.ts'
-import { Nodes, once, settled, startServer, startServers } from './cluster.ts'
+import { cluster, type Nodes, once, type Site, settled, site, threeSites } from './cluster.ts'
 
-const nodes = new Nodes()
-let three: Awaited<ReturnType<typeof startServers>>
+let nodes: Nodes
+let three: readonly Site[]
 let servers: readonly Server[]
-const added: Awaited<ReturnType<typeof startServer>>[] = []
 beforeEach(async () => {
-  three = await startServers(nodes)
-  servers = three.servers
+  nodes = cluster()
+  three = await threeSites(nodes)
+  servers = three.map(({ io }) => io)
 })
-afterEach(async () => {
-  for (const server of [...added.splice(0), three]) await server.close()
-})
-afterAll(() => nodes.close())
 
-/** Another Socket.IO server, which ends with the test. */
-async function add(...options: Parameters<typeof startServer>) {
-  const server = await startServer(...options)
-  added.push(server)
-  return server
-}
+const clients = () => three.map(({ client }) => client)
 
 it('counts and reaches a server that comes later', async () => {
-  const { server, clientSocket } = await add(await nodes.add())
+  const { io: server, client } = await site(await nodes.add())
   await settled([...servers, server], 4)
-  const heard = once(clientSocket, 'news')
+  const heard = once(client, 'news')
   servers[0]!.emit('news', 'hello')
   expect(await heard).toEqual(['hello'])
   expect(await server.fetchSockets()).toHaveLength(4)
 })
 
 it('keeps servers with another key apart', async () => {
-  const { server, clientSocket } = await add(nodes.all[0]!, { key: 'other' })
-  const second = await add(nodes.all[1]!, { key: 'other' })
-  await settled([server, second.server], 2)
+  const { io: server, client } = await site(nodes.all[0]!, { key: 'other' })
+  const second = await site(nodes.all[1]!, { key: 'other' })
+  await settled([server, second.io], 2)
   const heard: string[] = []
-  clientSocket.on('news', (text) => heard.push(text))
+  client.on('news', (text) => heard.push(text))
   servers[1]!.emit('news', 'not for it')
-  second.server.emit('news', 'for it')
+  second.io.emit('news', 'for it')
   await expect.poll(() => heard).toEqual(['for it'])
   expect(await server.fetchSockets()).toHaveLength(2)
   await settled(servers, 3)
 })
 
 it('connects two servers of one process', async () => {
-  const { server, clientSocket } = await add(nodes.all[0]!)
+  const { io: server, client } = await site(nodes.all[0]!)
   await settled([...servers, server], 4)
-  const heard = [clientSocket, ...three.clientSockets].map((socket) => once(socket, 'news'))
+  const heard = [client, ...clients()].map((socket) => once(socket, 'news'))
   server.emit('news', 'to all')
   expect(await Promise.all(heard)).toEqual([['to all'], ['to all'], ['to all'], ['to all']])
   expect(await servers[0]!.fetchSockets()).toHaveLength(4)
@@ -75,21 +66,21 @@ it('encodes a packet once for all servers', async () => {
   }
   const callsOf = async (server: Server) => {
     calls = 0
-    const heard = Promise.all(three.clientSockets.map((socket) => once(socket, 'news')))
+    const heard = Promise.all(clients().map((socket) => once(socket, 'news')))
     server.emit('news', packet)
     await heard
     return calls
   }
   const withTwoOthers = await callsOf(servers[0]!)
-  const fourth = await add(await nodes.add())
-  await settled([...servers, fourth.server], 4)
+  const fourth = await site(await nodes.add())
+  await settled([...servers, fourth.io], 4)
   expect(await callsOf(servers[0]!)).toBe(withTwoOthers)
 })
 
 it('keeps the order of everything that one server does', async () => {
   const heard: number[] = []
   const count = 300
-  const socket = three.clientSockets[1]!
+  const socket = three[1]!.client
   socket.on('news', (number) => heard.push(number))
   const left = once(socket, 'disconnect')
   for (let number = 0; number < count; number++) {
@@ -108,7 +99,7 @@ it('sends together what comes in quick succession, unless it is volatile', async
   const received = () => nodes.all[1]!.metrics().messaging.requestsReceived
   const requests = async (emit: (number: number) => void) => {
     const before = received()
-    const heard = once(three.clientSockets[1]!, 'last')
+    const heard = once(three[1]!.client, 'last')
     for (let number = 0; number < count; number++) {
       emit(number)
       await nextTurn()
@@ -127,10 +118,10 @@ it('encodes for clients of a server with a parser of its own as that parser does
       super((_, value) => (typeof value === 'string' && value !== 'news' ? value.toUpperCase() : value))
     }
   }
-  const { server, clientSocket } = await add(await nodes.add(), {}, { parser: { Encoder: Shouting, Decoder } })
+  const { io: server, client } = await site(await nodes.add(), {}, { parser: { Encoder: Shouting, Decoder } })
   await settled([...servers, server], 4)
   for (const each of [servers[0]!, server]) {
-    const heard = [clientSocket, three.clientSockets[0]!].map((socket) => once(socket, 'news'))
+    const heard = [client, three[0]!.client].map((socket) => once(socket, 'news'))
     each.emit('news', 'hello', Buffer.from('a'))
     expect(await Promise.all(heard)).toEqual([
       ['HELLO', Buffer.from('a')],
@@ -142,7 +133,7 @@ it('encodes for clients of a server with a parser of its own as that parser does
 it('lets a process without clients emit to those of the others', async () => {
   const emitter = new Server({ adapter: createAdapter(await nodes.add()) })
   await settled([emitter], 4)
-  const heard = three.clientSockets.map((socket) => once(socket, 'news'))
+  const heard = clients().map((socket) => once(socket, 'news'))
   emitter.emit('news', 'from outside')
   // What was emitted before is still sent.
   await emitter.of('/').adapter.close()
@@ -160,10 +151,10 @@ it('sends nothing to members without Socket.IO', async () => {
   expect(heard()).toBe(0)
 })
 
-it('names all rooms as the README says', async () => {
-  for (const [index, socket] of three.serverSockets.entries()) socket.join(`room ${index}`)
+it('lists the rooms of all servers through fetchSockets', async () => {
+  for (const [index, socket] of three.map(({ socket }) => socket).entries()) socket.join(`room ${index}`)
   const io = servers[0]!
   const rooms = new Set((await io.fetchSockets()).flatMap(({ rooms }) => [...rooms]))
-  const ids = three.serverSockets.map(({ id }) => id)
+  const ids = three.map(({ socket }) => socket).map(({ id }) => id)
   expect(rooms).toEqual(new Set([...ids, 'room 0', 'room 1', 'room 2']))
 })

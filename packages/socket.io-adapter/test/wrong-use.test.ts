@@ -1,8 +1,8 @@
 // Goal: each wrong use ends in a sentence that says what to do.
 import { Server } from 'socket.io'
 import { afterAll, expect, it } from 'vitest'
-import { createAdapter } from '../src/index.ts'
-import { Nodes, settled, startServer } from './cluster.ts'
+import { createAdapter, Emitter } from '../src/index.ts'
+import { Nodes, settled, site } from './cluster.ts'
 
 const nodes = new Nodes()
 afterAll(() => nodes.close())
@@ -23,27 +23,21 @@ it('refuses what is no node, and options that it does not have', async () => {
   expect(() => create(node, node)).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }))
 })
 
-it('says that connection state recovery has no effect', async () => {
-  const warnings: string[] = []
-  const logger = { warn: (text: string) => warnings.push(text) }
-  const adapter = createAdapter(await nodes.add(), { logger })
-  const server = new Server({ adapter, connectionStateRecovery: {} })
-  server.of('/second')
-  expect(warnings).toEqual([expect.stringMatching(/^connectionStateRecovery has no effect/)])
-  new Server({ adapter })
-  expect(warnings).toHaveLength(1)
+it('refuses a wrong use of an emitter', async () => {
+  const node = await nodes.add()
+  expect(() => new Emitter({ publish() {} } as never)).toThrow(
+    'new Emitter: the first argument must be a node: new Emitter(await createNode(…))',
+  )
+  expect(() => new Emitter(node, { parser: {} } as never)).toThrow('parser: no such option; there are key, logger')
+  expect(() => new Emitter(node).emit('ask', () => {})).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }))
 })
 
 it('says why a server did not answer', async () => {
-  const [one, two] = [
-    await startServer(await nodes.add(), { key: 'data' }),
-    await startServer(await nodes.add(), { key: 'data' }),
-  ]
-  await settled([one.server, two.server])
-  two.serverSocket.data = { self: undefined as unknown }
-  two.serverSocket.data.self = two.serverSocket.data
-  await expect(one.server.fetchSockets()).rejects.toThrow(
+  const [one, two] = [await site(await nodes.add(), { key: 'data' }), await site(await nodes.add(), { key: 'data' })]
+  await settled([one.io, two.io])
+  two.socket.data = { self: undefined as unknown }
+  two.socket.data.self = two.socket.data
+  await expect(one.io.fetchSockets()).rejects.toThrow(
     /^only 0 responses received out of 1: .*Does it, or the data of a socket, contain itself\?$/,
   )
-  await Promise.all([one.close(), two.close()])
 })

@@ -1,0 +1,122 @@
+/** How a namespace answers the questions of other servers. */
+import { nodeClock } from '@hearsay/runtime'
+import { Adapter, type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
+import { PacketType } from 'socket.io-parser'
+import type { Encoding } from './payload.ts'
+import type { Answer } from './questions.ts'
+import type { Reply } from './replies.ts'
+import type { ServerSocket, SocketIoNamespace } from './socket-io-types.ts'
+import { fromTagged, toTagged } from './tagged-values.ts'
+
+/** How long a server waits for the answers of others, unless the call has a timeout. */
+export const DEFAULT_TIMEOUT_MS = 5000
+
+/** Time that a question stays open beyond its timeout, so that the asker sees the timeout first. */
+const EXPIRY_MARGIN_MS = 1000
+
+/** Sockets in one message of the answer to `fetchSockets`. The whole answer may exceed the size of a message. */
+const SOCKETS_PER_PART = 500
+
+/** Broadcast options as JSON. */
+export type PlainOptions = Extract<ClusterMessage, { readonly type: MessageType.FETCH_SOCKETS }>['data']['opts']
+
+export class Answers {
+  readonly #adapter: Adapter
+  readonly #namespace: SocketIoNamespace
+  /** A function that ends each open question. */
+  readonly #open = new Set<() => void>()
+
+  constructor(adapter: Adapter, namespace: SocketIoNamespace) {
+    this.#adapter = adapter
+    this.#namespace = namespace
+  }
+
+  answer(question: ClusterMessage, reply: Reply, encoding: Encoding): void {
+    if (question.type === MessageType.BROADCAST) this.#askClients(question.data, reply, encoding)
+    else if (question.type === MessageType.SERVER_SIDE_EMIT) this.#askListeners(question.data.packet, reply)
+    else if (question.type === MessageType.FETCH_SOCKETS)
+      Adapter.prototype.fetchSockets
+        .call(this.#adapter, optionsOf(question.data.opts))
+        .then((sockets) => describeSockets(sockets, reply))
+        .catch(reply.fail)
+    else reply.end()
+  }
+
+  close(): void {
+    for (const end of [...this.#open]) end()
+  }
+
+  /** Each acknowledgement is a part. The count comes last, so that the asker knows what to expect if this server dies before. */
+  #askClients(data: { readonly opts: PlainOptions; readonly packet: unknown }, reply: Reply, encoding: Encoding): void {
+    const sent = data.packet as { readonly data?: unknown; readonly tagged?: unknown }
+    const packet: { type: PacketType; data: unknown; id?: number } = {
+      type: PacketType.EVENT,
+      data: sent.tagged ? fromTagged(sent.tagged) : sent.data,
+    }
+    const options = optionsOf(data.opts)
+    const end = this.#keepOpen(reply, options.flags?.timeout, () => {
+      for (const socket of this.#namespace.sockets.values()) socket.acks.delete(packet.id!)
+    })
+    let clientCount: number | undefined
+    let acknowledged = 0
+    const onCount = (count: number): void => {
+      clientCount = count
+      if (acknowledged === count) end({ clientCount })
+    }
+    const onAck = (value: unknown): void => {
+      try {
+        reply.part(encoding === 'tagged' && !reply.isLegacy ? { tagged: toTagged(value) } : { packet: value })
+      } catch (error) {
+        reply.fail(error)
+      }
+      if (++acknowledged === clientCount) end({ clientCount })
+    }
+    Adapter.prototype.broadcastWithAck.call(this.#adapter, packet, options, onCount, onAck)
+  }
+
+  #askListeners(args: readonly unknown[], reply: Reply): void {
+    const end = this.#keepOpen(reply, DEFAULT_TIMEOUT_MS)
+    this.#namespace._onServerSideEmit([...args, (packet: unknown) => end({ packet })])
+  }
+
+  /** Returns a function that sends the answer, once. Without a call, the question expires after its timeout. */
+  #keepOpen(reply: Reply, timeoutMs: number | undefined, onExpiry?: () => void): (answer: Answer) => void {
+    const end = (answer?: Answer): void => {
+      if (!this.#open.delete(expire)) return
+      disarm()
+      reply.end(answer)
+    }
+    const expire = (): void => {
+      onExpiry?.()
+      end()
+    }
+    const disarm = nodeClock.arm((timeoutMs || DEFAULT_TIMEOUT_MS) + EXPIRY_MARGIN_MS, expire, false)
+    this.#open.add(expire)
+    return end
+  }
+}
+
+function describeSockets(sockets: readonly ServerSocket[], reply: Reply): void {
+  // express-session adds its store to the handshake. The store contains itself, and the sessions of all users.
+  const described = sockets.map(({ id, handshake: { sessionStore, ...handshake }, rooms, data }) => ({
+    id,
+    handshake,
+    rooms: [...rooms],
+    data,
+  }))
+  while (!reply.isLegacy && described.length > SOCKETS_PER_PART)
+    reply.part({ sockets: described.splice(0, SOCKETS_PER_PART) })
+  reply.end({ sockets: described })
+}
+
+const optionsOf = ({ rooms, except, flags }: PlainOptions): BroadcastOptions => ({
+  rooms: new Set(rooms),
+  except: new Set(except),
+  flags,
+})
+
+export const plainOptions = ({ rooms, except, flags = {} }: BroadcastOptions): PlainOptions => ({
+  rooms: [...rooms],
+  except: [...(except ?? [])],
+  flags,
+})

@@ -1,0 +1,221 @@
+/** A Socket.IO server of this process among the others: it joins them, and passes what they send to its namespaces. */
+import type { RequestContext } from '@hearsay/node'
+import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
+import { type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
+import { codeOf } from './cluster-node.ts'
+import { decode, encode, type Message, type Target } from './codec.ts'
+import type { Link } from './link.ts'
+import { LossDetector } from './loss-detector.ts'
+import type { AdapterOptions } from './options.ts'
+import { type Header, Outbox } from './outbox.ts'
+import { type Encoding, Payload } from './payload.ts'
+import { Recovery } from './recovery/recovery.ts'
+import { legacyReplyTo, type Reply, replyTo } from './replies.ts'
+import type { SocketIoServer } from './socket-io-types.ts'
+
+/** A namespace, as its server sees it. */
+export interface Receiver {
+  /** Sends an event to the matching clients of this server. */
+  deliver(payload: Payload, options: BroadcastOptions, offset: string | undefined): void
+  receive(message: ClusterMessage): void
+  answer(question: ClusterMessage, reply: Reply): void
+  /** Makes the clients that had connected by a wall-clock time reconnect, without recovery. */
+  reconnectClients(connectedBy: number): void
+}
+
+/** The state of reading one body. */
+interface Reading {
+  readonly context: RequestContext
+  /** `undefined` for a body of the first release. */
+  readonly header: Header | undefined
+  /** The sequence number of the next broadcast. */
+  next: number
+  /** The result of a request of the first release. */
+  result?: Promise<Uint8Array>
+}
+
+const NO_RESULT = encode([])
+
+export class ClusterServer {
+  readonly link: Link
+  readonly outbox: Outbox
+  /** Resolves when the other servers know this one, and this one knows them. Never rejects. */
+  readonly ready: Promise<void>
+  readonly number: number
+  /** Only with `connectionStateRecovery`. */
+  readonly recovery: Recovery | undefined
+  readonly #io: SocketIoServer
+  readonly #warnings: ThrottledLogger
+  readonly #reconnectsOnGap: boolean
+  readonly #namespaces = new Map<string, Receiver>()
+  readonly #losses = new LossDetector(this, (member, agoMs) => this.#onLoss(member, agoMs))
+  readonly #cleanUps: (() => void)[] = []
+  #isReady = false
+  #isClosed = false
+
+  constructor(io: SocketIoServer, link: Link, options: AdapterOptions) {
+    const { node, directory, numbers } = link
+    this.link = link
+    this.#io = io
+    this.#warnings = new ThrottledLogger(nodeClock, loggerOf<'warn'>(options.logger))
+    this.#reconnectsOnGap = options.reconnectClientsOnGap ?? true
+    this.outbox = new Outbox(link, this.#warnings)
+    let number = 1
+    while (numbers.has(number)) number++
+    this.number = number
+    const durationMs = io.opts?.connectionStateRecovery?.maxDisconnectionDuration
+    this.recovery = durationMs === undefined ? undefined : new Recovery(this, durationMs, options, this.#warnings)
+    this.#cleanUps.push(
+      node.handle<Uint8Array>(directory.handlerOf(number), (body, context) => this.#receive(body, context)),
+      directory.watch(() => this.outbox.refresh()),
+      () => numbers.delete(number),
+      () => this.#losses.stop(),
+    )
+    numbers.add(number)
+    this.ready = this.#start()
+  }
+
+  get isReady(): boolean {
+    return this.#isReady
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed
+  }
+
+  /** The encoding in which this server needs events. */
+  get encoding(): Encoding {
+    return this.#io.opts?.parser ? 'tagged' : 'json'
+  }
+
+  add(namespace: string, receiver: Receiver): void {
+    if (!this.#isClosed) this.#namespaces.set(namespace, receiver)
+  }
+
+  /** The server closes with its last namespace. It no longer receives or counts then, but can still send. */
+  remove(namespace: string, receiver: Receiver): void {
+    if (this.#namespaces.get(namespace) !== receiver) return
+    this.#namespaces.delete(namespace)
+    if (this.#namespaces.size > 0) return
+    this.#isClosed = true
+    // The node may be closed next, and there is no time left to wait for the start.
+    this.outbox.release()
+    this.outbox.flush()
+    for (const cleanUp of this.#cleanUps) cleanUp()
+    this.#report(this.link.directory.remove(this.number))
+  }
+
+  async #start(): Promise<void> {
+    // Older versions of Socket.IO set their options after they have created the first adapter.
+    await undefined
+    if (!this.#isClosed) {
+      const { number, encoding: format, outbox, recovery } = this
+      this.#report(this.link.directory.add({ number, id: outbox.id, format, recovers: recovery !== undefined }))
+      await outbox.introduce()
+      if (!this.#isClosed) await recovery?.copyFromPeer()
+    }
+    this.#isReady = true
+    this.#losses.start()
+    this.outbox.release()
+  }
+
+  #report(published: Promise<void>): void {
+    published.catch((error: unknown) => {
+      if (codeOf(error) !== 'STOPPED')
+        this.#warnings.warn('publish', 'other Socket.IO servers cannot see this one', {
+          code: 'HEARSAY_SOCKET_IO_UNSEEN',
+          error,
+        })
+    })
+  }
+
+  /** @param agoMs Time since the last broadcast that may have been lost. */
+  #onLoss(member: string, agoMs: number): void {
+    const consequence = this.#reconnectsOnGap ? 'They are made to reconnect.' : 'They have not been told.'
+    const text = `Socket.IO messages from ${member} were lost, and clients of this server may have missed events. ${consequence}`
+    this.#warnings.warn(`gap ${member}`, text, { code: 'HEARSAY_SOCKET_IO_GAP', member })
+    this.recovery?.forgetEvents()
+    if (!this.#reconnectsOnGap) return
+    for (const receiver of [...this.#namespaces.values()]) receiver.reconnectClients(nodeClock.wallNow() - agoMs)
+  }
+
+  /** Takes the messages of a body in order. One that throws does not stop the others; the node logs the first error. */
+  #receive(body: Uint8Array, context: RequestContext): Uint8Array | Promise<Uint8Array> {
+    const messages = decode(body)
+    const header = headerOf(messages[0])
+    if (header) this.#losses.check(context.from, header)
+    const reading: Reading = { context, header, next: header?.next ?? 0 }
+    const errors: unknown[] = []
+    for (const message of messages)
+      try {
+        if (message.kind === 'packet')
+          this.#takeEvent(
+            message.target,
+            Payload.decode(message.target.nsp, header?.encoding ?? 'json', message.packet),
+            reading,
+          )
+        else this.#takeValues(message.values, reading)
+      } catch (error) {
+        errors.push(error)
+      }
+    if (header) this.#losses.advance(context.from, header, reading.next)
+    if (errors.length === 0) return reading.result ?? NO_RESULT
+    reading.result?.catch(() => {})
+    throw errors[0]
+  }
+
+  #takeEvent(target: Target, payload: Payload, reading: Reading): void {
+    const { header, context } = reading
+    let offset: string | undefined
+    if (!target.options.flags?.volatile) {
+      const sequence = reading.next++
+      if (!header) this.recovery?.onUnnumberedEvent(context.from)
+      else if (this.recovery) {
+        offset = this.recovery.record(header.sender, sequence, target, payload)
+        // The event came with the copy of another server's log, and recovered clients have got it from there.
+        if (offset === undefined) return
+      }
+    }
+    this.#namespaces.get(target.nsp)?.deliver(payload, target.options, offset)
+  }
+
+  /** Values are the number of the sender and a message. */
+  #takeValues([askerNumber, content]: readonly unknown[], reading: Reading): void {
+    const { context, header } = reading
+    const message = Object(content)
+    const { nsp, type, data } = message
+    const requestId: string | undefined = data?.requestId
+    if (message.recovery !== undefined) {
+      const reply = requestId === undefined ? undefined : replyTo(this, context.from, requestId)
+      if (this.recovery) this.recovery.receive(message.recovery, reply)
+      else reply?.end()
+    } else if (requestId === undefined) this.#namespaces.get(nsp)?.receive(message)
+    else if (message.positions) this.#losses.report(replyTo(this, context.from, requestId))
+    else if (type === MessageType.BROADCAST_ACK)
+      this.link.questions.receive(context.from, { requestId, number: Number(askerNumber), kind: 'part', answer: data })
+    else if (header) this.#answer(message, replyTo(this, context.from, requestId))
+    else {
+      const { reply, result } = legacyReplyTo(this, context, { askerNumber: Number(askerNumber), nsp, type, requestId })
+      // Only the last question of a body can be answered.
+      reading.result?.catch(() => {})
+      reading.result = result
+      this.#answer(message, reply)
+    }
+  }
+
+  #answer(question: ClusterMessage, reply: Reply): void {
+    const receiver = this.#namespaces.get(question.nsp)
+    if (!receiver) return reply.end()
+    try {
+      receiver.answer(question, reply)
+    } catch (error) {
+      reply.fail(error)
+      throw error
+    }
+  }
+}
+
+function headerOf(first: Message | undefined): Header | undefined {
+  const header = first?.kind === 'values' ? (Object(first.values[0]) as Header) : undefined
+  return typeof header?.sender === 'string' && Number.isSafeInteger(header.next) ? header : undefined
+}

@@ -1,0 +1,33 @@
+import type { ClusterAdapter } from 'socket.io-adapter'
+import { HearsayAdapter } from './adapter.ts'
+import type { ClusterNode } from './cluster-node.ts'
+import { ClusterServer } from './cluster-server.ts'
+import { linkOf } from './link.ts'
+import { type AdapterOptions, assertAdapterArguments, DEFAULT_KEY } from './options.ts'
+import type { SocketIoNamespace } from './socket-io-types.ts'
+
+/** A namespace of any version of Socket.IO. */
+interface Namespace {
+  readonly name: string
+  readonly server: object
+}
+
+/** The option `adapter` of a Socket.IO server: with it, the server is one with all others of the cluster that have the same `key`. */
+export function createAdapter(
+  node: ClusterNode,
+  options: AdapterOptions = {},
+): (namespace: Namespace) => ClusterAdapter {
+  assertAdapterArguments(node, options)
+  const servers = new WeakMap<object, ClusterServer>()
+  // Socket.IO calls it with `new`.
+  return function adapter(given) {
+    const namespace = given as SocketIoNamespace
+    let server = servers.get(namespace.server)
+    // `io.of(name)` after `io.close()` must not reopen the server. Only `io.adapter(…)` creates the adapter of `/` again.
+    if (!server || (server.isClosed && namespace.name === '/')) {
+      server = new ClusterServer(namespace.server, linkOf(node, options.key ?? DEFAULT_KEY), options)
+      servers.set(namespace.server, server)
+    }
+    return new HearsayAdapter(namespace, server)
+  }
+}

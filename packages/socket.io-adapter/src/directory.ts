@@ -1,0 +1,198 @@
+/**
+ * The Socket.IO servers of a cluster that share a key. A member publishes its servers in the store. Because the store takes a moment, it also
+ * tells other members directly with a `hello`, which counts until the store has caught up.
+ */
+import { nodeClock } from '@hearsay/runtime'
+import { type ClusterNode, canResume, codeOf, notifyRetained } from './cluster-node.ts'
+import { type Listing, type LocalServer, type Peer, parseListing, publishedForm } from './listing.ts'
+
+/** Time for which a `hello` overrides the store. Longer than the interval of the store's repair. */
+const HELLO_VALID_MS = 60_000
+
+/** Time for which the servers of a member that was declared dead still get broadcasts. The node normally refuses them sooner. */
+const MAX_AWAY_MS = 90_000
+
+/** Time that a new server or emitter waits for other members before it starts without them. */
+export const MAX_START_MS = 5000
+
+interface Expiring {
+  readonly listing: Listing
+  readonly disarm: () => void
+}
+
+export class Directory {
+  /** Servers that are expected to answer, including those of this member. Replaced on every change. */
+  live: readonly Peer[] = []
+  /** {@link live} and the servers of members that were declared dead and may return. Replaced on every change. */
+  all: readonly Peer[] = []
+  isNodeClosed = false
+
+  readonly #node: ClusterNode
+  readonly #key: string
+  readonly #epoch: string
+  readonly #local = new Map<number, LocalServer>()
+  #revision = 0
+  /** The listings behind {@link live}, by member. */
+  #listings = new Map<string, Listing>()
+  readonly #hellos = new Map<string, Expiring>()
+  readonly #away = new Map<string, Expiring>()
+  readonly #listeners = new Set<() => void>()
+
+  /** @param epoch Identifies this process, so that revisions from before a restart are not compared with later ones. */
+  constructor(node: ClusterNode, key: string, epoch: string) {
+    this.#node = node
+    this.#key = key
+    this.#epoch = epoch
+    node.handle(`${key}/hello`, (body, { from }) => {
+      this.#onHello(from, body)
+      return this.#ownListing()
+    })
+    node.on?.('member', ({ type, member }) => this.#onMember(type, member.name))
+    if (canResume(node)) node.on?.('rejoin', () => void this.#greetAll(MAX_START_MS))
+    this.#update()
+    void this.#follow()
+  }
+
+  /** The name of the handler of a server. */
+  handlerOf(number: number): string {
+    return `${this.#key}/${number}`
+  }
+
+  /** Calls back after each change. Returns a function that stops it. */
+  watch(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Lists a server of this member. Rejects if the store refuses it. */
+  add(server: LocalServer): Promise<void> {
+    this.#local.set(server.number, server)
+    return this.#publish()
+  }
+
+  remove(number: number): Promise<void> {
+    if (!this.#local.delete(number)) return Promise.resolve()
+    const published = this.#publish()
+    const others = this.all.filter(({ member, format }) => member !== this.#node.name && format !== 'legacy')
+    // A member that misses this learns the same from the store.
+    for (const member of new Set(others.map(({ member }) => member)))
+      notifyRetained(this.#node, member, `${this.#key}/hello`, this.#ownListing()).catch(() => {})
+    return published
+  }
+
+  /** Makes every live member know the servers of this one, and learns theirs. Resolves with the members that did not answer in time. */
+  async introduce(): Promise<readonly string[]> {
+    const startedAt = nodeClock.now()
+    const limit = new AbortController()
+    // Half of the time, so that one silent member leaves time to greet the others.
+    const disarm = nodeClock.arm(MAX_START_MS / 2, () => limit.abort())
+    // The members that a failed announcement did not reach fail the greeting as well, and are reported then.
+    await this.#node.announce?.({ signal: limit.signal }).catch(() => {})
+    disarm()
+    return this.#greetAll(Math.max(MAX_START_MS / 2, MAX_START_MS - (nodeClock.now() - startedAt)))
+  }
+
+  /** Stops sending to a member that was declared dead, once the node no longer retains anything for it. */
+  forget(member: string): void {
+    if (remove(this.#away, member)) this.#update()
+  }
+
+  async #greetAll(timeoutMs: number): Promise<readonly string[]> {
+    const members = this.#node.members?.().filter(({ status }) => status === 'alive' || status === 'suspect')
+    const names = members?.map(({ name }) => name) ?? [...this.#node.published(this.#key).keys()]
+    const others = names.filter((name) => name !== this.#node.name)
+    const answered = await Promise.all(others.map((name) => this.#greet(name, timeoutMs)))
+    this.#update()
+    return others.filter((_, index) => !answered[index])
+  }
+
+  /** Resolves with false if the member may have a server and did not answer. */
+  async #greet(member: string, timeoutMs: number): Promise<boolean> {
+    try {
+      this.#onHello(member, await this.#node.request(member, `${this.#key}/hello`, this.#ownListing(), { timeoutMs }))
+      return true
+    } catch (error) {
+      const code = codeOf(error)
+      if (code === 'NO_HANDLER') this.forget(member)
+      return code !== 'TIMEOUT' && code !== 'CONNECTION_LOST' && !(code === 'UNREACHABLE' && this.#listings.has(member))
+    }
+  }
+
+  #onHello(member: string, body: unknown): void {
+    const listing = parseListing(member, body)
+    const known = this.#hellos.get(member)?.listing
+    if (member === this.#node.name || (known && isAtLeast(known, listing))) return
+    // An emitter, or a member whose last server has already vanished from the store.
+    if (listing.servers.length === 0 && !this.#listings.has(member)) return this.forget(member)
+    this.#keep(this.#hellos, member, listing, HELLO_VALID_MS)
+    this.#update()
+  }
+
+  #onMember(type: string, member: string): void {
+    if (type === 'leave' || type === 'fail') {
+      if (!this.#listings.has(member) && !this.#away.has(member)) return
+      remove(this.#hellos, member)
+      this.#update()
+      if (type === 'leave') this.forget(member)
+    } else if ((type === 'join' || type === 'alive') && this.#away.has(member)) void this.#greet(member, MAX_START_MS)
+  }
+
+  #ownListing(): ReturnType<typeof publishedForm> {
+    return publishedForm(this.#epoch, this.#revision, [...this.#local.values()])
+  }
+
+  #publish(): Promise<void> {
+    this.#revision++
+    this.#update()
+    return this.#local.size > 0 ? this.#node.publish(this.#key, this.#ownListing()) : this.#node.unpublish(this.#key)
+  }
+
+  async #follow(): Promise<void> {
+    for await (const _change of this.#node.watchPublished(this.#key)) this.#update()
+    this.isNodeClosed = true
+    for (const table of [this.#hellos, this.#away]) for (const member of table.keys()) remove(table, member)
+    for (const listener of [...this.#listeners]) listener()
+  }
+
+  #update(): void {
+    if (this.isNodeClosed) return
+    const published = this.#node.published(this.#key)
+    const listings = new Map([...published].map(([member, value]) => [member, parseListing(member, value)]))
+    for (const [member, { listing }] of this.#hellos) {
+      const stored = listings.get(member)
+      if (stored && isAtLeast(stored, listing)) remove(this.#hellos, member)
+      else listings.set(member, listing)
+    }
+    listings.set(this.#node.name, parseListing(this.#node.name, this.#ownListing()))
+    const vanished = [...this.#listings].filter(
+      ([member, { epoch, servers }]) => !listings.has(member) && epoch !== undefined && servers.length > 0,
+    )
+    this.#listings = listings
+    for (const member of listings.keys()) remove(this.#away, member)
+    if (canResume(this.#node))
+      for (const [member, listing] of vanished) {
+        this.#keep(this.#away, member, listing, MAX_AWAY_MS)
+        // A listing also vanishes when its last server closes. Only the member itself can tell the difference.
+        void this.#greet(member, MAX_START_MS)
+      }
+    this.live = [...listings.values()].flatMap(({ servers }) => servers)
+    this.all = [...this.live, ...[...this.#away.values()].flatMap(({ listing }) => listing.servers)]
+    for (const listener of [...this.#listeners]) listener()
+  }
+
+  #keep(table: Map<string, Expiring>, member: string, listing: Listing, durationMs: number): void {
+    remove(table, member)
+    const expire = (): void => {
+      table.delete(member)
+      this.#update()
+    }
+    table.set(member, { listing, disarm: nodeClock.arm(durationMs, expire, false) })
+  }
+}
+
+const isAtLeast = (a: Listing, b: Listing): boolean => a.epoch === b.epoch && a.revision >= b.revision
+
+function remove(table: Map<string, Expiring>, member: string): boolean {
+  table.get(member)?.disarm()
+  return table.delete(member)
+}

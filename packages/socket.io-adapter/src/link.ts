@@ -1,0 +1,33 @@
+/** What all servers and emitters with the same node and key share. It lasts as long as the node, so that a closed server can still send. */
+import { randomBytes } from 'node:crypto'
+import { processWide } from '@hearsay/runtime/internal'
+import type { ClusterNode } from './cluster-node.ts'
+import { Directory } from './directory.ts'
+import { Questions } from './questions.ts'
+
+export interface Link {
+  readonly node: ClusterNode
+  readonly directory: Directory
+  readonly questions: Questions
+  /** The numbers of the open servers. An application may have one for HTTP and another one for HTTPS. */
+  readonly numbers: Set<number>
+}
+
+const links = processWide('socket.io-adapter.links', () => new WeakMap<object, Map<string, Link>>())
+
+/** An id that is unique in the cluster. It is short, because each event carries one under connection state recovery. */
+export const randomId = (): string => randomBytes(9).toString('base64url')
+
+export function linkOf(node: ClusterNode, key: string): Link {
+  const ofNode = links.get(node) ?? new Map<string, Link>()
+  links.set(node, ofNode)
+  const link = ofNode.get(key) ?? createLink(node, `socket.io/${key}`)
+  ofNode.set(key, link)
+  return link
+}
+
+function createLink(node: ClusterNode, prefix: string): Link {
+  const epoch = randomId()
+  const directory = new Directory(node, prefix, epoch)
+  return { node, directory, questions: new Questions(node, directory, `${prefix}/reply`, epoch), numbers: new Set() }
+}

@@ -1,0 +1,60 @@
+/**
+ * How a member lists its Socket.IO servers: an array of their numbers, followed by an object with details. The first release of this package
+ * publishes only the numbers, and skips everything else when it reads.
+ */
+import type { Encoding } from './payload.ts'
+
+/** Socket.IO servers that one member may have. Further ones are not seen. */
+export const MAX_SERVERS_OF_MEMBER = 64
+
+/** What a server can read. `legacy` is the protocol of the first release: JSON, no sequence numbers, and a request for each question. */
+export type Format = Encoding | 'legacy'
+
+/** A server of this member. */
+export interface LocalServer {
+  /** Unique among the open servers of the member, and part of the name of its handler. */
+  readonly number: number
+  /** Unique in the cluster, also across restarts. */
+  readonly id: string
+  readonly format: Format
+  /** Whether it has `connectionStateRecovery`. */
+  readonly recovers: boolean
+}
+
+/** A server of any member. */
+export interface Peer extends LocalServer {
+  readonly member: string
+}
+
+export interface Listing {
+  /** Identifies the process. `undefined` for the first release. */
+  readonly epoch: string | undefined
+  readonly revision: number
+  readonly servers: readonly Peer[]
+}
+
+type Details = { epoch: string; revision: number; servers: [id: string, format: Format, recovers: boolean][] }
+
+export const publishedForm = (
+  epoch: string,
+  revision: number,
+  servers: readonly LocalServer[],
+): (number | Details)[] => [
+  ...servers.map(({ number }) => number),
+  { epoch, revision, servers: servers.map(({ id, format, recovers }) => [id, format, recovers]) },
+]
+
+/** Never throws: a value that is no listing has no servers. */
+export function parseListing(member: string, value: unknown): Listing {
+  const items: readonly unknown[] = Array.isArray(value) ? value : []
+  const { epoch, revision, servers: details } = Object(items.at(-1)) as Partial<Details>
+  const servers = items.slice(0, MAX_SERVERS_OF_MEMBER).flatMap((number, index): Peer[] => {
+    if (typeof number !== 'number' || !Number.isSafeInteger(number)) return []
+    const detail = details?.[index]
+    if (!Array.isArray(detail))
+      return [{ member, number, id: `${number} ${member}`, format: 'legacy', recovers: false }]
+    const [id, format, recovers] = detail
+    return [{ member, number, id: String(id), format: format === 'tagged' ? 'tagged' : 'json', recovers: !!recovers }]
+  })
+  return { epoch: typeof epoch === 'string' ? epoch : undefined, revision: Number(revision) || 0, servers }
+}

@@ -1,0 +1,135 @@
+/**
+ * Notices that broadcasts of another server or of an emitter did not reach this server. There are three signs: a `gap` event of the node, a
+ * header that skips sequence numbers, and other servers that have got more from a sender that has since gone.
+ */
+import { nodeClock } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
+import { canResume } from './cluster-node.ts'
+import { encodeValues } from './codec.ts'
+import type { Header } from './outbox.ts'
+import type { Reply, Responder } from './replies.ts'
+
+/** Senders whose position is remembered. The one that has been silent longest is forgotten first. */
+export const MAX_TRACKED_SENDERS = 4096
+
+/** Allowance for the travel time of a header, so that a broadcast from just before the start of this server is not taken for a loss. */
+const TRAVEL_MS = 500
+
+/** Time for the connections to come back after this member was declared dead, and again for retained messages to arrive. */
+const CATCH_UP_MS = 2500
+
+interface Position {
+  readonly member: string
+  /** The sequence number of the sender's next broadcast. */
+  readonly next: number
+  /** When its last broadcast arrived, if one has. */
+  readonly heardAt: number | undefined
+}
+
+/** A position as another server reports it. */
+type Reported = Pick<Header, 'sender' | 'next'> & { readonly member: string; readonly idleMs: number }
+
+/** @param agoMs Time since the last broadcast that may have been lost. */
+type LossListener = (member: string, agoMs: number) => void
+
+export class LossDetector {
+  readonly #server: Responder
+  readonly #onLoss: LossListener
+  /** By sender, in the order of their last batches. */
+  readonly #positions = new Map<string, Position>()
+  readonly #stopped = new AbortController()
+  #startedAt: number | undefined
+  #isComparing = false
+
+  constructor(server: Responder, onLoss: LossListener) {
+    this.#server = server
+    this.#onLoss = onLoss
+  }
+
+  /** Called when the server begins to accept clients. Nobody is affected by earlier losses. */
+  start(): void {
+    this.#startedAt = nodeClock.now()
+    const { node } = this.#server.link
+    if (!canResume(node) || this.#stopped.signal.aborted) return
+    node.on?.('gap', this.#onGap)
+    node.on?.('rejoin', this.#onRejoin)
+  }
+
+  stop(): void {
+    this.#stopped.abort()
+    const { node } = this.#server.link
+    if (!canResume(node)) return
+    node.off?.('gap', this.#onGap)
+    node.off?.('rejoin', this.#onRejoin)
+  }
+
+  /** Reports a loss if a sender is further than this server has seen. */
+  check(member: string, { sender, next, idleMs }: Omit<Header, 'encoding'>): void {
+    if (this.#startedAt === undefined) return
+    const known = this.#positions.get(sender)
+    const servingMs = nodeClock.now() - this.#startedAt
+    const isLost = known ? next > known.next : idleMs !== undefined && idleMs + TRAVEL_MS < servingMs
+    if (!isLost) return
+    this.advance(member, { sender, next }, next)
+    this.#onLoss(member, idleMs ?? 0)
+  }
+
+  /** Records the sequence number that follows a batch. */
+  advance(member: string, header: Pick<Header, 'sender' | 'next'>, next: number): void {
+    const { sender } = header
+    const heardAt = next > header.next ? nodeClock.now() : this.#positions.get(sender)?.heardAt
+    this.#positions.delete(sender)
+    this.#positions.set(sender, { member, next, heardAt })
+    if (this.#positions.size > MAX_TRACKED_SENDERS) this.#positions.delete(this.#positions.keys().next().value!)
+  }
+
+  /** Answers a server that compares its positions with those of this one. */
+  report(reply: Reply): void {
+    const now = nodeClock.now()
+    const positions = [...this.#positions].flatMap(([sender, { member, next, heardAt }]): Reported[] =>
+      heardAt === undefined ? [] : [{ sender, member, next, idleMs: now - heardAt }],
+    )
+    reply.end({ positions })
+  }
+
+  readonly #onGap = ({ member }: { readonly member: string }): void => {
+    const peers = [...this.#positions.values(), ...this.#server.link.directory.all]
+    if (peers.some((peer) => peer.member === member)) this.#onLoss(member, 0)
+  }
+
+  readonly #onRejoin = (): void => {
+    if (this.#isComparing) return
+    this.#isComparing = true
+    void this.#compareWithOthers().finally(() => {
+      this.#isComparing = false
+    })
+  }
+
+  /** What a sender retained for this server is lost when the sender stops, and it cannot say so any more. */
+  async #compareWithOthers(): Promise<void> {
+    const { link, outbox, number } = this.#server
+    const { signal } = this.#stopped
+    await pause(nodeClock, CATCH_UP_MS, signal, false)
+    if (signal.aborted) return
+    const requestId = link.questions.nextId()
+    const parts = encodeValues([number, { positions: true, data: { requestId } }])
+    const reported: (Reported & { readonly reportedAt: number })[] = []
+    await link.questions.ask(outbox, {
+      requestId,
+      timeoutMs: CATCH_UP_MS,
+      to: ({ format }) => format !== 'legacy',
+      encode: () => parts,
+      onEnd: (answer) => {
+        const positions: Reported[] = Array.isArray(answer?.positions) ? answer.positions : []
+        for (const each of positions.slice(-MAX_TRACKED_SENDERS))
+          reported.push({ ...each, reportedAt: nodeClock.now() })
+      },
+    })
+    await pause(nodeClock, CATCH_UP_MS, signal, false)
+    if (signal.aborted) return
+    // A server that is still listed reports a loss itself.
+    const listed = new Set(link.directory.all.map(({ id }) => id))
+    for (const { member, sender, next, idleMs, reportedAt } of reported)
+      if (!listed.has(sender)) this.check(member, { sender, next, idleMs: idleMs + nodeClock.now() - reportedAt })
+  }
+}

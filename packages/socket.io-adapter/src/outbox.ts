@@ -1,0 +1,265 @@
+/** Sends the messages of one server or emitter to all other servers: in order, in batches, and encoded once for each format. */
+import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
+import { codeOf, isGone, notifyRetained } from './cluster-node.ts'
+import { BodyWriter, copyOf, type EncodedPacket, encode, encodeValues, sizeOf, type Target } from './codec.ts'
+import { type Link, randomId } from './link.ts'
+import type { Format, Peer } from './listing.ts'
+import type { Encoding, Payload } from './payload.ts'
+
+/** Size at which a batch is sent before the turn of the event loop ends. */
+const BATCH_BYTES = 262_144
+
+/** Longest time that a batch waits for the acknowledgement of earlier ones. Waiting makes batches larger under load. */
+const GATHERING_MS = 1
+
+/** Delay before a server that missed a batch is sent a header, from which it learns of the loss. */
+const LOSS_NOTICE_MS = 1000
+
+/** Size of one event between servers: the limit of a message between members, less room for its header and its rooms. */
+export const MAX_EVENT_BYTES = 20 * 1024 * 1024 - 65_536
+
+/** Memory for messages that wait for the start of their server or emitter. Beyond it, they go to the servers that are known by then. */
+export const MAX_HELD_BYTES = 32 * 1024 * 1024
+
+/** Estimate of the memory that a held message takes besides its content. */
+const HELD_OVERHEAD_BYTES = 1024
+
+/** The first message of each body, except in the format `legacy`. */
+export interface Header {
+  /** The id of the server or emitter. */
+  readonly sender: string
+  /** The sequence number of the next broadcast. Volatile broadcasts and those with an acknowledgement have none. */
+  readonly next: number
+  readonly encoding: Encoding
+  /** Only for a receiver that may have missed broadcasts: the time since the last one. */
+  readonly idleMs?: number
+}
+
+/** Encodes a message for the servers of one format. `undefined`: they do not get it. */
+export type Outgoing = (format: Format) => EncodedPacket | undefined
+
+export class Outbox {
+  readonly id: string = randomId()
+  readonly #link: Link
+  readonly #warnings: ThrottledLogger
+  /** The value of `directory.all` from which the targets were taken. */
+  #listed: readonly Peer[] = []
+  #targets: readonly Peer[] = []
+  #formats: readonly Format[] = []
+  readonly #batches = new Map<Format, BodyWriter>()
+  readonly #unacknowledged = new Set<Promise<unknown>>()
+  /** Servers that are due to be told of a loss, by id. */
+  readonly #behind = new Set<string>()
+  /** The last sequence number that was given out. */
+  #lastSequence = 0
+  /** The last sequence number that was added to a batch. It lags behind while messages are held. */
+  #lastBatched = 0
+  #lastBroadcastAt: number | undefined
+  /** `undefined` once the outbox is released. */
+  #held: (() => void)[] | undefined = []
+  #heldBytes = 0
+
+  constructor(link: Link, warnings: ThrottledLogger) {
+    this.#link = link
+    this.#warnings = warnings
+  }
+
+  /** Introduces this member to the others. Messages are held until {@link release}. Never rejects. */
+  async introduce(): Promise<void> {
+    const missed = await this.#link.directory.introduce()
+    if (missed.length === 0 || this.#link.directory.isNodeClosed) return
+    const text = `Socket.IO starts without an answer from ${missed.join(', ')}. Broadcasts from and to them may be missed until they answer.`
+    this.#warnings.warn('start', text, { code: 'HEARSAY_SOCKET_IO_UNREACHED', members: missed })
+  }
+
+  /** Sends the messages that were held, and later ones at once. */
+  release(): void {
+    const held = this.#held ?? []
+    this.#held = undefined
+    this.refresh()
+    for (const run of held)
+      try {
+        run()
+      } catch (error) {
+        this.#warnOfUnsent('a message could not be encoded for other Socket.IO servers', error)
+      }
+  }
+
+  /** Calls back in order with the messages: at once, or at the release. */
+  inOrder(run: () => void, sizeBytes = 0): void {
+    if (!this.#held) return run()
+    this.#held.push(run)
+    this.#heldBytes += sizeBytes + HELD_OVERHEAD_BYTES
+    if (this.#heldBytes > MAX_HELD_BYTES) this.release()
+  }
+
+  /** Like {@link inOrder}, with a payload that keeps its present value until the call. */
+  withPayload(payload: Payload, run: (payload: Payload) => void): void {
+    if (!this.#held) return run(payload)
+    const copy = payload.snapshot()
+    this.inOrder(() => run(copy), 2 * sizeOf(copy.encode('tagged')))
+  }
+
+  /**
+   * Sends an event to the clients of the other servers. Throws if it cannot be encoded.
+   *
+   * @param encoding An encoding that the sender needs anyway. It is used to check the size.
+   * @returns The sequence number, unless the event is volatile or too large.
+   */
+  broadcast(target: Target, payload: Payload, encoding?: Encoding): number | undefined {
+    this.refresh()
+    // Encoding comes first, so that an event that throws does not use up a sequence number.
+    const formats = this.#held ? this.#link.directory.all.map(({ format }) => format) : this.#formats
+    const encoded = formats.map((format) => payload.encode(encodingOf(format)))
+    if (encoding) encoded.push(payload.encode(encoding))
+    else if (this.#held) encoded.push(payload.encode('tagged'))
+    if (encoded.some((parts) => isLarge(parts) && sizeOf(parts) > MAX_EVENT_BYTES)) {
+      if (this.#held || this.#targets.length > 0)
+        this.#warnOfUnsent('an event is too large for other Socket.IO servers: the limit is 20 MiB. Split it.')
+      return undefined
+    }
+    const isVolatile = Boolean(target.options.flags?.volatile)
+    const sequence = isVolatile ? undefined : this.#lastSequence + 1
+    this.withPayload(payload, (current) => {
+      // A held event could not be encoded. Receivers count the events of a batch, so a new batch has to state the next number.
+      if (sequence !== undefined && sequence !== this.#lastBatched + 1) {
+        this.flush()
+        this.#lastBatched = sequence - 1
+      }
+      this.#write(
+        (format) => current.encode(encodingOf(format)),
+        (batch, parts) => batch.addPacket(target, parts),
+        isVolatile,
+      )
+      if (sequence === undefined) return
+      this.#lastBatched = sequence
+      this.#lastBroadcastAt = nodeClock.now()
+    })
+    this.#lastSequence = sequence ?? this.#lastSequence
+    return sequence
+  }
+
+  /** Sends values to the other servers. Throws if they are not JSON. */
+  send(values: readonly unknown[], to: 'all' | 'not-legacy' = 'all'): void {
+    const parts = this.#held ? copyOf(encodeValues(values)) : encodeValues(values)
+    const outgoing: Outgoing = (format) => (to === 'all' || format !== 'legacy' ? parts : undefined)
+    this.inOrder(() => this.sendNow(outgoing), this.#held ? sizeOf(parts) : 0)
+  }
+
+  /** Adds a message to the batches. Only for callbacks of {@link inOrder}. */
+  sendNow(outgoing: Outgoing): void {
+    this.#write(outgoing, (batch, parts) => batch.addEncodedValues(parts), false)
+  }
+
+  /** Hands the batches to the node. */
+  flush(): void {
+    if (this.#batches.size === 0) return
+    const bodies = new Map([...this.#batches].map(([format, batch]) => [format, batch.finish()]))
+    this.#batches.clear()
+    const receivers = this.#targets.filter(({ format }) => bodies.has(format))
+    const sent = Promise.all(receivers.map((peer) => this.#notify(peer, bodies.get(peer.format)!))).then(() => {
+      this.#unacknowledged.delete(sent)
+      if (this.#unacknowledged.size === 0) this.flush()
+    })
+    this.#unacknowledged.add(sent)
+  }
+
+  /** Resolves when each server has acknowledged the messages so far, or has failed. */
+  async drain(): Promise<void> {
+    await new Promise<void>((resolve) => this.inOrder(resolve))
+    this.flush()
+    await Promise.all(this.#unacknowledged)
+  }
+
+  /** Takes over changes of the directory. A server that is new to this outbox learns whether it has missed a broadcast. */
+  refresh(): void {
+    const { all } = this.#link.directory
+    if (all === this.#listed || this.#held) return
+    this.flush()
+    const known = new Set(this.#targets.map(({ id }) => id))
+    this.#listed = all
+    this.#targets = all.filter(({ id }) => id !== this.id)
+    this.#formats = [...new Set(this.#targets.map(({ format }) => format))]
+    for (const peer of this.#targets) if (!known.has(peer.id)) this.#sendPosition(peer)
+  }
+
+  warnOfPeer({ member }: Pick<Peer, 'member'>, what: string, error: unknown): void {
+    const fields = { code: 'HEARSAY_SOCKET_IO_UNREACHED', member, error } as const
+    this.#warnings.warn(member, `the Socket.IO server of ${member} ${what}`, fields)
+  }
+
+  #write(outgoing: Outgoing, add: (batch: BodyWriter, parts: EncodedPacket) => void, isVolatile: boolean): void {
+    this.refresh()
+    const formats = this.#formats
+    if (formats.length === 0) return
+    const encoded = formats.map((format) => outgoing(format))
+    // A batch must not be refused because one message makes it too large.
+    if (encoded.some((parts) => parts && isLarge(parts))) this.flush()
+    const isFirst = this.#batches.size === 0
+    let isFull = false
+    for (const [index, format] of formats.entries()) {
+      const parts = encoded[index]
+      if (!parts) continue
+      const batch = this.#batches.get(format) ?? this.#startBatch(format)
+      add(batch, parts)
+      isFull ||= batch.length >= BATCH_BYTES
+    }
+    if (isFull) this.flush()
+    // Volatile events do not wait for others: of those that arrive together, a client gets only the first.
+    else if (isVolatile || (isFirst && this.#unacknowledged.size === 0)) nodeClock.afterIo(() => this.flush())
+    else if (isFirst) nodeClock.arm(GATHERING_MS, () => this.flush())
+  }
+
+  #startBatch(format: Format): BodyWriter {
+    const batch = new BodyWriter()
+    if (format !== 'legacy') batch.addValues([this.#header(format)])
+    this.#batches.set(format, batch)
+    return batch
+  }
+
+  #header(encoding: Encoding): Header {
+    return { sender: this.id, next: this.#lastBatched + 1, encoding }
+  }
+
+  #sendPosition(peer: Peer): void {
+    if (peer.format === 'legacy' || this.#lastBroadcastAt === undefined) return
+    this.flush()
+    const header: Header = { ...this.#header(peer.format), idleMs: nodeClock.now() - this.#lastBroadcastAt }
+    void this.#notify(peer, encode([header]))
+  }
+
+  /** Never rejects. */
+  async #notify(peer: Peer, body: Uint8Array): Promise<void> {
+    const { node, directory } = this.#link
+    try {
+      await notifyRetained(node, peer.member, directory.handlerOf(peer.number), body)
+    } catch (error) {
+      if (isGone(error)) return directory.forget(peer.member)
+      if (codeOf(error) === 'CLOSED') {
+        const text =
+          'a Socket.IO message may be lost, because the node was closed. Leave the cluster after the last emit.'
+        return this.#warnOfUnsent(text, error)
+      }
+      this.warnOfPeer(peer, 'did not get a message', error)
+      this.#noticeLoss(peer)
+    }
+  }
+
+  #noticeLoss(peer: Peer): void {
+    if (this.#behind.has(peer.id)) return
+    this.#behind.add(peer.id)
+    const send = (): void => {
+      this.#behind.delete(peer.id)
+      if (this.#link.directory.all.some(({ id }) => id === peer.id)) this.#sendPosition(peer)
+    }
+    nodeClock.arm(LOSS_NOTICE_MS, send, false)
+  }
+
+  #warnOfUnsent(text: string, error?: unknown): void {
+    this.#warnings.warn(text, text, { code: 'HEARSAY_SOCKET_IO_NOT_SENT', error })
+  }
+}
+
+const encodingOf = (format: Format): Encoding => (format === 'tagged' ? 'tagged' : 'json')
+
+const isLarge = (parts: EncodedPacket): boolean => parts.reduce((sum, { length }) => sum + length, 0) > BATCH_BYTES

@@ -1,0 +1,210 @@
+/**
+ * Messages that each live server answers. A question travels with the broadcasts, and its answers are notifications, so that an unanswered
+ * question occupies none of the node's request slots.
+ */
+import { nodeClock } from '@hearsay/runtime'
+import { type ClusterNode, codeOf, isGone } from './cluster-node.ts'
+import { BodyWriter, decode, type EncodedPacket, encode } from './codec.ts'
+import type { Directory } from './directory.ts'
+import type { Format, Peer } from './listing.ts'
+import type { Outbox } from './outbox.ts'
+
+/** Interval between checks that a server with open questions still runs. Membership takes seconds to notice a crash. */
+const PING_INTERVAL_MS = 200
+
+/** Time after which a ping is repeated. */
+const PING_TIMEOUT_MS = 5000
+
+/** The content of an answer, or of one of its parts. */
+export type Answer = Readonly<Record<string, unknown>>
+
+/** What a server sends to the member that asked. */
+export interface ReplyMessage {
+  readonly requestId: string
+  /** The number of the server that answers. */
+  readonly number: number
+  readonly kind: 'part' | 'end' | 'error'
+  readonly answer?: Answer | undefined
+}
+
+export interface Question {
+  readonly requestId: string
+  readonly timeoutMs: number
+  /** The servers that get the question. Default: all others. */
+  readonly to?: (peer: Peer) => boolean
+  encode(format: Format): EncodedPacket
+  onPart?(part: Answer): void
+  /** `answer` is `undefined` if the server has gone or lacks the namespace. */
+  onEnd?(answer: Answer | undefined, partCount: number): void
+}
+
+interface Open {
+  readonly question: Question
+  /** By {@link addressOf}. */
+  readonly waiting: Map<string, { readonly peer: Peer; partCount: number }>
+  settle(address: string, answer: Answer | undefined, error?: unknown): void
+}
+
+export class Questions {
+  /** The name of the handler that takes a {@link ReplyMessage}. It is the same on every member. */
+  readonly replyHandler: string
+  readonly #node: ClusterNode
+  readonly #directory: Directory
+  readonly #epoch: string
+  #count = 0
+  readonly #open = new Map<string, Open>()
+  /** Servers with a ping in flight, by id. */
+  readonly #pinged = new Set<string>()
+  #isPingArmed = false
+
+  constructor(node: ClusterNode, directory: Directory, replyHandler: string, epoch: string) {
+    this.#node = node
+    this.#directory = directory
+    this.#epoch = epoch
+    this.replyHandler = replyHandler
+    node.handle<Uint8Array>(replyHandler, (body, { from }) => this.receive(from, firstValue(body) as ReplyMessage))
+    directory.watch(() => {
+      const live = new Set(this.#live.map(({ id }) => id))
+      this.#giveUpOn(({ id }) => !live.has(id))
+    })
+  }
+
+  nextId(): string {
+    return `${this.#epoch}-${++this.#count}`
+  }
+
+  /** The servers that a question of `outbox` waits for. */
+  othersOf(outbox: Outbox): readonly Peer[] {
+    return this.#live.filter(({ id }) => id !== outbox.id)
+  }
+
+  /**
+   * Sends a question, and resolves when each server has answered or gone: with `null`, or with an error that says how many have answered.
+   * Throws if the question cannot be encoded. Only for callbacks of `outbox.inOrder`, unless the question has `to`.
+   */
+  ask(outbox: Outbox, question: Question): Promise<Error | null> {
+    const { requestId, timeoutMs, to } = question
+    const peers = this.othersOf(outbox).filter(to ?? (() => true))
+    const legacy = peers.filter(({ format }) => format === 'legacy')
+    const legacyBody = legacy.length > 0 ? bodyOf(question.encode('legacy')) : undefined
+    if (!to) outbox.sendNow((format) => (format === 'legacy' ? undefined : question.encode(format)))
+    if (peers.length === 0) return Promise.resolve(null)
+    outbox.flush()
+    return new Promise((resolve) => {
+      const waiting = new Map(peers.map((peer) => [addressOf(peer), { peer, partCount: 0 }]))
+      let answered = 0
+      let failure: unknown
+      const finish = (): void => {
+        disarm()
+        this.#open.delete(requestId)
+        resolve(answered === peers.length ? null : incomplete(answered, peers.length, failure))
+      }
+      const disarm = nodeClock.arm(timeoutMs, finish)
+      const settle: Open['settle'] = (address, answer, error) => {
+        const asked = waiting.get(address)
+        if (!asked || !this.#open.has(requestId)) return
+        waiting.delete(address)
+        if (error) failure ??= error
+        else answered++
+        if (waiting.size === 0) finish()
+        if (!error) question.onEnd?.(answer, asked.partCount)
+      }
+      this.#open.set(requestId, { question, waiting, settle })
+      this.#armPing()
+      for (const peer of peers)
+        if (peer.format === 'legacy')
+          this.#askLegacy(outbox, peer, legacyBody!, timeoutMs).then(
+            (answer) => settle(addressOf(peer), answer),
+            (error: unknown) => settle(addressOf(peer), undefined, error),
+          )
+        else if (to)
+          this.#node
+            .notify(peer.member, this.#directory.handlerOf(peer.number), bodyOf(question.encode(peer.format)))
+            .catch((error: unknown) => settle(addressOf(peer), undefined, error))
+    })
+  }
+
+  /** Takes an answer, or a part of one. Late ones are ignored. */
+  receive(member: string, { requestId, number, kind, answer }: ReplyMessage): void {
+    const address = addressOf({ member, number })
+    const open = this.#open.get(requestId)
+    const asked = open?.waiting.get(address)
+    if (!open || !asked) return
+    if (kind === 'end') open.settle(address, answer)
+    else if (kind === 'error') open.settle(address, undefined, new Error(String(answer?.message)))
+    else {
+      asked.partCount++
+      open.question.onPart?.(answer ?? {})
+    }
+  }
+
+  get #live(): readonly Peer[] {
+    return this.#directory.isNodeClosed ? [] : this.#directory.live
+  }
+
+  async #askLegacy(outbox: Outbox, peer: Peer, body: Uint8Array, timeoutMs: number): Promise<Answer | undefined> {
+    try {
+      const handler = this.#directory.handlerOf(peer.number)
+      return Object(firstValue(await this.#node.request<Uint8Array>(peer.member, handler, body, { timeoutMs }))).data
+    } catch (error) {
+      const code = codeOf(error)
+      if (isGone(error) || code === 'CLOSED') return undefined
+      if (code === 'TIMEOUT') throw error
+      outbox.warnOfPeer(peer, 'did not answer', error)
+      if (code === 'UNREACHABLE' || (code === 'CONNECTION_LOST' && !(await this.#isRunning(peer)))) return undefined
+      throw error
+    }
+  }
+
+  #armPing(): void {
+    if (this.#isPingArmed || this.#open.size === 0) return
+    this.#isPingArmed = true
+    const ping = (): void => {
+      this.#isPingArmed = false
+      for (const { waiting } of this.#open.values()) for (const { peer } of waiting.values()) this.#ping(peer)
+      this.#armPing()
+    }
+    nodeClock.arm(PING_INTERVAL_MS, ping, false)
+  }
+
+  #ping(peer: Peer): void {
+    if (peer.format === 'legacy' || this.#pinged.has(peer.id)) return
+    this.#pinged.add(peer.id)
+    void this.#isRunning(peer).then((isRunning) => {
+      this.#pinged.delete(peer.id)
+      if (!isRunning) this.#giveUpOn(({ id }) => id === peer.id)
+    })
+  }
+
+  #isRunning({ member, number }: Peer): Promise<boolean> {
+    return this.#node
+      .request(member, this.#directory.handlerOf(number), encode([0]), { timeoutMs: PING_TIMEOUT_MS })
+      .then(
+        () => true,
+        (error: unknown) => codeOf(error) !== 'UNREACHABLE' && !isGone(error),
+      )
+  }
+
+  #giveUpOn(hasGone: (peer: Peer) => boolean): void {
+    for (const { waiting, settle } of [...this.#open.values()])
+      for (const [address, { peer }] of waiting) if (hasGone(peer)) settle(address, undefined)
+  }
+}
+
+const addressOf = ({ member, number }: Pick<Peer, 'member' | 'number'>): string => `${number} ${member}`
+
+const bodyOf = (parts: EncodedPacket): Buffer => new BodyWriter().addEncodedValues(parts).finish()
+
+function firstValue(body: Uint8Array): unknown {
+  const [message] = decode(body)
+  return message?.kind === 'values' ? message.values[0] : undefined
+}
+
+/** A timeout has the message of Socket.IO's other adapters, which applications match. */
+function incomplete(answered: number, asked: number, cause: unknown): Error {
+  const counts = `only ${answered} responses received out of ${asked}`
+  const isLate = cause === undefined || codeOf(cause) === 'TIMEOUT'
+  const timeout = (): Error => Object.assign(new Error('the operation timed out'), { code: 'TIMEOUT' })
+  const text = isLate ? `timeout reached: ${counts}` : `${counts}: ${Object(cause).message}`
+  return new Error(text, { cause: cause ?? timeout() })
+}

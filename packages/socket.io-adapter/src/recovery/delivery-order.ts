@@ -1,0 +1,80 @@
+/**
+ * The order in which one server passed events to its clients. Servers receive the events of different senders in different orders, so the last
+ * event that a client saw says what it has missed only together with the order of the server that it was connected to.
+ */
+import { type Cursor, type EventLog, MAX_REMEMBERED_SENDERS } from './event-log.ts'
+
+/** Consecutive events of one sender, up to a sequence number. */
+type Run = [sender: string, last: number]
+
+/** A stretch of a server's order. */
+export interface OrderUpdate {
+  /** Positions in the log of that server. */
+  readonly start: number
+  readonly end: number
+  readonly runs: readonly Run[]
+  /** Only in a complete update: what came before `start`. */
+  readonly before?: readonly Run[]
+}
+
+/** The order of a log from a position on, or all of it. */
+export function updateOf(log: EventLog, position: number | 'complete'): OrderUpdate {
+  const start = position === 'complete' ? log.start : position
+  const runs: Run[] = []
+  for (const { sender, sequence } of log.from(start)) {
+    const last = runs.at(-1)
+    if (last?.[0] === sender) last[1] = sequence
+    else runs.push([sender, sequence])
+  }
+  return { start, end: log.end, runs, ...(position === 'complete' && { before: [...log.dropped] }) }
+}
+
+export class DeliveryOrder {
+  readonly #maxRuns: number
+  #before: Cursor = new Map()
+  #runs: Run[] = []
+  /** `undefined` until a complete update has arrived. */
+  #end: number | undefined
+
+  constructor(maxRuns: number) {
+    this.#maxRuns = maxRuns
+  }
+
+  /** Ignores an update that does not continue the order, since offsets in it could not be interpreted. */
+  apply({ start, end, runs, before }: OrderUpdate): void {
+    if (this.#end !== undefined && end < this.#end) return
+    if (before) {
+      this.#before = new Map(before)
+      this.#runs = []
+    } else if (start !== this.#end) return
+    this.#end = end
+    for (const run of runs) this.#runs.push(run)
+    for (const [sender, last] of this.#runs.splice(0, this.#runs.length - this.#maxRuns)) {
+      this.#before.delete(sender)
+      this.#before.set(sender, last)
+    }
+    for (const sender of this.#before.keys()) {
+      if (this.#before.size <= MAX_REMEMBERED_SENDERS) break
+      this.#before.delete(sender)
+    }
+  }
+
+  /** What a client has seen whose last event is this one, and the runs that followed. `undefined` if the event is not in the order. */
+  locate(sender: string, sequence: number): { readonly seen: Cursor; readonly later: readonly Run[] } | undefined {
+    const seen = new Map(this.#before)
+    if (sequence <= (seen.get(sender) ?? 0)) return undefined
+    for (const [index, [runSender, last]] of this.#runs.entries()) {
+      if (runSender === sender && sequence <= last)
+        return { seen: seen.set(sender, sequence), later: this.#runs.slice(index) }
+      seen.set(runSender, last)
+    }
+    return undefined
+  }
+
+  /** The whole order, for another server. */
+  toUpdate(): OrderUpdate | undefined {
+    return this.#end === undefined
+      ? undefined
+      : { start: 0, end: this.#end, runs: this.#runs, before: [...this.#before] }
+  }
+}

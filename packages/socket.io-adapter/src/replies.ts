@@ -1,0 +1,119 @@
+/** The two ways in which a server answers a question. */
+import type { RequestContext } from '@hearsay/node'
+import { whenAborted } from '@hearsay/runtime'
+import { messageOf } from '@hearsay/runtime/internal'
+import { MessageType } from 'socket.io-adapter'
+import { codeOf, isGone } from './cluster-node.ts'
+import { encode } from './codec.ts'
+import type { Link } from './link.ts'
+import type { Outbox } from './outbox.ts'
+import type { Answer, ReplyMessage } from './questions.ts'
+
+/** The way back to the server that asked. No method throws. */
+export interface Reply {
+  /** Whether the asker runs the first release, which takes only client acknowledgements in parts, and only JSON. */
+  readonly isLegacy: boolean
+  part(answer: Answer): void
+  /** Without an answer, the asker treats this server as absent. */
+  end(answer?: Answer): void
+  fail(error: unknown): void
+}
+
+/** The server that answers. */
+export interface Responder {
+  readonly link: Link
+  readonly outbox: Outbox
+  readonly number: number
+}
+
+/** Answers with notifications. */
+export function replyTo(responder: Responder, member: string, requestId: string): Reply {
+  const { link, number } = responder
+  const send = (kind: ReplyMessage['kind'], answer: Answer | undefined): void => {
+    try {
+      const message: ReplyMessage = { requestId, number, kind, answer }
+      notify(responder, member, link.questions.replyHandler, encodeAnswer([message]), fail)
+    } catch (error) {
+      fail(error)
+    }
+  }
+  const fail = (error: unknown): void => {
+    const message: ReplyMessage = { requestId, number, kind: 'error', answer: { message: messageOf(error) } }
+    notify(responder, member, link.questions.replyHandler, encode([message]))
+  }
+  return { isLegacy: false, part: (answer) => send('part', answer), end: (answer) => send('end', answer), fail }
+}
+
+/** A question of the first release. */
+export interface LegacyQuestion {
+  readonly askerNumber: number
+  readonly nsp: string
+  readonly type: MessageType
+  readonly requestId: string
+}
+
+const LEGACY_ANSWER_TYPES: Partial<Record<MessageType, MessageType>> = {
+  [MessageType.BROADCAST]: MessageType.BROADCAST_CLIENT_COUNT,
+  [MessageType.FETCH_SOCKETS]: MessageType.FETCH_SOCKETS_RESPONSE,
+  [MessageType.SERVER_SIDE_EMIT]: MessageType.SERVER_SIDE_EMIT_RESPONSE,
+}
+
+/** Answers the first release, which waits for the result of its request. `result` is what the handler returns. */
+export function legacyReplyTo(
+  responder: Responder,
+  { from, signal }: RequestContext,
+  { askerNumber, nsp, type, requestId }: LegacyQuestion,
+): { readonly reply: Reply; readonly result: Promise<Uint8Array> } {
+  const { link, outbox, number } = responder
+  const response = (type: MessageType | undefined, answer: Answer) => ({
+    uid: outbox.id,
+    nsp,
+    type,
+    data: { ...answer, requestId },
+  })
+  let end!: Reply['end']
+  let fail!: Reply['fail']
+  const ended = new Promise<Answer | undefined>((resolve, reject) => {
+    end = resolve
+    fail = reject
+  })
+  const stopListening = whenAborted(signal, () => end())
+  const result = ended.finally(stopListening).then((answer) => {
+    outbox.flush()
+    return encodeAnswer(answer ? [response(LEGACY_ANSWER_TYPES[type], answer)] : [])
+  })
+  const part = (answer: Answer): void => {
+    try {
+      const body = encodeAnswer([number, response(MessageType.BROADCAST_ACK, answer)])
+      notify(responder, from, link.directory.handlerOf(askerNumber), body)
+    } catch (error) {
+      fail(error)
+    }
+  }
+  return { reply: { isLegacy: true, part, end, fail }, result }
+}
+
+function notify(
+  { link, outbox }: Responder,
+  member: string,
+  handler: string,
+  body: Uint8Array,
+  fail?: Reply['fail'],
+): void {
+  // What this server emitted before it answered must arrive first.
+  outbox.flush()
+  link.node.notify(member, handler, body).catch((error: unknown) => {
+    if (isGone(error) || codeOf(error) === 'CLOSED') return
+    outbox.warnOfPeer({ member }, 'did not get an answer', error)
+    fail?.(error)
+  })
+}
+
+function encodeAnswer(values: readonly unknown[]): Buffer {
+  try {
+    return encode(values)
+  } catch (cause) {
+    const text = `the answer is no JSON: ${messageOf(cause)}. Does it, or the data of a socket, contain itself?`
+    throw new TypeError(text, { cause })
+  }
+}

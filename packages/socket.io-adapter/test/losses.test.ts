@@ -1,0 +1,163 @@
+// Goal: a lost message is never silent, and a short outage loses none. Method: nodes whose calls fail, and cuts in the network.
+import type { HearsayNode } from '@hearsay/node'
+import { expect, it } from 'vitest'
+import { type ClusterNode, Emitter } from '../src/index.ts'
+import { cluster, once, settled, site } from './cluster.ts'
+
+/** The members that the first release required. */
+const narrow = (node: HearsayNode): ClusterNode => ({
+  name: node.name,
+  handle: node.handle.bind(node),
+  notify: node.notify.bind(node),
+  request: node.request.bind(node),
+  publish: node.publish.bind(node),
+  unpublish: node.unpublish.bind(node),
+  published: node.published.bind(node),
+  watchPublished: node.watchPublished.bind(node),
+})
+
+/** A node whose next notification is refused, as when the queue for its receiver is full. */
+function overloaded(node: HearsayNode) {
+  const state = { refuses: false }
+  const notify: ClusterNode['notify'] = async (...args) => {
+    if (!state.refuses) return node.notify(...args)
+    state.refuses = false
+    throw Object.assign(new Error('the queue is full'), { code: 'MEMBER_SLOW' })
+  }
+  return { node: { ...narrow(node), notify }, state }
+}
+
+it('works with an object that has only the methods that the first release needed', async () => {
+  const nodes = cluster()
+  const [a, b] = [await site(narrow(await nodes.add())), await site(narrow(await nodes.add()))]
+  await settled([a.io, b.io])
+  b.client.on('ask', (answer) => answer('yes'))
+  expect(await a.io.to(b.socket.id).timeout(20_000).emitWithAck('ask')).toEqual(['yes'])
+  expect([...a.warnings, ...b.warnings]).toEqual([])
+})
+
+it.each([true, false])('tells both servers of a refused broadcast (reconnectClientsOnGap: %s)', async (reconnects) => {
+  const nodes = cluster()
+  const { node, state } = overloaded(await nodes.add())
+  const [a, b] = [await site(node), await site(await nodes.add(), { reconnectClientsOnGap: reconnects })]
+  await settled([a.io, b.io])
+  a.io.emit('first')
+  await once(b.client, 'first')
+  const reconnected = once(b.client, 'connect')
+  state.refuses = true
+  a.io.emit('lost')
+  await expect.poll(() => b.warnings).toEqual(['HEARSAY_SOCKET_IO_GAP'])
+  expect(a.warnings).toEqual(['HEARSAY_SOCKET_IO_UNREACHED'])
+  if (reconnects) await reconnected
+  a.io.emit('next')
+  await once(b.client, 'next')
+  expect(b.socket.connected).toBe(!reconnects)
+})
+
+it('delivers what both sides of a short partition have emitted', async () => {
+  const nodes = cluster()
+  const sites = [await site(await nodes.add()), await site(await nodes.add())]
+  const servers = sites.map(({ io }) => io)
+  nodes.network.cut(nodes.all[0]!.address, nodes.all[1]!.address, 'both')
+  await settled(servers, 1)
+  const heard = sites.map(({ client }, index) => once(client, `from ${1 - index}`))
+  for (const [index, io] of servers.entries()) io.emit(`from ${index}`, index)
+  nodes.network.heal()
+  expect(await Promise.all(heard)).toEqual([[1], [0]])
+  await settled(servers)
+  expect(sites.flatMap(({ warnings }) => warnings)).toEqual([])
+})
+
+it('makes clients reconnect when the node reports a gap from a member with a server, and only then', async () => {
+  const nodes = cluster()
+  const [other, unrelated, node] = [await nodes.add(), await nodes.add(), await nodes.add()]
+  await site(other)
+  let reportGap!: (event: { member: string }) => void
+  const on = (type: string, listener: never) => {
+    if (type === 'gap') reportGap = listener
+    else node.on(type as never, listener)
+  }
+  const { client, warnings } = await site({ ...narrow(node), announce: node.announce.bind(node), on: on as never })
+  reportGap({ member: unrelated.name })
+  expect(warnings).toEqual([])
+  reportGap({ member: other.name })
+  expect(warnings).toEqual(['HEARSAY_SOCKET_IO_GAP'])
+  expect((await once(client, 'disconnect'))[0]).toBe('transport close')
+})
+
+it('warns of an event that is too large, and delivers those around it', async () => {
+  const nodes = cluster()
+  const [a, b] = [await site(await nodes.add()), await site(await nodes.add())]
+  const heard: unknown[] = []
+  b.client.onAny((name) => heard.push(name))
+  a.io.emit('before')
+  a.io.to(b.socket.id).emit('large', Buffer.alloc(21 * 1024 * 1024))
+  a.io.emit('after')
+  await once(b.client, 'after')
+  expect({ heard, sender: a.warnings, receiver: b.warnings }).toEqual({
+    heard: ['before', 'after'],
+    sender: ['HEARSAY_SOCKET_IO_NOT_SENT'],
+    receiver: [],
+  })
+})
+
+it('delivers what an emitter has flushed before its node leaves, and warns of what it emits afterwards', async () => {
+  const nodes = cluster()
+  const { client } = await site(await nodes.add())
+  const node = await nodes.add()
+  const warnings: unknown[] = []
+  const emitter = new Emitter(node, { logger: { warn: (_text, fields) => warnings.push(fields?.code) } })
+  const heard = once(client, 'done')
+  emitter.emit('done', 1)
+  await emitter.flush()
+  await node.leave()
+  expect(await heard).toEqual([1])
+  expect(warnings).toEqual([])
+  emitter.emit('too late')
+  await emitter.flush()
+  expect(warnings).toEqual(['HEARSAY_SOCKET_IO_NOT_SENT'])
+})
+
+it('warns of a session that cannot be kept', async () => {
+  const nodes = cluster()
+  const recovery = { connectionStateRecovery: {} }
+  const circular = await site(await nodes.add(), { key: 'circular' }, recovery)
+  const large = await site(await nodes.add(), { key: 'large', maxRecoveryBytes: 1000 }, recovery)
+  circular.socket.data.self = circular.socket.data
+  large.socket.data.text = 'x'.repeat(1000)
+  for (const { client, socket, warnings } of [circular, large]) {
+    socket.emit('offset')
+    await once(client, 'offset')
+    client.io.engine.close()
+    await once(client, 'connect')
+    expect(client.recovered).toBe(false)
+    expect(warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
+  }
+})
+
+it('forgets an acknowledgement that a client never sends', async () => {
+  const nodes = cluster()
+  const [a, b] = [await site(await nodes.add()), await site(await nodes.add())]
+  const { acks } = Object(b.socket)
+  a.io.timeout(100).emit('ignored', () => {})
+  await once(b.client, 'ignored')
+  expect(acks.size).toBe(1)
+  await expect.poll(() => acks.size).toBe(0)
+})
+
+it('notices that a sender came and went while this server was cut off', async () => {
+  const nodes = cluster()
+  const [reached, cutOff] = [await site(await nodes.add()), await site(await nodes.add())]
+  const cutFrom = ({ address }: HearsayNode) => nodes.network.cut(address, nodes.all[1]!.address, 'both')
+  cutFrom(nodes.all[0]!)
+  await settled([reached.io, cutOff.io], 1)
+  const worker = await nodes.add()
+  cutFrom(worker)
+  const heard = once(reached.client, 'done')
+  new Emitter(worker, { logger: false }).emit('done')
+  await heard
+  await worker.leave()
+  nodes.network.heal()
+  expect((await once(cutOff.client, 'disconnect'))[0]).toBe('transport close')
+  expect([reached.warnings, cutOff.warnings]).toEqual([[], ['HEARSAY_SOCKET_IO_GAP']])
+})
