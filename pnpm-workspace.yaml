@@ -14,6 +14,8 @@ catalog:
   "@msgpack/msgpack": 3.1.3
   "@seriousme/openapi-schema-validator": 2.11.0
   "@socket.io/redis-adapter": 8.3.0
+  "@socket.io/redis-emitter": 5.1.0
+  "@socket.io/redis-streams-adapter": 0.3.1
   "@types/express": 5.0.6
   "@types/node": 20.19.43
   "@types/pg": 8.23.1
@@ -50,6 +52,7 @@ catalog:
   # A range, so that applications get the copy of their socket.io, which uWebSockets.js may have changed.
   socket.io-adapter: ^2.5.4
   socket.io-client: 4.8.4
+  socket.io-msgpack-parser: 3.0.2
   socket.io-parser: ^4.2.8
   # The oldest version that the adapter is for.
   socket.io-oldest: npm:socket.io@4.3.1

@@ -32,6 +32,7 @@ const interop = [
   { name: 'leases on real servers', run: 'npm run leases', shown: 40, lane: 'waiting' },
   { name: 'programs of released commits', run: 'npx vitest run --root tests/released', lane: 'waiting' },
   { name: 'PM2 and node:cluster', run: 'npx vitest run --root tests/deployment', lane: 'waiting' },
+  { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', lane: 'waiting' },
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'computing' },
 ]
 

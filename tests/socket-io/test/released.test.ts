@@ -1,0 +1,53 @@
+// Goal: a rolling update from the released adapter works. Method: a process of the released commit beside two of today, in both directions.
+import { expect, it } from 'vitest'
+import { flush, withHearsay } from '../src/deployment.ts'
+
+it('does every operation between the released adapter and this one', () =>
+  withHearsay(async (deployment) => {
+    const servers = [await deployment.process(), await deployment.process({}, '46ded5b'), await deployment.process()]
+    for (const server of servers) await expect.poll(() => server.call('serverCount')).toBe(3)
+    const clients = await Promise.all(servers.map((server) => deployment.client(server)))
+    for (const [index, client] of clients.entries()) client.answer('who', [index, Buffer.from([index])])
+    const bytes = Buffer.from([1, 2])
+
+    for (const [index, server] of servers.entries()) {
+      await server.call('socketsJoin', 'room')
+      await server.call('emitTo', 'room', 'news', { bytes })
+      await server.call('socketsLeave', 'room')
+      await server.call('emitTo', 'room', 'nobody')
+      await server.call('note', index)
+      await flush(server, clients)
+      for (const { events } of clients) expect(events.splice(0)).toEqual([['news', { bytes }]])
+      expect(await server.call('socketIds')).toEqual(clients.map(({ id }) => id).sort())
+      expect(await server.call('ask', bytes)).toEqual([bytes, bytes])
+      expect((await server.call('emitWithAck', 'who')).sort()).toEqual([0, 1, 2].map((n) => [n, Buffer.from([n])]))
+      for (const { events } of clients) events.length = 0
+    }
+
+    const emitter = await deployment.emitter()
+    emitter.emit('from an emitter', bytes)
+    emitter.serverSideEmit('note', 'emitter')
+    await flush(emitter, clients)
+    for (const { events } of clients) expect(events).toEqual([['from an emitter', bytes]])
+    const states = await Promise.all(servers.map((server) => server.call('state')))
+    expect(states.map(({ heard }) => heard.join())).toEqual(['1,2,emitter', '0,2,emitter', '0,1,emitter'])
+    expect(states.flatMap(({ warnings }) => warnings)).toEqual([])
+
+    const disconnected = clients.slice(0, 2).map((client) => client.next('disconnect'))
+    await servers[1]!.call('disconnectSockets', clients[0]!.id)
+    await servers[0]!.call('disconnectSockets', clients[1]!.id)
+    for (const [reason] of await Promise.all(disconnected)) expect(reason).toBe('io server disconnect')
+  }))
+
+it('does not claim to have recovered a client that missed an event of the released adapter', () =>
+  withHearsay(async (deployment) => {
+    const current = await deployment.process({ connectionStateRecovery: {} })
+    const released = await deployment.process({}, '46ded5b')
+    for (const server of [current, released]) await expect.poll(() => server.call('serverCount')).toBe(2)
+    const [client, witness] = [await deployment.client(current), await deployment.client(current)]
+    await flush(current, [client, witness])
+    await client.drop()
+    await flush(released, [witness])
+    expect(await client.reconnect(current.url)).toBe(false)
+    expect((await current.call('state')).warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
+  }))
