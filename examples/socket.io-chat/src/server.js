@@ -13,6 +13,7 @@ const server = createServer((_request, response) => {
   response.writeHead(200, { 'content-type': 'text/html; charset=utf-8' }).end(page)
 })
 const io = new Server(server, { adapter: createAdapter(node) })
+await io.of('/').adapter.init()
 await new Promise((resolve) => server.listen(Number(httpPort), '127.0.0.1', resolve))
 const url = `http://127.0.0.1:${server.address().port}`
 // Pages whose server has gone find another one in it.
