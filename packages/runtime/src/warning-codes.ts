@@ -242,15 +242,13 @@ export type WarningCode =
    */
   | 'HEARSAY_SETTINGS_IGNORED'
   /**
-   * A Socket.IO server has missed messages of another server or an emitter, for instance during a network partition of
-   * more than a minute. Its clients are made to reconnect, unless `reconnectClientsOnGap` is `false`. Fix: let clients
-   * reload their state when they connect, and find out why the members could not reach each other.
+   * A Socket.IO server has missed broadcasts, for instance in a long partition. By default its clients are made to
+   * reconnect. Fix: let clients reload their state when they connect. Check the network to `member`.
    */
   | 'HEARSAY_SOCKET_IO_GAP'
   /**
    * Some Socket.IO clients cannot be recovered with `connectionStateRecovery`, and get a new session when they reconnect.
-   * Fix: see the message. Update servers with an older adapter, raise `maxRecoveryBytes`, or keep `socket.data` free of
-   * circular references.
+   * Fix: update older adapters, raise `maxRecoveryBytes`, or remove cycles from `socket.data`.
    */
   | 'HEARSAY_SOCKET_IO_NO_RECOVERY'
   /**

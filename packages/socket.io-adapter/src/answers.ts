@@ -15,7 +15,7 @@ export const DEFAULT_TIMEOUT_MS = 5000
 const EXPIRY_MARGIN_MS = 1000
 
 /** Sockets in one message of the answer to `fetchSockets`. The whole answer may exceed the size of a message. */
-const SOCKETS_PER_PART = 500
+const MAX_SOCKETS_PER_PART = 500
 
 /** Broadcast options as JSON. */
 export type PlainOptions = Extract<ClusterMessage, { readonly type: MessageType.FETCH_SOCKETS }>['data']['opts']
@@ -104,8 +104,8 @@ function describeSockets(sockets: readonly ServerSocket[], reply: Reply): void {
     rooms: [...rooms],
     data,
   }))
-  while (!reply.isLegacy && described.length > SOCKETS_PER_PART)
-    reply.part({ sockets: described.splice(0, SOCKETS_PER_PART) })
+  while (!reply.isLegacy && described.length > MAX_SOCKETS_PER_PART)
+    reply.part({ sockets: described.splice(0, MAX_SOCKETS_PER_PART) })
   reply.end({ sockets: described })
 }
 

@@ -3,7 +3,7 @@ import type { RequestContext } from '@hearsay/node'
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
 import { type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
 import { codeOf } from './cluster-node.ts'
-import { decode, encode, type Message, type Target } from './codec.ts'
+import { decode, type Message, type Target } from './codec.ts'
 import type { Link } from './link.ts'
 import { LossDetector } from './loss-detector.ts'
 import type { AdapterOptions } from './options.ts'
@@ -11,6 +11,7 @@ import { type Header, Outbox } from './outbox.ts'
 import { type Encoding, Payload } from './payload.ts'
 import { Recovery } from './recovery/recovery.ts'
 import { legacyReplyTo, type Reply, replyTo } from './replies.ts'
+import { NO_RESULT } from './slots.ts'
 import type { SocketIoServer } from './socket-io-types.ts'
 
 /** A namespace, as its server sees it. */
@@ -34,8 +35,6 @@ interface Reading {
   result?: Promise<Uint8Array>
 }
 
-const NO_RESULT = encode([])
-
 export class ClusterServer {
   readonly link: Link
   readonly outbox: Outbox
@@ -54,24 +53,20 @@ export class ClusterServer {
   #isClosed = false
 
   constructor(io: SocketIoServer, link: Link, options: AdapterOptions) {
-    const { node, directory, numbers } = link
+    const { directory, slots } = link
     this.link = link
     this.#io = io
     this.#warnings = new ThrottledLogger(nodeClock, loggerOf<'warn'>(options.logger))
     this.#reconnectsOnGap = options.reconnectClientsOnGap ?? true
     this.outbox = new Outbox(link, this.#warnings)
-    let number = 1
-    while (numbers.has(number)) number++
-    this.number = number
+    this.number = slots.take((body, context) => this.#receive(body, context))
     const durationMs = io.opts?.connectionStateRecovery?.maxDisconnectionDuration
     this.recovery = durationMs === undefined ? undefined : new Recovery(this, durationMs, options, this.#warnings)
     this.#cleanUps.push(
-      node.handle<Uint8Array>(directory.handlerOf(number), (body, context) => this.#receive(body, context)),
       directory.watch(() => this.outbox.refresh()),
-      () => numbers.delete(number),
+      () => slots.free(this.number),
       () => this.#losses.stop(),
     )
-    numbers.add(number)
     this.ready = this.#start()
   }
 

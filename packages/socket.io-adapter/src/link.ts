@@ -4,13 +4,13 @@ import { processWide } from '@hearsay/runtime/internal'
 import type { ClusterNode } from './cluster-node.ts'
 import { Directory } from './directory.ts'
 import { Questions } from './questions.ts'
+import { Slots } from './slots.ts'
 
 export interface Link {
   readonly node: ClusterNode
   readonly directory: Directory
   readonly questions: Questions
-  /** The numbers of the open servers. An application may have one for HTTP and another one for HTTPS. */
-  readonly numbers: Set<number>
+  readonly slots: Slots
 }
 
 const links = processWide('socket.io-adapter.links', () => new WeakMap<object, Map<string, Link>>())
@@ -29,5 +29,10 @@ export function linkOf(node: ClusterNode, key: string): Link {
 function createLink(node: ClusterNode, prefix: string): Link {
   const epoch = randomId()
   const directory = new Directory(node, prefix, epoch)
-  return { node, directory, questions: new Questions(node, directory, `${prefix}/reply`, epoch), numbers: new Set() }
+  return {
+    node,
+    directory,
+    questions: new Questions(node, directory, `${prefix}/reply`, epoch),
+    slots: new Slots(node, directory),
+  }
 }

@@ -158,3 +158,24 @@ it('lists the rooms of all servers through fetchSockets', async () => {
   const ids = three.map(({ socket }) => socket).map(({ id }) => id)
   expect(rooms).toEqual(new Set([...ids, 'room 0', 'room 1', 'room 2']))
 })
+
+it('takes broadcasts that were in flight when it closed without a failure', async () => {
+  const drops = () => nodes.all[1]!.metrics().messaging.drops
+  servers[0]!.emit('news')
+  await servers[1]!.close()
+  expect(await servers[0]!.fetchSockets()).toHaveLength(2)
+  await nodes.all[0]!.request(nodes.all[1]!.name, 'socket.io/default/1', new Uint8Array())
+  expect([...drops()].filter(([, count]) => count > 0)).toEqual([])
+})
+
+it('fetches more sockets than fit into one part of an answer', async () => {
+  const { io, socket } = three[1]!
+  // Real connections would take too long.
+  for (let number = 0; number < 1200; number++) {
+    const id = `socket ${number}`
+    io.sockets.sockets.set(id, Object.create(socket, { id: { value: id }, _onclose: { value: () => {} } }))
+    io.sockets.adapter.addAll(id, new Set(['crowd']))
+  }
+  const ids = (await servers[0]!.in('crowd').fetchSockets()).map(({ id }) => id)
+  expect(ids).toEqual(Array.from({ length: 1200 }, (_, number) => `socket ${number}`))
+})

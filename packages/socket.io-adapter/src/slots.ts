@@ -1,0 +1,39 @@
+/** The numbers of the Socket.IO servers of one node and key, and their handlers. An application may have one for HTTP and one for HTTPS. */
+import type { RequestHandler } from '@hearsay/node'
+import type { ClusterNode } from './cluster-node.ts'
+import { encode } from './codec.ts'
+import type { Directory } from './directory.ts'
+
+/** What a handler returns when it has no answer. */
+export const NO_RESULT: Uint8Array = encode([])
+
+export class Slots {
+  readonly #node: ClusterNode
+  readonly #directory: Directory
+  /** By number, minus one. `undefined`: the server has closed. */
+  readonly #receivers: (RequestHandler<Uint8Array> | undefined)[] = []
+
+  constructor(node: ClusterNode, directory: Directory) {
+    this.#node = node
+    this.#directory = directory
+  }
+
+  /** Returns the lowest free number. */
+  take(receiver: RequestHandler<Uint8Array>): number {
+    let index = this.#receivers.indexOf(undefined)
+    if (index === -1) {
+      index = this.#receivers.length
+      // The handler outlives its server, or the node would warn of each broadcast that was in flight when the server closed.
+      this.#node.handle<Uint8Array>(
+        this.#directory.handlerOf(index + 1),
+        (body, context) => this.#receivers[index]?.(body, context) ?? NO_RESULT,
+      )
+    }
+    this.#receivers[index] = receiver
+    return index + 1
+  }
+
+  free(number: number): void {
+    this.#receivers[number - 1] = undefined
+  }
+}
