@@ -242,10 +242,20 @@ export type WarningCode =
    */
   | 'HEARSAY_SETTINGS_IGNORED'
   /**
-   * A Socket.IO server has the option `connectionStateRecovery`, which the adapter does not support. Fix: remove the
-   * option, and let clients ask for what they have missed.
+   * A Socket.IO server has missed broadcasts, for instance in a long partition. By default its clients are made to
+   * reconnect. Fix: let clients reload their state when they connect. Check the network to `member`.
+   */
+  | 'HEARSAY_SOCKET_IO_GAP'
+  /**
+   * Some Socket.IO clients cannot be recovered with `connectionStateRecovery`, and get a new session when they reconnect.
+   * Fix: update older adapters, raise `maxRecoveryBytes`, or remove cycles from `socket.data`.
    */
   | 'HEARSAY_SOCKET_IO_NO_RECOVERY'
+  /**
+   * A Socket.IO message was not sent to other servers: it is too large or cannot be encoded, or the node was closed.
+   * Fix: keep events below 20 MiB, and call `node.leave()` after the last emit, or after `emitter.flush()`.
+   */
+  | 'HEARSAY_SOCKET_IO_NOT_SENT'
   /**
    * Another Socket.IO server did not get a message, or did not answer. Its clients may have missed a broadcast. Fix:
    * see `error` and the log of that server, which may be overloaded.
