@@ -12,6 +12,10 @@ catalog:
   # The next major version needs Node.js 22.19.
   "@kubernetes/client-node": 1.4.0
   "@msgpack/msgpack": 3.1.3
+  # The next major version has a dependency that needs Node.js 22.
+  "@nestjs/common": 11.2.14
+  "@nestjs/core": 11.2.14
+  "@nestjs/schedule": 12.0.2
   "@seriousme/openapi-schema-validator": 2.11.0
   "@socket.io/redis-adapter": 8.3.0
   "@types/express": 5.0.6
@@ -35,6 +39,7 @@ catalog:
   markdown-it: 15.0.3
   msgpackr: 2.1.3
   nats: 2.29.3
+  node-cron: 4.6.0
   pg: 8.23.1
   pm2: 7.0.4
   pnpm: 10.34.9
@@ -42,6 +47,8 @@ catalog:
   prom-client: 15.1.3
   publint: 0.3.25
   redis: 6.4.0
+  reflect-metadata: 0.2.2
+  rxjs: 7.8.2
   selfsigned: 5.5.0
   snappyjs: 0.7.0
   socket.io: 4.8.4
