@@ -14,8 +14,10 @@ import type {
   ReadRequest,
   ReleaseRequest,
   RenewRequest,
+  SwapRecordRequest,
 } from '../lease-store.ts'
 import { decode, ignore, NOTIFICATION_MS, type PostgresClient, PostgresListener } from './postgres-listener.ts'
+import { recordRowName, recordStatementsFor } from './postgres-records.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
 
 /** What is used of a `Pool` of `pg`. */
@@ -204,6 +206,20 @@ class PostgresLeases implements LeaseStore {
 
   async read({ lease, signal }: ReadRequest): Promise<LeaseState> {
     return this.#silence.stateOf(lease, await this.#ask(this.#sql.read, [lease], signal))
+  }
+
+  async readRecord({ lease, signal }: ReadRequest): Promise<string | undefined> {
+    const [row] = await this.#run(recordStatementsFor(this.#tableName).read, [recordRowName(lease)], signal)
+    return (row as { readonly value: string } | undefined)?.value
+  }
+
+  async swapRecord({ lease, expected, value, signal }: SwapRecordRequest): Promise<string | undefined> {
+    const { create, swap } = recordStatementsFor(this.#tableName)
+    const values = [recordRowName(lease), value]
+    const [row] = await (expected === undefined
+      ? this.#run(create, values, signal)
+      : this.#run(swap, [...values, expected], signal))
+    return (row as { readonly value: string } | undefined)?.value
   }
 
   async watch(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void> {
