@@ -60,9 +60,9 @@ const RETRY_PART = 1 / 20
 /** A store that does not answer is asked more and more rarely, until this part of the lease's time lies between two requests. */
 const LONGEST_RETRY_PART = 1 / 2
 /** Contenders for a free lease spread their attempts over this time: the first one gets it, and the others hear of that. */
-const SPREAD_MS = 30 // mutant: spread
+export const SPREAD_MS = 30 // mutant: spread
 /** The others leave so much time to the contender that is to try first. */
-const HEAD_START_MS = 20 // mutant: head-start
+export const HEAD_START_MS = 20 // mutant: head-start
 /** The preferred contender looks so often whether the lease is free, if the store does not tell. */
 const POLL_MS = 1000
 /** Requests to give a lease back. After that it ends by itself. */

@@ -22,7 +22,7 @@ export type LeaseErrorCode =
    * work.
    */
   | 'HELD'
-  /** The store did not answer for all of `waitMs`. Nothing was run. Fix: check whether it runs. */
+  /** The store did not answer for all of `waitMs`, or of `storeTimeoutMs`. Fix: check whether it runs. */
   | 'STORE_UNREACHABLE'
   /**
    * The store answers, but cannot keep leases: its table has another shape, or a permission is missing. Fix: do what

@@ -27,6 +27,10 @@ export interface HoldSettings {
   readonly isPreferred: () => boolean | undefined
   readonly warnings: ThrottledLogger
   readonly system: LeaseSystem
+  /** Called each time the lease is not acquired, with the holder if there is one. */
+  readonly onObstacle?: ((obstacle: LeaseError, holder: string | undefined) => void) | undefined
+  /** Called after the store has released a lease that was acquired, with the time that this request took. */
+  readonly onReleased?: ((roundTripMs: number) => void) | undefined
 }
 
 type RequestEffect = Extract<ContenderEffect, { readonly kind: 'request' }>
@@ -41,6 +45,7 @@ export class Hold implements HeldLease, AsyncDisposable {
   readonly #contender: Contender
   readonly #driver: Driver<ContenderInput, ContenderEffect>
   readonly #stop = new AbortController()
+  readonly #losing = new AbortController()
   /** Ends listening for changes. `undefined`: nobody has refused us the lease yet, so there is nothing to listen for. */
   #listening: AbortController | undefined
   readonly #disarm: () => void
@@ -75,6 +80,16 @@ export class Hold implements HeldLease, AsyncDisposable {
 
   get name(): string {
     return this.#settings.name
+  }
+
+  /** The name of this holder in the store. */
+  get holder(): string {
+    return this.#settings.holder
+  }
+
+  /** Aborts only when the lease is lost. `signal` also aborts when the work is asked to stop. */
+  get lost(): AbortSignal {
+    return this.#losing.signal
   }
 
   get fence(): number {
@@ -134,9 +149,7 @@ export class Hold implements HeldLease, AsyncDisposable {
         this.#acquiring.resolve()
         break
       case 'refused':
-        this.#isOverdue = effect.state.isOverdue ?? false
-        this.#listen()
-        this.#wait(new LeaseError('HELD', `${effect.state.holder ?? 'another member'} has the lease ${this.name}`))
+        this.#refused(effect.state)
         break
       case 'store-failed':
         this.#storeFailed(effect.cause, effect.isFinal)
@@ -150,6 +163,21 @@ export class Hold implements HeldLease, AsyncDisposable {
         this.#ending.resolve()
         break
     }
+  }
+
+  #refused({ holder, expiresInMs, isOverdue = false, isStarting }: LeaseState): void {
+    const { name, store, warnings, onObstacle } = this.#settings
+    this.#isOverdue = isOverdue
+    if (isStarting)
+      warnings.warn(
+        'starting',
+        `${store.name} has just started and may have forgotten a holder, so it grants no lease for ${Math.ceil(expiresInMs / 1000)} s. Wait, or lower \`durationMs\` in development.`,
+        { lease: name, code: 'HEARSAY_LEASE_STORE_STARTING' },
+      )
+    this.#listen()
+    const obstacle = new LeaseError('HELD', `${holder ?? 'another member'} has the lease ${name}`)
+    onObstacle?.(obstacle, holder)
+    this.#wait(obstacle)
   }
 
   #listen(): void {
@@ -170,14 +198,18 @@ export class Hold implements HeldLease, AsyncDisposable {
   }
 
   async #ask(effect: RequestEffect, signal: AbortSignal): Promise<void> {
-    const { name: lease, store, holder, durationMs } = this.#settings
+    const { name: lease, store, holder, durationMs, system, onReleased } = this.#settings
+    const sentAt = system.now()
     const { id } = effect
     const request = { lease, holder, durationMs, signal }
     try {
       let state: LeaseState = { holder: undefined, fence: 0, expiresInMs: 0 }
       if (effect.operation === 'acquire') state = await store.acquire(request)
       else if (effect.operation === 'renew') state = await store.renew({ ...request, fence: effect.fence })
-      else await store.release(request)
+      else {
+        await store.release(request)
+        if (this.#fence > 0) onReleased?.(system.now() - sentAt)
+      }
       this.#failure = undefined
       this.#driver.input({ kind: 'answered', id, state })
     } catch (cause) {
@@ -191,11 +223,12 @@ export class Hold implements HeldLease, AsyncDisposable {
     const failure = this.#failure instanceof Error ? `: ${this.#failure.message}` : ''
     const why = holder === undefined ? `it was not renewed in time in ${store.name}${failure}` : `${holder} has it now`
     this.#loss ??= new LeaseError('LOST', `the lease ${name} ended: ${why}`)
+    this.#losing.abort(this.#loss)
     this.interrupt(this.#loss)
   }
 
   #storeFailed(cause: unknown, isFinal: boolean): void {
-    const { name, store, warnings } = this.#settings
+    const { name, store, warnings, onObstacle } = this.#settings
     this.#failure = cause
     this.#isOverdue = false
     if (isFinal && !this.isHeld) return this.giveUp(cause as LeaseError)
@@ -204,11 +237,10 @@ export class Hold implements HeldLease, AsyncDisposable {
       error: String(cause),
       code: 'HEARSAY_LEASE_STORE_FAILED',
     })
-    this.#wait(
-      new LeaseError('STORE_UNREACHABLE', `${store.name} did not answer who has the lease ${name}: ${String(cause)}`, {
-        cause,
-      }),
-    )
+    const message = `${store.name} did not answer who has the lease ${name}: ${String(cause)}`
+    const obstacle = new LeaseError('STORE_UNREACHABLE', message, { cause })
+    onObstacle?.(obstacle, undefined)
+    this.#wait(obstacle)
   }
 
   #timeIsUp(): void {

@@ -1,5 +1,6 @@
 export { LeaseError, type LeaseErrorCode } from './errors.ts'
 export type { HeldLease } from './hold.ts'
+export type { LeaseHolder } from './holder-watch.ts'
 export { Leadership, type LeadershipChange } from './leadership.ts'
 export type {
   AcquireRequest,
@@ -12,7 +13,6 @@ export type {
 } from './lease-store.ts'
 export {
   createLeases,
-  type LeaseHolder,
   Leases,
   type LeasesOptions,
   MAX_HOLDER_BYTES,
@@ -47,3 +47,5 @@ export {
 export type { PostgresClient, PostgresNotification } from './stores/postgres-listener.ts'
 export { type IoredisClient, type NodeRedisClient, type RedisLeasesOptions, redisLeases } from './stores/redis.ts'
 export type { LeaseSystem } from './system.ts'
+export type { RunOnceOptions, RunOnceResult, SkipReason, TickLease } from './ticks/options.ts'
+export type { TickSchedule } from './ticks/schedule.ts'

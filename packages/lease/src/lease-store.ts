@@ -13,6 +13,8 @@ export interface LeaseState {
    * `expiresInMs` have passed, since this one is probably gone.
    */
   readonly isOverdue?: boolean
+  /** The store has just started and may have forgotten a holder, so it grants the lease to nobody until `expiresInMs` have passed. */
+  readonly isStarting?: boolean
 }
 
 /** What a request to a store is about. */
@@ -82,6 +84,11 @@ export interface LeaseStore {
   readRecord?(request: ReadRequest): Promise<string | undefined>
   /** Atomic compare-and-swap of the record. Returns the record afterwards, whether it was replaced or not. The write is durable when it resolves. */
   swapRecord?(request: SwapRecordRequest): Promise<string | undefined>
+  /**
+   * Removes names that have not been used for some time, except those with a record. Later fences of a removed name must still be greater. Called in
+   * the background after the first release. Returns the milliseconds until the next call, or `Infinity` for none.
+   */
+  removeUnused?(signal: AbortSignal): Promise<number>
   /** Why this store cannot have a lease of this name; `undefined`: it can. */
   problemOf?(lease: string): string | undefined
 }

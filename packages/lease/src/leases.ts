@@ -1,5 +1,6 @@
 /** Runs work under leases, so that one member does it at a time. */
 import {
+  droppableIf,
   EventStream,
   type Logger,
   loggerOf,
@@ -23,13 +24,19 @@ import {
   required,
   text,
 } from '@hearsay/runtime/internal'
+import { cleanUp } from './clean-up.ts'
 import { RELIABLE_PART } from './contender.ts'
 import { invalidOptions, LeaseError } from './errors.ts'
 import { type HeldLease, Hold } from './hold.ts'
+import { HolderWatch, type LeaseHolder } from './holder-watch.ts'
 import { Leadership } from './leadership.ts'
-import type { LeaseState, LeaseStore } from './lease-store.ts'
-import { type LeaseSystem, nodeSystem, processName, uniqueText } from './system.ts'
-import { watchLease } from './watch.ts'
+import type { LeaseStore } from './lease-store.ts'
+import { enclosingHolders, runAsHolder } from './nesting.ts'
+import { type LeaseSystem, nodeSystem, processName, uniqueText, wallNowOf } from './system.ts'
+import { type RunOnceOptions, type RunOnceResult, runOnceChecks, type TickLease } from './ticks/options.ts'
+import { tickOf } from './ticks/schedule.ts'
+import { TickRun } from './ticks/tick-run.ts'
+import { Turns } from './turns.ts'
 
 /** A hash ring, as `node.ring(key)` of `@hearsay/node` is one. */
 export interface PreferenceRing {
@@ -63,15 +70,16 @@ export interface WaitOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Who has a lease. */
-export type LeaseHolder = Pick<LeaseState, 'holder' | 'fence'>
-
 /** Bytes of a lease's name. */
 export const MAX_LEASE_NAME_BYTES = 200
 /** Bytes of the name that a process has in the store. */
 export const MAX_HOLDER_BYTES = 200
 /** Default of `durationMs`. */
 const DEFAULT_DURATION_MS = 10_000
+/** Default of `storeTimeoutMs`. */
+const DEFAULT_STORE_TIMEOUT_MS = 60_000
+/** Failures of `runOnce` that are no mistake of the program. A call that nobody awaits does not end the process with one. */
+const OPERATIONAL_CODES: readonly string[] = ['STORE_UNREACHABLE', 'LOST', 'ABORTED', 'CLOSED']
 
 const checks: Checks<LeasesOptions> = {
   store: required(
@@ -104,8 +112,12 @@ export class Leases implements AsyncDisposable {
   readonly #warnings: ThrottledLogger
   readonly #closing = new AbortController()
   readonly #holds = new Set<Hold>()
-  /** Work under leases. */
-  readonly #running = new Set<Promise<unknown>>()
+  /** Work under leases, by the name of its holder. */
+  readonly #running = new Map<string, Promise<unknown>>()
+  readonly #turns = new Turns()
+  /** For each job with calls of `runOnce` in flight: their number, and the tick of the latest call. */
+  readonly #jobs = new Map<string, { calls: number; tick: number }>()
+  #isCleaningUp = false
 
   constructor(options: LeasesOptions) {
     assertOptions(options, checks, invalidOptions('leases'))
@@ -125,12 +137,60 @@ export class Leases implements AsyncDisposable {
     work: (lease: HeldLease) => Promise<Result> | Result,
     options: WaitOptions = {},
   ): Promise<Result> {
-    if (typeof work !== 'function')
-      throw new LeaseError('CONFIG_INVALID', `the work under a lease must be a function, not ${shown(work)}`)
-    const hold = await this.#acquire(name, options)
-    const ended = this.#work(hold, work, options.signal)
-    this.#running.add(ended)
-    return ended.finally(() => this.#running.delete(ended))
+    assertWork(work)
+    return this.#runUnder(await this.#acquire(name, options), work, options.signal)
+  }
+
+  /**
+   * Runs a scheduled job once per tick across all replicas. Call it from the scheduler of every replica. Resolves with whether this call ran the
+   * job: losing to another replica is not an error. Rejects with the error of the job, with `LOST` if the lease ended before the run was recorded,
+   * and with `STORE_UNREACHABLE`.
+   *
+   * @example
+   * cron.schedule('0 3 * * *', () => leases.runOnce('nightly-report', sendReport, { cron: '0 3 * * *' }))
+   */
+  runOnce<Value>(
+    name: string,
+    job: (lease: TickLease) => Promise<Value> | Value,
+    options: RunOnceOptions,
+  ): Promise<RunOnceResult<Value>> {
+    return droppableIf(isOperational, async () => {
+      this.#check(name)
+      assertWork(job)
+      assertOptions(options ?? {}, runOnceChecks, invalidOptions('runOnce'))
+      const tick = tickOf(options ?? {}, wallNowOf(this.#system))
+      const inFlight = this.#jobs.get(name) ?? { calls: 0, tick }
+      this.#jobs.set(name, Object.assign(inFlight, { calls: inFlight.calls + 1, tick }))
+      try {
+        return await new TickRun({
+          name,
+          tick,
+          job,
+          options,
+          store: this.#options.store,
+          durationMs: this.#durationMs,
+          storeTimeoutMs: options.storeTimeoutMs ?? DEFAULT_STORE_TIMEOUT_MS,
+          warnings: this.#warnings,
+          system: this.#system,
+          closing: this.#closing.signal,
+          hasLaterCall: () => inFlight.tick > tick,
+          acquire: (signal, onObstacle) => this.#acquire(name, { signal }, onObstacle),
+          runUnder: (hold, work) => this.#runUnder(hold, work, options.signal),
+        }).run()
+      } finally {
+        if (--inFlight.calls === 0) this.#jobs.delete(name)
+      }
+    })
+  }
+
+  #runUnder<Result>(
+    hold: Hold,
+    work: (lease: HeldLease) => Promise<Result> | Result,
+    signal: AbortSignal | undefined,
+  ): Promise<Result> {
+    const ended = this.#work(hold, work, signal)
+    this.#running.set(hold.holder, ended)
+    return ended.finally(() => this.#running.delete(hold.holder))
   }
 
   async #work<Result>(
@@ -142,7 +202,7 @@ export class Leases implements AsyncDisposable {
     if (signal?.aborted) hold.interrupt(signal.reason)
     const stopWatching = this.#warnOfOverrun(hold)
     try {
-      const result = await work(hold)
+      const result = await runAsHolder(hold.holder, () => work(hold))
       if (hold.loss) throw hold.loss
       return result
     } catch (error) {
@@ -161,7 +221,7 @@ export class Leases implements AsyncDisposable {
     return this.#acquire(name, options)
   }
 
-  /** Leads as long as this process lives, whenever no other member does. */
+  /** Leads whenever no other member does, until `close()` or until a `for await` loop that is the only use of the result ends. */
   leader(name: string): Leadership {
     this.#check(name)
     return new Leadership(name, async (signal) => {
@@ -182,7 +242,7 @@ export class Leases implements AsyncDisposable {
     })
   }
 
-  /** Who has the lease now, and then each new holder. */
+  /** Who has the lease now, and then each new holder. `holder` is `undefined` while nobody is known to have it, as after a crash. */
   watch(
     name: string,
     { signal }: { readonly signal?: AbortSignal | undefined } = {},
@@ -190,13 +250,10 @@ export class Leases implements AsyncDisposable {
     this.#check(name)
     const over = new AbortController()
     const stream = new EventStream<LeaseHolder>({ signals: [signal, this.#closing.signal], onEnd: () => over.abort() })
-    let last: LeaseHolder | undefined
-    const onChange = ({ holder, fence }: LeaseState): void => {
-      if (last !== undefined && last.holder === holder && last.fence === fence) return
-      last = { holder, fence }
-      stream.push(last)
-    }
-    void watchLease(this.#options.store, name, { onChange }, { signal: over.signal, system: this.#system, reads: true })
+    new HolderWatch(this.#options.store, name, (holder) => stream.push(holder), {
+      signal: over.signal,
+      system: this.#system,
+    })
     return stream
   }
 
@@ -207,7 +264,7 @@ export class Leases implements AsyncDisposable {
   async close(): Promise<void> {
     this.#closing.abort()
     for (const hold of this.#holds) hold.interrupt(new LeaseError('CLOSED', 'the leases were closed'))
-    await Promise.allSettled(this.#running)
+    await Promise.allSettled(this.#running.values())
     await Promise.all([...this.#holds].map((hold) => hold.release()))
   }
 
@@ -215,7 +272,7 @@ export class Leases implements AsyncDisposable {
     return this.close()
   }
 
-  async #acquire(name: string, options: WaitOptions): Promise<Hold> {
+  async #acquire(name: string, options: WaitOptions, onObstacle?: (obstacle: LeaseError) => void): Promise<Hold> {
     this.#check(name)
     assertOptions(options, waitChecks, invalidOptions())
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
@@ -227,6 +284,9 @@ export class Leases implements AsyncDisposable {
       )
     const aborted = (): LeaseError =>
       new LeaseError('ABORTED', `nobody waits for the lease ${name} any more`, { cause: signal?.reason })
+    const warnOfDeadlock = waitMs === Number.POSITIVE_INFINITY ? this.#deadlockCheck(name) : undefined
+    let { pauseMs, startedAt: turnStartedAt } = this.#turns.next(name, this.#system.now())
+    if (pauseMs > 0) await pause(this.#system, pauseMs, signal)
     if (this.#closing.signal.aborted) throw closed()
     if (signal?.aborted) throw aborted()
     const hold = new Hold({
@@ -239,6 +299,11 @@ export class Leases implements AsyncDisposable {
       isPreferred: () => ring?.owner(name)?.isLocal,
       warnings: this.#warnings,
       system: this.#system,
+      onObstacle: (obstacle, other) => {
+        onObstacle?.(obstacle)
+        if (other !== undefined) warnOfDeadlock?.(other)
+      },
+      onReleased: (roundTripMs) => this.#released(name, turnStartedAt ?? this.#system.now(), roundTripMs),
     })
     this.#holds.add(hold)
     void hold.ended.then(() => this.#holds.delete(hold))
@@ -248,12 +313,40 @@ export class Leases implements AsyncDisposable {
     ]
     try {
       await hold.acquired
+      turnStartedAt ??= this.#system.now()
       // It may have been given up in the moment in which we got it.
       if (this.#closing.signal.aborted) throw closed()
       if (signal?.aborted) throw aborted()
       return hold
     } finally {
       for (const stop of stopListening) stop?.()
+    }
+  }
+
+  #released(name: string, turnStartedAt: number, roundTripMs: number): void {
+    this.#turns.released(name, turnStartedAt, roundTripMs, this.#system.now())
+    if (this.#isCleaningUp) return
+    this.#isCleaningUp = true
+    void cleanUp(this.#options.store, { signal: this.#closing.signal, system: this.#system, warnings: this.#warnings })
+  }
+
+  /**
+   * Returns a function that is told who has the lease, and warns if that is the caller itself. It does not reject: work may queue its own next run
+   * without awaiting it.
+   */
+  #deadlockCheck(name: string): (holder: string) => void {
+    const enclosing = enclosingHolders()
+    const suspectAt = this.#system.now() + this.#durationMs / 2
+    // `hold` and `leader` have no callback that shows what runs under them, so only a long wait is suspicious.
+    const isHeldHere = (holder: string): boolean =>
+      !this.#running.has(holder) && [...this.#holds].some((hold) => hold.holder === holder)
+    return (holder) => {
+      if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && isHeldHere(holder)))
+        this.#warnings.warn(
+          `nested ${name}`,
+          `this process waits for the lease ${name} while it holds it. Leases are not reentrant, so awaiting this under the lease never ends. Pass the lease to the inner code, or use another name.`,
+          { lease: name, code: 'HEARSAY_LEASE_NESTED' },
+        )
     }
   }
 
@@ -283,6 +376,17 @@ export class Leases implements AsyncDisposable {
     if (problem !== undefined) throw new LeaseError('NAME_INVALID', problem)
   }
 }
+
+function assertWork(work: unknown): void {
+  if (typeof work !== 'function')
+    throw new LeaseError('CONFIG_INVALID', `the work under a lease must be a function, not ${shown(work)}`)
+}
+
+/** A job that passes its `signal` on rejects with an `AbortError` whose cause is the reason of the signal. */
+const isOperational = (error: unknown): boolean =>
+  [error, Object(error).name === 'AbortError' && (error as Error).cause].some(
+    (each) => each instanceof LeaseError && OPERATIONAL_CODES.includes(each.code),
+  )
 
 /** Leases in a store that decides who has them. */
 export const createLeases = (options: LeasesOptions): Leases => new Leases(options)

@@ -7,9 +7,13 @@ import { type DriverSystem, nodeClock } from '@hearsay/runtime'
 export interface LeaseSystem extends DriverSystem {
   /** From 0 to below 1, evenly. */
   random(): number
+  /** Milliseconds since 1970, from which `runOnce` derives its ticks. Default: the clock of the process. */
+  wallNow?(): number
 }
 
 export const nodeSystem: LeaseSystem = { ...nodeClock, random: () => Math.random() }
+
+export const wallNowOf = (system: LeaseSystem): number => system.wallNow?.() ?? nodeClock.wallNow()
 
 /** Names this process: host and process id. */
 export const processName = (): string => `${hostname()}-${process.pid}`

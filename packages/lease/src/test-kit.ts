@@ -1,6 +1,6 @@
 /** What every store of leases has to do, as tests for any test runner. */
 import assert from 'node:assert/strict'
-import type { AcquireRequest, LeaseState, LeaseStore } from './lease-store.ts'
+import { type AcquireRequest, type LeaseState, type LeaseStore, MAX_RECORD_BYTES } from './lease-store.ts'
 import { nodeSystem, sleep, uniqueText } from './system.ts'
 
 /** One test: `it(name, run)`. */
@@ -56,6 +56,15 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
     name,
     run: async () => run(await open(), `${PREFIX}${uniqueText()}`),
   })
+  /** A test of the optional records. A store that has neither method passes it. */
+  const recordTest = (
+    name: string,
+    run: (store: Required<LeaseStore>, lease: string) => Promise<void>,
+  ): LeaseStoreTest =>
+    test(name, async (store, lease) => {
+      assert.equal(typeof store.readRecord, typeof store.swapRecord, 'a store needs both readRecord and swapRecord')
+      if (store.readRecord) await run(store as Required<LeaseStore>, lease)
+    })
 
   return [
     test('gives a free lease, and tells everybody who has it', async (store, lease) => {
@@ -163,6 +172,48 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       await store.acquire(ask(lease, 'a'))
       for (const name of allowed) assert.equal((await store.acquire(ask(name, name))).holder, name)
       for (const name of allowed) assert.equal((await store.read({ lease: name, signal })).holder, name)
+    }),
+    recordTest('replaces a record only if it has the expected value', async (store, lease) => {
+      const swap = (expected: string | undefined, value: string) => store.swapRecord({ lease, expected, value, signal })
+      assert.equal(await store.readRecord({ lease, signal }), undefined)
+      assert.equal(await swap('missing', 'one'), undefined)
+      assert.equal(await swap(undefined, 'one'), 'one')
+      assert.equal(await swap(undefined, 'two'), 'one')
+      assert.equal(await swap('ONE', 'two'), 'one')
+      const longest = ` {"a":'\\%_$1'} `.padEnd(MAX_RECORD_BYTES, '~')
+      assert.equal(await swap('one', longest), longest)
+      const other = await open()
+      assert.equal(await other.readRecord?.({ lease, signal }), longest)
+      assert.equal(await other.readRecord?.({ lease: `${lease}-2`, signal }), undefined)
+      assert.equal(await other.swapRecord?.({ lease, expected: longest, value: 'three', signal }), 'three')
+      assert.equal(await swap(longest, 'four'), 'three', 'it trusted a value that it had cached')
+    }),
+    recordTest('lets one of many concurrent swaps of a record succeed', async (store, lease) => {
+      const stores = [store, await open(), await open()]
+      let expected: string | undefined
+      for (const round of ['create', 'replace']) {
+        const values = Array.from({ length: 12 }, (_, index) => `${round}-${index}`)
+        const results = await Promise.all(
+          values.map((value, index) => stores[index % 3]!.swapRecord?.({ lease, expected, value, signal })),
+        )
+        const winners = values.filter((value, index) => results[index] === value)
+        expected = await store.readRecord({ lease, signal })
+        assert.deepEqual(winners, [expected])
+      }
+    }),
+    recordTest('keeps a record and its lease independent of each other', async (store, lease) => {
+      await store.swapRecord({ lease, expected: undefined, value: 'one', signal })
+      assert.equal((await store.read({ lease, signal })).holder, undefined)
+      const { holder, fence } = await store.acquire(ask(lease, 'a'))
+      assert.equal(holder, 'a')
+      const other = await open()
+      assert.equal(await other.swapRecord?.({ lease, expected: 'one', value: 'two', signal }), 'two')
+      const renewed = await store.renew({ ...ask(lease, 'a'), fence })
+      assert.deepEqual([renewed.holder, renewed.fence], ['a', fence])
+      await store.release({ lease, holder: 'a', signal })
+      assert.ok((await other.acquire(ask(lease, 'b', shortestMs))).fence > fence)
+      await expired(other, lease)
+      assert.equal(await store.readRecord({ lease, signal }), 'two')
     }),
   ]
 }

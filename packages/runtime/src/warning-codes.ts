@@ -98,6 +98,21 @@ export type WarningCode =
    */
   | 'HEARSAY_LABEL_MISMATCH'
   /**
+   * The store cannot remove the names of unused leases, so they accumulate. Leases still work. Fix: grant the permission
+   * that `error` names, or pass `keepUnusedMs: Infinity` to the store.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_FAILED'
+  /**
+   * A scheduled job has run for a tick that is more than a minute ahead of this clock. It keeps running, and may run more
+   * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas.
+   */
+  | 'HEARSAY_LEASE_CLOCK_SKEW'
+  /**
+   * A process waits for a lease that it holds. If the work under the lease awaits that call, it never ends. Fix: pass the
+   * lease to the inner code, or use another name.
+   */
+  | 'HEARSAY_LEASE_NESTED'
+  /**
    * The store of leases does not tell of changes, so a lease that is given back stays free for some time. Fix: do what
    * the message says, such as to pass a pool that connects to PostgreSQL directly.
    */
@@ -113,10 +128,20 @@ export type WarningCode =
    */
   | 'HEARSAY_LEASE_STORE_FAILED'
   /**
+   * Redis has just started and may have forgotten a holder, so it grants no lease for `durationMs`. Fix: wait, or lower
+   * `durationMs` in development.
+   */
+  | 'HEARSAY_LEASE_STORE_STARTING'
+  /**
    * The store of leases answers, but cannot keep leases. Fix: do what `error` says: create the table, or grant the
    * permission.
    */
   | 'HEARSAY_LEASE_STORE_UNUSABLE'
+  /**
+   * A tick of a scheduled job did not finish, because its runner crashed, was stopped or lost the lease. Fix: check that
+   * replica's log. Pass `onCrash: 'retry'` if another replica should repeat such a tick.
+   */
+  | 'HEARSAY_LEASE_TICK_INTERRUPTED'
   /**
    * The daemon stopped without telling all others. They notice it within seconds. Fix: nothing to do; see
    * `error`.

@@ -15,7 +15,7 @@ export interface KubeConfigLike {
 
 /** What a request asks for. */
 export interface ApiRequest {
-  readonly method: 'GET' | 'POST' | 'PUT'
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
   /** With its query. */
   readonly path: string
   readonly body?: object
@@ -89,7 +89,10 @@ async function open(
   const url = new URL(cluster.server.replace(/\/$/, '') + path)
   const isSecure = url.protocol !== 'http:'
   const text = body && JSON.stringify(body)
-  const headers = { accept: 'application/json', ...(text && { 'content-type': 'application/json' }) }
+  const headers = {
+    accept: 'application/json',
+    ...(text && { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
+  }
   const options: RequestOptions = { method, headers, timeout: silenceMs }
   // It may have to fetch a token first.
   await unlessAborted(Promise.resolve(config.applyToHTTPSOptions(options)), signal)

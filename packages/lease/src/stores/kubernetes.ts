@@ -1,6 +1,6 @@
 /** Leases as `Lease` objects of Kubernetes, as leader election in client-go keeps them: Go programs and ours can compete for one. */
-import { nodeClock, shown, whenAborted } from '@hearsay/runtime'
-import { LeaseError } from '../errors.ts'
+import { nodeClock, OptionProblems, shown, whenAborted } from '@hearsay/runtime'
+import { LeaseError, refuseWrongOptions } from '../errors.ts'
 import type {
   AcquireRequest,
   LeaseState,
@@ -8,22 +8,30 @@ import type {
   ReadRequest,
   ReleaseRequest,
   RenewRequest,
+  SwapRecordRequest,
 } from '../lease-store.ts'
 import { type ApiAnswer, type ApiRequest, ask, type KubeConfigLike } from './kubernetes-api.ts'
+import { DEFAULT_KEEP_UNUSED_MS, keepUnusedCheck, type NameRemover, UnusedNames } from './unused-names.ts'
 
 /** Options of {@link kubernetesLeases}. */
 export interface KubernetesLeasesOptions {
   /** Where the `Lease` objects are. Default: the namespace of the `KubeConfig`, which is that of the pod within a cluster. */
   readonly namespace?: string | undefined
+  /** A `Lease` object is deleted when nobody has held it for this long. `Infinity`: never. Default 60,000. */
+  readonly keepUnusedMs?: number | undefined
 }
 
 /** The parts of a `Lease` object that are used. The others are sent back as they came. */
 interface LeaseObject {
   readonly metadata: {
+    readonly name: string
     readonly resourceVersion: string
     /** Another one when the object was deleted and made again. */
     readonly uid?: string
     readonly annotations?: Readonly<Record<string, string>>
+    readonly labels?: object
+    readonly ownerReferences?: readonly object[]
+    readonly finalizers?: readonly string[]
   }
   readonly spec?: LeaseSpec
 }
@@ -58,6 +66,10 @@ interface Watch {
  * annotations of a former holder as they are.
  */
 const FENCE_ANNOTATION = 'hearsay-fence'
+/** Has the durable record of a lease. Older releases and client-go keep the annotations that they find. */
+const RECORD_ANNOTATION = 'hearsay-record'
+/** `Lease` objects that one step of the scan for unused leases lists. There is at most one step per second. */
+const LISTED_LEASES_PER_STEP = 250
 /** Leases of which this process remembers since when they have not changed. */
 const MAX_SEEN_LEASES = 10_000
 /** Attempts to write a lease that others write at the same time. */
@@ -85,7 +97,17 @@ class KubernetesLeases implements LeaseStore {
   /** Why the server lets nobody watch, and until when that is believed. */
   #refusal: { readonly cause: unknown; readonly until: number } | undefined
 
-  constructor(config: KubeConfigLike, namespace: string) {
+  readonly #keepUnusedMs: number
+  readonly #unused: UnusedNames
+  /** Where the scan in progress continues. */
+  #scanToken = ''
+
+  constructor(config: KubeConfigLike, namespace: string, keepUnusedMs: number) {
+    this.#keepUnusedMs = keepUnusedMs
+    this.#unused = new UnusedNames(
+      { scan: (signal) => this.#scanNames(signal), remove: (lease, signal) => this.#remove(lease, signal) },
+      keepUnusedMs,
+    )
     this.#config = config
     this.#namespace = namespace
     this.#path = `/apis/coordination.k8s.io/v1/namespaces/${namespace}/leases`
@@ -125,6 +147,59 @@ class KubernetesLeases implements LeaseStore {
         ? { ...renewed(last, 1), holderIdentity: '', acquireTime: timestamp() }
         : undefined
     })
+    this.#unused.released(lease)
+  }
+
+  async readRecord({ lease, signal }: ReadRequest): Promise<string | undefined> {
+    return recordOf(await this.#get(lease, signal))
+  }
+
+  async swapRecord({ lease, expected, value, signal }: SwapRecordRequest): Promise<string | undefined> {
+    let seen = this.#seen.get(lease)
+    if (!seen || recordOf(seen) !== expected) seen = await this.#get(lease, signal)
+    for (let writes = 0; writes < MAX_WRITES; writes++) {
+      if (recordOf(seen) !== expected) return recordOf(seen)
+      if (await this.#write(lease, seen, seen?.object.spec ?? {}, signal, { [RECORD_ANNOTATION]: value })) return value
+      seen = await this.#get(lease, signal)
+    }
+    throw tooManyWrites(lease)
+  }
+
+  removeUnused(signal: AbortSignal): Promise<number> {
+    return this.#unused.removeDue(signal)
+  }
+
+  async #scanNames(signal: AbortSignal): ReturnType<NameRemover['scan']> {
+    const path = `${this.#path}?limit=${LISTED_LEASES_PER_STEP}&continue=${encodeURIComponent(this.#scanToken)}`
+    // A token expires, so a scan that fails starts over.
+    this.#scanToken = ''
+    const answer = await ask(this.#config, { method: 'GET', path, signal })
+    // Without the permission to list, a process still removes the leases that it has released.
+    if (answer.status === 403) return { names: [], isComplete: true }
+    if (answer.status !== 200) throw failure(answer)
+    const list = JSON.parse(answer.text) as { metadata: { continue?: string }; items: LeaseObject[] }
+    this.#scanToken = list.metadata.continue ?? ''
+    return { names: list.items.filter(isRemovable).map(({ metadata }) => metadata.name), isComplete: !this.#scanToken }
+  }
+
+  /** Fences are resource versions, which keep growing when an object is deleted. */
+  async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
+    const seen = await this.#get(lease, signal)
+    if (!seen || !isRemovable(seen.object)) return undefined
+    const { holder, expiresInMs, isOverdue } = stateOf(seen)
+    if (holder !== undefined) return isOverdue ? expiresInMs : undefined
+    const ageMs = Math.max(
+      nodeClock.now() - seen.at,
+      nodeClock.wallNow() - Date.parse(seen.object.spec?.renewTime ?? '') || 0,
+    )
+    if (ageMs < this.#keepUnusedMs) return this.#keepUnusedMs - ageMs
+    const { uid, resourceVersion } = seen.object.metadata
+    const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions: { uid, resourceVersion } }
+    const answer = await this.#ask({ method: 'DELETE', path: this.#pathOf(lease), body, signal })
+    // 404 and 409: another process has removed or acquired it meanwhile.
+    if (![200, 404, 409].includes(answer.status)) throw failure(answer)
+    if (this.#seen.get(lease) === seen) this.#seen.delete(lease)
+    return undefined
   }
 
   async read({ lease, signal }: ReadRequest): Promise<LeaseState> {
@@ -220,7 +295,7 @@ class KubernetesLeases implements LeaseStore {
       const last = this.#seen.get(lease)
       seen = versionOf(last) > versionOf(seen) ? last : await this.#get(lease, signal)
     }
-    throw new Error(`others changed the lease ${lease} ${MAX_WRITES} times while this process wrote it`)
+    throw tooManyWrites(lease)
   }
 
   async #get(lease: string, signal: AbortSignal): Promise<Seen | undefined> {
@@ -231,13 +306,19 @@ class KubernetesLeases implements LeaseStore {
   }
 
   /** `undefined`: somebody else was faster. */
-  async #write(lease: string, seen: Seen | undefined, spec: LeaseSpec, signal: AbortSignal): Promise<Seen | undefined> {
+  async #write(
+    lease: string,
+    seen: Seen | undefined,
+    spec: LeaseSpec,
+    signal: AbortSignal,
+    record?: Readonly<Record<string, string>>,
+  ): Promise<Seen | undefined> {
     // The server compares the version and the `uid` in the metadata. Without the latter it would make a deleted object again.
     const isSameTerm = seen?.object.spec?.leaseTransitions === spec.leaseTransitions
     const annotations = seen && isSameTerm && { [FENCE_ANNOTATION]: `${spec.leaseTransitions ?? 0}:${seen.fence}` }
     const metadata = seen
-      ? { ...seen.object.metadata, annotations: { ...seen.object.metadata.annotations, ...annotations } }
-      : { name: lease }
+      ? { ...seen.object.metadata, annotations: { ...seen.object.metadata.annotations, ...annotations, ...record } }
+      : { name: lease, annotations: record }
     const answer = await this.#ask({
       method: seen ? 'PUT' : 'POST',
       path: seen ? this.#pathOf(lease) : this.#path,
@@ -277,7 +358,7 @@ class KubernetesLeases implements LeaseStore {
     if (again.status !== 403) return again
     throw new LeaseError(
       'STORE_UNUSABLE',
-      `give the service account a Role in the namespace ${this.#namespace} with the rule { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ["get", "list", "watch", "create", "update"] }: ${explanation(again.text)}`,
+      `give the service account a Role in the namespace ${this.#namespace} with the rule { apiGroups: ["coordination.k8s.io"], resources: ["leases"], verbs: ["get", "list", "watch", "create", "update", "delete"] }: ${explanation(again.text)}`,
     )
   }
 }
@@ -291,6 +372,20 @@ const renewed = (last: LeaseSpec, durationMs: number): LeaseSpec => ({
 
 /** With six digits after the point, which the server insists on. */
 const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString().replace('Z', '000Z')
+
+const recordOf = (seen: Seen | undefined): string | undefined => seen?.object.metadata.annotations?.[RECORD_ANNOTATION]
+
+/** Whether an object holds nothing but a lease of ours. One with a record, with another program as its holder, or with anybody's metadata stays. */
+function isRemovable({ metadata, spec }: LeaseObject): boolean {
+  const { annotations = {}, labels, ownerReferences, finalizers } = metadata
+  if (labels || ownerReferences || finalizers || Object.keys(annotations).some((key) => key !== FENCE_ANNOTATION))
+    return false
+  // Only the annotation shows that the last holder was ours. One that crashed before its first renewal has not written it.
+  return annotations[FENCE_ANNOTATION]?.startsWith(`${spec?.leaseTransitions ?? 0}:`) ?? false
+}
+
+const tooManyWrites = (lease: string): Error =>
+  new Error(`others changed the lease ${lease} ${MAX_WRITES} times while this process wrote it`)
 
 const versionOf = (seen: Seen | undefined): number => Number(seen?.object.metadata.resourceVersion ?? 0)
 
@@ -342,11 +437,15 @@ function explanation(text: string): string {
 /**
  * Leases in Kubernetes, which Go programs may compete for with `leaderelection` of client-go. Takes the `KubeConfig` of `@kubernetes/client-node`.
  */
-export function kubernetesLeases(config: KubeConfigLike, { namespace }: KubernetesLeasesOptions = {}): LeaseStore {
+export function kubernetesLeases(
+  config: KubeConfigLike,
+  { namespace, keepUnusedMs = DEFAULT_KEEP_UNUSED_MS }: KubernetesLeasesOptions = {},
+): LeaseStore {
   if (typeof (Object(config) as Partial<KubeConfigLike>).applyToHTTPSOptions !== 'function')
     throw new LeaseError('CONFIG_INVALID', 'kubernetesLeases takes a KubeConfig of @kubernetes/client-node')
   const place = namespace ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default'
   if (typeof place !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(place))
     throw new LeaseError('CONFIG_INVALID', `namespace must be the name of a namespace, not ${shown(place)}`)
-  return new KubernetesLeases(config, place)
+  refuseWrongOptions('kubernetesLeases', { keepUnusedMs }, { keepUnusedMs: keepUnusedCheck }, new OptionProblems())
+  return new KubernetesLeases(config, place, keepUnusedMs)
 }

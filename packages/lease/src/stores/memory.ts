@@ -7,6 +7,7 @@ import type {
   ReadRequest,
   ReleaseRequest,
   RenewRequest,
+  SwapRecordRequest,
 } from '../lease-store.ts'
 
 interface Entry {
@@ -22,6 +23,9 @@ class MemoryLeases implements LeaseStore {
   readonly #clock: { now(): number }
   readonly #entries = new Map<string, Entry>()
   readonly #listeners = new Map<string, Set<(state: LeaseState) => void>>()
+  readonly #records = new Map<string, string>()
+  /** The greatest fence of a released lease. Its entry is removed, so the next fence of any name starts above this one. */
+  #releasedFence = 0
 
   constructor(clock: { now(): number }) {
     this.#clock = clock
@@ -33,7 +37,7 @@ class MemoryLeases implements LeaseStore {
     if (!isOurs && this.#stateOf(last).holder !== undefined) return this.#stateOf(last)
     return this.#set(lease, {
       holder,
-      fence: isOurs ? last.fence : last.fence + 1,
+      fence: isOurs ? last.fence : Math.max(last.fence, this.#releasedFence) + 1,
       until: this.#clock.now() + durationMs,
     })
   }
@@ -46,7 +50,18 @@ class MemoryLeases implements LeaseStore {
 
   async release({ lease, holder }: ReleaseRequest): Promise<void> {
     const last = this.#entries.get(lease) ?? none
-    if (last.holder === holder) this.#set(lease, { ...last, holder: undefined })
+    if (last.holder !== holder) return
+    this.#releasedFence = Math.max(this.#releasedFence, last.fence)
+    this.#set(lease, { ...last, holder: undefined })
+  }
+
+  async readRecord({ lease }: ReadRequest): Promise<string | undefined> {
+    return this.#records.get(lease)
+  }
+
+  async swapRecord({ lease, expected, value }: SwapRecordRequest): Promise<string | undefined> {
+    if (this.#records.get(lease) === expected) this.#records.set(lease, value)
+    return this.#records.get(lease)
   }
 
   async read({ lease }: ReadRequest): Promise<LeaseState> {
@@ -60,6 +75,7 @@ class MemoryLeases implements LeaseStore {
     return new Promise((resolve) => {
       const stop = (): void => {
         listeners.delete(onChange)
+        if (listeners.size === 0 && this.#listeners.get(lease) === listeners) this.#listeners.delete(lease)
         resolve()
       }
       if (signal.aborted) stop()
@@ -68,7 +84,8 @@ class MemoryLeases implements LeaseStore {
   }
 
   #set(lease: string, entry: Entry): LeaseState {
-    this.#entries.set(lease, entry)
+    if (entry.holder === undefined) this.#entries.delete(lease)
+    else this.#entries.set(lease, entry)
     const state = this.#stateOf(entry)
     for (const listener of this.#listeners.get(lease) ?? []) listener(state)
     return state

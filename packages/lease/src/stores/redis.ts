@@ -12,9 +12,12 @@ import type {
   ReadRequest,
   ReleaseRequest,
   RenewRequest,
+  SwapRecordRequest,
 } from '../lease-store.ts'
 import { ChangeListener } from './change-listener.ts'
+import * as scripts from './redis-scripts.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
+import { DEFAULT_KEEP_UNUSED_MS, keepUnusedCheck, type NameRemover, UnusedNames } from './unused-names.ts'
 
 /** What is used of a `Redis` or a `Cluster` of `ioredis`. */
 export interface IoredisClient {
@@ -34,83 +37,32 @@ export interface NodeRedisClient {
 export interface RedisLeasesOptions {
   /** Beginning of all keys and channels. Default `hearsay:lease:`. */
   readonly prefix?: string | undefined
+  /** The key of a lease is deleted when nobody has held it for this long. `Infinity`: never. Default 60,000. */
+  readonly keepUnusedMs?: number | undefined
 }
 
 /** Bytes of a prefix in Redis. */
 const MAX_PREFIX_BYTES = 200
-
-/** Who is named when Redis has just started, and may have forgotten a holder. */
-const FORGOTTEN = 'a holder from before the start of Redis'
-
-/**
- * `KEYS[1]`: the lease. `ARGV`: its channel, then what the operation needs. All scripts return the lease as `recordOf` reads it. Changes are published
- * first: if that is not allowed, nothing is written. Each change has a greater version than any before, which is the time in milliseconds unless the
- * clock was set back. So a version does not come again after Redis has lost some.
- */
-const BEGINNING = `
-local time = redis.call('TIME')
-local now = time[1] * 1000 + math.floor(time[2] / 1000)
-local entry = redis.call('HMGET', KEYS[1], 'holder', 'fence', 'version', 'duration')
-local holder, fence, version, duration = entry[1] or '', tonumber(entry[2]), tonumber(entry[3]), tonumber(entry[4])
-if not (fence and version and duration) then
-  if redis.call('EXISTS', KEYS[1]) == 1 then return redis.error_reply('WRONGTYPE The hash is not a lease') end
-  fence, version, duration = 0, 0, 0
-end
-local function record()
-  return string.format('%.0f %.0f %.0f %.0f ', fence, version, duration, now - version) .. holder
-end
-local function store()
-  version = math.max(version + 1, now)
-  redis.call('PUBLISH', ARGV[1], record())
-  redis.call('HSET', KEYS[1], 'holder', holder, 'fence', string.format('%.0f', fence),
-    'version', string.format('%.0f', version), 'duration', string.format('%.0f', duration))
-  return record()
-end
-`
-
-const READ = `${BEGINNING}
-return record()`
-
-/**
- * `ARGV[4]`: the version whose holder was silent for as long as the lease lasts. A Redis that has just started may have forgotten leases whose holders
- * rely on them. So it gives none for as long as a lease lasts. The time since its start is in whole seconds. The fence also grows when Redis has
- * forgotten the last one.
- */
-const ACQUIRE = `${BEGINNING}
-if holder == '' or string.format('%.0f', version) == ARGV[4] then
-  local info = redis.pcall('INFO', 'server')
-  local uptime = type(info) == 'string' and tonumber(string.match(info, 'uptime_in_seconds:(%d+)'))
-  local left = uptime and ARGV[3] - (uptime - 1) * 1000 or 0
-  if left > 0 then return string.format('%.0f %.0f %.0f %.0f ', fence, now, left, left + 1) .. '${FORGOTTEN}' end
-  holder, fence = ARGV[2], math.max(fence + 1, now)
-elseif holder ~= ARGV[2] then
-  return record()
-end
-duration = tonumber(ARGV[3])
-return store()`
-
-/** A greater fence than the one that is stored shows that Redis has lost what came after it. */
-const RENEW = `${BEGINNING}
-local given = tonumber(ARGV[4])
-if given < fence or given == fence and holder ~= ARGV[2] then return record() end
-holder, fence, duration = ARGV[2], given, tonumber(ARGV[3])
-return store()`
-
-const RELEASE = `${BEGINNING}
-if holder ~= ARGV[2] then return record() end
-holder = ''
-return store()`
+/** Keys that one step of the scan for unused leases looks at. There is at most one step per second. */
+const SCANNED_KEYS_PER_STEP = 1000
+/** The name under which the greatest fence of all removed leases is kept. No lease can have it. */
+const REMOVED_FENCES = ''
 
 /**
  * Leases in Redis 5 or newer, or in Valkey, through a client of `ioredis` or `redis`. While somebody waits for a lease, one more connection listens for
  * changes.
  */
 export function redisLeases(client: IoredisClient | NodeRedisClient, options: RedisLeasesOptions = {}): LeaseStore {
-  const { prefix = 'hearsay:lease:' } = options
+  const { prefix = 'hearsay:lease:', keepUnusedMs = DEFAULT_KEEP_UNUSED_MS } = options
   const problems = new OptionProblems()
   requireClient(problems, client, 'client', ['eval', 'duplicate'], 'a client of `ioredis` or `redis`')
-  refuseWrongOptions('redisLeases', options, { prefix: text(0, MAX_PREFIX_BYTES) }, problems)
-  return new RedisLeases(client, prefix)
+  refuseWrongOptions(
+    'redisLeases',
+    options,
+    { prefix: text(0, MAX_PREFIX_BYTES), keepUnusedMs: keepUnusedCheck },
+    problems,
+  )
+  return new RedisLeases(client, prefix, keepUnusedMs)
 }
 
 class RedisLeases implements LeaseStore {
@@ -118,27 +70,69 @@ class RedisLeases implements LeaseStore {
   readonly #client: IoredisClient | NodeRedisClient
   readonly #prefix: string
   readonly #silence = new Silence()
+  readonly #keepUnusedMs: number
+  readonly #unused: UnusedNames
   #listener: RedisListener | undefined
+  #lastReleased = REMOVED_FENCES
+  /** The scan in progress. In a cluster it runs on the server that has the lease `via`, so successive scans reach different servers. */
+  #scan: { readonly via: string; readonly cursor: string } | undefined
 
-  constructor(client: IoredisClient | NodeRedisClient, prefix: string) {
+  constructor(client: IoredisClient | NodeRedisClient, prefix: string, keepUnusedMs: number) {
     this.#client = client
     this.#prefix = prefix
+    this.#keepUnusedMs = keepUnusedMs
+    this.#unused = new UnusedNames(
+      { scan: (signal) => this.#scanNames(signal), remove: (lease, signal) => this.#remove(lease, signal) },
+      keepUnusedMs,
+    )
   }
 
-  acquire({ lease, holder, durationMs, signal }: AcquireRequest): Promise<LeaseState> {
-    return this.#run(ACQUIRE, lease, signal, holder, durationMs, this.#silence.endedVersion(lease) ?? '')
+  async acquire({ lease, holder, durationMs, signal }: AcquireRequest): Promise<LeaseState> {
+    const ask = (removedFence: number | ''): Promise<string> =>
+      this.#ask(
+        scripts.ACQUIRE,
+        lease,
+        signal,
+        holder,
+        durationMs,
+        this.#silence.endedVersion(lease) ?? '',
+        removedFence,
+      )
+    const text = (await ask('')) || (await ask(await this.#removedFence(signal)))
+    const state = this.#silence.stateOf(lease, recordOf(text))
+    return state.holder === scripts.FORGOTTEN ? { ...state, isStarting: true } : state
   }
 
   renew({ lease, holder, durationMs, fence, signal }: RenewRequest): Promise<LeaseState> {
-    return this.#run(RENEW, lease, signal, holder, durationMs, fence)
+    return this.#run(scripts.RENEW, lease, signal, holder, durationMs, fence)
   }
 
   async release({ lease, holder, signal }: ReleaseRequest): Promise<void> {
-    await this.#run(RELEASE, lease, signal, holder)
+    await this.#run(scripts.RELEASE, lease, signal, holder)
+    this.#lastReleased = lease
+    this.#unused.released(lease)
   }
 
   read({ lease, signal }: ReadRequest): Promise<LeaseState> {
-    return this.#run(READ, lease, signal)
+    return this.#run(scripts.READ, lease, signal)
+  }
+
+  async readRecord({ lease, signal }: ReadRequest): Promise<string | undefined> {
+    return (await this.#ask(scripts.READ_RECORD, lease, signal)) || undefined
+  }
+
+  async swapRecord({ lease, expected = '', value, signal }: SwapRecordRequest): Promise<string | undefined> {
+    return (await this.#ask(scripts.SWAP_RECORD, lease, signal, expected, value)) || undefined
+  }
+
+  async removeUnused(signal: AbortSignal): Promise<number> {
+    try {
+      return await this.#unused.removeDue(signal)
+    } catch (error) {
+      // An application that is done with its client need not close its leases.
+      if (isRefusal(error, /\b(Connection|The client) is closed\b/)) return Number.POSITIVE_INFINITY
+      throw error
+    }
   }
 
   async watch(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void> {
@@ -148,7 +142,7 @@ class RedisLeases implements LeaseStore {
     })
     const tell = (text: string): void => onChange(this.#silence.stateOf(lease, recordOf(text)))
     try {
-      await this.#listener.hear(this.#channelOf(lease), () => this.#ask(READ, lease, signal), tell, signal)
+      await this.#listener.hear(this.#channelOf(lease), () => this.#ask(scripts.READ, lease, signal), tell, signal)
     } catch (error) {
       if (!signal.aborted) throw error
     }
@@ -158,6 +152,41 @@ class RedisLeases implements LeaseStore {
   #channelOf(lease: string): string {
     const { keyPrefix = '', db, database = db ?? 0 } = optionsOf(this.#client)
     return `${keyPrefix}${this.#prefix}${lease}@${database}`
+  }
+
+  /** 0 if the key belongs to the application: nothing has been removed then. */
+  async #removedFence(signal: AbortSignal): Promise<number> {
+    try {
+      return recordOf(await this.#ask(scripts.READ, REMOVED_FENCES, signal)).fence
+    } catch (error) {
+      if (isRefusal(error, /\bWRONGTYPE\b/)) return 0
+      throw error
+    }
+  }
+
+  async #scanNames(signal: AbortSignal): ReturnType<NameRemover['scan']> {
+    const { via, cursor } = this.#scan ?? { via: this.#lastReleased, cursor: '0' }
+    const page = await this.#ask(scripts.SCAN, via, signal, via, cursor, SCANNED_KEYS_PER_STEP)
+    const [next = '0', ...names] = JSON.parse(page) as string[]
+    this.#scan = next === '0' ? undefined : { via, cursor: next }
+    return { names, isComplete: next === '0' }
+  }
+
+  /** Older releases take the fence of a new key from the clock alone, so a key stays until the clock is `keepUnusedMs` past its last change. */
+  async #remove(lease: string, signal: AbortSignal): Promise<number | undefined> {
+    const text = await this.#ask(scripts.READ_REMOVABLE, lease, signal).catch((error) => {
+      if (isRefusal(error, /\bWRONGTYPE\b/)) return ''
+      throw error
+    })
+    if (text === '') return undefined
+    const record = recordOf(text)
+    const { holder, expiresInMs, isOverdue } = this.#silence.stateOf(lease, record)
+    if (holder !== undefined) return isOverdue ? expiresInMs : undefined
+    const ageMs = record.ageMs - Math.max(0, record.fence - Number(record.version))
+    if (ageMs < this.#keepUnusedMs) return this.#keepUnusedMs - ageMs
+    await this.#ask(scripts.RAISE_FENCE, REMOVED_FENCES, signal, record.fence)
+    await this.#ask(scripts.REMOVE, lease, signal, record.version)
+    return undefined
   }
 
   async #run(script: string, lease: string, signal: AbortSignal, ...more: (string | number)[]): Promise<LeaseState> {
@@ -179,6 +208,10 @@ class RedisLeases implements LeaseStore {
     }
   }
 }
+
+/** Whether Redis itself refused a script, for a matching reason. */
+const isRefusal = (error: unknown, reason: RegExp): boolean =>
+  error instanceof LeaseError && reason.test(String(error.cause))
 
 /** Says what to do about an error that stays. */
 function explained(error: unknown, key: string, client: IoredisClient | NodeRedisClient): unknown {

@@ -1,0 +1,34 @@
+/** Lets a store remove unused names in the background. */
+import type { ThrottledLogger } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
+import { LeaseError } from './errors.ts'
+import type { LeaseStore } from './lease-store.ts'
+import type { LeaseSystem } from './system.ts'
+
+/** Delay of the first round, so that it does not compete with the start of the application. */
+const FIRST_ROUND_MS = 1000
+/** Pause after a round that failed. */
+const RETRY_MS = 60_000
+
+/** Runs until `signal` aborts, and does not keep the process alive. */
+export async function cleanUp(
+  store: LeaseStore,
+  { signal, system, warnings }: { signal: AbortSignal; system: LeaseSystem; warnings: ThrottledLogger },
+): Promise<void> {
+  for (let delayMs = FIRST_ROUND_MS; store.removeUnused && Number.isFinite(delayMs); ) {
+    await pause(system, delayMs, signal, false)
+    if (signal.aborted) return
+    try {
+      delayMs = await store.removeUnused(signal)
+    } catch (error) {
+      // An outage is reported by the calls that need the store.
+      delayMs = RETRY_MS
+      if (!(error instanceof LeaseError && error.code === 'STORE_UNUSABLE')) continue
+      warnings.warn('clean-up', `unused leases stay in ${store.name}: see \`error\``, {
+        error: error.message,
+        code: 'HEARSAY_LEASE_CLEANUP_FAILED',
+      })
+      return
+    }
+  }
+}

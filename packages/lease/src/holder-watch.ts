@@ -1,0 +1,86 @@
+/** Follows who holds a lease. A holder that dies causes no change in the store, so its silence has to be noticed here. */
+import { whenAborted } from '@hearsay/runtime'
+import type { LeaseState, LeaseStore } from './lease-store.ts'
+import type { LeaseSystem } from './system.ts'
+import { watchLease } from './watch.ts'
+
+/** Who has a lease. */
+export type LeaseHolder = Pick<LeaseState, 'holder' | 'fence'>
+
+/** Interval between reads while a renewal is outstanding. */
+const READ_INTERVAL_MS = 1000
+/** An expiry that moves by less is jitter of the network, not a renewal. */
+const MIN_RENEWAL_MS = 100
+
+export class HolderWatch {
+  readonly #store: LeaseStore
+  readonly #lease: string
+  readonly #system: LeaseSystem
+  readonly #signal: AbortSignal
+  readonly #onHolder: (holder: LeaseHolder) => void
+  #reported: LeaseHolder | undefined
+  /** The last state. `isRenewed`: this process has seen the holder acquire or renew the lease, so `expiresAt` needs no other clock. */
+  #seen: (LeaseHolder & { readonly expiresAt: number; readonly isRenewed: boolean }) | undefined
+  /** Cancels the timers and the read that belong to the last state. */
+  #checks = new AbortController()
+
+  /** Calls back with the present holder and each new one, until `signal` aborts. */
+  constructor(
+    store: LeaseStore,
+    lease: string,
+    onHolder: (holder: LeaseHolder) => void,
+    { signal, system }: { readonly signal: AbortSignal; readonly system: LeaseSystem },
+  ) {
+    this.#store = store
+    this.#lease = lease
+    this.#system = system
+    this.#signal = signal
+    this.#onHolder = onHolder
+    whenAborted(signal, () => this.#checks.abort())
+    void watchLease(store, lease, { onChange: (state) => this.#update(state) }, { signal, system, reads: true })
+  }
+
+  #update({ holder, fence, expiresInMs, isOverdue }: LeaseState): void {
+    if (this.#signal.aborted) return
+    const last = this.#seen
+    const expiresAt = this.#system.now() + expiresInMs
+    const isFresh = last !== undefined && (last.holder !== holder || expiresAt > last.expiresAt + MIN_RENEWAL_MS)
+    const isRenewed = isFresh || (last?.isRenewed ?? false)
+    this.#seen = { holder, fence, expiresAt, isRenewed }
+    this.#checks.abort()
+    this.#checks = new AbortController()
+    // An overdue holder is either dead or judged by a wrong clock. Its next renewal shows which.
+    this.#report(isOverdue && !isRenewed ? undefined : holder, fence)
+    if (holder === undefined) return
+    // A holder renews after a third of the duration, so a store that tells of renewals is not read at all.
+    this.#after(isFresh ? expiresInMs / 2 : Math.min(READ_INTERVAL_MS, expiresInMs / 2 + MIN_RENEWAL_MS), () =>
+      this.#read(),
+    )
+    this.#after(expiresInMs, () => this.#report(undefined, fence))
+  }
+
+  #read(): void {
+    const { signal } = this.#checks
+    this.#store.read({ lease: this.#lease, signal }).then(
+      (state) => signal.aborted || this.#update(state),
+      () => signal.aborted || this.#after(READ_INTERVAL_MS, () => this.#read()),
+    )
+  }
+
+  #after(delayMs: number, run: () => void): void {
+    const disarm = this.#system.arm(delayMs, () => {
+      stopListening()
+      run()
+    })
+    const stopListening = whenAborted(this.#checks.signal, disarm)
+  }
+
+  #report(holder: string | undefined, stateFence: number): void {
+    const last = this.#reported
+    // A store forgets the fence of a name that it has removed.
+    const fence = holder === undefined ? Math.max(stateFence, last?.fence ?? 0) : stateFence
+    if (last !== undefined && last.holder === holder && last.fence === fence) return
+    this.#reported = { holder, fence }
+    this.#onHolder(this.#reported)
+  }
+}

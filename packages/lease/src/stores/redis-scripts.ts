@@ -1,0 +1,110 @@
+/** The Lua scripts of the Redis store. Each touches one key, so that it also runs in a cluster and behind a proxy. */
+
+/** Who is named when Redis has just started, and may have forgotten a holder. */
+export const FORGOTTEN = 'a holder from before the start of Redis'
+
+/**
+ * `KEYS[1]`: the lease. `ARGV`: its channel, then what the operation needs. Operations on a lease return it as `recordOf` reads it. Changes are published
+ * first: if that is not allowed, nothing is written. Each change has a greater version than any before, which is the time in milliseconds unless the
+ * clock was set back. So a version does not come again after Redis has lost some.
+ */
+const BEGINNING = `
+local time = redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+local entry = redis.call('HMGET', KEYS[1], 'holder', 'fence', 'version', 'duration')
+local holder, fence, version, duration = entry[1] or '', tonumber(entry[2]), tonumber(entry[3]), tonumber(entry[4])
+if not (fence and version and duration) then
+  if redis.call('EXISTS', KEYS[1]) == 1 then return redis.error_reply('WRONGTYPE The hash is not a lease') end
+  fence, version, duration = 0, 0, 0
+end
+local function record()
+  return string.format('%.0f %.0f %.0f %.0f ', fence, version, duration, now - version) .. holder
+end
+local function store()
+  version = math.max(version + 1, now)
+  redis.call('PUBLISH', ARGV[1], record())
+  redis.call('HSET', KEYS[1], 'holder', holder, 'fence', string.format('%.0f', fence),
+    'version', string.format('%.0f', version), 'duration', string.format('%.0f', duration))
+  return record()
+end
+`
+
+export const READ = `${BEGINNING}
+return record()`
+
+/**
+ * `ARGV[4]`: the version whose holder was silent for as long as the lease lasts. A Redis that has just started may have forgotten leases whose holders
+ * rely on them. So it gives none for as long as a lease lasts. The time since its start is in whole seconds. The fence also grows when Redis has
+ * forgotten the last one. `ARGV[5]`: the greatest fence of a removed name, which a new key has to exceed even if the clock was set back. If it is needed
+ * and empty, the script returns an empty string.
+ */
+export const ACQUIRE = `${BEGINNING}
+if holder == '' or string.format('%.0f', version) == ARGV[4] then
+  local info = redis.pcall('INFO', 'server')
+  local uptime = type(info) == 'string' and tonumber(string.match(info, 'uptime_in_seconds:(%d+)'))
+  local left = uptime and ARGV[3] - (uptime - 1) * 1000 or 0
+  if left > 0 then return string.format('%.0f %.0f %.0f %.0f ', fence, now, left, left + 1) .. '${FORGOTTEN}' end
+  if version == 0 and ARGV[5] == '' then return '' end
+  holder, fence = ARGV[2], math.max(fence + 1, now, (tonumber(ARGV[5]) or 0) + 1)
+elseif holder ~= ARGV[2] then
+  return record()
+end
+duration = tonumber(ARGV[3])
+return store()`
+
+/** A greater fence than the one that is stored shows that Redis has lost what came after it. */
+export const RENEW = `${BEGINNING}
+local given = tonumber(ARGV[4])
+if given < fence or given == fence and holder ~= ARGV[2] then return record() end
+holder, fence, duration = ARGV[2], given, tonumber(ARGV[3])
+return store()`
+
+export const RELEASE = `${BEGINNING}
+if holder ~= ARGV[2] then return record() end
+holder = ''
+return store()`
+
+/** Creates the fields without which a hash is not accepted as a lease. */
+const CREATE = `if version == 0 then redis.call('HSET', KEYS[1], 'fence', '0', 'version', '0', 'duration', '0') end`
+
+/** Returns the durable record of a lease, or an empty string. */
+export const READ_RECORD = `${BEGINNING}
+return redis.call('HMGET', KEYS[1], 'record')[1] or ''`
+
+/** `ARGV[2]`: the expected record, or an empty string. `ARGV[3]`: the new one. */
+export const SWAP_RECORD = `${BEGINNING}
+local stored = redis.call('HMGET', KEYS[1], 'record')[1] or ''
+if stored ~= ARGV[2] then return stored end
+${CREATE}
+redis.call('HSET', KEYS[1], 'record', ARGV[3])
+return ARGV[3]`
+
+/** Whether the key is a lease and nothing more: it has no durable record, and no fields of the application. */
+const IS_REMOVABLE = `redis.call('HLEN', KEYS[1]) == 4 and not redis.call('HMGET', KEYS[1], 'record')[1]`
+
+/** Like {@link READ}, but returns an empty string for a key that is missing or has to stay. */
+export const READ_REMOVABLE = `${BEGINNING}
+if ${IS_REMOVABLE} then return record() end
+return ''`
+
+/** Raises the fence of the key that remembers removed fences to `ARGV[2]`. Its `record` field protects that key from removal. */
+export const RAISE_FENCE = `${BEGINNING}
+${CREATE}
+redis.call('HSET', KEYS[1], 'record', 'removed fences', 'version', '1', 'fence', string.format('%.0f', math.max(fence, tonumber(ARGV[2]))))
+return ''`
+
+/** Deletes a lease that still has the version `ARGV[2]`. An expiry cannot do this: older releases would acquire the key and leave the expiry on it. */
+export const REMOVE = `${BEGINNING}
+if string.format('%.0f', version) == ARGV[2] and ${IS_REMOVABLE} then redis.call('DEL', KEYS[1]) end
+return ''`
+
+/**
+ * One step of a scan on the server that has `KEYS[1]`. `ARGV[2]`: the name of that lease. `ARGV[3]`: the cursor. `ARGV[4]`: the number of keys to look
+ * at. Returns the next cursor and the names, as JSON. Where `SCAN` is not allowed, it finds nothing.
+ */
+export const SCAN = `
+local prefix = string.sub(KEYS[1], 1, #KEYS[1] - #ARGV[2])
+local page = redis.pcall('SCAN', ARGV[3], 'MATCH', string.gsub(prefix, '%p', '\\\\%0') .. '*', 'COUNT', ARGV[4])
+local found = { page[1] or '0' }
+for _, key in ipairs(page[2] or {}) do found[#found + 1] = string.sub(key, #prefix + 1) end
+return cjson.encode(found)`

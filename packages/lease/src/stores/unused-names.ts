@@ -1,0 +1,71 @@
+/** Decides when a store looks at which name to remove it: names that this process has released, and those that a periodic scan finds. */
+import { nodeClock } from '@hearsay/runtime'
+import { type Check, must } from '@hearsay/runtime/internal'
+
+/** What a store does for the removal of its unused names. */
+export interface NameRemover {
+  /** Returns the next names of a scan of the whole store, and whether the scan is complete. */
+  scan(signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>
+  /** Removes a name if it is unused. Returns the time after which to look at it again, or `undefined` to forget it. */
+  remove(name: string, signal: AbortSignal): Promise<number | undefined>
+}
+
+/** Default of `keepUnusedMs`. */
+export const DEFAULT_KEEP_UNUSED_MS = 60_000
+/** Names that a process remembers for removal. A scan finds the others. */
+const MAX_UNUSED_NAMES = 100_000
+/** Names that a process checks or removes at the same time. */
+const REMOVAL_CONCURRENCY = 8
+/** Shortest pause between two rounds. */
+const MIN_PAUSE_MS = 1000
+/** The pause between two scans, as a multiple of `keepUnusedMs`. A scan finds what crashed processes and older releases left behind. */
+const SCAN_PAUSE_FACTOR = 10
+
+export const keepUnusedCheck: Check = must(
+  'a number from 1000 on, or Infinity',
+  (value) => typeof value === 'number' && value >= 1000,
+)
+
+export class UnusedNames {
+  readonly #remover: NameRemover
+  readonly #keepMs: number
+  /** When each name is to be looked at. */
+  readonly #dueAt = new Map<string, number>()
+  #scanAt = 0
+
+  constructor(remover: NameRemover, keepMs: number) {
+    this.#remover = remover
+    this.#keepMs = keepMs
+  }
+
+  released(name: string): void {
+    if (Number.isFinite(this.#keepMs)) this.#schedule(name, this.#keepMs)
+  }
+
+  /** One round. Returns the time until the next one. */
+  async removeDue(signal: AbortSignal): Promise<number> {
+    if (!Number.isFinite(this.#keepMs)) return this.#keepMs
+    if (nodeClock.now() >= this.#scanAt) {
+      const { names, isComplete } = await this.#remover.scan(signal)
+      for (const name of names) if (!this.#dueAt.has(name)) this.#schedule(name, 0)
+      if (isComplete) this.#scanAt = nodeClock.now() + SCAN_PAUSE_FACTOR * this.#keepMs
+    }
+    const now = nodeClock.now()
+    const due = [...this.#dueAt].filter(([, at]) => at <= now).map(([name]) => name)
+    const work = async (): Promise<void> => {
+      for (let name = due.pop(); name !== undefined; name = due.pop()) {
+        this.#dueAt.delete(name)
+        const againInMs = await this.#remover.remove(name, signal)
+        if (againInMs !== undefined) this.#schedule(name, againInMs)
+      }
+    }
+    await Promise.all(Array.from({ length: REMOVAL_CONCURRENCY }, work))
+    let nextAt = Math.min(this.#scanAt, now + this.#keepMs)
+    for (const at of this.#dueAt.values()) nextAt = Math.min(nextAt, at)
+    return Math.max(MIN_PAUSE_MS, nextAt - nodeClock.now())
+  }
+
+  #schedule(name: string, delayMs: number): void {
+    if (this.#dueAt.size < MAX_UNUSED_NAMES || this.#dueAt.has(name)) this.#dueAt.set(name, nodeClock.now() + delayMs)
+  }
+}

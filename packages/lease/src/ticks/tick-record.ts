@@ -1,0 +1,81 @@
+/**
+ * The durable record of a scheduled job: which ticks have been claimed, and what became of the latest claim.
+ *
+ * A single high-water mark would let one replica with a clock in the future block the job until that time. So the record keeps ranges of claimed
+ * ticks. Ranges only ever grow, which is why no tick is claimed twice, and the gap before a tick from the future stays open for the others.
+ */
+import { LeaseError } from '../errors.ts'
+
+/** The first and the last of a range of claimed ticks, in milliseconds since 1970. */
+type Range = readonly [first: number, last: number]
+
+/** One attempt to run a tick. */
+export interface Claim {
+  readonly tick: number
+  /** 1, or more after a crash. */
+  readonly attempt: number
+  /** The unique suffix of the runner's name as the holder of the lease. */
+  readonly runner: string
+  /** A runner that crashes leaves `running` behind. */
+  readonly status: 'running' | 'completed' | 'failed'
+}
+
+export interface TickRecord {
+  /** In ascending order, without overlaps. */
+  readonly claimed: readonly Range[]
+  readonly latest: Claim | undefined
+}
+
+/** Ranges of ticks in the record of a scheduled job. With more, the two that matter least are joined. */
+const MAX_TICK_RANGES = 16
+/** A recorded tick that is further ahead of the local clock is reported, and does not supersede earlier ticks. */
+export const MAX_CLOCK_SKEW_MS = 60_000
+const FORMAT_VERSION = 1
+
+export const encodeRecord = (record: TickRecord): string => JSON.stringify({ version: FORMAT_VERSION, ...record })
+
+export function decodeRecord(text: string | undefined, lease: string): TickRecord {
+  if (text === undefined) return { claimed: [], latest: undefined }
+  try {
+    const { version, claimed, latest } = JSON.parse(text) as TickRecord & { readonly version: unknown }
+    const { tick, attempt, runner, status } = latest!
+    const numbers = [tick, attempt, ...claimed.flat()]
+    const isValid =
+      claimed.every((range) => range.length === 2) &&
+      numbers.every(Number.isSafeInteger) &&
+      typeof runner === 'string' &&
+      typeof status === 'string'
+    if (version === FORMAT_VERSION && isValid) return { claimed, latest }
+  } catch {
+    // Reported below, like any other record that this version did not write.
+  }
+  throw new LeaseError(
+    'STORE_UNUSABLE',
+    `the record of the job ${lease} has an unknown format. Upgrade @hearsay/lease on this replica, or give the job another name.`,
+  )
+}
+
+export const isClaimed = ({ claimed }: TickRecord, tick: number): boolean =>
+  claimed.some(([first, last]) => first <= tick && tick <= last)
+
+/** Whether a later tick has been claimed by a replica whose clock agrees with `nowMs`. */
+export const isSuperseded = ({ claimed }: TickRecord, tick: number, nowMs: number): boolean =>
+  claimed.some(([first]) => first > tick && first <= nowMs + MAX_CLOCK_SKEW_MS) // mutant: future-tick
+
+/** The record after a claim. */
+export function withClaim(record: TickRecord, claim: Claim, nowMs: number): TickRecord {
+  if (isClaimed(record, claim.tick)) return { ...record, latest: claim }
+  const claimed = [...record.claimed, [claim.tick, claim.tick] as const].sort(([a], [b]) => a - b)
+  while (claimed.length > MAX_TICK_RANGES) {
+    const index = leastUsefulGap(claimed, nowMs)
+    const joined: Range = [claimed[index]![0], claimed[index + 1]![1]] // mutant: joined-range
+    claimed.splice(index, 2, joined)
+  }
+  return { claimed, latest: claim }
+}
+
+/** The index of the range before the gap that is smallest relative to its age. A wide or recent gap may hold the present of another replica. */
+function leastUsefulGap(claimed: readonly Range[], nowMs: number): number {
+  const values = claimed.slice(1).map(([end], index) => (end - claimed[index]![1]) / Math.max(1, nowMs - end))
+  return values.indexOf(Math.min(...values)) // mutant: closed-gap
+}

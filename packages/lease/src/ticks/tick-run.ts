@@ -1,0 +1,234 @@
+/**
+ * One call of `runOnce`. The lease keeps runs from overlapping and shows whether a runner is alive. The record decides who runs a tick: claiming
+ * and completing it are compare-and-swap operations, so a runner that has been replaced can do neither.
+ */
+import { droppable, whenAborted } from '@hearsay/runtime'
+import { backoff, pause } from '@hearsay/runtime/internal'
+import { LeaseError } from '../errors.ts'
+import type { Hold } from '../hold.ts'
+import { wallNowOf } from '../system.ts'
+import type { RunOnceOptions, RunOnceResult, SkipReason, TickLease } from './options.ts'
+import {
+  type Claim,
+  decodeRecord,
+  encodeRecord,
+  isClaimed,
+  isSuperseded,
+  MAX_CLOCK_SKEW_MS,
+  type TickRecord,
+  withClaim,
+} from './tick-record.ts'
+import { TickStore, type TickStoreSettings } from './tick-store.ts'
+
+export interface TickRunSettings<Value> extends TickStoreSettings {
+  readonly tick: number
+  readonly job: (lease: TickLease) => Promise<Value> | Value
+  readonly options: RunOnceOptions
+  /** Aborts when the leases are closed. */
+  readonly closing: AbortSignal
+  /** Whether this process has made a call for a later tick of the job since this one. */
+  hasLaterCall(): boolean
+  /** Waits for the lease until `signal` aborts. `onObstacle` hears each reason why it is not acquired yet. */
+  acquire(signal: AbortSignal, onObstacle: (obstacle: LeaseError) => void): Promise<Hold>
+  /** Runs `work`, then releases the lease. */
+  runUnder<Result>(hold: Hold, work: () => Promise<Result>): Promise<Result>
+}
+
+/** Attempts to run one tick. A job that crashes its process must not take down every replica in turn. */
+const MAX_TICK_ATTEMPTS = 3
+/** First pause between reads of the record while another process has the lease. It doubles up to a third of the lease's duration. */
+const MIN_POLL_MS = 25
+
+/** The name of a holder ends with a UUID. Only that is recorded, because a record is small and ASCII. */
+const RUNNER_ID_LENGTH = 36
+
+export class TickRun<Value> {
+  readonly #settings: TickRunSettings<Value>
+  readonly #store: TickStore
+  /** Ends the wait for the lease. */
+  readonly #waiting = new AbortController()
+  /** Why the lease has not been acquired yet, and since when the obstacle has been of this kind. */
+  #obstacle: { readonly error: LeaseError; readonly since: number } | undefined
+
+  constructor(settings: TickRunSettings<Value>) {
+    this.#settings = settings
+    this.#store = new TickStore(settings)
+  }
+
+  async run(): Promise<RunOnceResult<Value>> {
+    const { name, options, closing, runUnder } = this.#settings
+    const signals = [closing, options.signal].filter((signal) => signal !== undefined)
+    const stopListening = signals.map((signal) => whenAborted(signal, () => this.#waiting.abort()))
+    if (signals.some(({ aborted }) => aborted)) this.#waiting.abort()
+    let outcome: Hold | SkipReason
+    try {
+      outcome = await this.#waitForLease()
+    } catch (error) {
+      if (closing.aborted) return this.#skipped('closed')
+      if (!options.signal?.aborted) throw error
+      throw new LeaseError('ABORTED', `the job ${name} was aborted before it started`, { cause: options.signal.reason })
+    } finally {
+      for (const stop of stopListening) stop()
+    }
+    if (typeof outcome === 'string') return this.#skipped(outcome)
+    const hold = outcome
+    return runUnder(hold, () => this.#claimAndRun(hold))
+  }
+
+  /** Resolves with the lease, or with the reason why it is no longer needed. */
+  async #waitForLease(): Promise<Hold | SkipReason> {
+    const { durationMs, system, acquire } = this.#settings
+    const first = await this.#checkStore()
+    if (first) return first
+    const settled = new AbortController()
+    const acquiring = acquire(this.#waiting.signal, (error) => this.#noteObstacle(error))
+    droppable(acquiring.finally(() => settled.abort()))
+    const nextPauseMs = backoff(MIN_POLL_MS, durationMs / 3, () => system.random())
+    let isKept = false
+    try {
+      for (;;) {
+        await pause(system, nextPauseMs(), settled.signal)
+        const reason = settled.signal.aborted ? undefined : await this.#checkStore()
+        if (reason) return reason
+        if (settled.signal.aborted) break
+        this.#assertLeaseRequestsSucceed()
+      }
+      isKept = true
+      return await acquiring
+    } finally {
+      if (!isKept) {
+        this.#waiting.abort()
+        await acquiring.then(
+          (hold) => hold.release(),
+          () => {},
+        )
+      }
+    }
+  }
+
+  #noteObstacle(error: LeaseError): void {
+    const last = this.#obstacle
+    this.#obstacle = { error, since: last?.error.code === error.code ? last.since : this.#settings.system.now() }
+  }
+
+  /** A store can answer reads and still fail every write, as a read-only replica does. */
+  #assertLeaseRequestsSucceed(): void {
+    const { storeTimeoutMs, system } = this.#settings
+    const obstacle = this.#obstacle
+    if (obstacle?.error.code === 'STORE_UNREACHABLE' && system.now() - obstacle.since >= storeTimeoutMs)
+      throw this.#store.unreachable(obstacle.error.cause)
+  }
+
+  /** Why this call need not wait for the lease; `undefined`: it does. */
+  async #checkStore(): Promise<SkipReason | undefined> {
+    const { name, tick, options } = this.#settings
+    const { signal } = this.#waiting
+    const record = decodeRecord(await this.#store.readRecord(signal), name)
+    this.#warnOfClockSkew(record)
+    const reason = this.#reasonToSkip(record)
+    const { latest } = record
+    if (reason || options.onOverlap === 'wait' || latest?.status !== 'running' || latest.tick === tick) return reason
+    // A runner that crashed also leaves `running` behind, and must not cost the next tick.
+    const { holder, isOverdue } = await this.#store.readLease(signal)
+    return holder?.endsWith(latest.runner) && !isOverdue ? 'overlap' : undefined // mutant: runner-is-alive
+  }
+
+  #reasonToSkip(record: TickRecord): SkipReason | undefined {
+    const { tick, options, system, hasLaterCall } = this.#settings
+    const { latest } = record
+    if (latest?.tick === tick && latest.status === 'running')
+      return options.onCrash === 'retry' && latest.attempt < MAX_TICK_ATTEMPTS ? undefined : 'taken' // mutant: may-retry
+    if (isClaimed(record, tick)) return 'taken' // mutant: is-claimed
+    if (isSuperseded(record, tick, wallNowOf(system))) return 'superseded'
+    // Calls must not pile up behind a long run. One that nobody has blocked continues, or a slow store would starve every call.
+    return this.#obstacle && hasLaterCall() ? 'superseded' : undefined
+  }
+
+  async #claimAndRun(hold: Hold): Promise<RunOnceResult<Value>> {
+    const { name, tick, system, closing } = this.#settings
+    try {
+      let stored = await this.#store.readRecord(hold.signal)
+      for (;;) {
+        const record = decodeRecord(stored, name)
+        const reason = this.#reasonToSkip(record)
+        if (reason) return this.#skipped(reason)
+        const attempt = record.latest?.tick === tick ? record.latest.attempt + 1 : 1
+        const claim: Claim = { tick, attempt, runner: hold.holder.slice(-RUNNER_ID_LENGTH), status: 'running' }
+        const claimed = withClaim(record, claim, wallNowOf(system))
+        const value = encodeRecord(claimed)
+        hold.signal.throwIfAborted()
+        // Only the loss of the lease ends this request: a claim that is given up halfway would cost the tick.
+        stored = await this.#store.swapRecord(stored, value, hold.lost)
+        if (stored !== value) continue // mutant: claim-won
+        this.#warnOfInterruptedRun(record.latest)
+        // Not awaited, so that an error of the job is never mistaken for one of the claim.
+        return this.#runJob(hold, claimed, claim)
+      }
+    } catch (error) {
+      if (closing.aborted && error === hold.signal.reason) return this.#skipped('closed')
+      throw error
+    }
+  }
+
+  async #runJob(hold: Hold, record: TickRecord, claim: Claim): Promise<RunOnceResult<Value>> {
+    const tick = new Date(claim.tick)
+    const lease: TickLease = {
+      name: hold.name,
+      fence: hold.fence,
+      signal: hold.signal,
+      get isHeld(): boolean {
+        return hold.isHeld
+      },
+      tick,
+      attempt: claim.attempt,
+    }
+    if (hold.loss) throw hold.loss
+    let value: Value
+    try {
+      value = await this.#settings.job(lease)
+    } catch (error) {
+      // A job that throws after its signal has aborted was interrupted, and its tick stays open for a retry. The job's error is the one to report.
+      if (!hold.loss && !hold.signal.aborted)
+        await this.#finish(hold, record, { ...claim, status: 'failed' }).catch(() => {})
+      throw error
+    }
+    await this.#finish(hold, record, { ...claim, status: 'completed' }) // mutant: record-completion
+    return { ran: true, tick, value }
+  }
+
+  async #finish(hold: Hold, record: TickRecord, latest: Claim): Promise<void> {
+    if (hold.loss) throw hold.loss
+    const value = encodeRecord({ ...record, latest })
+    if ((await this.#store.swapRecord(encodeRecord(record), value, hold.lost)) !== value)
+      throw new LeaseError(
+        'LOST',
+        `the job ${hold.name} has ended, but its record changed meanwhile, so the tick may run again. Check whether ${this.#settings.store.name} lost data.`,
+      )
+  }
+
+  #skipped(reason: SkipReason): RunOnceResult<Value> {
+    return { ran: false, tick: new Date(this.#settings.tick), reason }
+  }
+
+  #warnOfInterruptedRun(former: Claim | undefined): void {
+    if (former?.status !== 'running') return
+    const { name, tick, warnings } = this.#settings
+    const outcome = former.tick === tick ? 'This replica runs it again.' : 'It is not repeated: see `onCrash`.'
+    warnings.warn(
+      `interrupted ${name}`,
+      `a tick of the job ${name} did not finish, because its runner crashed, was stopped or lost the lease. ${outcome}`,
+      { lease: name, tick: new Date(former.tick).toISOString(), code: 'HEARSAY_LEASE_TICK_INTERRUPTED' },
+    )
+  }
+
+  #warnOfClockSkew({ claimed }: TickRecord): void {
+    const { name, warnings, system } = this.#settings
+    const newest = claimed.at(-1)?.[1]
+    if (newest === undefined || newest <= wallNowOf(system) + MAX_CLOCK_SKEW_MS) return
+    warnings.warn(
+      `skew ${name}`,
+      `the job ${name} has run for a tick in the future, and may run more often than scheduled while clocks differ. Synchronize the clocks of all replicas.`,
+      { lease: name, tick: new Date(newest).toISOString(), code: 'HEARSAY_LEASE_CLOCK_SKEW' },
+    )
+  }
+}

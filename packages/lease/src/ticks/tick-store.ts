@@ -1,0 +1,87 @@
+/** The requests of one `runOnce` call to its store, each repeated until the store answers or the time is up. */
+import { type ThrottledLogger, unlessAborted } from '@hearsay/runtime'
+import { backoff, messageOf, pause, withTimeout } from '@hearsay/runtime/internal'
+import { LeaseError } from '../errors.ts'
+import type { LeaseState, LeaseStore } from '../lease-store.ts'
+import type { LeaseSystem } from '../system.ts'
+
+export interface TickStoreSettings {
+  readonly name: string
+  readonly store: LeaseStore
+  readonly durationMs: number
+  readonly storeTimeoutMs: number
+  readonly warnings: ThrottledLogger
+  readonly system: LeaseSystem
+}
+
+/** A request without an answer is repeated after this fraction of the lease's duration, as a renewal is. */
+const REQUEST_TIMEOUT_FRACTION = 1 / 5
+/** Shortest pause before a failed request is repeated. */
+const MIN_RETRY_MS = 20
+
+export class TickStore {
+  readonly #settings: TickStoreSettings
+
+  constructor(settings: TickStoreSettings) {
+    const { store } = settings
+    if (!store.readRecord || !store.swapRecord)
+      throw new LeaseError(
+        'STORE_UNUSABLE',
+        `runOnce cannot record ticks in ${store.name}. Add the methods readRecord and swapRecord to this store (see LeaseStore), or use a built-in one.`,
+      )
+    this.#settings = settings
+  }
+
+  readRecord(signal: AbortSignal): Promise<string | undefined> {
+    return this.#request(signal, (store, request) => store.readRecord!(request))
+  }
+
+  /** Returns the record afterwards. Repeating a swap is safe, because no value of a record ever recurs. */
+  swapRecord(expected: string | undefined, value: string, signal: AbortSignal): Promise<string | undefined> {
+    return this.#request(signal, (store, request) => store.swapRecord!({ ...request, expected, value }))
+  }
+
+  readLease(signal: AbortSignal): Promise<LeaseState> {
+    return this.#request(signal, (store, request) => store.read(request))
+  }
+
+  /** The error for a store that has failed for all of `storeTimeoutMs`. */
+  unreachable(cause: unknown): LeaseError {
+    const { name, store, storeTimeoutMs } = this.#settings
+    return new LeaseError(
+      'STORE_UNREACHABLE',
+      `${store.name} did not answer for ${storeTimeoutMs} ms about the job ${name} (${messageOf(cause)}). Check that it runs, or raise \`storeTimeoutMs\`.`,
+      { cause },
+    )
+  }
+
+  /** Rejects with the reason of `signal` when it aborts. */
+  async #request<Answer>(
+    signal: AbortSignal,
+    send: (store: LeaseStore, request: { lease: string; signal: AbortSignal }) => Promise<Answer>,
+  ): Promise<Answer> {
+    const { name: lease, store, durationMs, storeTimeoutMs, warnings, system } = this.#settings
+    const giveUpAt = system.now() + storeTimeoutMs
+    const timeoutMs = durationMs * REQUEST_TIMEOUT_FRACTION
+    const nextPauseMs = backoff(MIN_RETRY_MS, timeoutMs, () => system.random())
+    for (;;) {
+      signal.throwIfAborted()
+      try {
+        return await withTimeout(system, timeoutMs, signal, (limit) =>
+          unlessAborted(send(store, { lease, signal: limit }), limit),
+        )
+      } catch (error) {
+        signal.throwIfAborted()
+        if (error instanceof LeaseError && error.code === 'STORE_UNUSABLE') throw error
+        const cause = Object(error).name === 'AbortError' ? new Error('no answer in time') : error
+        warnings.warn('store', `scheduled jobs cannot run, because ${store.name} fails. Check that it runs.`, {
+          lease,
+          error: String(cause),
+          code: 'HEARSAY_LEASE_STORE_FAILED',
+        })
+        if (system.now() >= giveUpAt) throw this.unreachable(cause)
+        await pause(system, Math.min(nextPauseMs(), giveUpAt - system.now()), signal)
+      }
+    }
+  }
+}
