@@ -112,8 +112,10 @@ export class Leases implements AsyncDisposable {
   readonly #warnings: ThrottledLogger
   readonly #closing = new AbortController()
   readonly #holds = new Set<Hold>()
-  /** Work under leases, by the name of its holder. */
-  readonly #running = new Map<string, Promise<unknown>>()
+  /** Work under leases. */
+  readonly #running = new Set<Promise<unknown>>()
+  /** The holders of `hold` and `leader`. They have no callback that shows what runs under them. */
+  readonly #unscoped = new Set<string>()
   readonly #turns = new Turns()
   /** For each job with calls of `runOnce` in flight: their number, and the tick of the latest call. */
   readonly #jobs = new Map<string, { calls: number; tick: number }>()
@@ -189,8 +191,8 @@ export class Leases implements AsyncDisposable {
     signal: AbortSignal | undefined,
   ): Promise<Result> {
     const ended = this.#work(hold, work, signal)
-    this.#running.set(hold.holder, ended)
-    return ended.finally(() => this.#running.delete(hold.holder))
+    this.#running.add(ended)
+    return ended.finally(() => this.#running.delete(ended))
   }
 
   async #work<Result>(
@@ -218,7 +220,7 @@ export class Leases implements AsyncDisposable {
 
   /** Waits for the lease. It is renewed until `release()`. */
   hold(name: string, options: WaitOptions = {}): Promise<HeldLease & Pick<Hold, 'release'> & AsyncDisposable> {
-    return this.#acquire(name, options)
+    return this.#acquireUnscoped(name, options)
   }
 
   /** Leads whenever no other member does, until `close()` or until a `for await` loop that is the only use of the result ends. */
@@ -227,7 +229,7 @@ export class Leases implements AsyncDisposable {
     return new Leadership(name, async (signal) => {
       while (!signal.aborted && !this.#closing.signal.aborted) {
         try {
-          return await this.#acquire(name, { signal })
+          return await this.#acquireUnscoped(name, { signal })
         } catch (error) {
           if (signal.aborted || this.#closing.signal.aborted) break
           this.#warnings.warn('leader', 'nobody can lead, because the store cannot keep leases', {
@@ -264,7 +266,7 @@ export class Leases implements AsyncDisposable {
   async close(): Promise<void> {
     this.#closing.abort()
     for (const hold of this.#holds) hold.interrupt(new LeaseError('CLOSED', 'the leases were closed'))
-    await Promise.allSettled(this.#running.values())
+    await Promise.allSettled(this.#running)
     await Promise.all([...this.#holds].map((hold) => hold.release()))
   }
 
@@ -323,6 +325,13 @@ export class Leases implements AsyncDisposable {
     }
   }
 
+  async #acquireUnscoped(name: string, options: WaitOptions): Promise<Hold> {
+    const hold = await this.#acquire(name, options)
+    this.#unscoped.add(hold.holder)
+    void hold.ended.then(() => this.#unscoped.delete(hold.holder))
+    return hold
+  }
+
   #released(name: string, turnStartedAt: number, roundTripMs: number): void {
     this.#turns.released(name, turnStartedAt, roundTripMs, this.#system.now())
     if (this.#isCleaningUp) return
@@ -336,12 +345,10 @@ export class Leases implements AsyncDisposable {
    */
   #deadlockCheck(name: string): (holder: string) => void {
     const enclosing = enclosingHolders()
+    // Whether the caller runs under a lease of `hold` or `leader` is not known, so only a long wait for one is reported.
     const suspectAt = this.#system.now() + this.#durationMs / 2
-    // `hold` and `leader` have no callback that shows what runs under them, so only a long wait is suspicious.
-    const isHeldHere = (holder: string): boolean =>
-      !this.#running.has(holder) && [...this.#holds].some((hold) => hold.holder === holder)
     return (holder) => {
-      if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && isHeldHere(holder)))
+      if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && this.#unscoped.has(holder)))
         this.#warnings.warn(
           `nested ${name}`,
           `this process waits for the lease ${name} while it holds it. Leases are not reentrant, so awaiting this under the lease never ends. Pass the lease to the inner code, or use another name.`,

@@ -213,6 +213,64 @@ describe('a leader', () => {
   })
 })
 
+describe('a leadership that is kept in a variable', () => {
+  it('still leads after a loop that waited for it', async () => {
+    const [one, two] = pair()
+    await using leadership = one.leader('scheduler')
+    for await (const { isLeader } of leadership) if (isLeader) break
+    expect(leadership.fence).toBe(1)
+    await expect(two.hold('scheduler', { waitMs: 100 })).rejects.toMatchObject({ code: 'HELD' })
+  })
+
+  it('competes again if it is used only after its loop has released the lease', async () => {
+    const [one, two] = pair()
+    await using leadership = one.leader('scheduler')
+    for await (const { isLeader } of leadership) if (isLeader) break
+    await two.run('scheduler', () => expect(leadership.isLeader).toBe(false))
+    await expect.poll(() => leadership.fence).toBe(3)
+  })
+})
+
+describe('a wait for a lease of the same process', () => {
+  const recording = () => {
+    const codes: unknown[] = []
+    const logger = { warn: (_message: string, fields?: { code?: unknown }) => void codes.push(fields?.code) }
+    return { codes, leases: member('m0', memoryLeases(), { logger }) }
+  }
+
+  it('is reported under hold(), too', async () => {
+    const { codes, leases } = recording()
+    const held = await leases.hold('job')
+    const inner = leases.run('job', () => 'done')
+    await expect.poll(() => codes, { timeout: 30_000 }).toEqual(['HEARSAY_LEASE_NESTED'])
+    await held.release()
+    expect(await inner).toBe('done')
+  })
+
+  it('is not reported for independent calls, or for another name', async () => {
+    const { codes, leases } = recording()
+    await Promise.all([1, 2].map((index) => leases.run('job', () => leases.run(`part-${index}`, () => sleep(700)))))
+    expect(codes).toEqual([])
+  })
+})
+
+it('watch() names nobody once the lease has run out, even if the store is away', async () => {
+  const store = memoryLeases()
+  await store.acquire({ lease: 'job', holder: 'dead', durationMs: 500, signal: new AbortController().signal })
+  await using leases = member('m0', { ...bound(store), read: () => new Promise(() => {}) })
+  const holders = leases.watch('job')
+  expect((await holders.next()).value).toEqual({ holder: 'dead', fence: 1 })
+  expect((await holders.next()).value).toEqual({ holder: undefined, fence: 1 })
+})
+
+it('the memory store forgets a released name, and its next fence is still greater', async () => {
+  const store = memoryLeases()
+  const leases = member('m0', store)
+  const first = await leases.run('order:1', ({ fence }) => fence)
+  expect(await store.read({ lease: 'order:1', signal: new AbortController().signal })).toMatchObject({ fence: 0 })
+  expect(await leases.run('order:1', ({ fence }) => fence)).toBeGreaterThan(first)
+})
+
 describe('the owner of the name in a ring', () => {
   it('gets a free lease before the others', async () => {
     const store = memoryLeases()

@@ -117,7 +117,7 @@ function parseField(text: string, field: Field): readonly number[] {
     // `sat-sun`
     if (field === WEEKDAY && to === 0 && from > 0) to = 7
     if (!(field.min <= from && from <= to && to <= field.max))
-      throw new SyntaxError(`"${item}" is not a ${field.name} from ${field.min} to ${field.max}, or a range of them`)
+      throw new SyntaxError(`"${item}" is not valid for the ${field.name} (${field.min} to ${field.max})`)
     for (let value = from; value <= to; value += Number(step ?? 1)) values.add(value)
   }
   return [...values].sort((a, b) => b - a)

@@ -78,8 +78,9 @@ export class TickRun<Value> {
   /** Resolves with the lease, or with the reason why it is no longer needed. */
   async #waitForLease(): Promise<Hold | SkipReason> {
     const { durationMs, system, acquire } = this.#settings
-    const first = await this.#checkStore()
+    const first = await this.#checkStore(this.#waiting.signal)
     if (first) return first
+    // Aborts when the lease is acquired or cannot be, which ends the loop below.
     const settled = new AbortController()
     const acquiring = acquire(this.#waiting.signal, (error) => this.#noteObstacle(error))
     droppable(acquiring.finally(() => settled.abort()))
@@ -88,11 +89,12 @@ export class TickRun<Value> {
     try {
       for (;;) {
         await pause(system, nextPauseMs(), settled.signal)
-        const reason = settled.signal.aborted ? undefined : await this.#checkStore()
+        const reason = await this.#checkStore(settled.signal)
         if (reason) return reason
-        if (settled.signal.aborted) break
         this.#assertLeaseRequestsSucceed()
       }
+    } catch (error) {
+      if (!settled.signal.aborted) throw error
       isKept = true
       return await acquiring
     } finally {
@@ -120,9 +122,8 @@ export class TickRun<Value> {
   }
 
   /** Why this call need not wait for the lease; `undefined`: it does. */
-  async #checkStore(): Promise<SkipReason | undefined> {
+  async #checkStore(signal: AbortSignal): Promise<SkipReason | undefined> {
     const { name, tick, options } = this.#settings
-    const { signal } = this.#waiting
     const record = decodeRecord(await this.#store.readRecord(signal), name)
     this.#warnOfClockSkew(record)
     const reason = this.#reasonToSkip(record)
