@@ -123,6 +123,18 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'simulated ticks of a scheduled job',
+    run: 'npm run -s simulate -- ticks --seeds 120',
+    shown: 40,
+    lane: 'computing',
+  },
+  {
+    name: 'mutants of runOnce',
+    run: 'npm run -s simulate -- mutants --of ticks --seeds 12 --nodes 5',
+    shown: 30,
+    lane: 'computing',
+  },
+  {
     name: 'mutants of leases',
     run: 'npm run -s simulate -- mutants --of leases --seeds 200000 --nodes 5',
     shown: 30,

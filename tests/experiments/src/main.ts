@@ -14,6 +14,7 @@ const summaries: Readonly<Record<string, string>> = {
   dissemination: 'how soon the last member has a change of the store, with faults, beside gossip alone',
   messaging: 'members that send and ask over connections that stay open',
   leases: 'processes that want one lease, which a store gives to one at a time',
+  ticks: 'replicas that run a scheduled job once per tick, with crashes and skewed clocks',
   nodes: 'whole nodes through deploys, crashes, pauses and jumps of the clock',
   month: 'a rate limiter and a ban list on whole nodes, through a month of daily deploys',
   replay: 'one run of the swarm again, from what it printed',

@@ -8,6 +8,7 @@ import { messagingMutants } from '../src/messaging/mutants.ts'
 import { markedFiles, mutate } from '../src/mutants/mutant.ts'
 import { mutants } from '../src/mutants/mutants.ts'
 import { joiningMutants, publishingMutants, ringMutants } from '../src/nodes/mutants.ts'
+import { tickMutants } from '../src/ticks/mutants.ts'
 
 const packages = join(import.meta.dirname, '../../../packages')
 
@@ -17,7 +18,7 @@ describe.each([
   ['ring', 'ring', ringMutants],
   ['seed joiner', 'discovery', joiningMutants],
   ['messaging', 'messaging', messagingMutants],
-  ['contender for a lease', 'lease', leaseMutants],
+  ['leases', 'lease', [...leaseMutants, ...tickMutants]],
 ] as const)('the mutants of the %s', (_, name, list) => {
   const files = markedFiles(join(packages, name, 'src'))
 

@@ -12,12 +12,13 @@ import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
+import { tickMutants } from '../ticks/mutants.ts'
 import { type Mutant, type MutatedFile, markedFiles, mutate } from './mutant.ts'
 import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, dissemination, messaging, leases or nodes (machine)
+  --of WHAT     machine, store, dissemination, messaging, leases, ticks or nodes (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -49,6 +50,7 @@ const targets = {
     search: 'messaging/mutant-search.ts',
   },
   leases: { mutants: leaseMutants, sources: ['packages/lease/src'], search: 'leases/mutant-search.ts' },
+  ticks: { mutants: tickMutants, sources: ['packages/lease/src'], search: 'ticks/mutant-search.ts' },
   nodes: {
     mutants: nodeMutants,
     sources: ['packages/kv/src', 'packages/ring/src', 'packages/discovery/src'],
