@@ -1,27 +1,23 @@
-/**
- * A job that runs once a night, in one of many processes. A lease lets one of them work, and the database refuses what the former one writes too
- * late. Nights that nobody was there for are made up for.
- */
+/** A job that runs once a night, in one of many processes. If that process crashes in the middle of it, another one starts it again. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { createLeases, fencedTransaction, postgresLeases } from '@hearsay/lease'
-
-const createTable = 'CREATE TABLE IF NOT EXISTS nights (night bigint PRIMARY KEY, report text, fence bigint)'
+import { createLeases, postgresLeases } from '@hearsay/lease'
 
 export class NightlyJob {
   #leases
-  #leaseMs
-  #pool
   #run
+  #onDone
   #nightMs
   #closing = new AbortController()
   #ended
 
-  /** `run(night, signal)` returns the report of a night. Nights are counted from 1970 on. The member that owns the job in `ring` tries first. */
-  constructor(pool, { run, ring, nightMs = 86_400_000, leaseMs = 10_000 }) {
+  /**
+   * `run({ tick, attempt, fence, signal })` returns the report of a night, and `onDone(tick, report)` is called once the night is recorded as
+   * completed. The member that owns the job in `ring` tries first.
+   */
+  constructor(pool, { run, onDone, ring, nightMs = 86_400_000, leaseMs = 10_000 }) {
     this.#leases = createLeases({ store: postgresLeases(pool), ring, durationMs: leaseMs })
-    this.#leaseMs = leaseMs
-    this.#pool = pool
     this.#run = run
+    this.#onDone = onDone
     this.#nightMs = nightMs
   }
 
@@ -35,31 +31,18 @@ export class NightlyJob {
     await this.#ended
   }
 
+  /** The first call comes at once, and makes up for the latest night if no process was running then. */
   async #work() {
     const { signal } = this.#closing
+    const options = { everyMs: this.#nightMs, onCrash: 'retry', onOverlap: 'wait' }
     while (!signal.aborted) {
-      // Who waits here while another process works goes on if that one is killed, and otherwise finds everything done.
-      await this.#leases
-        .run('nightly', (lease) => this.#catchUp(lease), { signal })
-        .catch((error) => signal.aborted || this.#failed(error))
+      try {
+        const { ran, tick, value } = await this.#leases.runOnce('nightly', this.#run, options)
+        if (ran) this.#onDone(tick, value)
+      } catch (error) {
+        console.error(`the nightly job: ${error.message}`)
+      }
       await sleep(this.#nightMs - (Date.now() % this.#nightMs), undefined, { signal }).catch(() => {})
-    }
-  }
-
-  #failed({ message, cause }) {
-    console.error(`the nightly job: ${message}${cause ? ` (${cause.message})` : ''}`)
-  }
-
-  async #catchUp(lease) {
-    const tonight = () => Math.floor(Date.now() / this.#nightMs)
-    await this.#pool.query(createTable)
-    const { rows } = await this.#pool.query('SELECT max(night) AS last FROM nights')
-    for (let night = rows[0].last === null ? tonight() : Number(rows[0].last) + 1; night <= tonight(); night++) {
-      const report = await this.#run(night, lease.signal)
-      // The result and the record that this night is done are one: both are kept, or neither is. Slow work comes before.
-      const save = (client) =>
-        client.query('INSERT INTO nights (night, report, fence) VALUES ($1, $2, $3)', [night, report, lease.fence])
-      await fencedTransaction(this.#pool, lease, save, { idleMs: this.#leaseMs })
     }
   }
 }

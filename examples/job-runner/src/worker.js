@@ -69,12 +69,13 @@ if (values.database) {
     ring,
     nightMs: Number(values.night),
     leaseMs: Number(values.lease),
-    run: async (night) => {
-      log('night', { night })
-      // In place of real work. It does not look at its signal, and goes on after the lease has ended: the database refuses its report then.
+    run: async ({ tick, attempt, fence }) => {
+      log('night', { tick, attempt, fence })
+      // In place of real work. It ignores its signal and continues after the lease has ended, but cannot complete the night then.
       await sleep(20 + Math.random() * 180)
-      return `night ${night} on ${node.name}`
+      return `attempt ${attempt} on ${node.name}`
     },
+    onDone: (tick, report) => log('night-done', { tick, report }),
   })
   job.start()
   nightly.push(job, { close: () => pool.end() })

@@ -1,6 +1,6 @@
-// Goal: the nightly job of examples/job-runner runs each night once, whatever happens to its processes.
+// Goal: the nightly job of examples/job-runner never completes a night twice, whatever happens to its processes.
 // Method: four processes, one PostgreSQL, nights of 300 ms. At random times one is killed and started again, or stands still for longer than its
-// lease lasts; half the time it is the one that works. The table has no key here that would refuse a second record of a night.
+// lease lasts; half the time it is the one that works.
 //
 //   npm run leases -- nightly-job                       60 nights
 //   HEARSAY_NIGHTS=1000 npm run leases -- nightly-job   a thousand
@@ -8,12 +8,13 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
 import { HOST, type ServerProcess, temporaryFolder } from '../src/processes.ts'
-import { poolOf, startPostgres, USER } from '../src/servers/postgres.ts'
+import { startPostgres, USER } from '../src/servers/postgres.ts'
 
 const NIGHTS = Number(process.env.HEARSAY_NIGHTS ?? 60)
 const MEMBERS = 4
@@ -31,6 +32,15 @@ beforeAll(async () => {
 })
 afterAll(() => server.stop('SIGINT'))
 
+/** A line of a worker's log. */
+interface Entry {
+  readonly at: number
+  readonly event: string
+  readonly tick: string
+  readonly attempt: number
+  readonly fence: number
+}
+
 /** One process of the example, and those that followed it after a kill. */
 class Member {
   readonly name: string
@@ -38,9 +48,8 @@ class Member {
   #process: ChildProcess
   isPaused = false
   /** Each night that it began. */
-  readonly begun: { readonly at: number; readonly night: number }[] = []
-  /** Its writes that were refused, because another process had the lease by then. */
-  refused = 0
+  readonly begun: Entry[] = []
+  readonly completed: Entry[] = []
   errors = ''
 
   constructor(name: string, args: readonly string[]) {
@@ -51,11 +60,12 @@ class Member {
 
   #start(): ChildProcess {
     const child = spawn(process.execPath, [join(bundle, 'worker.js'), '--name', this.name, ...this.#args])
-    child.stdout.on('data', (text) => {
-      for (const [line] of `${text}`.matchAll(/^\{.*"event":"night".*\}$/gm)) this.begun.push(JSON.parse(line))
+    createInterface(child.stdout).on('line', (line) => {
+      const entry = JSON.parse(line) as Entry
+      if (entry.event === 'night') this.begun.push(entry)
+      if (entry.event === 'night-done') this.completed.push(entry)
     })
     child.stderr.on('data', (text) => {
-      this.refused += `${text}`.split('another process has had the lease').length - 1
       this.errors = `${this.errors}${text}`.slice(-2000)
     })
     return child
@@ -82,9 +92,7 @@ class Member {
 const between = (least: number, most: number): number => least + Math.random() * (most - least)
 const anyOf = <T>(values: readonly T[]): T | undefined => values[Math.floor(Math.random() * values.length)]
 
-it(`does each of ${NIGHTS} nights once`, { timeout: 60_000 + NIGHTS * 5000 }, async () => {
-  const pool = poolOf(server.port)
-  await pool.query('CREATE TABLE nights (night bigint, report text, fence bigint)')
+it(`completes ${NIGHTS} nights, none of them twice`, { timeout: 60_000 + NIGHTS * 5000 }, async () => {
   const ports = await Promise.all(Array.from({ length: MEMBERS }, () => freePort()))
   const database = `postgres://${USER}@${HOST}:${server.port}/postgres`
   const started = performance.now()
@@ -95,15 +103,12 @@ it(`does each of ${NIGHTS} nights once`, { timeout: 60_000 + NIGHTS * 5000 }, as
   })
   let kills = 0
   const pauses: Promise<void>[] = []
-  const done = async (): Promise<number> =>
-    Number((await pool.query('SELECT count(*) AS count FROM nights')).rows[0].count)
-  const begunAgain = (): number => {
-    const begun = members.flatMap((member) => member.begun.map(({ night }) => night))
-    return begun.length - new Set(begun).size
-  }
+  const completed = (): string[] => members.flatMap((member) => member.completed.map(({ tick }) => tick)).sort()
+  const retries = (): Entry[] => members.flatMap(({ begun }) => begun.filter(({ attempt }) => attempt > 1))
+  const completedRetries = (): number => retries().filter(({ tick }) => completed().includes(tick)).length
   try {
     // Until something has happened in the middle of the work, too.
-    while ((await done()) < NIGHTS || begunAgain() === 0) {
+    while (completed().length < NIGHTS || completedRetries() === 0) {
       await sleep(between(300, 3000))
       const running = members.filter(({ isPaused }) => !isPaused)
       const working = running.toSorted((a, b) => (b.begun.at(-1)?.at ?? 0) - (a.begun.at(-1)?.at ?? 0))[0]
@@ -114,23 +119,22 @@ it(`does each of ${NIGHTS} nights once`, { timeout: 60_000 + NIGHTS * 5000 }, as
         kills++
       }
     }
-    // Whoever stood still tries to write now.
+    // Whoever stood still tries to complete its night now.
     await Promise.all(pauses)
     await sleep(1000)
   } finally {
     for (const member of members) member.end()
   }
   const seconds = Math.round((performance.now() - started) / 1000)
-  const { rows } = await pool.query<{ night: string; fence: string }>('SELECT night, fence FROM nights ORDER BY night')
-  await pool.end()
-  const nights = rows.map(({ night }) => Number(night))
-  const fences = rows.map(({ fence }) => Number(fence))
-  const refused = members.reduce((sum, member) => sum + member.refused, 0)
+  const nights = completed()
   console.log(
-    `${nights.length} nights in ${seconds} s, ${nights.length - new Set(nights).size} done twice; ${kills} kills, ${pauses.length} pauses, ` +
-      `${begunAgain()} nights begun again, ${refused} late writes refused`,
+    `${nights.length} nights in ${seconds} s, ${nights.length - new Set(nights).size} completed twice; ${kills} kills, ${pauses.length} pauses, ` +
+      `${retries().length} nights begun again`,
   )
   const errors = members.map((member) => member.errors).join('\n')
-  expect(nights, errors).toEqual(nights.map((_, index) => nights[0]! + index))
-  expect(fences).toEqual(fences.toSorted((a, b) => a - b))
+  expect(nights, errors).toEqual([...new Set(nights)])
+  // In the order of the fences, nights only move forward, and the attempts of one night count up.
+  const begun = members.flatMap((member) => member.begun).sort((a, b) => a.fence - b.fence)
+  const attempts = begun.map(({ tick, attempt }) => `${tick} ${attempt}`)
+  expect(attempts, errors).toEqual([...new Set(attempts)].sort())
 })
