@@ -53,6 +53,20 @@ it('runs the job once when the answer to each swap is lost at first', async () =
   expect([job.mock.calls.length, swaps]).toEqual([1, 4])
 })
 
+it('runs nothing when another replica claims the tick first, even if the store has given both the lease', async () => {
+  const store = memoryLeases()
+  const job = vi.fn()
+  const overtaken = withRecords(memoryLeases(), {
+    readRecord: (request) => store.readRecord!(request),
+    swapRecord: async (request) => {
+      await replica(store).runOnce('job', job, { tick })
+      return store.swapRecord!(request)
+    },
+  })
+  expect(await replica(overtaken).runOnce('job', job, { tick })).toMatchObject({ reason: 'taken' })
+  expect(job).toHaveBeenCalledOnce()
+})
+
 it.each(['readRecord', 'acquire', 'swapRecord'])('gives up on a store whose %s keeps failing', async (method) => {
   const store = withRecords(memoryLeases(), { [method]: () => Promise.reject(new Error('read-only')) })
   const job = vi.fn()

@@ -160,7 +160,7 @@ export class TickRun<Value> {
         hold.signal.throwIfAborted()
         // Only the loss of the lease ends this request: a claim that is given up halfway would cost the tick.
         stored = await this.#store.swapRecord(stored, value, hold.lost)
-        if (stored !== value) continue // mutant: claim-won
+        if (stored !== value) continue
         this.#warnOfInterruptedRun(record.latest)
         // Not awaited, so that an error of the job is never mistaken for one of the claim.
         return this.#runJob(hold, claimed, claim)

@@ -9,12 +9,6 @@ export const tickMutants: readonly Mutant[] = [
     change: condition(false),
   },
   {
-    name: 'claim not checked',
-    wrong: 'a replica runs the job although its compare-and-swap has failed',
-    at: 'claim-won',
-    change: condition(false),
-  },
-  {
     name: 'completion not recorded',
     wrong: 'a completed tick looks like one whose runner crashed',
     at: 'record-completion',
