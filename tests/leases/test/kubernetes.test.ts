@@ -154,6 +154,44 @@ it('keeps the fence through renewals, and what others have written', async () =>
   expect(after.metadata!.labels).toEqual({ team: 'billing' })
 })
 
+describe('the removal of unused names', () => {
+  it('deletes only the objects that are ours, free, and without a record', async () => {
+    const namespace = 'orders'
+    const config = server.configOf('admin')
+    await config.makeApiClient(client.CoreV1Api).createNamespace({ body: { metadata: { name: namespace } } })
+    const open = () => kubernetesLeases(config, { namespace, keepUnusedMs: 1000 })
+    const create = (metadata: object, spec = {}) =>
+      server.leases.createNamespacedLease({ namespace, body: { metadata, spec } })
+    await create({ name: 'of-go' }, { holderIdentity: '', leaseDurationSeconds: 1 })
+    await create({ name: 'labelled', labels: { team: 'billing' } })
+    const crashed = open()
+    const { fence } = await crashed.acquire(ask('crashed', 'a', 1000))
+    await crashed.renew({ ...ask('crashed', 'a', 1000), fence })
+    await sleep(1100)
+    const leases = createLeases({ store: open() })
+    await leases.run('held', () => {})
+    await leases.hold('held')
+    await leases.runOnce('scheduled', () => {}, { everyMs: 1000 })
+    for (const name of ['labelled', ...Array.from({ length: 50 }, (_, index) => `order-${index}`)])
+      await leases.run(name, () => {})
+    const names = async () =>
+      (await server.leases.listNamespacedLease({ namespace })).items.map(({ metadata }) => metadata!.name)
+    await expect.poll(names).toEqual(['held', 'labelled', 'of-go', 'scheduled'])
+    await leases.close()
+  })
+
+  it('is reported as impossible without the permission to delete', async () => {
+    const warnings: unknown[] = []
+    const logger = { warn: (_message: string, fields?: object) => void warnings.push(fields) }
+    const leases = createLeases({ store: kubernetesLeases(server.configOf('reader'), { keepUnusedMs: 1000 }), logger })
+    await leases.run('undeletable', () => {})
+    await expect
+      .poll(() => warnings)
+      .toEqual([{ code: 'HEARSAY_LEASE_CLEANUP_FAILED', error: expect.stringContaining('"delete"') }])
+    await leases.close()
+  })
+})
+
 describe('a watch', () => {
   it('is one for all who listen in a process, and goes on when the server ends it', async () => {
     const store = open('app', proxy.url)

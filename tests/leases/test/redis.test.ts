@@ -248,6 +248,20 @@ describe('a Redis that forgets', () => {
     expect(await store.renew({ ...first, holder: 'b', fence: next.fence })).toMatchObject({ holder: 'b' })
   })
 
+  it('loses a held lease in FLUSHDB as the README says', async () => {
+    const [one, two] = [1, 2].map(() => createLeases({ store: redisLeases(client), durationMs: 3000 }))
+    const [taken, untouched] = [await one!.hold('flushed'), await one!.hold('restored')]
+    await client.flushdb()
+    // The fence counts milliseconds.
+    await sleep(2)
+    const next = await two!.hold('flushed', { waitMs: 0 })
+    expect(next.fence).toBeGreaterThan(taken.fence)
+    await expect.poll(() => taken.signal.reason?.message).toMatch(/has it now$/)
+    await expect.poll(() => client.hget('hearsay:lease:restored', 'fence')).toBe(`${untouched.fence}`)
+    expect(untouched.isHeld).toBe(true)
+    await Promise.all([one!.close(), two!.close()])
+  })
+
   it('is waited for when it is away, also at the start', async () => {
     await forgetful.stop()
     const late = new Redis(forgetful.port, HOST)
@@ -268,6 +282,84 @@ describe('a Redis that forgets', () => {
     await (await here!.hold('away')).release()
     await Promise.all([here!.close(), there!.close()])
     late.disconnect()
+  })
+})
+
+it.concurrent('reports the wait for a Redis that has just started', async ({ onTestFinished }) => {
+  const fresh = await startRedis()
+  const client = new Redis(fresh.port, HOST)
+  onTestFinished(async () => {
+    client.disconnect()
+    await fresh.stop()
+  })
+  const warnings: unknown[] = []
+  const logger = { warn: (message: string, fields?: object) => void warnings.push({ message, ...fields }) }
+  const leases = createLeases({ store: redisLeases(client), durationMs: 60_000, logger })
+  await expect(leases.run('first', () => {}, { signal: AbortSignal.timeout(2000) })).rejects.toThrow()
+  expect(warnings).toEqual([
+    {
+      code: 'HEARSAY_LEASE_STORE_STARTING',
+      lease: 'first',
+      message: expect.stringMatching(/^Redis has just started .* no lease for \d\d s/),
+    },
+  ])
+})
+
+describe.concurrent('the removal of unused names', () => {
+  const durationMs = 1000
+  const runAll = (leases: lease.Leases, count: number) =>
+    Promise.all(Array.from({ length: count }, (_, index) => leases.run(`order:${index}`, ({ fence }) => fence)))
+
+  it.for(Object.keys(clients) as (keyof typeof clients)[])('works with %s', async (name, { expect }) => {
+    const client = await clients[name]()
+    const prefix = `[${name}]*:`
+    const open = () => redisLeases(client, { prefix, keepUnusedMs: 1000 })
+    const server = new Redis(name.includes('cluster') ? clusterUrl : url)
+    const keys = async () => (await server.keys('*')).filter((key) => key.startsWith(prefix)).sort()
+    await server.hset(`${prefix}not-a-lease`, 'x', 1)
+    // Only the scan can find the key of a process that crashed.
+    await open().acquire({ ...request, durationMs, lease: 'crashed' })
+    await sleep(durationMs + 100)
+    const leases = createLeases({ store: open(), durationMs: 3000 })
+    await runAll(leases, 5)
+    await expect.poll(keys).toEqual([prefix, `${prefix}not-a-lease`])
+    await leases.close()
+    server.disconnect()
+    await client.disconnect()
+  })
+
+  it('leaves one key of 2,000, with the rights that the README lists, and fences grow with the clock set back', async ({
+    expect,
+  }) => {
+    const rules = /`(~hearsay.*)`/.exec(sectionOf('Redis'))![1]!.split(' ')
+    await admin.call('ACL', 'SETUSER', 'orders', 'on', '>secret', ...rules)
+    const client = new Redis(url, { username: 'orders', password: 'secret', keyPrefix: 'hearsay:lease:app:' })
+    const leases = createLeases({ store: redisLeases(client, { prefix: 'x:', keepUnusedMs: 1000 }), durationMs: 3000 })
+    const fences: number[] = []
+    for (let index = 0; index < 2000; index++) fences.push(await leases.run(`order:${index}`, ({ fence }) => fence))
+    await expect.poll(() => admin.keys('hearsay:lease:app:*')).toEqual(['hearsay:lease:app:x:'])
+    const run = client.eval.bind(client) as (script: string, ...more: unknown[]) => Promise<unknown>
+    const anHourBack = (script: string, ...more: unknown[]) =>
+      run(script.replace("redis.call('TIME')", "{ redis.call('TIME')[1] - 3600, 0 }"), ...more)
+    Object.assign(client, { eval: anHourBack })
+    expect(await leases.run('order:1999', ({ fence }) => fence)).toBeGreaterThan(fences[1999]!)
+    await leases.close()
+    client.disconnect()
+  })
+
+  it('is reported as impossible with the rights of 46ded5b, and leases still work', async ({ expect }) => {
+    const rules = '~* &* +eval +time +hmget +exists +hset +info +publish +subscribe +unsubscribe'.split(' ')
+    await admin.call('ACL', 'SETUSER', 'former', 'on', '>secret', ...rules)
+    const client = new Redis(url, { username: 'former', password: 'secret' })
+    const codes: unknown[] = []
+    const logger = { warn: (_message: string, fields?: { code?: unknown }) => void codes.push(fields?.code) }
+    const store = redisLeases(client, { prefix: 'former:', keepUnusedMs: 1000 })
+    const leases = createLeases({ store, durationMs: 3000, logger })
+    await runAll(leases, 2)
+    await expect.poll(() => codes).toEqual(['HEARSAY_LEASE_CLEANUP_FAILED'])
+    expect(await leases.runOnce('job', () => {}, { everyMs: 1000 })).toMatchObject({ ran: true })
+    await leases.close()
+    client.disconnect()
   })
 })
 
