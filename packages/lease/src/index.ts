@@ -47,6 +47,7 @@ export {
 } from './stores/postgres.ts'
 export type { PostgresClient, PostgresNotification } from './stores/postgres-listener.ts'
 export { type IoredisClient, type NodeRedisClient, type RedisLeasesOptions, redisLeases } from './stores/redis.ts'
+export type { CleanupOptions } from './stores/unused-names.ts'
 export type { LeaseSystem } from './system.ts'
 export type { RunOnceOptions, RunOnceResult, SkipReason, TickLease } from './ticks/options.ts'
 export type { TickSchedule } from './ticks/schedule.ts'

@@ -24,7 +24,7 @@ import {
   required,
   text,
 } from '@hearsay/runtime/internal'
-import { cleanUp } from './clean-up.ts'
+import { cleanUp } from './cleanup.ts'
 import { RELIABLE_PART } from './contender.ts'
 import { invalidOptions, LeaseError } from './errors.ts'
 import { type HeldLease, Hold } from './hold.ts'

@@ -99,7 +99,7 @@ export type WarningCode =
   | 'HEARSAY_LABEL_MISMATCH'
   /**
    * The store cannot remove the names of unused leases, so they accumulate. Leases still work. Fix: grant the permission
-   * that `error` names, or pass `keepUnusedMs: Infinity` to the store.
+   * that `error` names, or pass `cleanup: false` to the store.
    */
   | 'HEARSAY_LEASE_CLEANUP_FAILED'
   /**

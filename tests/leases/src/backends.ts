@@ -2,6 +2,7 @@
 import { get } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { etcdLeases, kubernetesLeases, type LeaseStore, postgresLeases, redisLeases } from '@hearsay/lease'
+import { Etcd3 } from 'etcd3'
 import { Redis } from 'ioredis'
 import type { Target } from './holder-log.ts'
 import { HOST } from './processes.ts'
@@ -16,6 +17,10 @@ export interface Backend {
   targetOf(port: number): Pick<Target, 'kubeConfig'>
   /** A store with a client of its own. */
   open(): LeaseStore
+  /** Like `open`, but the store removes unused names as soon as its options allow. */
+  openForgetful(): LeaseStore
+  /** The names of the leases that the server has a row, a key or an object for. */
+  names(): Promise<readonly string[]>
   /** Requests that the server has counted. */
   count(): Promise<number>
   restart(): Promise<void>
@@ -29,14 +34,17 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
   async PostgreSQL() {
     const server = await startPostgres()
     const pools = [poolOf(server.port, { max: 1 })]
+    const open = (): LeaseStore => {
+      const pool = poolOf(server.port, { max: 3 })
+      pools.push(pool)
+      return postgresLeases(pool)
+    }
     return {
       port: server.port,
       targetOf: () => ({}),
-      open() {
-        const pool = poolOf(server.port, { max: 3 })
-        pools.push(pool)
-        return postgresLeases(pool)
-      },
+      open,
+      openForgetful: open,
+      names: async () => (await pools[0]!.query('SELECT name FROM hearsay_leases')).rows.map(({ name }) => name),
       async count() {
         // An idle connection reports its transactions after ten seconds.
         await sleep(11_000)
@@ -62,6 +70,15 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
       port: server.port,
       targetOf: () => ({}),
       open: () => etcdLeases({ endpoints: [hosts] }),
+      openForgetful: () => etcdLeases({ endpoints: [hosts] }),
+      async names() {
+        const client = new Etcd3({ hosts })
+        return client
+          .namespace('hearsay/leases/')
+          .getAll()
+          .keys()
+          .finally(() => client.close())
+      },
       async count() {
         const metrics = await (await fetch(`${hosts}/metrics`)).text()
         return sumOf(metrics, /^grpc_server_msg_received_total\{.*\} (\S+)$/gm)
@@ -80,6 +97,11 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
       port: server.api.port,
       targetOf: (port) => ({ kubeConfig: server.configOf('app', `https://${HOST}:${port}`).exportConfig() }),
       open: () => kubernetesLeases(server.configOf('app')),
+      openForgetful: () => kubernetesLeases(server.configOf('app'), { keepUnusedMs: 1000 }),
+      names: async () =>
+        (await server.leases.listNamespacedLease({ namespace: 'default' })).items.map(
+          ({ metadata }) => metadata!.name!,
+        ),
       async count() {
         const options = {}
         await server.configOf('admin').applyToHTTPSOptions(options)
@@ -111,6 +133,8 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
         clients.push(client)
         return redisLeases(client)
       },
+      openForgetful: () => redisLeases(clients[0]!, { keepUnusedMs: 1000 }),
+      names: async () => (await clients[0]!.keys('*')).map((key) => key.replace('hearsay:lease:', '')),
       async count() {
         return sumOf(await clients[0]!.info('stats'), /^total_commands_processed:(\d+)/gm)
       },

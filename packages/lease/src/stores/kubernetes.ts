@@ -11,14 +11,12 @@ import type {
   SwapRecordRequest,
 } from '../lease-store.ts'
 import { type ApiAnswer, type ApiRequest, ask, type KubeConfigLike } from './kubernetes-api.ts'
-import { DEFAULT_KEEP_UNUSED_MS, keepUnusedCheck, type NameRemover, UnusedNames } from './unused-names.ts'
+import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedNames } from './unused-names.ts'
 
 /** Options of {@link kubernetesLeases}. */
-export interface KubernetesLeasesOptions {
+export interface KubernetesLeasesOptions extends CleanupOptions {
   /** Where the `Lease` objects are. Default: the namespace of the `KubeConfig`, which is that of the pod within a cluster. */
   readonly namespace?: string | undefined
-  /** A `Lease` object is deleted when nobody has held it for this long. `Infinity`: never. Default 60,000. */
-  readonly keepUnusedMs?: number | undefined
 }
 
 /** The parts of a `Lease` object that are used. The others are sent back as they came. */
@@ -439,13 +437,13 @@ function explanation(text: string): string {
  */
 export function kubernetesLeases(
   config: KubeConfigLike,
-  { namespace, keepUnusedMs = DEFAULT_KEEP_UNUSED_MS }: KubernetesLeasesOptions = {},
+  { namespace, cleanup, keepUnusedMs }: KubernetesLeasesOptions = {},
 ): LeaseStore {
   if (typeof (Object(config) as Partial<KubeConfigLike>).applyToHTTPSOptions !== 'function')
     throw new LeaseError('CONFIG_INVALID', 'kubernetesLeases takes a KubeConfig of @kubernetes/client-node')
   const place = namespace ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default'
   if (typeof place !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(place))
     throw new LeaseError('CONFIG_INVALID', `namespace must be the name of a namespace, not ${shown(place)}`)
-  refuseWrongOptions('kubernetesLeases', { keepUnusedMs }, { keepUnusedMs: keepUnusedCheck }, new OptionProblems())
-  return new KubernetesLeases(config, place, keepUnusedMs)
+  refuseWrongOptions('kubernetesLeases', { cleanup, keepUnusedMs }, cleanupChecks, new OptionProblems())
+  return new KubernetesLeases(config, place, keepMsOf({ cleanup, keepUnusedMs }))
 }

@@ -17,7 +17,7 @@ import type {
 import { ChangeListener } from './change-listener.ts'
 import * as scripts from './redis-scripts.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
-import { DEFAULT_KEEP_UNUSED_MS, keepUnusedCheck, type NameRemover, UnusedNames } from './unused-names.ts'
+import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedNames } from './unused-names.ts'
 
 /** What is used of a `Redis` or a `Cluster` of `ioredis`. */
 export interface IoredisClient {
@@ -34,11 +34,9 @@ export interface NodeRedisClient {
 }
 
 /** Options of {@link redisLeases}. */
-export interface RedisLeasesOptions {
+export interface RedisLeasesOptions extends CleanupOptions {
   /** Beginning of all keys and channels. Default `hearsay:lease:`. */
   readonly prefix?: string | undefined
-  /** The key of a lease is deleted when nobody has held it for this long. `Infinity`: never. Default 60,000. */
-  readonly keepUnusedMs?: number | undefined
 }
 
 /** Bytes of a prefix in Redis. */
@@ -53,16 +51,11 @@ const REMOVED_FENCES = ''
  * changes.
  */
 export function redisLeases(client: IoredisClient | NodeRedisClient, options: RedisLeasesOptions = {}): LeaseStore {
-  const { prefix = 'hearsay:lease:', keepUnusedMs = DEFAULT_KEEP_UNUSED_MS } = options
+  const { prefix = 'hearsay:lease:' } = options
   const problems = new OptionProblems()
   requireClient(problems, client, 'client', ['eval', 'duplicate'], 'a client of `ioredis` or `redis`')
-  refuseWrongOptions(
-    'redisLeases',
-    options,
-    { prefix: text(0, MAX_PREFIX_BYTES), keepUnusedMs: keepUnusedCheck },
-    problems,
-  )
-  return new RedisLeases(client, prefix, keepUnusedMs)
+  refuseWrongOptions('redisLeases', options, { prefix: text(0, MAX_PREFIX_BYTES), ...cleanupChecks }, problems)
+  return new RedisLeases(client, prefix, keepMsOf(options))
 }
 
 class RedisLeases implements LeaseStore {

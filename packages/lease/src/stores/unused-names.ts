@@ -1,6 +1,6 @@
 /** Decides when a store looks at which name to remove it: names that this process has released, and those that a periodic scan finds. */
 import { nodeClock } from '@hearsay/runtime'
-import { type Check, must } from '@hearsay/runtime/internal'
+import { type Checks, count, flag } from '@hearsay/runtime/internal'
 
 /** What a store does for the removal of its unused names. */
 export interface NameRemover {
@@ -10,8 +10,16 @@ export interface NameRemover {
   remove(name: string, signal: AbortSignal): Promise<number | undefined>
 }
 
+/** How a store removes the names of unused leases. */
+export interface CleanupOptions {
+  /** Whether the names of unused leases are removed. Default true. */
+  readonly cleanup?: boolean | undefined
+  /** A name is removed when nobody has held its lease for this long. At least 1,000. Default 60,000. */
+  readonly keepUnusedMs?: number | undefined
+}
+
 /** Default of `keepUnusedMs`. */
-export const DEFAULT_KEEP_UNUSED_MS = 60_000
+const DEFAULT_KEEP_UNUSED_MS = 60_000
 /** Names that a process remembers for removal. A scan finds the others. */
 const MAX_UNUSED_NAMES = 100_000
 /** Names that a process checks or removes at the same time. */
@@ -21,10 +29,11 @@ const MIN_PAUSE_MS = 1000
 /** The pause between two scans, as a multiple of `keepUnusedMs`. A scan finds what crashed processes and older releases left behind. */
 const SCAN_PAUSE_FACTOR = 10
 
-export const keepUnusedCheck: Check = must(
-  'a number from 1000 on, or Infinity',
-  (value) => typeof value === 'number' && value >= 1000,
-)
+export const cleanupChecks: Checks<CleanupOptions> = { cleanup: flag, keepUnusedMs: count(1000) }
+
+/** How long an unused name stays; `Infinity`: for ever. */
+export const keepMsOf = ({ cleanup = true, keepUnusedMs = DEFAULT_KEEP_UNUSED_MS }: CleanupOptions): number =>
+  cleanup ? keepUnusedMs : Number.POSITIVE_INFINITY
 
 export class UnusedNames {
   readonly #remover: NameRemover

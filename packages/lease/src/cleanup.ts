@@ -24,10 +24,14 @@ export async function cleanUp(
       // An outage is reported by the calls that need the store.
       delayMs = RETRY_MS
       if (!(error instanceof LeaseError && error.code === 'STORE_UNUSABLE')) continue
-      warnings.warn('clean-up', `unused leases stay in ${store.name}: see \`error\``, {
-        error: error.message,
-        code: 'HEARSAY_LEASE_CLEANUP_FAILED',
-      })
+      warnings.warn(
+        'clean-up',
+        `unused leases stay in ${store.name}. Do what \`error\` says, or pass \`cleanup: false\` to the store.`,
+        {
+          error: error.message,
+          code: 'HEARSAY_LEASE_CLEANUP_FAILED',
+        },
+      )
       return
     }
   }

@@ -1,0 +1,59 @@
+/** Builds and controls a process that runs the leases of the release 46ded5b. */
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, rmSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { build } from 'esbuild'
+import { packagesAt, RELEASED_COMMITS } from '../../released/sources.ts'
+import type { Target } from './holder-log.ts'
+import type { Commands } from './released-worker.ts'
+
+export interface ReleasedProcess {
+  call<Name extends keyof Commands>(command: Name, lease: string): ReturnType<Commands[Name]>
+  kill(): void
+}
+
+const program = fileURLToPath(new URL(`../node_modules/.released-${process.pid}.mjs`, import.meta.url))
+
+/** Returns a function that removes the program. */
+export async function buildReleased(): Promise<() => void> {
+  const read = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8')
+  await build({
+    stdin: {
+      contents: read('released-worker.ts').replace(
+        './holder-log.ts',
+        fileURLToPath(new URL('holder-log.ts', import.meta.url)),
+      ),
+      loader: 'ts',
+      resolveDir: packagesAt(RELEASED_COMMITS['46ded5b']),
+    },
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    target: 'node20',
+    conditions: ['@hearsay/source'],
+    external: ['pg', 'etcd3', 'ioredis', '@kubernetes/client-node'],
+    outfile: program,
+    logLevel: 'error',
+  })
+  return () => rmSync(program, { force: true })
+}
+
+export async function startReleased(target: Target): Promise<ReleasedProcess> {
+  const child = fork(program, [JSON.stringify(target)], { execArgv: [] })
+  await once(child, 'message')
+  const pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>()
+  child.on('message', ({ id, value, error }: { id: number; value?: unknown; error?: string }) => {
+    if (error === undefined) pending.get(id)!.resolve(value)
+    else pending.get(id)!.reject(new Error(error))
+  })
+  return {
+    call: (command, name) =>
+      new Promise((resolve, reject) => {
+        const id = pending.size + 1
+        pending.set(id, { resolve, reject })
+        child.send({ id, command, name })
+      }) as never,
+    kill: () => void child.kill('SIGKILL'),
+  }
+}

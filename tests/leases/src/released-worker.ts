@@ -1,0 +1,62 @@
+/** A process that is bundled with the sources of 46ded5b, and takes leases as its parent tells it to. It uses only that release's interface. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import {
+  createLeases,
+  etcdLeases,
+  kubernetesLeases,
+  type LeaseStore,
+  postgresLeases,
+  redisLeases,
+} from '@hearsay/lease'
+import { clock, type Target } from './holder-log.ts'
+
+/** When a process worked under a lease. */
+export interface Term {
+  readonly fence: number
+  readonly from: number
+  readonly to: number
+}
+
+async function open({ kind, host, port, kubeConfig }: Target): Promise<LeaseStore> {
+  if (kind === 'PostgreSQL') {
+    const { default: pg } = await import('pg')
+    return postgresLeases(new pg.Pool({ host, port, user: 'postgres', database: 'postgres' }))
+  }
+  if (kind === 'etcd') return etcdLeases(new (await import('etcd3')).Etcd3({ hosts: `http://${host}:${port}` }))
+  if (kind === 'Redis') return redisLeases(new (await import('ioredis')).Redis({ host, port }))
+  const config = new (await import('@kubernetes/client-node')).KubeConfig()
+  config.loadFromString(kubeConfig!)
+  return kubernetesLeases(config)
+}
+
+const target = JSON.parse(process.argv[2]!) as Target
+const leases = createLeases({ store: await open(target), durationMs: target.durationMs, holder: 'released' })
+const holds = new Map<string, Awaited<ReturnType<typeof leases.hold>>>()
+
+const commands = {
+  hasRunOnce: async (_name: string): Promise<boolean> => 'runOnce' in leases,
+  async hold(name: string): Promise<number> {
+    holds.set(name, await leases.hold(name))
+    return holds.get(name)!.fence
+  },
+  isHeld: async (name: string): Promise<boolean> => holds.get(name)!.isHeld,
+  release: (name: string): Promise<void> => holds.get(name)!.release(),
+  /** `free`, or the code of the refusal. */
+  tryRun: (name: string): Promise<string> => leases.run(name, () => 'free', { waitMs: 0 }).catch(({ code }) => code),
+  run: (name: string): Promise<Term> =>
+    leases.run(name, async ({ fence }) => {
+      const from = clock()
+      await sleep(10)
+      return { fence, from, to: clock() }
+    }),
+}
+export type Commands = typeof commands
+
+process.on('disconnect', () => process.exit())
+process.on('message', ({ id, command, name }: { id: number; command: keyof Commands; name: string }) =>
+  commands[command](name).then(
+    (value) => process.send!({ id, value }),
+    (error) => process.send!({ id, error: String(error) }),
+  ),
+)
+process.send!({ id: 0 })

@@ -1,0 +1,303 @@
+// Goal: what does not depend on the store holds in each of the four, also beside processes of 46ded5b. Method: one server of each kind, which
+// 46ded5b uses first, so that every test runs on the tables and keys that it wrote.
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
+import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
+import { type Backend, backends } from '../src/backends.ts'
+import { clock, type Target } from '../src/holder-log.ts'
+import { HOST } from '../src/processes.ts'
+import { buildReleased, type ReleasedProcess, startReleased } from '../src/released-process.ts'
+import type { Term } from '../src/released-worker.ts'
+import { type Replica, replicaOn } from '../src/replicas.ts'
+
+const durationMs = 5000
+const HOUR_MS = 3_600_000
+/** A tick in the past, so that no clock takes it for one from the future. */
+const tickAt = (minute: number): Date => new Date(Date.UTC(2020, 0, 1, 0, minute))
+const nothing = (): void => {}
+
+/** A job that runs until it is told to end, or until its signal aborts. */
+function longJob() {
+  let end = nothing
+  let onStart = nothing
+  const started = new Promise<void>((resolve) => {
+    onStart = resolve
+  })
+  const run = ({ signal }: TickLease) =>
+    new Promise<void>((resolve, reject) => {
+      end = resolve
+      signal.addEventListener('abort', () => reject(signal.reason))
+      onStart()
+    })
+  return { run, started, end: () => end() }
+}
+
+// The tests of a store mostly wait for leases to expire, so they all run at once.
+vi.setConfig({ maxConcurrency: 20 })
+afterAll(await buildReleased())
+
+describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
+  let backend: Backend
+  let released: ReleasedProcess
+  /** The term of 46ded5b that created the lease `upgraded`. */
+  let firstTerm: Term
+  const startProcess = () =>
+    startReleased({ kind, host: HOST, port: backend.port, durationMs, ...backend.targetOf(backend.port) })
+
+  beforeAll(async () => {
+    backend = await backends[kind](durationMs)
+    ;[released] = await Promise.all([startProcess(), backend.settled?.()])
+    firstTerm = await released.call('run', 'upgraded')
+  })
+  afterAll(async () => {
+    released?.kill()
+    await backend?.stop()
+  })
+
+  const replica = ({ onTestFinished }: TestContext, skewMs = 0): Replica => {
+    const made = replicaOn(backend.open(), { durationMs, skewMs })
+    onTestFinished(() => made.leases.close())
+    return made
+  }
+
+  describe.concurrent('runOnce', () => {
+    it('runs ten ticks ten times on three replicas, whether they call together or in turn', async (test) => {
+      const replicas = [replica(test), replica(test), replica(test)]
+      const runs: Date[] = []
+      const ticks = Array.from({ length: 10 }, (_, minute) => tickAt(minute))
+      for (const [index, tick] of ticks.entries()) {
+        const calls = []
+        for (const { leases } of replicas) {
+          calls.push(leases.runOnce('ten', (lease) => runs.push(lease.tick), { tick }))
+          if (index % 2 === 1) await calls.at(-1)
+        }
+        const outcomes = (await Promise.all(calls)).map(({ reason, value }) => reason ?? value)
+        test.expect(outcomes.sort()).toEqual([index + 1, 'taken', 'taken'])
+      }
+      test.expect(runs).toEqual(ticks)
+    })
+
+    it('finds the same tick with clocks that differ', async (test) => {
+      const untilHalfPast = HOUR_MS / 2 - (Date.now() % HOUR_MS)
+      const outcomes = []
+      for (const minutes of [-29, 0, 25]) {
+        const { leases } = replica(test, untilHalfPast + minutes * 60_000)
+        outcomes.push((await leases.runOnce('skewed', nothing, { cron: '0 * * * *', timeZone: 'UTC' })).ran)
+      }
+      test.expect(outcomes).toEqual([true, false, false])
+    })
+
+    it('keeps running after a replica whose clock is a year ahead, and reports it', async (test) => {
+      const [wrong, right] = [replica(test, 365 * 24 * HOUR_MS), replica(test)]
+      for (const { leases } of [wrong, right])
+        test.expect(await leases.runOnce('future', nothing, { everyMs: HOUR_MS })).toMatchObject({ ran: true })
+      test.expect(right.warnings).toContain('HEARSAY_LEASE_CLOCK_SKEW')
+    })
+
+    it('rejects with the error of the job, and does not run that tick again', async (test) => {
+      const [one, two] = [replica(test).leases, replica(test).leases]
+      const error = new Error('no disk')
+      const options: RunOnceOptions = { tick: tickAt(0), onCrash: 'retry' }
+      await test.expect(one.runOnce('throws', () => Promise.reject(error), options)).rejects.toBe(error)
+      test.expect(await two.runOnce('throws', nothing, options)).toMatchObject({ reason: 'taken' })
+      test.expect(await two.runOnce('throws', nothing, { tick: tickAt(1) })).toMatchObject({ ran: true })
+    })
+
+    it('skips a tick while the previous one runs', async (test) => {
+      const [one, two] = [replica(test).leases, replica(test).leases]
+      const job = longJob()
+      const first = one.runOnce('overlap', job.run, { tick: tickAt(0) })
+      await job.started
+      for (const leases of [one, two])
+        test.expect(await leases.runOnce('overlap', nothing, { tick: tickAt(1) })).toMatchObject({ reason: 'overlap' })
+      job.end()
+      test.expect(await first).toMatchObject({ ran: true })
+    })
+
+    it("runs the latest waiting tick afterwards with onOverlap: 'wait'", async (test) => {
+      const [one, two] = [replica(test).leases, replica(test).leases]
+      const job = longJob()
+      const order: unknown[] = []
+      const first = one.runOnce('wait', job.run, { tick: tickAt(0) })
+      await job.started
+      const [second, third] = [1, 2].map((minute) =>
+        two.runOnce('wait', () => order.push(minute), { tick: tickAt(minute), onOverlap: 'wait' }),
+      )
+      test.expect(await second).toMatchObject({ reason: 'superseded' })
+      order.push('ended')
+      job.end()
+      await Promise.all([first, third])
+      test.expect(order).toEqual(['ended', 2])
+    })
+
+    it('skips the tick of a crashed runner, reports it, and runs a later one', async (test) => {
+      const [crashed, other] = [replica(test), replica(test)]
+      const job = longJob()
+      const first = crashed.leases.runOnce('crash', job.run, { tick: tickAt(0) })
+      await job.started
+      crashed.disconnect()
+      await test.expect(first).rejects.toMatchObject({ code: 'LOST' })
+      const reasonFor = async (minute: number) =>
+        (await other.leases.runOnce('crash', nothing, { tick: tickAt(minute) })).reason ?? 'ran'
+      test.expect(await reasonFor(0)).toBe('taken')
+      await test.expect.poll(() => reasonFor(1), { interval: 250 }).toBe('ran')
+      test.expect(other.warnings).toContain('HEARSAY_LEASE_TICK_INTERRUPTED')
+    })
+
+    it("lets one other replica complete the tick of a crashed runner with onCrash: 'retry'", async (test) => {
+      const [crashed, ...others] = [replica(test), replica(test), replica(test)]
+      const options: RunOnceOptions = { tick: tickAt(0), onCrash: 'retry' }
+      const job = longJob()
+      const first = crashed.leases.runOnce('retry', job.run, options)
+      await job.started
+      const calls = others.map(({ leases }) => leases.runOnce('retry', ({ attempt }) => attempt, options))
+      crashed.disconnect()
+      await test.expect(first).rejects.toMatchObject({ code: 'LOST' })
+      test.expect((await Promise.all(calls)).map(({ reason, value }) => reason ?? value).sort()).toEqual([2, 'taken'])
+    })
+
+    it('runs the job late after an outage, or rejects when that lasts too long', async (test) => {
+      const { leases, disconnect, reconnect } = replica(test)
+      disconnect()
+      const patient = leases.runOnce('outage', nothing, { tick: tickAt(0) })
+      const hasty = leases.runOnce('outage', nothing, { tick: tickAt(0), storeTimeoutMs: 100 })
+      await test.expect(hasty).rejects.toMatchObject({ code: 'STORE_UNREACHABLE' })
+      reconnect()
+      test.expect(await patient).toMatchObject({ ran: true })
+    })
+  })
+
+  describe.concurrent('the other calls', () => {
+    it.for(['break', 'throw'])('a leader loop that ends by %s releases the lease', async (how, test) => {
+      const [one, two] = [replica(test).leases, replica(test).leases]
+      let signal: AbortSignal | undefined
+      const lead = async () => {
+        for await (const change of one.leader(`loop-${how}`)) {
+          signal = change.signal
+          if (how === 'break') break
+          throw new Error('a bug in the loop')
+        }
+      }
+      await lead().catch(nothing)
+      test.expect(await two.run(`loop-${how}`, () => signal?.aborted, { waitMs: 3 * durationMs })).toBe(true)
+    })
+
+    it('watch() stops naming a killed holder although nobody waits', async (test) => {
+      const victim = await startProcess()
+      test.onTestFinished(victim.kill)
+      const fence = await victim.call('hold', 'watched')
+      const heard: LeaseHolder[] = []
+      void (async () => {
+        for await (const holder of replica(test).leases.watch('watched')) heard.push(holder)
+      })()
+      // A living holder is named without a gap, through its renewals.
+      await sleep(1.2 * durationMs)
+      test.expect(heard).toEqual([{ holder: test.expect.stringMatching(/^released_/), fence }])
+      victim.kill()
+      await test.expect.poll(() => heard.slice(1), { timeout: 3 * durationMs }).toEqual([{ holder: undefined, fence }])
+      const late = await replica(test).leases.watch('watched').next()
+      // etcd deletes the key up to a second after it has expired.
+      if (kind !== 'etcd') test.expect(late.value.holder).toBeUndefined()
+    })
+
+    it('a nested run of the same name is reported', async (test) => {
+      const { leases, warnings } = replica(test)
+      const stop = new AbortController()
+      const nested = leases.run('nested', () => leases.run('nested', nothing, { signal: stop.signal })).catch(nothing)
+      await test.expect.poll(() => warnings, { timeout: 3 * durationMs }).toContain('HEARSAY_LEASE_NESTED')
+      stop.abort()
+      await nested
+    })
+  })
+
+  it.concurrent('a process that loops on short jobs does not starve a waiter', async (test) => {
+    const [looper, waiter] = [replica(test).leases, replica(test).leases]
+    let isLooping = true
+    let jobs = 0
+    const loop = (async () => {
+      while (isLooping) await looper.run('busy', () => sleep(100).then(() => jobs++))
+    })()
+    // Counted in the other's jobs and not in time, which a busy machine would stretch. A turn has three or four of them.
+    const overtaken: number[] = []
+    for (let round = 0; round < 6; round++) {
+      const former = jobs
+      await test.expect.poll(() => jobs, { interval: 30 }).toBeGreaterThan(former)
+      await sleep(30)
+      const before = jobs
+      overtaken.push(await waiter.run('busy', () => jobs - before, { waitMs: 20_000 }))
+    }
+    isLooping = false
+    await loop
+    test
+      .expect(
+        overtaken.reduce((sum, count) => sum + count),
+        `${overtaken}`,
+      )
+      .toBeLessThanOrEqual(6 * 6)
+  })
+
+  describe.concurrent('beside 46ded5b', () => {
+    it('each excludes the other, fences grow, and the record of a job survives', async (test) => {
+      const { leases } = replica(test)
+      test.expect(await released.call('hasRunOnce', '')).toBe(false)
+      const terms = [firstTerm]
+      const work = async ({ fence }: { fence: number }) => {
+        const from = clock()
+        await sleep(10)
+        terms.push({ fence, from, to: clock() })
+      }
+      await leases.run('upgraded', async (lease) => {
+        test.expect(await released.call('tryRun', 'upgraded')).toBe('HELD')
+        await work(lease)
+      })
+      await released.call('hold', 'upgraded')
+      await test.expect(leases.run('upgraded', work, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+      await released.call('release', 'upgraded')
+      const rounds = Array.from({ length: 10 }, (_, minute) => tickAt(minute))
+      await Promise.all([
+        (async () => {
+          for (const _ of rounds) terms.push(await released.call('run', 'upgraded'))
+        })(),
+        (async () => {
+          for (const tick of rounds) await leases.runOnce('upgraded', work, { tick })
+        })(),
+      ])
+      terms.push(await released.call('run', 'upgraded'))
+      test.expect(await leases.runOnce('upgraded', work, { tick: tickAt(9) })).toMatchObject({ reason: 'taken' })
+      terms.sort((a, b) => a.from - b.from)
+      test.expect(terms).toHaveLength(23)
+      const outOfOrder = terms.slice(1).filter(({ from, fence }, i) => from < terms[i]!.to || fence <= terms[i]!.fence)
+      test.expect(outOfOrder).toEqual([])
+    })
+
+    it('each takes over after a crash of the other', async (test) => {
+      const victim = await startProcess()
+      test.onTestFinished(victim.kill)
+      const oldFence = await victim.call('hold', 'takeover')
+      victim.kill()
+      const { leases, disconnect } = replica(test)
+      const held = await leases.hold('takeover')
+      test.expect(held.fence).toBeGreaterThan(oldFence)
+      disconnect()
+      test.expect(await released.call('hold', 'takeover')).toBeGreaterThan(held.fence)
+      test.expect(held.isHeld).toBe(false)
+    })
+
+    it('fences grow across the removal of names, which spares held leases and records', async (test) => {
+      const { leases } = replicaOn(backend.openForgetful(), { durationMs })
+      test.onTestFinished(() => leases.close())
+      const ofOld = (await released.call('run', 'gone-old')).fence
+      await released.call('hold', 'kept-held')
+      await leases.runOnce('kept-record', nothing, { tick: tickAt(0) })
+      const ofNew = await leases.run('gone-new', ({ fence }) => fence)
+      // PostgreSQL keeps the last hundred names, and looks for older ones after every hundred releases.
+      if (kind === 'PostgreSQL') for (let index = 0; index < 250; index++) await leases.run(`order-${index}`, nothing)
+      const stored = async () => (await backend.names()).filter((name) => /^gone-|^kept-held$/.test(name))
+      await test.expect.poll(stored).toEqual(['kept-held'])
+      test.expect((await released.call('run', 'gone-new')).fence).toBeGreaterThan(ofNew)
+      test.expect(await leases.run('gone-old', ({ fence }) => fence)).toBeGreaterThan(ofOld)
+      test.expect(await released.call('isHeld', 'kept-held')).toBe(true)
+      test.expect(await leases.runOnce('kept-record', nothing, { tick: tickAt(0) })).toMatchObject({ reason: 'taken' })
+    })
+  })
+})
