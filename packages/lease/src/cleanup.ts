@@ -1,9 +1,8 @@
 /** Lets a store remove unused names in the background. */
-import type { ThrottledLogger } from '@hearsay/runtime'
+import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseStore } from './lease-store.ts'
-import type { LeaseSystem } from './system.ts'
 
 /** Delay of the first round, so that it does not compete with the start of the application. */
 const FIRST_ROUND_MS = 1000
@@ -11,12 +10,10 @@ const FIRST_ROUND_MS = 1000
 const RETRY_MS = 60_000
 
 /** Runs until `signal` aborts, and does not keep the process alive. */
-export async function cleanUp(
-  store: LeaseStore,
-  { signal, system, warnings }: { signal: AbortSignal; system: LeaseSystem; warnings: ThrottledLogger },
-): Promise<void> {
+export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: ThrottledLogger): Promise<void> {
   for (let delayMs = FIRST_ROUND_MS; store.removeUnused && Number.isFinite(delayMs); ) {
-    await pause(system, delayMs, signal, false)
+    // Not a timer of the `system` option, which might keep the process alive.
+    await pause(nodeClock, delayMs, signal, false)
     if (signal.aborted) return
     try {
       delayMs = await store.removeUnused(signal)

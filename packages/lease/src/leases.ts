@@ -336,7 +336,7 @@ export class Leases implements AsyncDisposable {
     this.#turns.released(name, turnStartedAt, roundTripMs, this.#system.now())
     if (this.#isCleaningUp) return
     this.#isCleaningUp = true
-    void cleanUp(this.#options.store, { signal: this.#closing.signal, system: this.#system, warnings: this.#warnings })
+    void cleanUp(this.#options.store, this.#closing.signal, this.#warnings)
   }
 
   /**
