@@ -87,6 +87,9 @@ catalogs:
     pm2:
       specifier: 7.0.4
       version: 7.0.4
+    postgres:
+      specifier: 4.3.0
+      version: 4.3.0
     prom-client:
       specifier: 15.1.3
       version: 15.1.3
@@ -518,6 +521,9 @@ importers:
       pg:
         specifier: ^8.0.0
         version: 8.23.1
+      postgres:
+        specifier: ^3.4.0 || ^4.0.0
+        version: 4.3.0
       redis:
         specifier: '>=4'
         version: 6.4.0(@opentelemetry/api@1.10.0)
@@ -830,6 +836,12 @@ importers:
       pg:
         specifier: 'catalog:'
         version: 8.23.1
+      postgres:
+        specifier: 'catalog:'
+        version: 4.3.0
+      postgres-3:
+        specifier: npm:postgres@3.4.11
+        version: postgres@3.4.11
       redis:
         specifier: 'catalog:'
         version: 6.4.0(@opentelemetry/api@1.10.0)
@@ -3325,6 +3337,14 @@ packages:
   postgres-interval@1.2.0:
     resolution: {integrity: sha512-9ZhXKM/rw350N1ovuWHbGxnGh/SNJ4cnxHiM0rxE4VN41wsg8P8zWn9hv/buK00RP4WvlOyr/RBDiptyxVbkZQ==}
     engines: {node: '>=0.10.0'}
+
+  postgres@3.4.11:
+    resolution: {integrity: sha512-Nq+91BoO4YpEuINyPO+Vq61gyZSqLnhYxxlmTM4yFnJNljC8awbwLlIfUyWlLFLb05Vkx3pPfv6FSvCu/CA2CA==}
+    engines: {node: '>=12'}
+
+  postgres@4.3.0:
+    resolution: {integrity: sha512-szNqTXEd4J7oYteLv420B2uDz1dVciUuS15aLjiJUdLma3vRpgxXJgX6cbYiAK8BfLmSwhhdnqe8xgC5Dsuy2w==}
+    engines: {node: '>=18'}
 
   prettier@2.8.8:
     resolution: {integrity: sha512-tdN8qQGvNjw4CHbY+XXk0JgCXn9QiF21a55rBe5LJAU+kDyC4WQn4+awm2Xfk2lQMk5fKup9XgzTZtGkjBdP9Q==}
@@ -6346,6 +6366,10 @@ snapshots:
   postgres-interval@1.2.0:
     dependencies:
       xtend: 4.0.2
+
+  postgres@3.4.11: {}
+
+  postgres@4.3.0: {}
 
   prettier@2.8.8: {}
 

@@ -39,6 +39,7 @@ catalog:
   pm2: 7.0.4
   pnpm: 10.34.9
   playwright-core: 1.65.1
+  postgres: 4.3.0
   prom-client: 15.1.3
   publint: 0.3.25
   redis: 6.4.0

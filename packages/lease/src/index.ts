@@ -36,14 +36,16 @@ export {
 export { type KubernetesLeasesOptions, kubernetesLeases } from './stores/kubernetes.ts'
 export type { KubeConfigLike } from './stores/kubernetes-api.ts'
 export { memoryLeases } from './stores/memory.ts'
-export {
-  type FencedTransactionOptions,
-  fencedTransaction,
-  type PostgresLeasesOptions,
-  type PostgresPool,
-  postgresLeases,
-  postgresLeasesSql,
-} from './stores/postgres.ts'
-export type { PostgresClient, PostgresNotification } from './stores/postgres-listener.ts'
+export type {
+  PostgresClient,
+  PostgresJs,
+  PostgresJsFactory,
+  PostgresNotification,
+  PostgresPool,
+} from './stores/postgres/drivers.ts'
+export { postgresLeasesCleanupSql } from './stores/postgres/fence-floor.ts'
+export { type FencedTransactionOptions, fencedTransaction } from './stores/postgres/fenced-transaction.ts'
+export { postgresLeasesSql } from './stores/postgres/table.ts'
+export { type PostgresLeasesOptions, postgresLeases } from './stores/postgres.ts'
 export { type IoredisClient, type NodeRedisClient, type RedisLeasesOptions, redisLeases } from './stores/redis.ts'
 export type { LeaseSystem } from './system.ts'

@@ -118,6 +118,21 @@ export type WarningCode =
    */
   | 'HEARSAY_LEASE_STORE_UNUSABLE'
   /**
+   * The rows of unused leases cannot be deleted from PostgreSQL. Leases keep working. Fix: grant DELETE and run the SQL of
+   * `postgresLeasesCleanupSql()`, as the message says, or pass `cleanup: false`.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_FAILED'
+  /**
+   * A request for a lease timed out in a pool or pooler that it shares with the application. Fix: give `postgresLeases` a
+   * `pg.Pool` that can open connections of its own to the server.
+   */
+  | 'HEARSAY_LEASE_POOL_BUSY'
+  /**
+   * Several schemas have a lease table of the same name, and processes that use different ones do not exclude each other.
+   * Fix: pass `table` with its schema, or drop the other tables.
+   */
+  | 'HEARSAY_LEASE_TABLE_AMBIGUOUS'
+  /**
    * The daemon stopped without telling all others. They notice it within seconds. Fix: nothing to do; see
    * `error`.
    */

@@ -81,7 +81,7 @@ describe('the table', () => {
 
   it('keeps schemas apart that have a table of the same name', async () => {
     await admin.query('CREATE SCHEMA one; CREATE SCHEMA two')
-    const storeIn = (schema: string) => postgresLeases(open({ options: `-c search_path=${schema}` }))
+    const storeIn = (schema: string) => postgresLeases(open({ options: `-c search_path=${schema}` }), { logger: false })
     const [one, two] = [storeIn('one'), storeIn('two')]
     const heard: (string | undefined)[] = []
     const stop = new AbortController()
@@ -92,6 +92,7 @@ describe('the table', () => {
     await expect.poll(() => heard).toEqual([undefined, 'in one'])
     stop.abort()
     await watching
+    await admin.query('DROP SCHEMA one, two CASCADE')
   })
 
   const unusable = (message: string | RegExp) => ({ code: 'STORE_UNUSABLE', message: expect.stringMatching(message) })
@@ -214,11 +215,9 @@ describe('a fence', () => {
     const renewed = await store.renew({ ...ask('fenced', 'a'), fence: former.fence })
     expect(renewed.fence).toBe(former.fence)
     expect((await store.acquire(ask('fenced', 'b'))).holder).toBe('a')
-    await store.renew({ ...ask('fenced', 'a', 500), fence: former.fence })
-    await store.read({ lease: 'fenced', signal })
-    await sleep(600)
+    await store.release({ lease: 'fenced', holder: 'a', signal })
 
-    // The lease is over, but not the transaction. Who gives up waiting does not get the lease later.
+    // The lease was released while the transaction runs. Who gives up waiting does not get the lease later.
     await expect(store.acquire(ask('fenced', 'gone', 1000))).rejects.toThrow(
       'a transaction of the former holder goes on',
     )
@@ -356,7 +355,7 @@ describe('behind PgBouncer in transaction mode', () => {
 
     // It is not tried again at once, but after ten minutes.
     listenPool = open()
-    await expect(store.watch!('deaf', () => {}, signal)).rejects.toMatchObject(deaf)
+    await expect(store.watch!('deaf', () => {}, new AbortController().signal)).rejects.toMatchObject(deaf)
     const now = performance.now.bind(performance)
     const clock = vi.spyOn(performance, 'now').mockImplementation(() => now() + 601_000)
     const stop = new AbortController()

@@ -1,0 +1,102 @@
+/** The database behind a pool of the application. All stores and fenced transactions on that pool share one instance and its connections. */
+import { nodeClock, unlessAborted } from '@hearsay/runtime'
+import { withTimeout } from '@hearsay/runtime/internal'
+import type { Connection, Connector } from './connection.ts'
+import { ConnectionPool } from './connection-pool.ts'
+import { type Driver, isPostgresJs, type PostgresJsFactory } from './drivers.ts'
+import { PoolEndedError } from './errors.ts'
+import { pgConnector } from './pg-connector.ts'
+import { postgresJsConnector } from './postgres-js-connector.ts'
+import { preamble, type Session, startSession } from './session.ts'
+
+/** Time to connect, log in and run the application's hooks. */
+const CONNECT_TIMEOUT_MS = 30_000
+/** Default limit on waiting for a lock. Without one, the server would keep waiting after the caller has given up. */
+const LOCK_TIMEOUT_MS = 5000
+
+/** How to run statements. */
+export interface ExecuteOptions {
+  readonly signal: AbortSignal
+  /** `urgent-write` is for renewals and releases, which have a connection in reserve. */
+  readonly access: 'read' | 'write' | 'urgent-write'
+  readonly lockTimeoutMs?: number | undefined
+}
+
+const databases = new WeakMap<Driver, Database>()
+
+export class Database {
+  /** The default export of `postgres`, if the application has passed it. */
+  factory: PostgresJsFactory | undefined
+  /** Known once a connection of the store's own has been opened. */
+  session: Session | undefined
+  /** The most recent connection was requested from the pool of the application. */
+  isBorrowing = false
+  readonly #connect: Connector
+  readonly #pool = new ConnectionPool(() => this.open())
+  readonly #ending = new AbortController()
+
+  static of(driver: Driver): Database {
+    const database = databases.get(driver) ?? new Database(driver)
+    databases.set(driver, database)
+    return database
+  }
+
+  private constructor(driver: Driver) {
+    this.#connect = isPostgresJs(driver)
+      ? postgresJsConnector(driver, () => this.factory)
+      : pgConnector(driver, (isBorrowing) => {
+          this.isBorrowing = isBorrowing
+        })
+    const end = (): void => {
+      this.#ending.abort(new PoolEndedError())
+      this.#pool.close()
+    }
+    if ('ending' in driver && driver.ending === true) end()
+    else beforeEnd(driver, end)
+  }
+
+  /** Aborts when the application ends its pool. */
+  get ended(): AbortSignal {
+    return this.#ending.signal
+  }
+
+  /** Runs statements as one transaction in one round trip, so that a process that stalls never holds a lock. */
+  async execute(statements: string, options: ExecuteOptions): Promise<readonly string[]> {
+    const { signal, access, lockTimeoutMs = LOCK_TIMEOUT_MS } = options
+    this.ended.throwIfAborted()
+    return this.#pool.use(access === 'urgent-write' ? 'urgent' : 'ordinary', signal, (connection) =>
+      connection.query(`${preamble(this.session, access !== 'read', lockTimeoutMs)}; ${statements}`),
+    )
+  }
+
+  /** Opens a connection that the caller must close. */
+  async open(): Promise<Connection> {
+    this.ended.throwIfAborted()
+    return withTimeout(nodeClock, CONNECT_TIMEOUT_MS, this.ended, async (signal) => {
+      const connection = await this.#connect(signal)
+      if (connection.isBorrowed) return connection
+      try {
+        const session = await unlessAborted(startSession(connection), signal)
+        this.session ??= session
+        return connection
+      } catch (error) {
+        connection.close()
+        throw error
+      }
+    })
+  }
+}
+
+/** Neither driver emits an event when it is ended, so its methods for that are wrapped. */
+function beforeEnd(driver: Driver, run: () => void): void {
+  const methods = driver as unknown as Record<PropertyKey, unknown>
+  for (const name of ['end', Symbol.asyncDispose]) {
+    const original = methods[name]
+    if (typeof original !== 'function') continue
+    const value = (...args: unknown[]): unknown => {
+      run()
+      return original.apply(driver, args)
+    }
+    Reflect.defineProperty(driver, name, { value, writable: true, configurable: true })
+  }
+}

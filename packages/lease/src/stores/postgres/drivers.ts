@@ -1,0 +1,40 @@
+/** The parts of the packages `pg` and `postgres` that the store uses. Neither package is needed to compile against these types. */
+
+/** What is used of a client from the pool of `pg`. */
+export interface PostgresClient {
+  query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly unknown[]; readonly command?: string }>
+  on(event: 'notification', listener: (message: PostgresNotification) => void): unknown
+  on(event: 'error', listener: (error: Error) => void): unknown
+  on(event: 'end', listener: () => void): unknown
+  removeListener(event: 'error', listener: (error: Error) => void): unknown
+  /** `true` closes the connection. */
+  release(destroy?: boolean): void
+}
+
+/** A notification, as `pg` reports it. */
+export interface PostgresNotification {
+  readonly channel: string
+  readonly payload?: string | undefined
+}
+
+/** What is used of a `Pool` of `pg`. */
+export interface PostgresPool {
+  connect(): Promise<PostgresClient>
+  readonly options?: { readonly max?: number | undefined } | undefined
+}
+
+/** What is used of an `sql` instance of `postgres` (postgres.js). `Transaction` is the `sql` that its `begin` passes on. */
+export interface PostgresJs<Transaction = unknown> {
+  readonly options: object
+  begin(mode: string, work: (transaction: Transaction) => Promise<unknown>): Promise<unknown>
+  end(options?: { timeout?: number }): Promise<void>
+}
+
+/** The default export of `postgres`. */
+export type PostgresJsFactory = (options: never) => PostgresJs
+
+/** What the application passes to reach its database. */
+export type Driver = PostgresPool | PostgresJs
+
+/** An `sql` instance is a tag function, whereas a pool is an object. */
+export const isPostgresJs = (driver: unknown): driver is PostgresJs => typeof driver === 'function' && 'begin' in driver

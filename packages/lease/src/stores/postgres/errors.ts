@@ -1,0 +1,60 @@
+/** Classifies the errors of PostgreSQL, and adds a remedy to those that a retry cannot fix. */
+import { messageOf } from '@hearsay/runtime/internal'
+import { LeaseError } from '../../errors.ts'
+
+export const UNDEFINED_TABLE = '42P01'
+export const DUPLICATE_TABLE = '42P07'
+export const DUPLICATE_OBJECT = '42710'
+export const UNIQUE_VIOLATION = '23505'
+export const SERIALIZATION_FAILURE = '40001'
+export const INSUFFICIENT_PRIVILEGE = '42501'
+export const LOCK_NOT_AVAILABLE = '55P03'
+export const IDLE_IN_TRANSACTION = '25P03'
+export const TOO_MANY_CONNECTIONS = '53300'
+const UNTRANSLATABLE_CHARACTER = '22P05'
+const INVALID_SCHEMA = '3F000'
+/** Wrong user, password or database. */
+const WRONG_CREDENTIALS = /^(28000|28P01|3D000)$/
+/** Wrong data, a violated constraint, or a missing column or privilege. */
+const WRONG_TABLE = /^(22|23|42)/
+
+/** The SQLSTATE of an error from the server. The digit tells it from a system error such as `EPIPE`. */
+export function codeOf(error: unknown): string | undefined {
+  const { code } = Object(error) as { readonly code?: unknown }
+  return typeof code === 'string' && /^(?=.*\d)[0-9A-Z]{5}$/.test(code) ? code : undefined
+}
+
+/** After any other error the connection may be dead, or lead to a former primary that is read-only now. */
+export function isConnectionUsableAfter(error: unknown): boolean {
+  const code = codeOf(error) ?? ''
+  return code === LOCK_NOT_AVAILABLE || WRONG_TABLE.test(code)
+}
+
+export class PoolEndedError extends Error {
+  constructor() {
+    super('the pool was ended')
+  }
+}
+
+/** Returns a `STORE_UNUSABLE` error with a remedy, or `error` itself if it may be temporary. */
+export function explained(error: unknown, table: string): unknown {
+  const remedy = error instanceof LeaseError ? undefined : remedyFor(error)
+  if (remedy === undefined) return error
+  const message = `PostgreSQL cannot keep leases in the table ${table} (${messageOf(error)}): ${remedy}`
+  return new LeaseError('STORE_UNUSABLE', message, { cause: error })
+}
+
+function remedyFor(error: unknown): string | undefined {
+  const code = codeOf(error) ?? ''
+  const clientMessage = code === '' ? messageOf(error) : ''
+  if (code === INSUFFICIENT_PRIVILEGE) return 'grant SELECT, INSERT and UPDATE on it to the role of this service'
+  if (code === INVALID_SCHEMA) return 'make its schema first, or pass another `table`'
+  if (error instanceof PoolEndedError || /after calling end on the pool/.test(clientMessage))
+    return 'call `leases.close()` before `pool.end()`, and await both'
+  if (WRONG_CREDENTIALS.test(code) || /client password must be/.test(clientMessage))
+    return 'give the pool the right user, password and database'
+  if (code === UNTRANSLATABLE_CHARACTER) return "use only characters of the database's encoding in names"
+  if (WRONG_TABLE.test(code))
+    return 'it must be as `postgresLeasesSql()` makes it; rename the one that is there, or pass another `table`'
+  return undefined
+}

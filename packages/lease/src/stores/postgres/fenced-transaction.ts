@@ -1,0 +1,134 @@
+/** Transactions that only the holder of a lease can commit. */
+import { assertOptions, checkedLater, hasMethods, oneOf } from '@hearsay/runtime/internal'
+import { invalidOptions, LeaseError } from '../../errors.ts'
+import type { HeldLease } from '../../hold.ts'
+import { Database } from './database.ts'
+import { type Driver, isPostgresJs, type PostgresClient, type PostgresJs } from './drivers.ts'
+import { codeOf, IDLE_IN_TRANSACTION, SERIALIZATION_FAILURE } from './errors.ts'
+import { mayHaveDeleted } from './fence-floor.ts'
+import { KEEP_CONFIGURED_READ_ONLY, setRole } from './session.ts'
+import { DEFAULT_TABLE, integer } from './sql-text.ts'
+import { markTransaction } from './statements.ts'
+import { Table } from './table.ts'
+import { pgTransaction, postgresJsTransaction, resultOf, type Transaction } from './transactions.ts'
+
+/** Options of {@link fencedTransaction}. */
+export interface FencedTransactionOptions {
+  /** The table of the leases. Default `hearsay_leases`. */
+  readonly table?: string | undefined
+  /** The server ends the transaction when it has been idle for this time. Default 10,000. */
+  readonly idleMs?: number | undefined
+  /** The isolation level. Default: that of the connection. */
+  readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined
+}
+
+/** Attempts to lock the lease's row. Above READ COMMITTED, the lock fails if the row has changed hands since the snapshot. */
+const MAX_LOCK_ATTEMPTS = 5
+/** Time to find the table, which is necessary only if no store on the same pool has found it. */
+const LOCATE_TIMEOUT_MS = 30_000
+/** Errors of a connection that the server has terminated, in the words of the server and of both drivers. */
+const TERMINATED = /terminat|CONNECTION_CLOSED|ECONNRESET|EPIPE|not queryable|server conn crashed/i
+
+type Fenced = Pick<HeldLease, 'name' | 'fence'> & Partial<Pick<HeldLease, 'isHeld'>>
+
+const checks = {
+  table: checkedLater,
+  idleMs: checkedLater,
+  isolation: oneOf('read committed', 'repeatable read', 'serializable'),
+}
+
+/**
+ * Runs a transaction that only the holder of a lease can commit, for data in the same database as the leases. Rejects with `LOST` if another process
+ * has had the lease since. Nobody else gets the lease before the transaction has ended: a process that takes over an expired lease terminates it.
+ */
+export function fencedTransaction<Sql, Result>(
+  pool: PostgresJs<Sql>,
+  lease: Pick<HeldLease, 'name' | 'fence'>,
+  work: (sql: Sql) => Promise<Result>,
+  options?: FencedTransactionOptions,
+): Promise<Result>
+/**
+ * Runs a transaction that only the holder of a lease can commit, for data in the same database as the leases. Rejects with `LOST` if another process
+ * has had the lease since. Nobody else gets the lease before the transaction has ended: a process that takes over an expired lease terminates it.
+ */
+export function fencedTransaction<Client extends PostgresClient, Result>(
+  // The second signature of `connect` lets the compiler infer the type of the client.
+  pool: { connect(): Promise<Client>; connect(callback: never): unknown },
+  lease: Pick<HeldLease, 'name' | 'fence'>,
+  work: (client: Client) => Promise<Result>,
+  options?: FencedTransactionOptions,
+): Promise<Result>
+export async function fencedTransaction(
+  pool: Driver,
+  lease: Fenced,
+  work: (client: never) => Promise<unknown>,
+  options: FencedTransactionOptions = {},
+): Promise<unknown> {
+  assertOptions(options, checks, invalidOptions('fencedTransaction'))
+  if (hasMethods(lease, 'then'))
+    throw new LeaseError('CONFIG_INVALID', 'fencedTransaction: the lease is a promise: await it first')
+  const { table: givenName = DEFAULT_TABLE, idleMs = 10_000, isolation } = options
+  const database = Database.of(pool)
+  const table = (await Table.of(database, givenName).locate(AbortSignal.timeout(LOCATE_TIMEOUT_MS)))?.name
+  if (table === undefined) throw noSuchLease(givenName, lease)
+
+  let wasIdle = false
+  let isLocked = false
+  const settings = {
+    mode: `${isolation ? `ISOLATION LEVEL ${isolation} ` : ''}READ WRITE`,
+    setup: [
+      `SET LOCAL idle_in_transaction_session_timeout = ${integer(idleMs)}`,
+      KEEP_CONFIGURED_READ_ONLY,
+      markTransaction(table, lease.name, lease.fence),
+      // The connection's current role may have no access to the lease table. `lock` restores it for the work.
+      "SELECT set_config('hearsay.work_role', current_setting('role'), true)",
+      ...(database.session ? [setRole(database.session.role)] : []),
+    ].join('; '),
+    onConnectionError: (error: unknown): void => {
+      wasIdle ||= codeOf(error) === IDLE_IN_TRANSACTION
+    },
+  }
+  const run = async (transaction: Transaction): Promise<unknown> => {
+    await lock(transaction, table, givenName, lease)
+    isLocked = true
+    const returned = work(transaction.client as never)
+    return isPostgresJs(pool) ? resultOf(returned) : returned
+  }
+
+  for (let attempt = 1; ; attempt++)
+    try {
+      return await (isPostgresJs(pool)
+        ? postgresJsTransaction(pool, settings, run)
+        : pgTransaction(pool, settings, run))
+    } catch (cause) {
+      if (!isLocked && codeOf(cause) === SERIALIZATION_FAILURE && attempt < MAX_LOCK_ATTEMPTS) continue
+      if (wasIdle || codeOf(cause) === IDLE_IN_TRANSACTION) {
+        const remedy = 'do slow work before it, or raise `idleMs`'
+        throw new Error(`the server ended the transaction, because it did nothing for ${idleMs} ms: ${remedy}`, {
+          cause,
+        })
+      }
+      if (lease.isHeld === false && TERMINATED.test(String(cause)))
+        throw new LeaseError('LOST', `the lease ${lease.name} ended, and its transaction was terminated`, { cause })
+      throw cause
+    }
+}
+
+/** FOR KEY SHARE lets the holder renew the lease, and keeps others from taking it. */
+async function lock({ count }: Transaction, table: string, givenName: string, lease: Fenced): Promise<void> {
+  const { name, fence } = lease
+  // The subquery keeps the role from being restored for a row that then fails the lock's recheck.
+  const statement = `SELECT set_config('role', current_setting('hearsay.work_role'), true)
+    FROM (SELECT FROM ${table} WHERE name = $1 AND fence = $2 FOR KEY SHARE) AS locked`
+  if ((await count(statement, [name, fence])) > 0) return
+  if ((await count(`SELECT 1 FROM ${table} WHERE name = $1`, [name])) > 0)
+    throw new LeaseError('LOST', `another process has had the lease ${name} since`)
+  if (lease.isHeld !== true && (await count(mayHaveDeleted(table), [fence])) > 0)
+    throw new LeaseError('LOST', `the lease ${name} has ended, and its row was deleted from the table ${givenName}`)
+  throw noSuchLease(givenName, lease)
+}
+
+function noSuchLease(table: string, { name }: Fenced): LeaseError {
+  const remedy = 'pass the lease that `run` hands over, and the pool and table of its `postgresLeases`'
+  return new LeaseError('CONFIG_INVALID', `the table ${table} has no lease ${name}: ${remedy}`)
+}

@@ -1,0 +1,89 @@
+/** Receives the notifications of PostgreSQL: one connection for all watched leases of a store. */
+import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
+import { uniqueText } from '../../system.ts'
+import { ChangeListener } from '../change-listener.ts'
+import type { LeaseRecord } from '../silence.ts'
+import { type Connection, ignore } from './connection.ts'
+import { decode } from './statements.ts'
+
+/** A notification that takes longer counts as lost. */
+export const NOTIFICATION_MS = 5000
+/** Interval between pings. A connection that was cut may stay silent for ever. */
+const PING_MS = 120_000
+
+/** Passes the notifications on one connection to the watchers of their channels. */
+export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
+  /** Sent as a notification to find out whether any arrive. */
+  readonly token: string = uniqueText()
+  /** The schema of the table. A table of the same name in another schema uses the same channels. */
+  schema = ''
+  readonly #connection: Connection
+  readonly #heard = new AbortController()
+  /** Statements run one at a time. */
+  #asked: Promise<unknown> = Promise.resolve()
+  #disarm: () => void = () => {}
+
+  /** The listener closes when `ended` aborts. */
+  constructor(connection: Connection, ended: AbortSignal, onClose: () => void) {
+    super()
+    this.#connection = connection
+    const stopListening = whenAborted(ended, () => this.close(ended.reason))
+    whenAborted(this.closing, () => {
+      this.#disarm()
+      stopListening()
+      onClose()
+      connection.close()
+    })
+    whenAborted(connection.closed, () => this.close(connection.closed.reason))
+    connection.onNotification = (channel, payload) => this.#notified(channel, payload)
+    this.#pingLater()
+  }
+
+  /** Whether the token arrives before `signal` aborts. */
+  async isHearing(signal: AbortSignal): Promise<boolean> {
+    await unlessAborted(undefined, signal, this.#heard.signal, this.closing).catch(ignore)
+    this.closing.throwIfAborted()
+    return this.#heard.signal.aborted
+  }
+
+  ask(text: string): Promise<unknown> {
+    const answer = this.#asked.then(() => this.#connection.query(text))
+    this.#asked = answer.catch(ignore)
+    return answer
+  }
+
+  protected subscribe(channel: string): Promise<unknown> {
+    return this.ask(`LISTEN ${channel}`)
+  }
+
+  protected unsubscribe(channel: string): Promise<unknown> {
+    // A connection that fails closes by itself.
+    return this.ask(`UNLISTEN ${channel}`).catch(ignore)
+  }
+
+  #notified(channel: string, payload: string): void {
+    if (payload === this.token) return this.#heard.abort()
+    const watchers = this.watchersOf(channel)
+    if (watchers.length === 0) return
+    try {
+      const { schema, record } = decode(payload)
+      if (schema === this.schema) for (const watcher of watchers) watcher(record)
+    } catch (error) {
+      // Anybody may send notifications to this channel.
+      this.close(error)
+    }
+  }
+
+  #pingLater(): void {
+    this.#disarm = nodeClock.arm(
+      PING_MS,
+      () => {
+        unlessAborted(this.ask('SELECT 1'), AbortSignal.timeout(NOTIFICATION_MS)).then(
+          () => this.closing.aborted || this.#pingLater(),
+          (error) => this.close(error),
+        )
+      },
+      false,
+    )
+  }
+}

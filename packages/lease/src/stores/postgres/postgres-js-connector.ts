@@ -1,0 +1,77 @@
+/** Connects through postgres.js: each connection is an instance of its own, with the settings of the application's instance. */
+import { unlessAborted } from '@hearsay/runtime'
+import { LeaseError } from '../../errors.ts'
+import { type Connection, type Connector, ignore, valuesOf } from './connection.ts'
+import type { PostgresJs, PostgresJsFactory } from './drivers.ts'
+
+interface Instance extends PostgresJs {
+  unsafe(text: string): Promise<readonly unknown[] & { readonly state?: { readonly pid?: number } }>
+}
+
+/** `factory` returns the default export of `postgres` if the application has passed it. */
+export function postgresJsConnector(sql: PostgresJs, factory: () => PostgresJsFactory | undefined): Connector {
+  return async (signal) => {
+    const create = factory() ?? (await importFactory())
+    const closing = new AbortController()
+    const close = (): void => closing.abort(new Error('the connection was closed'))
+    let connection: Connection | undefined
+    const instance = create({
+      ...sql.options,
+      // Without `shared`, the options are parsed again, and the copy shares no state with the original.
+      shared: undefined,
+      shared_types: undefined,
+      types: {},
+      transform: undefined,
+      fetch_types: false,
+      max: 1,
+      min: 0,
+      idle_timeout: null,
+      max_lifetime: null,
+      onnotice: ignore,
+      onparameter: undefined,
+      onnotify: (channel: string, payload: string) => connection?.onNotification(channel, payload),
+      // Before the first answer, the driver may still be trying the other hosts of its list.
+      onclose: () => connection && closing.abort(new Error('the connection ended')),
+    } as never) as Instance
+    closing.signal.addEventListener('abort', () => void instance.end({ timeout: 0 }).catch(ignore))
+    try {
+      // Another major version would silently drop settings, including those for authentication.
+      if (Object.keys(sql.options).some((name) => !(name in instance.options))) throw cannotImport()
+      const { state } = await unlessAborted(instance.unsafe('SELECT 1'), signal)
+      connection = {
+        isBorrowed: false,
+        closed: closing.signal,
+        announcedPid: state?.pid,
+        onNotification: ignore,
+        async query(text) {
+          const result = await instance.unsafe(text)
+          // A message with several statements yields an array of results.
+          const last = result.at(-1)
+          return valuesOf(Array.isArray(last) ? last : result)
+        },
+        setIdle: ignore,
+        close,
+      }
+      return connection
+    } catch (error) {
+      close()
+      throw error
+    }
+  }
+}
+
+async function importFactory(): Promise<PostgresJsFactory> {
+  // Not a literal, so that bundlers do not demand the package from applications that use another driver.
+  const name: string = 'postgres'
+  try {
+    return (await import(/* webpackIgnore: true */ /* @vite-ignore */ name)).default
+  } catch (cause) {
+    throw cannotImport(cause)
+  }
+}
+
+function cannotImport(cause?: unknown): LeaseError {
+  const message =
+    'the store cannot load the version of `postgres` that created this instance: pass it, as in `postgresLeases(sql, { postgres })`'
+  return new LeaseError('STORE_UNUSABLE', message, { cause })
+}

@@ -1,0 +1,128 @@
+/** Finds the lease table, creates it if necessary, and runs statements on it by its schema-qualified name. */
+import { LeaseError } from '../../errors.ts'
+import type { Database, ExecuteOptions } from './database.ts'
+import {
+  codeOf,
+  DUPLICATE_OBJECT,
+  DUPLICATE_TABLE,
+  explained,
+  INSUFFICIENT_PRIVILEGE,
+  UNDEFINED_TABLE,
+  UNIQUE_VIOLATION,
+} from './errors.ts'
+import { DEFAULT_TABLE, partsOf, quoted, text } from './sql-text.ts'
+
+/** Attempts at a statement while the table is being dropped and created. */
+const MAX_ATTEMPTS = 5
+/** Tables of the same name in other schemas that a warning lists. */
+const MAX_NAMESAKES = 5
+
+/** The SQL that makes the table, for a service that may not make it itself. Its role needs SELECT, INSERT and UPDATE on the table. */
+export const postgresLeasesSql = (table: string = DEFAULT_TABLE): string =>
+  // Names are compared by their bytes: an index by the rules of a language breaks when the server's system changes them.
+  `CREATE TABLE IF NOT EXISTS ${quoted(partsOf(table))} (
+  name text COLLATE "C" PRIMARY KEY,
+  holder text,
+  fence bigint NOT NULL,
+  renewals bigint NOT NULL,
+  duration interval NOT NULL,
+  renewed_at timestamptz NOT NULL
+);`
+
+/** Where a table is. */
+export interface TableLocation {
+  /** Quoted if necessary, as in notifications. */
+  readonly schema: string
+  /** Schema-qualified and quoted. */
+  readonly name: string
+  /** Other schemas in which this role can use a table of the same name. Empty if the application has named the schema. */
+  readonly namesakes: readonly string[]
+}
+
+const tables = new WeakMap<Database, Map<string, Table>>()
+
+export class Table {
+  /** As the application gave it. */
+  readonly givenName: string
+  readonly parts: readonly string[]
+  readonly #database: Database
+  /** Set only once the table exists. Until then, another process may still create it in any schema of the search path. */
+  #location: TableLocation | undefined
+
+  static of(database: Database, name: string): Table {
+    const known = tables.get(database) ?? new Map<string, Table>()
+    const table = known.get(name) ?? new Table(database, name)
+    tables.set(database, known.set(name, table))
+    return table
+  }
+
+  private constructor(database: Database, name: string) {
+    this.#database = database
+    this.givenName = name
+    this.parts = partsOf(name)
+  }
+
+  /** Runs statements on the table. Errors that a retry cannot fix become `STORE_UNUSABLE`. */
+  async execute(statements: (table: TableLocation) => string, options: ExecuteOptions): Promise<readonly string[]> {
+    for (let attempt = 1; ; attempt++)
+      try {
+        const location = (await this.locate(options.signal)) ?? (await this.#create(options.signal))
+        return await this.#database.execute(statements(location), options)
+      } catch (error) {
+        if (codeOf(error) !== UNDEFINED_TABLE || attempt === MAX_ATTEMPTS) throw explained(error, this.givenName)
+        this.#location = undefined
+      }
+  }
+
+  /** Resolves to `undefined` if the table does not exist. */
+  async locate(signal: AbortSignal): Promise<TableLocation | undefined> {
+    if (this.#location) return this.#location
+    // Connecting reveals the configured search path.
+    if (!this.#database.session) await this.#database.execute('SELECT', { signal, access: 'read' })
+    let location = await this.#lookUp(this.#setSearchPath(), signal)
+    // The hooks of a wrapped pool are unknown. They may have set the path on which the table was created.
+    if (!location && !this.#database.session) location = await this.#lookUp('', signal)
+    this.#location ??= location
+    return this.#location
+  }
+
+  #setSearchPath(): string {
+    const { session } = this.#database
+    return `SELECT set_config('search_path', ${session ? text(session.searchPath) : 'NULL'}, true);`
+  }
+
+  async #lookUp(setSearchPath: string, signal: AbortSignal): Promise<TableLocation | undefined> {
+    const [row] = await this.#database.execute(
+      `${setSearchPath} SELECT json_build_array(relnamespace::regnamespace::text, ARRAY(
+        SELECT other.relnamespace::regnamespace::text FROM pg_class AS other
+        WHERE other.relname = found.relname AND other.oid <> found.oid AND other.relkind = 'r'
+          AND has_table_privilege(other.oid, 'UPDATE')
+        LIMIT ${MAX_NAMESAKES}))::text AS value
+      FROM pg_class AS found WHERE found.oid = to_regclass(${text(quoted(this.parts))})`,
+      { signal, access: 'read' },
+    )
+    if (row === undefined) return undefined
+    const [schema, namesakes] = JSON.parse(row) as [string, string[]]
+    const name = `${schema}.${quoted(this.parts.slice(-1))}`
+    return { schema, name, namesakes: this.parts.length === 1 ? namesakes : [] }
+  }
+
+  async #create(signal: AbortSignal): Promise<TableLocation> {
+    try {
+      const statements = `${this.#setSearchPath()} ${postgresLeasesSql(this.givenName)}`
+      await this.#database.execute(statements, { signal, access: 'write' })
+    } catch (error) {
+      const code = codeOf(error)
+      if (code === INSUFFICIENT_PRIVILEGE) {
+        const remedy = 'let the owner of the database run the SQL that `postgresLeasesSql()` returns'
+        const message = `PostgreSQL does not let this role make the table ${this.givenName}: ${remedy}`
+        throw new LeaseError('STORE_UNUSABLE', message, { cause: error })
+      }
+      // These mean that another process created it at the same moment.
+      if (code !== DUPLICATE_TABLE && code !== DUPLICATE_OBJECT && code !== UNIQUE_VIOLATION) throw error
+    }
+    const location = await this.locate(signal)
+    if (!location) throw new Error(`the table ${this.givenName} was dropped just after it was created`)
+    return location
+  }
+}

@@ -1,0 +1,152 @@
+/** Reports the changes of leases: from notifications where they arrive, and by polling where they do not. */
+import { nodeClock, unlessAborted } from '@hearsay/runtime'
+import { pause } from '@hearsay/runtime/internal'
+import { LeaseError } from '../../errors.ts'
+import type { LeaseState } from '../../lease-store.ts'
+import type { LeaseRecord, Silence } from '../silence.ts'
+import { ignore } from './connection.ts'
+import { Database } from './database.ts'
+import type { Driver } from './drivers.ts'
+import { NOTIFICATION_MS, PostgresListener } from './listener.ts'
+import { Poller, type ReadLeases } from './poller.ts'
+import { text } from './sql-text.ts'
+import { channelOf } from './statements.ts'
+import type { Table } from './table.ts'
+
+/** Where notifications do not arrive, they are tried again after this time. */
+const DEAF_MS = 600_000
+/** Polling continues for this time after `watch` has rejected, which covers the caller's pause before it watches again. */
+const RETRY_GAP_MS = 1500
+/** A new listener sends its token to this channel. */
+const TEST_CHANNEL = 'hearsay_test'
+const NO_NOTIFICATIONS =
+  'PostgreSQL sends no notifications through this pool, as behind PgBouncer in transaction mode: pass a `listenPool` that connects directly'
+const NO_CONNECTION = 'a pool of one connection has none to hear of changes: allow it two'
+
+/** What a watcher needs from its store. */
+export interface WatcherSettings {
+  readonly table: Table
+  readonly pool: Driver
+  readonly listenPool: Driver
+  readonly silence: Silence
+  readonly read: ReadLeases
+}
+
+export class Watcher {
+  readonly #settings: WatcherSettings
+  readonly #poller: Poller
+  /** The signals of callers that were told that notifications do not arrive. Their next `watch` polls instead of rejecting. */
+  readonly #informed = new WeakSet<AbortSignal>()
+  #listener: Promise<PostgresListener> | undefined
+  #deaf: { readonly until: number; readonly error: LeaseError } | undefined
+
+  constructor(settings: WatcherSettings) {
+    this.#settings = settings
+    this.#poller = new Poller(settings.read)
+  }
+
+  async watch(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void> {
+    if (signal.aborted) return
+    const { table, silence, read } = this.#settings
+    const reporter = reporterOf((record) => silence.stateOf(lease, record), onChange)
+    // Finding out that notifications are dropped takes seconds, in which the holder may die.
+    const stopPolling = this.#poller.subscribe(lease, reporter.report)
+    try {
+      while (this.#informed.has(signal) && this.#deaf && nodeClock.now() < this.#deaf.until) {
+        await pause(nodeClock, this.#deaf.until - nodeClock.now(), signal)
+        if (signal.aborted) return
+      }
+      this.#listener ??= this.#listen()
+      const listener = await unlessAborted(this.#listener, signal)
+      stopPolling()
+      const current = async (): Promise<LeaseRecord | undefined> => (await read([lease], signal)).get(lease)
+      await listener.hear(channelOf(table.parts.at(-1)!, lease), current, reporter.report, signal)
+    } catch (error) {
+      if (signal.aborted) return
+      if (error === this.#deaf?.error) this.#informed.add(signal)
+      const stop = this.#poller.subscribe(lease, (record) => void silence.stateOf(lease, record))
+      void pause(nodeClock, RETRY_GAP_MS, signal).then(stop)
+      throw error
+    } finally {
+      stopPolling()
+      reporter.stop()
+    }
+  }
+
+  /** Opens the connection for notifications, and tests whether they arrive. */
+  async #listen(): Promise<PostgresListener> {
+    const { table, pool, listenPool } = this.#settings
+    const forget = (): void => {
+      this.#listener = undefined
+    }
+    // The caller must have stored this promise before a failure forgets it.
+    await undefined
+    let listener: PostgresListener | undefined
+    try {
+      if (this.#deaf && nodeClock.now() < this.#deaf.until) throw this.#deaf.error
+      const signal = AbortSignal.timeout(NOTIFICATION_MS)
+      const database = Database.of(listenPool)
+      const opening = database.open()
+      const connection = await unlessAborted(opening, signal).catch((error: unknown) => {
+        opening.then((late) => late.close(true), ignore)
+        throw error
+      })
+      if (connection.isBorrowed && listenPool === pool && (pool.options as { max?: number } | undefined)?.max === 1) {
+        connection.close(true)
+        throw this.#becomeDeaf(NO_CONNECTION)
+      }
+      const opened = new PostgresListener(connection, database.ended, forget)
+      listener = opened
+      await unlessAborted(opened.ask(`LISTEN ${TEST_CHANNEL}`), signal)
+      await table.execute(
+        ({ schema }) => {
+          opened.schema = schema
+          return `SELECT pg_notify('${TEST_CHANNEL}', ${text(opened.token)})`
+        },
+        { signal, access: 'read' },
+      )
+      if (!(await opened.isHearing(signal))) throw this.#becomeDeaf(NO_NOTIFICATIONS)
+      opened.closeWhenIdle()
+      return opened
+    } catch (error) {
+      listener?.close(error)
+      forget()
+      throw error
+    }
+  }
+
+  #becomeDeaf(reason: string): LeaseError {
+    this.#deaf = { until: nodeClock.now() + DEAF_MS, error: new LeaseError('STORE_UNUSABLE', reason) }
+    return this.#deaf.error
+  }
+}
+
+/** Reports each version of a lease once, and reports it as free when it expires: a holder that dies changes nothing in the table. */
+function reporterOf(
+  stateOf: (record: LeaseRecord | undefined) => LeaseState,
+  onChange: (state: LeaseState) => void,
+): { readonly report: (record: LeaseRecord | undefined) => void; readonly stop: () => void } {
+  let reported: string | undefined
+  let isStopped = false
+  let disarm = ignore
+  const report = (record: LeaseRecord | undefined): void => {
+    const version = record?.version ?? ''
+    if (isStopped || version === reported) return
+    reported = version
+    disarm()
+    const state = stateOf(record)
+    // After a stall of this process, a renewal may be waiting in the socket.
+    const expire = (): void =>
+      nodeClock.afterIo(() => {
+        if (!isStopped && reported === version) onChange({ holder: undefined, fence: state.fence, expiresInMs: 0 })
+      })
+    // Timers can fire up to a millisecond early, when the lease cannot be taken yet.
+    if (state.holder !== undefined) disarm = nodeClock.arm(state.expiresInMs + 1, expire, false)
+    onChange(state)
+  }
+  const stop = (): void => {
+    isStopped = true
+    disarm()
+  }
+  return { report, stop }
+}
