@@ -304,7 +304,7 @@ describe('wrong use', () => {
   it('names what a store takes, and shows no password', () => {
     const url = 'postgres://app:secret@127.0.0.1/app'
     const refusals = [
-      [() => postgresLeases(url as never), 'postgresLeases: pool must be a `Pool` of `pg`'],
+      [() => postgresLeases(url as never), 'postgresLeases: pool must be a `Pool` of `pg` or an `sql` of `postgres`'],
       [() => redisLeases(url as never), 'redisLeases: client must be a client of `ioredis` or `redis`'],
       [() => redisLeases(Promise.resolve() as never), 'redisLeases: client is a promise: await it first'],
       [

@@ -99,7 +99,7 @@ export type WarningCode =
   | 'HEARSAY_LABEL_MISMATCH'
   /**
    * The store cannot remove the names of unused leases, so they accumulate. Leases still work. Fix: grant the permission
-   * that `error` names, or pass `cleanup: false` to the store.
+   * that the warning names (in PostgreSQL, also run `postgresLeasesCleanupSql()`), or pass `cleanup: false` to the store.
    */
   | 'HEARSAY_LEASE_CLEANUP_FAILED'
   /**
@@ -142,6 +142,16 @@ export type WarningCode =
    * replica's log. Pass `onCrash: 'retry'` if another replica should repeat such a tick.
    */
   | 'HEARSAY_LEASE_TICK_INTERRUPTED'
+  /**
+   * A request for a lease timed out in a pool or pooler that it shares with the application. Fix: give `postgresLeases` a
+   * `pg.Pool` that can open connections of its own to the server.
+   */
+  | 'HEARSAY_LEASE_POOL_BUSY'
+  /**
+   * Several schemas have a lease table of the same name, and processes that use different ones do not exclude each other.
+   * Fix: pass `table` with its schema, or drop the other tables.
+   */
+  | 'HEARSAY_LEASE_TABLE_AMBIGUOUS'
   /**
    * The daemon stopped without telling all others. They notice it within seconds. Fix: nothing to do; see
    * `error`.
