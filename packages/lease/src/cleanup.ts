@@ -26,7 +26,7 @@ export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: 
         `unused leases stay in ${store.name}. Do what \`error\` says, or pass \`cleanup: false\` to the store.`,
         {
           error: error.message,
-          code: 'HEARSAY_LEASE_CLEANUP_FAILED',
+          code: 'HEARSAY_LEASE_CLEANUP_DENIED',
         },
       )
       return

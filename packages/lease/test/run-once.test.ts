@@ -165,6 +165,6 @@ it('ends no process that ignores its calls, unless the job itself throws', async
     running.child.stdin!.end(outputFiles[0]!.text)
     return running
   }
-  expect((await run('return')).stderr).toContain('HEARSAY_LEASE_STORE_FAILED')
+  expect((await run('return')).stderr).toContain('HEARSAY_LEASE_TICK_DELAYED')
   await expect(run('throw')).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining('a bug in the job') })
 }, 60_000)

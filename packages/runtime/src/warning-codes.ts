@@ -98,10 +98,10 @@ export type WarningCode =
    */
   | 'HEARSAY_LABEL_MISMATCH'
   /**
-   * The store cannot remove the names of unused leases, so they accumulate. Leases still work. Fix: grant the permission
-   * that the warning names (in PostgreSQL, also run `postgresLeasesCleanupSql()`), or pass `cleanup: false` to the store.
+   * Redis or Kubernetes does not let the store remove unused leases, so they accumulate. Leases still work. Fix: grant the
+   * permission that `error` names, or pass `cleanup: false` to the store.
    */
-  | 'HEARSAY_LEASE_CLEANUP_FAILED'
+  | 'HEARSAY_LEASE_CLEANUP_DENIED'
   /**
    * A scheduled job has run for a tick that is more than a minute ahead of this clock. It keeps running, and may run more
    * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas.
@@ -138,10 +138,20 @@ export type WarningCode =
    */
   | 'HEARSAY_LEASE_STORE_UNUSABLE'
   /**
+   * The store fails to read or record the ticks of a scheduled job. The call keeps trying for `storeTimeoutMs`. Fix: check
+   * that the store runs, and that this process reaches it.
+   */
+  | 'HEARSAY_LEASE_TICK_DELAYED'
+  /**
    * A tick of a scheduled job did not finish, because its runner crashed, was stopped or lost the lease. Fix: check that
    * replica's log. Pass `onCrash: 'retry'` if another replica should repeat such a tick.
    */
   | 'HEARSAY_LEASE_TICK_INTERRUPTED'
+  /**
+   * The rows of unused leases cannot be deleted from PostgreSQL. Leases keep working. Fix: grant DELETE and run the SQL of
+   * `postgresLeasesCleanupSql()`, as the message says, or pass `cleanup: false`.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_FAILED'
   /**
    * A request for a lease timed out in a pool or pooler that it shares with the application. Fix: give `postgresLeases` a
    * `pg.Pool` that can open connections of its own to the server.

@@ -62,6 +62,7 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
 
   describe.concurrent('runOnce', () => {
     it('runs ten ticks ten times on three replicas, whether they call together or in turn', async (test) => {
+      const { expect } = test
       const replicas = [replica(test), replica(test), replica(test)]
       const runs: Date[] = []
       const ticks = Array.from({ length: 10 }, (_, minute) => tickAt(minute))
@@ -72,49 +73,54 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
           if (index % 2 === 1) await calls.at(-1)
         }
         const outcomes = (await Promise.all(calls)).map(({ reason, value }) => reason ?? value)
-        test.expect(outcomes.sort()).toEqual([index + 1, 'taken', 'taken'])
+        expect(outcomes.sort()).toEqual([index + 1, 'taken', 'taken'])
       }
-      test.expect(runs).toEqual(ticks)
+      expect(runs).toEqual(ticks)
     })
 
     it('finds the same tick with clocks that differ', async (test) => {
+      const { expect } = test
       const untilHalfPast = HOUR_MS / 2 - (Date.now() % HOUR_MS)
       const outcomes = []
       for (const minutes of [-29, 0, 25]) {
         const { leases } = replica(test, untilHalfPast + minutes * 60_000)
         outcomes.push((await leases.runOnce('skewed', nothing, { cron: '0 * * * *', timeZone: 'UTC' })).ran)
       }
-      test.expect(outcomes).toEqual([true, false, false])
+      expect(outcomes).toEqual([true, false, false])
     })
 
     it('keeps running after a replica whose clock is a year ahead, and reports it', async (test) => {
+      const { expect } = test
       const [wrong, right] = [replica(test, 365 * 24 * HOUR_MS), replica(test)]
       for (const { leases } of [wrong, right])
-        test.expect(await leases.runOnce('future', nothing, { everyMs: HOUR_MS })).toMatchObject({ ran: true })
-      test.expect(right.warnings).toContain('HEARSAY_LEASE_CLOCK_SKEW')
+        expect(await leases.runOnce('future', nothing, { everyMs: HOUR_MS })).toMatchObject({ ran: true })
+      expect(right.warnings).toContain('HEARSAY_LEASE_CLOCK_SKEW')
     })
 
     it('rejects with the error of the job, and does not run that tick again', async (test) => {
+      const { expect } = test
       const [one, two] = [replica(test).leases, replica(test).leases]
       const error = new Error('no disk')
       const options: RunOnceOptions = { tick: tickAt(0), onCrash: 'retry' }
-      await test.expect(one.runOnce('throws', () => Promise.reject(error), options)).rejects.toBe(error)
-      test.expect(await two.runOnce('throws', nothing, options)).toMatchObject({ reason: 'taken' })
-      test.expect(await two.runOnce('throws', nothing, { tick: tickAt(1) })).toMatchObject({ ran: true })
+      await expect(one.runOnce('throws', () => Promise.reject(error), options)).rejects.toBe(error)
+      expect(await two.runOnce('throws', nothing, options)).toMatchObject({ reason: 'taken' })
+      expect(await two.runOnce('throws', nothing, { tick: tickAt(1) })).toMatchObject({ ran: true })
     })
 
     it('skips a tick while the previous one runs', async (test) => {
+      const { expect } = test
       const [one, two] = [replica(test).leases, replica(test).leases]
       const job = longJob()
       const first = one.runOnce('overlap', job.run, { tick: tickAt(0) })
       await job.started
       for (const leases of [one, two])
-        test.expect(await leases.runOnce('overlap', nothing, { tick: tickAt(1) })).toMatchObject({ reason: 'overlap' })
+        expect(await leases.runOnce('overlap', nothing, { tick: tickAt(1) })).toMatchObject({ reason: 'overlap' })
       job.end()
-      test.expect(await first).toMatchObject({ ran: true })
+      expect(await first).toMatchObject({ ran: true })
     })
 
     it("runs the latest waiting tick afterwards with onOverlap: 'wait'", async (test) => {
+      const { expect } = test
       const [one, two] = [replica(test).leases, replica(test).leases]
       const job = longJob()
       const order: unknown[] = []
@@ -123,28 +129,30 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       const [second, third] = [1, 2].map((minute) =>
         two.runOnce('wait', () => order.push(minute), { tick: tickAt(minute), onOverlap: 'wait' }),
       )
-      test.expect(await second).toMatchObject({ reason: 'superseded' })
+      expect(await second).toMatchObject({ reason: 'superseded' })
       order.push('ended')
       job.end()
       await Promise.all([first, third])
-      test.expect(order).toEqual(['ended', 2])
+      expect(order).toEqual(['ended', 2])
     })
 
     it('skips the tick of a crashed runner, reports it, and runs a later one', async (test) => {
+      const { expect } = test
       const [crashed, other] = [replica(test), replica(test)]
       const job = longJob()
       const first = crashed.leases.runOnce('crash', job.run, { tick: tickAt(0) })
       await job.started
       crashed.disconnect()
-      await test.expect(first).rejects.toMatchObject({ code: 'LOST' })
+      await expect(first).rejects.toMatchObject({ code: 'LOST' })
       const reasonFor = async (minute: number) =>
         (await other.leases.runOnce('crash', nothing, { tick: tickAt(minute) })).reason ?? 'ran'
-      test.expect(await reasonFor(0)).toBe('taken')
-      await test.expect.poll(() => reasonFor(1), { interval: 250 }).toBe('ran')
-      test.expect(other.warnings).toContain('HEARSAY_LEASE_TICK_INTERRUPTED')
+      expect(await reasonFor(0)).toBe('taken')
+      await expect.poll(() => reasonFor(1), { interval: 250 }).toBe('ran')
+      expect(other.warnings).toContain('HEARSAY_LEASE_TICK_INTERRUPTED')
     })
 
     it("lets one other replica complete the tick of a crashed runner with onCrash: 'retry'", async (test) => {
+      const { expect } = test
       const [crashed, ...others] = [replica(test), replica(test), replica(test)]
       const options: RunOnceOptions = { tick: tickAt(0), onCrash: 'retry' }
       const job = longJob()
@@ -152,23 +160,25 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       await job.started
       const calls = others.map(({ leases }) => leases.runOnce('retry', ({ attempt }) => attempt, options))
       crashed.disconnect()
-      await test.expect(first).rejects.toMatchObject({ code: 'LOST' })
-      test.expect((await Promise.all(calls)).map(({ reason, value }) => reason ?? value).sort()).toEqual([2, 'taken'])
+      await expect(first).rejects.toMatchObject({ code: 'LOST' })
+      expect((await Promise.all(calls)).map(({ reason, value }) => reason ?? value).sort()).toEqual([2, 'taken'])
     })
 
     it('runs the job late after an outage, or rejects when that lasts too long', async (test) => {
+      const { expect } = test
       const { leases, disconnect, reconnect } = replica(test)
       disconnect()
       const patient = leases.runOnce('outage', nothing, { tick: tickAt(0) })
       const hasty = leases.runOnce('outage', nothing, { tick: tickAt(0), storeTimeoutMs: 100 })
-      await test.expect(hasty).rejects.toMatchObject({ code: 'STORE_UNREACHABLE' })
+      await expect(hasty).rejects.toMatchObject({ code: 'STORE_UNREACHABLE' })
       reconnect()
-      test.expect(await patient).toMatchObject({ ran: true })
+      expect(await patient).toMatchObject({ ran: true })
     })
   })
 
   describe.concurrent('the other calls', () => {
     it.for(['break', 'throw'])('a leader loop that ends by %s releases the lease', async (how, test) => {
+      const { expect } = test
       const [one, two] = [replica(test).leases, replica(test).leases]
       let signal: AbortSignal | undefined
       const lead = async () => {
@@ -179,10 +189,11 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
         }
       }
       await lead().catch(nothing)
-      test.expect(await two.run(`loop-${how}`, () => signal?.aborted, { waitMs: 3 * durationMs })).toBe(true)
+      expect(await two.run(`loop-${how}`, () => signal?.aborted, { waitMs: 3 * durationMs })).toBe(true)
     })
 
     it('watch() stops naming a killed holder although nobody waits', async (test) => {
+      const { expect } = test
       const victim = await startProcess()
       test.onTestFinished(victim.kill)
       const fence = await victim.call('hold', 'watched')
@@ -192,25 +203,27 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       })()
       // A living holder is named without a gap, through its renewals.
       await sleep(1.2 * durationMs)
-      test.expect(heard).toEqual([{ holder: test.expect.stringMatching(/^released_/), fence }])
+      expect(heard).toEqual([{ holder: expect.stringMatching(/^released_/), fence }])
       victim.kill()
-      await test.expect.poll(() => heard.slice(1), { timeout: 3 * durationMs }).toEqual([{ holder: undefined, fence }])
+      await expect.poll(() => heard.slice(1), { timeout: 3 * durationMs }).toEqual([{ holder: undefined, fence }])
       const late = await replica(test).leases.watch('watched').next()
       // etcd deletes the key up to a second after it has expired.
-      if (kind !== 'etcd') test.expect(late.value.holder).toBeUndefined()
+      if (kind !== 'etcd') expect(late.value.holder).toBeUndefined()
     })
 
     it('a nested run of the same name is reported', async (test) => {
+      const { expect } = test
       const { leases, warnings } = replica(test)
       const stop = new AbortController()
       const nested = leases.run('nested', () => leases.run('nested', nothing, { signal: stop.signal })).catch(nothing)
-      await test.expect.poll(() => warnings, { timeout: 3 * durationMs }).toContain('HEARSAY_LEASE_NESTED')
+      await expect.poll(() => warnings, { timeout: 3 * durationMs }).toContain('HEARSAY_LEASE_NESTED')
       stop.abort()
       await nested
     })
   })
 
   it.concurrent('a process that loops on short jobs does not starve a waiter', async (test) => {
+    const { expect } = test
     const [looper, waiter] = [replica(test).leases, replica(test).leases]
     let isLooping = true
     let jobs = 0
@@ -221,25 +234,24 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
     const overtaken: number[] = []
     for (let round = 0; round < 6; round++) {
       const former = jobs
-      await test.expect.poll(() => jobs, { interval: 30 }).toBeGreaterThan(former)
+      await expect.poll(() => jobs, { interval: 30 }).toBeGreaterThan(former)
       await sleep(30)
       const before = jobs
       overtaken.push(await waiter.run('busy', () => jobs - before, { waitMs: 20_000 }))
     }
     isLooping = false
     await loop
-    test
-      .expect(
-        overtaken.reduce((sum, count) => sum + count),
-        `${overtaken}`,
-      )
-      .toBeLessThanOrEqual(6 * 6)
+    expect(
+      overtaken.reduce((sum, count) => sum + count),
+      `${overtaken}`,
+    ).toBeLessThanOrEqual(6 * 6)
   })
 
   describe.concurrent('beside 46ded5b', () => {
     it('each excludes the other, fences grow, and the record of a job survives', async (test) => {
+      const { expect } = test
       const { leases } = replica(test)
-      test.expect(await released.call('hasRunOnce', '')).toBe(false)
+      expect(await released.call('hasRunOnce', '')).toBe(false)
       const terms = [firstTerm]
       const work = async ({ fence }: { fence: number }) => {
         const from = clock()
@@ -247,11 +259,11 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
         terms.push({ fence, from, to: clock() })
       }
       await leases.run('upgraded', async (lease) => {
-        test.expect(await released.call('tryRun', 'upgraded')).toBe('HELD')
+        expect(await released.call('tryRun', 'upgraded')).toBe('HELD')
         await work(lease)
       })
       await released.call('hold', 'upgraded')
-      await test.expect(leases.run('upgraded', work, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+      await expect(leases.run('upgraded', work, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
       await released.call('release', 'upgraded')
       const rounds = Array.from({ length: 10 }, (_, minute) => tickAt(minute))
       await Promise.all([
@@ -263,27 +275,29 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
         })(),
       ])
       terms.push(await released.call('run', 'upgraded'))
-      test.expect(await leases.runOnce('upgraded', work, { tick: tickAt(9) })).toMatchObject({ reason: 'taken' })
+      expect(await leases.runOnce('upgraded', work, { tick: tickAt(9) })).toMatchObject({ reason: 'taken' })
       terms.sort((a, b) => a.from - b.from)
-      test.expect(terms).toHaveLength(23)
+      expect(terms).toHaveLength(23)
       const outOfOrder = terms.slice(1).filter(({ from, fence }, i) => from < terms[i]!.to || fence <= terms[i]!.fence)
-      test.expect(outOfOrder).toEqual([])
+      expect(outOfOrder).toEqual([])
     })
 
     it('each takes over after a crash of the other', async (test) => {
+      const { expect } = test
       const victim = await startProcess()
       test.onTestFinished(victim.kill)
       const oldFence = await victim.call('hold', 'takeover')
       victim.kill()
       const { leases, disconnect } = replica(test)
       const held = await leases.hold('takeover')
-      test.expect(held.fence).toBeGreaterThan(oldFence)
+      expect(held.fence).toBeGreaterThan(oldFence)
       disconnect()
-      test.expect(await released.call('hold', 'takeover')).toBeGreaterThan(held.fence)
-      test.expect(held.isHeld).toBe(false)
+      expect(await released.call('hold', 'takeover')).toBeGreaterThan(held.fence)
+      expect(held.isHeld).toBe(false)
     })
 
     it('fences grow across the removal of names, which spares held leases and records', async (test) => {
+      const { expect } = test
       const { leases } = replicaOn(backend.openForgetful(), { durationMs })
       test.onTestFinished(() => leases.close())
       const ofOld = (await released.call('run', 'gone-old')).fence
@@ -293,11 +307,11 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       // PostgreSQL keeps the last hundred names, and looks for older ones after every hundred releases.
       if (kind === 'PostgreSQL') for (let index = 0; index < 250; index++) await leases.run(`order-${index}`, nothing)
       const stored = async () => (await backend.names()).filter((name) => /^gone-|^kept-held$/.test(name))
-      await test.expect.poll(stored).toEqual(['kept-held'])
-      test.expect((await released.call('run', 'gone-new')).fence).toBeGreaterThan(ofNew)
-      test.expect(await leases.run('gone-old', ({ fence }) => fence)).toBeGreaterThan(ofOld)
-      test.expect(await released.call('isHeld', 'kept-held')).toBe(true)
-      test.expect(await leases.runOnce('kept-record', nothing, { tick: tickAt(0) })).toMatchObject({ reason: 'taken' })
+      await expect.poll(stored).toEqual(['kept-held'])
+      expect((await released.call('run', 'gone-new')).fence).toBeGreaterThan(ofNew)
+      expect(await leases.run('gone-old', ({ fence }) => fence)).toBeGreaterThan(ofOld)
+      expect(await released.call('isHeld', 'kept-held')).toBe(true)
+      expect(await leases.runOnce('kept-record', nothing, { tick: tickAt(0) })).toMatchObject({ reason: 'taken' })
     })
   })
 })

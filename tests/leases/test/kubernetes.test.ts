@@ -187,7 +187,7 @@ describe('the removal of unused names', () => {
     await leases.run('undeletable', () => {})
     await expect
       .poll(() => warnings)
-      .toEqual([{ code: 'HEARSAY_LEASE_CLEANUP_FAILED', error: expect.stringContaining('"delete"') }])
+      .toEqual([{ code: 'HEARSAY_LEASE_CLEANUP_DENIED', error: expect.stringContaining('"delete"') }])
     await leases.close()
   })
 })

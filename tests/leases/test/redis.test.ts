@@ -356,7 +356,7 @@ describe.concurrent('the removal of unused names', () => {
     const store = redisLeases(client, { prefix: 'former:', keepUnusedMs: 1000 })
     const leases = createLeases({ store, durationMs: 3000, logger })
     await runAll(leases, 2)
-    await expect.poll(() => codes).toEqual(['HEARSAY_LEASE_CLEANUP_FAILED'])
+    await expect.poll(() => codes).toEqual(['HEARSAY_LEASE_CLEANUP_DENIED'])
     expect(await leases.runOnce('job', () => {}, { everyMs: 1000 })).toMatchObject({ ran: true })
     await leases.close()
     client.disconnect()

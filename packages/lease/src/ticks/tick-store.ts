@@ -74,10 +74,10 @@ export class TickStore {
         signal.throwIfAborted()
         if (error instanceof LeaseError && error.code === 'STORE_UNUSABLE') throw error
         const cause = Object(error).name === 'AbortError' ? new Error('no answer in time') : error
-        warnings.warn('store', `scheduled jobs cannot run, because ${store.name} fails. Check that it runs.`, {
+        warnings.warn('ticks', `scheduled jobs are delayed, because ${store.name} fails. Check that it runs.`, {
           lease,
           error: String(cause),
-          code: 'HEARSAY_LEASE_STORE_FAILED',
+          code: 'HEARSAY_LEASE_TICK_DELAYED',
         })
         if (system.now() >= giveUpAt) throw this.unreachable(cause)
         await pause(system, Math.min(nextPauseMs(), giveUpAt - system.now()), signal)
