@@ -104,7 +104,8 @@ export type WarningCode =
   | 'HEARSAY_LEASE_CLEANUP_DENIED'
   /**
    * A scheduled job has run for a tick that is more than a minute ahead of this clock. It keeps running, and may run more
-   * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas.
+   * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas, then rename the job to discard
+   * such ticks.
    */
   | 'HEARSAY_LEASE_CLOCK_SKEW'
   /**

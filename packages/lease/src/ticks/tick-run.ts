@@ -228,7 +228,7 @@ export class TickRun<Value> {
     if (newest === undefined || newest <= wallNowOf(system) + MAX_CLOCK_SKEW_MS) return
     warnings.warn(
       `skew ${name}`,
-      `the job ${name} has run for a tick in the future, and may run more often than scheduled while clocks differ. Synchronize the clocks of all replicas.`,
+      `the job ${name} has run for a tick in the future, and may run more often than scheduled while clocks differ. Synchronize the clocks of all replicas, then rename the job to discard such ticks.`,
       { lease: name, tick: new Date(newest).toISOString(), code: 'HEARSAY_LEASE_CLOCK_SKEW' },
     )
   }

@@ -14,7 +14,8 @@ export const tickLaws = {
   'started-once': "A tick starts again only with onCrash: 'retry', before it is completed, and three times at most",
   'right-tick': 'A call belongs to the tick that its timer was set for, whether that fires early or late',
   'one-runner': 'No run starts while another one still has the lease',
-  'keeps-running': 'Without faults every tick is completed, even beside a replica whose clock is far off',
+  'keeps-running':
+    'Without faults every tick is completed or overtaken by the next, even beside a replica whose clock is far off',
   'crash-retried': "With onCrash: 'retry', another replica completes the tick of a runner that crashed",
   'known-errors': 'A call rejects only with the error of its job, LOST or STORE_UNREACHABLE',
 } as const
@@ -48,6 +49,7 @@ class History {
   readonly #violations: Violation[] = []
   readonly #starts = new Map<number, number>()
   readonly #completed = new Set<number>()
+  readonly #superseded = new Set<number>()
   readonly #running = new Map<TickLease, Replica>()
 
   constructor(seed: number, maxReplicas: number, counts: Counts) {
@@ -117,6 +119,7 @@ class History {
       const tick = result.tick.getTime()
       this.#count(result.reason ?? 'completed')
       if (expectedTick !== undefined) this.#check('right-tick', tick === expectedTick, `${tick} for ${expectedTick}`)
+      if (result.reason === 'superseded') this.#superseded.add(tick)
       if (!result.ran) return
       this.#check('completed-once', !this.#completed.has(tick), `tick ${tick}`)
       this.#completed.add(tick)
@@ -181,7 +184,9 @@ class History {
     for (let index = CYCLE.checkedFrom; index < CYCLE.checkedUntil; index++) {
       const tick = START_MS + (cycleStart + index) * PERIOD_MS
       const isCompleted = this.#completed.has(tick)
-      if (!this.#isCrashTick(tick)) this.#check('keeps-running', isCompleted, `tick ${tick}`)
+      // A clock that is a period ahead of the others may claim the next tick first.
+      const isOvertaken = this.#superseded.has(tick) && this.#starts.has(tick + PERIOD_MS)
+      if (!this.#isCrashTick(tick)) this.#check('keeps-running', isCompleted || isOvertaken, `tick ${tick}`)
       else if (this.#options.onCrash === 'retry') this.#check('crash-retried', isCompleted, `tick ${tick}`)
     }
   }
