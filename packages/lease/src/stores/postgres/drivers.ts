@@ -27,7 +27,7 @@ export interface PostgresPool {
 export interface PostgresJs<Transaction = unknown> {
   readonly options: object
   begin(mode: string, work: (transaction: Transaction) => Promise<unknown>): Promise<unknown>
-  end(options?: { timeout?: number }): Promise<void>
+  end(): Promise<void>
 }
 
 /** The default export of `postgres`. */

@@ -1,4 +1,5 @@
 /** Transactions that only the holder of a lease can commit. */
+import { nodeClock } from '@hearsay/runtime'
 import { assertOptions, checkedLater, hasMethods, oneOf } from '@hearsay/runtime/internal'
 import { invalidOptions, LeaseError } from '../../errors.ts'
 import type { HeldLease } from '../../hold.ts'
@@ -28,6 +29,7 @@ const MAX_LOCK_ATTEMPTS = 5
 const LOCATE_TIMEOUT_MS = 30_000
 /** Errors of a connection that the server has terminated, in the words of the server and of both drivers. */
 const TERMINATED = /terminat|CONNECTION_CLOSED|ECONNRESET|EPIPE|not queryable|server conn crashed/i
+const IDLE_REMEDY = 'do slow work before it, or raise `idleMs`'
 
 type Fenced = Pick<HeldLease, 'name' | 'fence'> & Partial<Pick<HeldLease, 'isHeld'>>
 
@@ -72,6 +74,7 @@ export async function fencedTransaction(
   const table = (await Table.of(database, givenName).locate(AbortSignal.timeout(LOCATE_TIMEOUT_MS)))?.name
   if (table === undefined) throw noSuchLease(givenName, lease)
 
+  const startedAt = nodeClock.now()
   let wasIdle = false
   let isLocked = false
   const settings = {
@@ -103,13 +106,18 @@ export async function fencedTransaction(
     } catch (cause) {
       if (!isLocked && codeOf(cause) === SERIALIZATION_FAILURE && attempt < MAX_LOCK_ATTEMPTS) continue
       if (wasIdle || codeOf(cause) === IDLE_IN_TRANSACTION) {
-        const remedy = 'do slow work before it, or raise `idleMs`'
-        throw new Error(`the server ended the transaction, because it did nothing for ${idleMs} ms: ${remedy}`, {
+        throw new Error(`the server ended the transaction, because it did nothing for ${idleMs} ms: ${IDLE_REMEDY}`, {
           cause,
         })
       }
       if (lease.isHeld === false && TERMINATED.test(String(cause)))
         throw new LeaseError('LOST', `the lease ${lease.name} ended, and its transaction was terminated`, { cause })
+      // Version 3 of postgres.js drops the reason that the server gives for closing an idle connection.
+      if (/CONNECTION_CLOSED/.test(String(cause)) && nodeClock.now() - startedAt >= idleMs)
+        throw new Error(
+          `the connection closed during the transaction. If it was idle for ${idleMs} ms, ${IDLE_REMEDY}`,
+          { cause },
+        )
       throw cause
     }
 }

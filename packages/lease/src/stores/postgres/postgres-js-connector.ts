@@ -5,6 +5,7 @@ import { type Connection, type Connector, ignore, valuesOf } from './connection.
 import type { PostgresJs, PostgresJsFactory } from './drivers.ts'
 
 interface Instance extends PostgresJs {
+  end(options?: { readonly timeout: number }): Promise<void>
   unsafe(text: string): Promise<readonly unknown[] & { readonly state?: { readonly pid?: number } }>
 }
 
