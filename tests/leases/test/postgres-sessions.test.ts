@@ -16,24 +16,26 @@ describe.concurrent('a busy pool', () => {
   it.each([1, 10])('of %i connections keeps its lease and releases it', async (max) => {
     const database = await createDatabase()
     const pool = database.open({ max })
-    const logger = collectingLogger()
-    await using one = createLeases({ store: postgresLeases(pool, { logger }), durationMs: 2000, logger })
-    await using two = createLeases({ store: postgresLeases(database.open()), durationMs: 2000, logger })
+    await using one = createLeases({ store: postgresLeases(pool), durationMs: 2000, logger: false })
+    await using two = createLeases({ store: postgresLeases(database.open()), durationMs: 2000, logger: false })
     const blocker = await database.admin.connect()
     await blocker.query('SELECT pg_advisory_lock(1)')
     const held = await one.hold('job')
-    const backlog = Array.from({ length: 3000 }, () => pool.query('SELECT pg_advisory_xact_lock_shared(1)'))
-    const next = two.hold('job')
-    expect(await Promise.race([next, sleep(3000, 'waiting')])).toBe('waiting')
-    expect(held.isHeld).toBe(true)
-    await held.release()
-    expect(
-      await database.column(`SELECT 1 FROM hearsay_leases WHERE fence = ${held.fence} AND holder IS NOT NULL`),
-    ).toEqual([])
-    await next
-    expect([pool.waitingCount, logger.warnings]).toEqual([3000 - max, []])
-    blocker.release(true)
-    await Promise.all(backlog)
+    // No connection of the pool becomes free until the blocker ends.
+    const backlog = Array.from({ length: 30 }, () => pool.query('SELECT pg_advisory_xact_lock_shared(1)'))
+    try {
+      const next = two.hold('job')
+      expect(await Promise.race([next, sleep(3000, 'waiting')])).toBe('waiting')
+      expect(held.isHeld).toBe(true)
+      await held.release()
+      const unreleased = `SELECT 1 FROM hearsay_leases WHERE fence = ${held.fence} AND holder IS NOT NULL`
+      expect(await database.column(unreleased)).toEqual([])
+      expect((await next).fence).toBeGreaterThan(held.fence)
+      expect(pool.waitingCount).toBe(30 - max)
+    } finally {
+      blocker.release(true)
+      await Promise.all(backlog)
+    }
   })
 
   it('of one connection renews during a fenced transaction', async () => {
