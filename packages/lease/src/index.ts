@@ -1,5 +1,6 @@
 export { LeaseError, type LeaseErrorCode } from './errors.ts'
 export type { HeldLease } from './hold.ts'
+export type { LeaseHolder } from './holder-watch.ts'
 export { Leadership, type LeadershipChange } from './leadership.ts'
 export type {
   AcquireRequest,
@@ -12,7 +13,6 @@ export type {
 } from './lease-store.ts'
 export {
   createLeases,
-  type LeaseHolder,
   Leases,
   type LeasesOptions,
   MAX_HOLDER_BYTES,
@@ -23,6 +23,7 @@ export {
 export {
   type EtcdCall,
   type EtcdClient,
+  type EtcdClusterOptions,
   type EtcdKey,
   type EtcdLeasesOptions,
   type EtcdOutcome,
@@ -36,14 +37,19 @@ export {
 export { type KubernetesLeasesOptions, kubernetesLeases } from './stores/kubernetes.ts'
 export type { KubeConfigLike } from './stores/kubernetes-api.ts'
 export { memoryLeases } from './stores/memory.ts'
-export {
-  type FencedTransactionOptions,
-  fencedTransaction,
-  type PostgresLeasesOptions,
-  type PostgresPool,
-  postgresLeases,
-  postgresLeasesSql,
-} from './stores/postgres.ts'
-export type { PostgresClient, PostgresNotification } from './stores/postgres-listener.ts'
+export type {
+  PostgresClient,
+  PostgresJs,
+  PostgresJsFactory,
+  PostgresNotification,
+  PostgresPool,
+} from './stores/postgres/drivers.ts'
+export { postgresLeasesCleanupSql } from './stores/postgres/fence-floor.ts'
+export { type FencedTransactionOptions, fencedTransaction } from './stores/postgres/fenced-transaction.ts'
+export { postgresLeasesSql } from './stores/postgres/table.ts'
+export { type PostgresLeasesOptions, postgresLeases } from './stores/postgres.ts'
 export { type IoredisClient, type NodeRedisClient, type RedisLeasesOptions, redisLeases } from './stores/redis.ts'
+export type { CleanupOptions } from './stores/unused-names.ts'
 export type { LeaseSystem } from './system.ts'
+export type { RunOnceOptions, RunOnceResult, SkipReason, TickLease } from './ticks/options.ts'
+export type { TickSchedule } from './ticks/schedule.ts'

@@ -109,6 +109,22 @@ export type WarningCode =
    */
   | 'HEARSAY_LABEL_MISMATCH'
   /**
+   * Redis or Kubernetes does not let the store remove unused leases, so they accumulate. Leases still work. Fix: grant the
+   * permission that `error` names, or pass `cleanup: false` to the store.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_DENIED'
+  /**
+   * A scheduled job has run for a tick that is more than a minute ahead of this clock. It keeps running, and may run more
+   * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas, then rename the job to discard
+   * such ticks.
+   */
+  | 'HEARSAY_LEASE_CLOCK_SKEW'
+  /**
+   * A process waits for a lease that it holds. If the work under the lease awaits that call, it never ends. Fix: pass the
+   * lease to the inner code, or use another name.
+   */
+  | 'HEARSAY_LEASE_NESTED'
+  /**
    * The store of leases does not tell of changes, so a lease that is given back stays free for some time. Fix: do what
    * the message says, such as to pass a pool that connects to PostgreSQL directly.
    */
@@ -124,10 +140,40 @@ export type WarningCode =
    */
   | 'HEARSAY_LEASE_STORE_FAILED'
   /**
+   * Redis has just started and may have forgotten a holder, so it grants no lease for `durationMs`. Fix: wait, or lower
+   * `durationMs` in development.
+   */
+  | 'HEARSAY_LEASE_STORE_STARTING'
+  /**
    * The store of leases answers, but cannot keep leases. Fix: do what `error` says: create the table, or grant the
    * permission.
    */
   | 'HEARSAY_LEASE_STORE_UNUSABLE'
+  /**
+   * The store fails to read or record the ticks of a scheduled job. The call keeps trying for `storeTimeoutMs`. Fix: check
+   * that the store runs, and that this process reaches it.
+   */
+  | 'HEARSAY_LEASE_TICK_DELAYED'
+  /**
+   * A tick of a scheduled job did not finish, because its runner crashed, was stopped or lost the lease. Fix: check that
+   * replica's log. Pass `onCrash: 'retry'` if another replica should repeat such a tick.
+   */
+  | 'HEARSAY_LEASE_TICK_INTERRUPTED'
+  /**
+   * The rows of unused leases cannot be deleted from PostgreSQL. Leases keep working. Fix: grant DELETE and run the SQL of
+   * `postgresLeasesCleanupSql()`, as the message says, or pass `cleanup: false`.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_FAILED'
+  /**
+   * A request for a lease timed out in a pool or pooler that it shares with the application. Fix: give `postgresLeases` a
+   * `pg.Pool` that can open connections of its own to the server.
+   */
+  | 'HEARSAY_LEASE_POOL_BUSY'
+  /**
+   * Several schemas have a lease table of the same name, and processes that use different ones do not exclude each other.
+   * Fix: pass `table` with its schema, or drop the other tables.
+   */
+  | 'HEARSAY_LEASE_TABLE_AMBIGUOUS'
   /**
    * The daemon stopped without telling all others. They notice it within seconds. Fix: nothing to do; see
    * `error`.

@@ -17,6 +17,10 @@ export interface Backend {
   targetOf(port: number): Pick<Target, 'kubeConfig'>
   /** A store with a client of its own. */
   open(): LeaseStore
+  /** Like `open`, but the store removes unused names as soon as its options allow. */
+  openForgetful(): LeaseStore
+  /** The names of the leases that the server has a row, a key or an object for. */
+  names(): Promise<readonly string[]>
   /** Requests that the server has counted. */
   count(): Promise<number>
   restart(): Promise<void>
@@ -30,14 +34,17 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
   async PostgreSQL() {
     const server = await startPostgres()
     const pools = [poolOf(server.port, { max: 1 })]
+    const open = (): LeaseStore => {
+      const pool = poolOf(server.port, { max: 3 })
+      pools.push(pool)
+      return postgresLeases(pool)
+    }
     return {
       port: server.port,
       targetOf: () => ({}),
-      open() {
-        const pool = poolOf(server.port, { max: 3 })
-        pools.push(pool)
-        return postgresLeases(pool)
-      },
+      open,
+      openForgetful: open,
+      names: async () => (await pools[0]!.query('SELECT name FROM hearsay_leases')).rows.map(({ name }) => name),
       async count() {
         // An idle connection reports its transactions after ten seconds.
         await sleep(11_000)
@@ -59,14 +66,18 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
   async etcd() {
     const server = await startEtcd()
     const hosts = `http://${HOST}:${server.port}`
-    const clients: Etcd3[] = []
     return {
       port: server.port,
       targetOf: () => ({}),
-      open() {
+      open: () => etcdLeases({ endpoints: [hosts] }),
+      openForgetful: () => etcdLeases({ endpoints: [hosts] }),
+      async names() {
         const client = new Etcd3({ hosts })
-        clients.push(client)
-        return etcdLeases(client)
+        return client
+          .namespace('hearsay/leases/')
+          .getAll()
+          .keys()
+          .finally(() => client.close())
       },
       async count() {
         const metrics = await (await fetch(`${hosts}/metrics`)).text()
@@ -76,10 +87,7 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
         await server.stop()
         await server.start()
       },
-      async stop() {
-        for (const client of clients) client.close()
-        await server.stop()
-      },
+      stop: () => server.stop(),
     }
   },
 
@@ -89,6 +97,11 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
       port: server.api.port,
       targetOf: (port) => ({ kubeConfig: server.configOf('app', `https://${HOST}:${port}`).exportConfig() }),
       open: () => kubernetesLeases(server.configOf('app')),
+      openForgetful: () => kubernetesLeases(server.configOf('app'), { keepUnusedMs: 1000 }),
+      names: async () =>
+        (await server.leases.listNamespacedLease({ namespace: 'default' })).items.map(
+          ({ metadata }) => metadata!.name!,
+        ),
       async count() {
         const options = {}
         await server.configOf('admin').applyToHTTPSOptions(options)
@@ -120,6 +133,8 @@ export const backends: Readonly<Record<Target['kind'], (durationMs: number) => P
         clients.push(client)
         return redisLeases(client)
       },
+      openForgetful: () => redisLeases(clients[0]!, { keepUnusedMs: 1000 }),
+      names: async () => (await clients[0]!.keys('*')).map((key) => key.replace('hearsay:lease:', '')),
       async count() {
         return sumOf(await clients[0]!.info('stats'), /^total_commands_processed:(\d+)/gm)
       },

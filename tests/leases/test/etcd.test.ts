@@ -1,4 +1,4 @@
-// Goal: leases in a real etcd, also when it restarts, refuses, or does not tell of changes.
+// Goal: leases in a real etcd through a client of `etcd3`, also when it restarts, refuses, or does not tell of changes.
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as lease from '@hearsay/lease'
 import { createLeases, etcdLeases, type LeaseState } from '@hearsay/lease'
@@ -39,7 +39,7 @@ it('works as the README shows', async () => {
       clients.push(this)
     }
   }
-  await runSample('etcd', { '@hearsay/lease': lease, cockatiel, etcd3: { Etcd3: Client } })
+  await runSample('etcd with the package etcd3', { '@hearsay/lease': lease, cockatiel, etcd3: { Etcd3: Client } })
   expect(Number((await client.kv.range({ key: Buffer.from('x') })).header.revision)).toBeGreaterThan(Number(revision))
 })
 
@@ -145,6 +145,27 @@ it('says what to do about a client that was closed, and about a password that et
       code: 'STORE_UNUSABLE',
       message: expect.stringContaining(`: ${advice}`),
     })
+})
+
+it('swaps a record for one of many, and keeps it apart from every lease', async () => {
+  const store = etcdLeases(client, { prefix: 'recorded/' })
+  const asked = { ...request, lease: 'job' }
+  expect(await store.readRecord!(asked)).toBeUndefined()
+  expect(await store.swapRecord!({ ...asked, expected: 'x', value: 'y' })).toBeUndefined()
+  let expected: string | undefined
+  for (const round of [1, 2]) {
+    const values = Array.from({ length: 10 }, (_, index) => `${round}-${index}`)
+    const results = await Promise.all(values.map((value) => store.swapRecord!({ ...asked, expected, value })))
+    expected = await store.readRecord!(asked)
+    expect(values).toContain(expected)
+    expect(new Set(results)).toEqual(new Set([expected]))
+  }
+  for (const lease of ['job', 'records/job', '\xffrecords/job']) {
+    expect((await store.acquire({ ...request, lease })).holder).toBe('a')
+    await store.release({ ...request, lease })
+  }
+  expect(await store.readRecord!(asked)).toBe(expected)
+  expect(await client.getAll().prefix('recorded/').count()).toBe(1)
 })
 
 it('keeps namespaces and prefixes apart', async () => {
