@@ -15,7 +15,7 @@ import {
   type SpreadResult,
   type ZoneRouting,
 } from '@hearsay/membership'
-import { isBytes, Messages, nameOf } from '@hearsay/messaging/internal'
+import { isBytes, Messages, NodeListeners, nameOf } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
@@ -26,7 +26,7 @@ import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
 import { NodeError } from './errors.ts'
-import { diagnostics, type NodeEvents, NodeListeners, type NodeMessage } from './events.ts'
+import { diagnostics, type NodeEvents, type NodeMessage } from './events.ts'
 import { checkLeaveOptions, leaveCluster } from './leaving.ts'
 import type {
   Abortable,
@@ -164,11 +164,10 @@ class ClusterNode implements HearsayNode {
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
-    this.#listeners = new NodeListeners(
-      this.#memberlist,
-      this.#messages,
-      ({ payload }) => settings.kvTraffic && isStorePair(payload),
-    )
+    this.#listeners = new NodeListeners(this.#memberlist, this.#messages, {
+      isOfStore: ({ payload }) => settings.kvTraffic && isStorePair(payload),
+      unknownEvent: (message) => new NodeError('EVENT_UNKNOWN', message),
+    })
     this.#rings = new Rings(this, this.#memberlist, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
     this.#memberlist.on('member', (event) => {

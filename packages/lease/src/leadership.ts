@@ -74,8 +74,10 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     await this.#ended
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close()
+  /** A getter, since `await using` reads it at the declaration, which shows that the object is kept. */
+  get [Symbol.asyncDispose](): () => Promise<void> {
+    this.#keep()
+    return () => this.close()
   }
 
   #keep(): void {

@@ -86,6 +86,10 @@ export class EventListeners {
     return !this.#notifications.isEmpty
   }
 
+  get pendingBytes(): number {
+    return this.#notifications.sizeBytes
+  }
+
   /** Calls back when everything that waits now has been delivered. */
   afterNotifications(callback: () => void): void {
     if (this.#notifications.isEmpty) callback()
@@ -215,6 +219,8 @@ export function demandListener(listener: unknown, event: unknown, events: readon
 
 /** Notifications that are delivered in one go, before the sockets are read again. */
 const NOTIFICATIONS_PER_TURN = 1024
+/** A message of a batch counts as this many, so that a flood delays the answer to a probe by a fraction of a millisecond. */
+const MESSAGE_WEIGHT = 8
 
 interface Notification {
   readonly deliver: () => void
@@ -243,6 +249,10 @@ export class Notifications {
 
   get isEmpty(): boolean {
     return this.#waiting.length === 0
+  }
+
+  get sizeBytes(): number {
+    return this.#waitingBytes
   }
 
   /** Queues one, or several in a row that are delivered by the same function. `sizeBytes` is what they hold. `deliver` must not throw. */
@@ -280,7 +290,10 @@ export class Notifications {
     this.#scheduled = false
     if (this.#delivering) return
     this.#delivering = true
-    for (let count = 0; count < NOTIFICATIONS_PER_TURN && this.#deliverOne(); count++);
+    for (let spent = 0; spent < NOTIFICATIONS_PER_TURN; ) {
+      spent += (this.#waiting.first?.count ?? 1) > 1 ? MESSAGE_WEIGHT : 1
+      if (!this.#deliverOne()) break
+    }
     this.#delivering = false
     if (this.#waiting.length === 0) return
     this.#scheduled = true

@@ -3,7 +3,7 @@ import { droppable } from '@hearsay/runtime'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import { bytes, Calls, demandDelegate, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
-import { type Delegate, delegateHost, MergeDecisions } from './delegates.ts'
+import { callGuarded, type Delegate, delegateHost, MergeDecisions } from './delegates.ts'
 import { closed, MemberlistError, notStarted } from './errors.ts'
 import { EventListeners, type Events, type Message } from './events.ts'
 import { IncarnationKeeper } from './incarnation.ts'
@@ -250,9 +250,19 @@ export class Memberlist {
     this.#listeners.deliver(count, sizeBytes, next)
   }
 
+  /** Calls a listener of the application. What it throws or rejects with is logged and counted, as for those of {@link on}. */
+  callListener<Event>(listener: (event: Event) => void, event: Event): void {
+    callGuarded(listener, event, (error) => this.#listeners.failed(error))
+  }
+
   /** Whether events or messages wait for their listeners. */
   get hasPendingEvents(): boolean {
     return this.#listeners.hasPending
+  }
+
+  /** The size of the messages that wait for their listeners. */
+  get pendingMessageBytes(): number {
+    return this.#listeners.pendingBytes
   }
 
   /** Calls back when the listeners have heard of everything before; at once, if they have. */

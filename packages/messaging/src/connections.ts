@@ -49,6 +49,9 @@ export const MAX_PACKET_CONNECTIONS = 64
 /** Memory of the large frames of all members that have arrived in part. A connection that brings more is closed. */
 export const MAX_REASSEMBLED_BYTES = 512 * 1024 * 1024
 
+/** Requests or answers that are written without waiting for the end of the turn, so that both sides work at the same time. */
+const CALLS_PER_WRITE = 32
+
 type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>
 
 export class Connections<Call> {
@@ -279,7 +282,8 @@ export class Connections<Call> {
 
   #added(connection: Connection<Call>): void {
     // The other side can read this while more is added.
-    if (connection.session.outbox.freshBytes >= MAX_GATHERED_BYTES / 2) this.#write(connection)
+    const { freshBytes, freshCalls } = connection.session.outbox
+    if (freshBytes >= MAX_GATHERED_BYTES / 2 || freshCalls >= CALLS_PER_WRITE) this.#write(connection)
     this.#flushSoon(connection)
   }
 
@@ -372,7 +376,10 @@ export class Connections<Call> {
 
   #readFlow(peer: Peer<Call>, connection: Connection<Call>, { flow, isReplacement }: FlowFrame): void {
     connection.peerFlow = flow
-    if (isReplacement && peer.current !== connection && !connection.isClosing) this.#setCurrent(peer, connection)
+    if (isReplacement && !connection.isClosing) {
+      if (peer.current !== connection) this.#setCurrent(peer, connection)
+      for (const other of peer.open) if (other !== connection && !other.isClosing) this.#retire(other)
+    }
     this.#effects.push({ kind: 'flow-changed' })
     if (flow !== Flow.stalled || peer.current !== connection) return
     // Their senders would wait without end, perhaps while the member waits for them.
@@ -468,14 +475,12 @@ export class Connections<Call> {
     const connection = replacement?.connection
     peer.replacement = undefined
     if (!connection || !peer.open.has(connection) || connection === silent) return
-    if (silent === undefined || !this.#isOverdue(peer, silent)) {
-      this.#beginClose(connection)
-      return this.#flushSoon(connection)
-    }
+    if (silent === undefined || !this.#isOverdue(peer, silent)) return this.#retire(connection)
     this.#effects.push({ kind: 'reconnected', member: peer.name, silentMs: this.#now - silent.waitsSinceMs })
     this.#setCurrent(peer, connection, true)
-    // The other side of a session may still be writing there. The connection closes when it stalls or is idle.
     if (!silent.session.isResumable) this.#close(silent, 'stalled')
+    // Whatever dropped one flow has probably dropped the others, too.
+    else for (const other of peer.open) if (other !== connection && !other.isClosing) this.#retire(other)
     if (++peer.replacements > MAX_FRUITLESS_CONNECTIONS) this.#fail(peer, { problem: 'connection-lost', retains: true })
   }
 
@@ -513,6 +518,12 @@ export class Connections<Call> {
       this.#write(connection)
     }
     this.#close(connection, 'idle')
+  }
+
+  /** Closes a connection without loss, once the other side agrees or has had its time. */
+  #retire(connection: Connection<Call>): void {
+    this.#beginClose(connection)
+    this.#flushSoon(connection)
   }
 
   #beginClose(connection: Connection<Call>): void {
@@ -662,10 +673,7 @@ export class Connections<Call> {
     const unusedMs = this.#now - connection.usedAtMs
     if (this.#overdueMs(connection) >= STALL_MS) return this.#close(connection, 'stalled')
     if (isClosing && isQuiet && unusedMs >= STALL_MS) return this.#close(connection, 'idle')
-    if (!isKept && !isClosing && isQuiet && unusedMs >= IDLE_MS) {
-      this.#beginClose(connection)
-      this.#flushSoon(connection)
-    }
+    if (!isKept && !isClosing && isQuiet && unusedMs >= IDLE_MS) this.#retire(connection)
     const mayDial = peer.current === connection && peer.attempt === undefined && !peer.replacement?.connection
     // mutant: replace-silent
     if (mayDial && this.#isOverdue(peer, connection)) {

@@ -14,4 +14,4 @@ export type {
 } from './member-calls.ts'
 export { Messages, nameOf } from './member-messages.ts'
 export { MAX_WAITING_MESSAGES } from './message-readers.ts'
-export type { DeliveryEvents } from './reports.ts'
+export { NodeListeners } from './node-listeners.ts'

@@ -29,6 +29,9 @@ import { Reports } from './reports.ts'
 import type { Caller } from './requests.ts'
 import { type MessagingSystem, nodeSystem } from './system.ts'
 
+/** Acknowledgements are delayed while more than this waits for the listeners. */
+const MAX_UNDELIVERED_BYTES = 256 * 1024
+
 interface SendOptions extends Abortable {
   readonly reliable?: boolean
 }
@@ -84,6 +87,7 @@ export class Messages {
       system,
       onStore,
       onMessages: (messages) => this.#deliver(messages),
+      isBehind: () => memberlist.pendingMessageBytes > MAX_UNDELIVERED_BYTES,
       acceptsMessages: () => this.readers.accepts(),
       onGap: (member) => reports.gap(member, true),
       onDeclaredDead: declaredDead,

@@ -54,6 +54,8 @@ export class Messaging {
   /** What is sent meanwhile waits for its turn. */
   #isPerforming = false
   #isFlushAsked = false
+  #behindSinceMs: number | undefined
+  #hasAnswered = false
   #closed: MessagingError | undefined
   readonly #sharedErrors = new Map<string, MessagingError>()
   readonly #whenTaken = new Set<() => void>()
@@ -77,7 +79,10 @@ export class Messaging {
     this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(this.#machine, { perform }, system)
     const handlers: Handlers<Session<Call>> = new Handlers({
       counters,
-      answer: (session, frame) => this.#input({ kind: 'answer', session, frame: this.#kept(frame) }),
+      answer: (session, frame) => {
+        this.#hasAnswered = true
+        this.#input({ kind: 'answer', session, frame: this.#kept(frame) })
+      },
       failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
       overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
       finished: () => this.#receiver.resume(),
@@ -380,6 +385,11 @@ export class Messaging {
   }
 
   readonly #flush = (): void => {
+    if (this.#options.isBehind?.()) {
+      this.#behindSinceMs ??= this.#system.now()
+      if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
+    }
+    this.#behindSinceMs = undefined
     this.#gathered.send()
     this.#isFlushAsked = false
     this.#input({ kind: 'flush' })
@@ -525,6 +535,7 @@ export class Messaging {
     this.#arrived = undefined
     const { session, frames } = arrived
     session.address = remote
+    this.#hasAnswered = false
     for (const frame of frames) {
       if (this.#closed) return
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
@@ -535,6 +546,8 @@ export class Messaging {
         this.#receiver.receive(session, frame)
       }
     }
+    // The other side can work on these answers while the next batch is read.
+    if (this.#hasAnswered) this.#input({ kind: 'flush' })
   }
 
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
@@ -559,6 +572,8 @@ export class Messaging {
   }
 }
 
+/** How long a flush waits for listeners that are behind. */
+const MAX_ACK_DELAY_MS = 20
 /** How often {@link Messaging.idle} looks again. */
 const IDLE_CHECK_MS = 50
 

@@ -41,6 +41,8 @@ export interface MessagingOptions {
   readonly onMessages?: ((messages: ReceivedMessages) => void) | undefined
   /** Backpressure: while this returns false, messages wait and their senders are paused. Call {@link Messaging.resume} after each read. */
   readonly acceptsMessages?: (() => boolean) | undefined
+  /** While this returns true, acknowledgements are delayed for a few milliseconds, so that senders do not outrun the listeners. */
+  readonly isBehind?: (() => boolean) | undefined
   /** Broadcasts of a member were discarded before they arrived. Called in order with its messages. */
   readonly onGap?: ((member: string) => void) | undefined
   /** A member had declared this one dead, at this incarnation. */

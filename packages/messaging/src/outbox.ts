@@ -92,6 +92,7 @@ export class Outbox<Call> {
   #open: Segment<Call> | undefined
   #sizeBytes = 0
   #freshBytes = 0
+  #freshCalls = 0
   #segmentCount = 0
   /** The queue and the lanes take turns. {@link LANE_COUNT} stands for the queue. */
   #turn = LANE_COUNT
@@ -104,6 +105,11 @@ export class Outbox<Call> {
   /** Bytes that were added since the last {@link take}. */
   get freshBytes(): number {
     return this.#freshBytes
+  }
+
+  /** Requests and replies among them. */
+  get freshCalls(): number {
+    return this.#freshCalls
   }
 
   get isEmpty(): boolean {
@@ -122,6 +128,7 @@ export class Outbox<Call> {
     segment.costBytes += costBytes
     this.#sizeBytes += costBytes
     this.#freshBytes += room
+    if (placement.traffic === 'request' || placement.traffic === 'reply') this.#freshCalls++
     return segment
   }
 
@@ -133,6 +140,7 @@ export class Outbox<Call> {
    */
   take(splits: boolean, isPaused: boolean): Part<Call>[] | undefined {
     this.#freshBytes = 0
+    this.#freshCalls = 0
     // A second round serves the lanes to which the queue has just moved something.
     for (let tried = 0; tried < 2 * (LANE_COUNT + 1) && !this.isEmpty; tried++) {
       const lanes = this.#lanes

@@ -108,13 +108,8 @@ export class Reports {
 
   /** In order with messages and membership events. */
   #emit<Type extends keyof DeliveryEvents>(type: Type, event: DeliveryEvents[Type]): void {
-    const failed = (error: unknown): void =>
-      this.#logger?.error('a hook of the application threw', {
-        error: errorText(error),
-        code: 'HEARSAY_LISTENER_FAILED',
-      })
     this.#memberlist.inTurn(() => {
-      for (const listener of this.#listeners[type].all) void (async () => listener(event))().catch(failed)
+      for (const listener of this.#listeners[type].all) this.#memberlist.callListener(listener, event)
     })
   }
 }

@@ -30,7 +30,7 @@ class Alone {
   }
 
   /** What is written to `b`, as frames. */
-  flush(): readonly Frame[] {
+  flush() {
     const written = this.do({ kind: 'flush' }).flatMap((effect) => (effect.kind === 'write' ? effect.batches : []))
     return written.flatMap((bytes) => singly(readFrames(bytes)!.frames))
   }

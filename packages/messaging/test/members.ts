@@ -1,7 +1,7 @@
 /** Members that are connected in memory, by streams that can be cut, stalled and looked at. */
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
-import type { Frame, MessageFrame, ReceivedFrame } from '../src/frames.ts'
+import type { ChunkFrame, Frame, MessageFrame, ReceivedFrame } from '../src/frames.ts'
 import { type Body, Messaging, type MessagingHost, type MessagingOptions } from '../src/index.ts'
 import { ReceivedMessages } from '../src/received-messages.ts'
 
@@ -156,8 +156,8 @@ export function* each(messages: ReceivedMessages): Generator<MessageFrame> {
 }
 
 /** Frames that were read, with each message by itself. */
-export const singly = (frames: readonly ReceivedFrame[]): readonly Frame[] =>
-  frames.flatMap((frame): readonly Frame[] =>
+export const singly = (frames: readonly (ReceivedFrame | ChunkFrame)[]): readonly (Frame | ChunkFrame)[] =>
+  frames.flatMap((frame): readonly (Frame | ChunkFrame)[] =>
     frame.kind === 'messages' ? [...each(new ReceivedMessages('', '', frame))] : [frame],
   )
 

@@ -165,7 +165,7 @@ export function etcd3Access(client: EtcdClient): EtcdAccess {
       const failed = new AbortController()
       const fail = (reason: unknown): void => failed.abort(reason)
       const cancelTimer = nodeClock.arm(REQUEST_MS, () => fail(new Error('etcd did not confirm the watch')), false)
-      let entry = kvs[0]
+      let entry: EtcdKey | undefined = kvs[0]
       stream.on('error', fail)
       stream.on('end', () => fail(new Error('etcd ended the watch')))
       stream.on('data', ({ created, canceled, cancel_reason, events }) => {
