@@ -67,19 +67,16 @@ describe('messages', () => {
     expect((await a!.messages().next()).done).toBe(true)
   })
 
-  it('wait for a slow reader up to a bound', async () => {
+  it('that were acknowledged can still be read after the node has closed', async () => {
     const [a, b] = await cluster('a', 'b')
     const stream = a!.messages()
-    let heard = 0
-    a!.on('message', () => void heard++)
-    const total = MAX_WAITING_MESSAGES + 10
-    for (let sent = 0; sent < total; sent += 100)
-      await Promise.all(Array.from({ length: Math.min(100, total - sent) }, () => b!.send('a', bytes('x'))))
-    await soon(() => expect(heard).toBe(total))
+    const total = 2 * MAX_WAITING_MESSAGES
+    for (let sent = 0; sent < total; sent += 128)
+      await Promise.all(Array.from({ length: 128 }, () => b!.send('a', bytes('x'))))
     await a!.close()
     let read = 0
     for await (const _ of stream) read++
-    expect(read).toBe(MAX_WAITING_MESSAGES)
+    expect(read).toBe(total)
   })
 })
 

@@ -224,10 +224,18 @@ describe('a leadership that is kept in a variable', () => {
 
   it('competes again if it is used only after its loop has released the lease', async () => {
     const [one, two] = pair()
-    await using leadership = one.leader('scheduler')
+    const leadership = one.leader('scheduler')
     for await (const { isLeader } of leadership) if (isLeader) break
     await two.run('scheduler', () => expect(leadership.isLeader).toBe(false))
     await expect.poll(() => leadership.fence).toBe(3)
+    await leadership.close()
+  })
+
+  it('leads on after its loop if it is declared with `await using`', async () => {
+    const [one, two] = pair()
+    await using leadership = one.leader('scheduler')
+    for await (const { isLeader } of leadership) if (isLeader) break
+    await expect(two.hold('scheduler', { waitMs: 100 })).rejects.toMatchObject({ code: 'HELD' })
   })
 })
 
