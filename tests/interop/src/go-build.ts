@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { createHash, randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
+import { dskitMemberlist } from '../../../scripts/dskit-memberlist.mjs'
 
 const here = join(import.meta.dirname, '..')
 
@@ -38,6 +39,7 @@ function fingerprint(name: string, modfile: string): string {
 
 function build(name: string, modfile: string, binary: string): void {
   mkdirSync(join(here, 'bin'), { recursive: true })
+  dskitMemberlist(join(here, '..', '..'))
   // Another run may be building the same one: each writes its own file, and either may take the name.
   const fresh = `${binary}.${randomUUID()}`
   try {

@@ -3,7 +3,7 @@ import { type GoBuildOptions, goBinary } from './go-build.ts'
 import { GoPeer, type MemberState } from './go-peer.ts'
 import { goProbes, seldom } from './patience.ts'
 
-/** Each has a module file of its own; `grafana` is the fork that dskit pins, over UDP and TCP as the others. */
+/** Each has a module file of its own; `grafana` is the fork that dskit used until May 2026, over UDP and TCP as the others. */
 export type MemberlistVersion = 'v0.5.0' | 'v0.5.4' | 'v0.6.0' | 'v0.7.0' | 'grafana'
 
 /** Builds versions that are not built yet: before a test starts what must not be held up by that. */

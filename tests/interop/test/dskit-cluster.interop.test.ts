@@ -67,21 +67,21 @@ it('a dskit member that joins us has our state after the join, and we have its s
   expect(node.metrics().kv.receivedBroadcasts).toBe(0)
 })
 
-it('members that compress with LZW, with snappy and not at all read the messages of each other', async () => {
+it('members that compress with LZW and not at all read the messages of each other', async () => {
   await using lzw = await DskitPeer.start('go-lzw')
-  await using snappy = await DskitPeer.start('go-snappy', { 'compression-algorithm': 'snappy' })
+  await using plain = await DskitPeer.start('go-plain', { 'compression-enabled': false })
   await using node = await ourNode('ts-1', {
     profile: 'mimir',
     compression: 'none',
-    join: [lzw.address, snappy.address],
+    join: [lzw.address, plain.address],
   })
   await node.ring(key, { instanceId: 'ingester-ts' }).join({ tokens: 512 })
   // Large enough to be worth compressing.
   const tokens = (from: number) => Array.from({ length: 512 }, (_, index) => from + index)
   await lzw.register(key, 'ingester-lzw', tokens(1000))
-  await snappy.register(key, 'ingester-snappy', tokens(5000))
-  const all = ['ingester-lzw', 'ingester-snappy', 'ingester-ts']
-  for (const peer of [lzw, snappy])
+  await plain.register(key, 'ingester-plain', tokens(5000))
+  const all = ['ingester-lzw', 'ingester-plain', 'ingester-ts']
+  for (const peer of [lzw, plain])
     await waitFor(
       'it has all three',
       async () =>
@@ -91,5 +91,5 @@ it('members that compress with LZW, with snappy and not at all read the messages
     )
   await waitFor('we have all three', () => node.ring(key).instances().length === 3)
   expect(node.metrics().membership.drops).toEqual({})
-  expect([...lzw.complaints(), ...snappy.complaints()]).toEqual([])
+  expect([...lzw.complaints(), ...plain.complaints()]).toEqual([])
 })

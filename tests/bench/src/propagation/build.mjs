@@ -4,6 +4,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { dskitMemberlist } from '../../../../scripts/dskit-memberlist.mjs'
 import { go } from '../../../../scripts/go-library.mjs'
 import { bundle } from '../messaging/build.mjs'
 
@@ -46,6 +47,7 @@ export async function buildBundles(commit) {
 /** Builds the interop suite's dskit peer, whose go.mod pins the version. Returns the command of a member. */
 export function buildDskit() {
   const binary = join(bench, 'bin', 'dskit-peer')
+  dskitMemberlist(root)
   go(['build', '-buildvcs=false', '-o', binary, '.'], join(root, 'tests', 'interop', 'go', 'dskit-peer'))
   return [binary, 'propagation']
 }

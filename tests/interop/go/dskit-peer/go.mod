@@ -4,7 +4,8 @@ go 1.25.8
 
 replace hearsay.test/lines => ../lines
 
-replace github.com/hashicorp/memberlist => github.com/grafana/memberlist v0.3.1-0.20260515134459-1798cf41aca7
+// scripts/dskit-memberlist.mjs creates this folder.
+replace github.com/hashicorp/memberlist => ../../bin/memberlist-6f9f62ab6f86
 
 require (
 	github.com/go-kit/log v0.2.1

@@ -4,7 +4,7 @@ go 1.25.0
 
 replace hearsay.test/lines => ../lines
 
-replace github.com/hashicorp/memberlist => github.com/grafana/memberlist v0.3.1-0.20260515134459-1798cf41aca7
+replace github.com/hashicorp/memberlist => github.com/grafana/memberlist v0.3.1-0.20251126142931-6f9f62ab6f86
 
 require (
 	github.com/hashicorp/memberlist v0.5.3
