@@ -4,7 +4,7 @@ export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeD
 export { demandListener } from './events.ts'
 export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
-export { nameInUse } from './own-problems.ts'
+export { clustersMerged, nameInUse } from './own-problems.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'
 export type { MachineOptions } from './protocol/context.ts'
 export type { Deadline, DeadlineReason } from './protocol/deadlines.ts'

@@ -1,8 +1,9 @@
 // Seeds that are not among the live members are contacted for as long as the process runs: soon at first, then rarely.
 import { describe, expect, it } from 'vitest'
+import { clockIncarnation } from '../src/protocol/clock-incarnation.ts'
 import { MAX_REJOIN_SEEDS, SOON_FOR_MS, SOON_MS } from '../src/protocol/missing-seeds.ts'
 import type { Tuning } from '../src/protocol/tuning.ts'
-import { aliveOf, Bench, endpoint, quiet, seeded, streams } from './harness.ts'
+import { aliveOf, Bench, endpoint, quiet, seeded, stateOf, streams } from './harness.ts'
 
 const peer = endpoint(99)
 const intervalMs = 30_000
@@ -28,7 +29,7 @@ function contacts(made: Bench, untilMs: number): { at: number; to: string }[] {
     made.runTo(due.at)
     for (const { to, exchange, message } of streams(made.take())) {
       if (message.type !== 'push-pull') continue
-      expect(message.join).toBe(true)
+      expect(message.join || [...message.nodes].length === 0).toBe(true)
       all.push({ at: made.now, to })
       made.give({ kind: 'stream-failed', exchange, reason: 'refused', contacted: false })
     }
@@ -63,6 +64,28 @@ describe('a seed', () => {
     expect(contacts(made, 102_000)).toMatchObject([{ to: endpoint(7) }])
     made.hear(peer, aliveOf(7, 1, { node: 'again' }))
     expect(contacts(made, 200_000)).toEqual([])
+  })
+
+  const entry = (host: number, name: string, incarnation = 1) => ({ ...aliveOf(host, incarnation), name, state: 0 })
+  const wallOffsetMs = Date.UTC(2026, 0, 1)
+  it.each([
+    ['a lone member with a new name', [entry(7, 'new')], true],
+    ['the former member with others', [entry(7, 'n7'), entry(30, 'x')], true],
+    ['a new member of this cluster', [entry(7, 'new'), entry(30, 'x'), entry(8, 'n8')], true],
+    ['members that started since', [entry(7, 'new'), entry(30, 'x', clockIncarnation(wallOffsetMs))], true],
+    ['a cluster of Go members', [entry(7, 'new'), entry(30, 'x')], false],
+    ['a cluster with the same names elsewhere', [entry(7, 'n8'), entry(30, 'n7')], false],
+    ['an older cluster', [entry(7, 'new'), entry(30, 'x', clockIncarnation(wallOffsetMs - 3_600_000))], false],
+  ])('that was a member is asked first; %s at its address is joined: $2', (_, nodes, isJoined) => {
+    const made = new Bench({ tuning: tuned(), policy: { catchUp: false }, wallOffsetMs: () => wallOffsetMs })
+    made.hear(peer, aliveOf(8, 1), aliveOf(7, 1))
+    made.give({ kind: 'set-seeds', addresses: [endpoint(7)] })
+    made.hear(peer, { type: 'dead', incarnation: 1, node: 'n7', from: 'n7' })
+    made.runTo(SOON_MS)
+    const [inquiry] = streams(made.take())
+    expect(inquiry).toMatchObject({ to: endpoint(7), message: { nodes: [], userState: { length: 0 } } })
+    const next = streams(made.give({ kind: 'stream-reply', exchange: inquiry!.exchange, message: stateOf(nodes) }))
+    expect(next).toMatchObject(isJoined ? [{ to: endpoint(7), message: { join: true } }] : [])
   })
 
   it('is contacted less often in a large cluster, and with many others that are missing', () => {

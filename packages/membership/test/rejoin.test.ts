@@ -36,14 +36,15 @@ function bench(live: number, dead: number, options: BenchOptions = {}): Bench {
 }
 
 /** Where exchanges go in the next rounds, with their times. */
-function contacts(made: Bench, rounds: number): { at: number; to: string; join: boolean }[] {
-  const all: { at: number; to: string; join: boolean }[] = []
+function contacts(made: Bench, rounds: number): { at: number; to: string; sentCount: number }[] {
+  const all: { at: number; to: string; sentCount: number }[] = []
   for (let round = 0; round < rounds; round++) {
     const due = made.machine.nextDeadline()
     if (due?.reason !== 'rejoin') break
     made.runTo(due.at)
     for (const { to, message } of streams(made.take()))
-      if (message.type === 'push-pull') all.push({ at: made.now, to, join: message.join })
+      if (message.type === 'push-pull')
+        all.push({ at: made.now, to, sentCount: [...message.nodes].length + message.userState.length })
   }
   return all
 }
@@ -54,7 +55,7 @@ describe('members that failed', () => {
     const all = contacts(made, 60)
     expect(all).toHaveLength(60)
     expect(new Set(all.map(({ to }) => to))).toEqual(new Set([endpoint(50), endpoint(51), endpoint(52)]))
-    expect(all.every(({ join }) => join)).toBe(true)
+    expect(all.every(({ sentCount }) => sentCount === 0)).toBe(true)
   })
 
   it('are contacted at intervals that vary by a fifth, differently for each member', () => {
@@ -121,30 +122,46 @@ describe('members that failed', () => {
     expect([...to].sort()).toEqual([56, 57, 58, 59].map(endpoint))
   })
 
-  it('are contacted by name: a reply that does not have it is not merged', () => {
-    for (const [name, state, merged] of [
-      ['n50', 0, true],
-      ['other', 0, false],
-      // The address may be of a cluster that once knew it.
-      ['n50', 1, false],
-      ['n50', 2, false],
-      // It says so itself: it has left, and still answers.
-      ['n50', 3, true],
-    ] as const) {
-      const made = bench(0, 1)
-      made.runTo(made.machine.nextDeadline()!.at)
-      const [stream] = streams(made.take())
-      const { address, port, versions } = aliveOf(50, 2)
-      const known = { name, address, port, versions, meta: null, incarnation: 2, state }
-      const stranger = { ...known, name: 'stranger', address: ip(51), state: 0 }
-      const message = stateOf([known, stranger], true, Uint8Array.of(1))
-      const effects = made.give({ kind: 'stream-reply', exchange: stream!.exchange, message })
-      expect(made.status('stranger') === 'alive', `${name} ${state}`).toBe(merged)
-      expect(effects.some(({ kind }) => kind === 'remote-state')).toBe(merged)
-      expect(made.machine.counts().rejoins).toEqual({ attempts: 1, successes: Number(merged) })
-      // Who left is not looked for again; who is there need not be.
-      expect(made.machine.nextDeadline()?.reason === 'rejoin' && contacts(made, 1).length > 0).toBe(!merged)
-    }
+  it.each([
+    ['it answers', 'n50', 50, 0, true],
+    ['it has left, and still answers', 'n50', 50, 3, true],
+    ['another member answers', 'other', 50, 0, false],
+    ['a cluster answers that has its name at another address', 'n50', 52, 0, false],
+    ['a cluster answers that suspects it', 'n50', 50, 1, false],
+    ['a cluster answers that has it as dead', 'n50', 50, 2, false],
+  ])('get the state only when they have answered: %s', (_, name, host, state, isJoined) => {
+    const made = bench(0, 1)
+    made.runTo(made.machine.nextDeadline()!.at)
+    const [inquiry] = streams(made.take())
+    const known = { ...aliveOf(host, 2), name, state }
+    const stranger = { ...known, name: 'stranger', address: ip(51), state: 0 }
+    const message = stateOf([known, stranger], true, Uint8Array.of(1))
+    const effects = made.give({ kind: 'stream-reply', exchange: inquiry!.exchange, message })
+    expect(made.status('stranger')).toBeUndefined()
+    expect(effects.some(({ kind }) => kind === 'remote-state')).toBe(false)
+    expect(streams(effects)).toMatchObject(isJoined ? [{ to: endpoint(50), message: { join: true } }] : [])
+    for (const { exchange } of streams(effects)) made.give({ kind: 'stream-reply', exchange, message })
+    expect(made.status('stranger') === 'alive').toBe(isJoined)
+    expect(made.machine.counts().rejoins).toEqual({ attempts: 1, successes: Number(isJoined) })
+    // A member that has left is not looked for again, and one that is back need not be.
+    made.take()
+    expect(contacts(made, 1).length > 0).toBe(!isJoined)
+  })
+})
+
+describe('a member that is declared dead during its probe', () => {
+  it.each([
+    [true, 0],
+    [false, 1],
+  ])('with guardedGossip %s, %i relays are asked about it', (guardedGossip, count) => {
+    const made = new Bench({ tuning: { ...tuned(), probe: lan.probe }, policy: { guardedGossip } })
+    made.hear(peer, aliveOf(2, 1), aliveOf(3, 1))
+    const sent = () => made.take().flatMap((effect) => (effect.kind === 'send-packet' ? effect.parts : []))
+    while (made.machine.nextDeadline()!.reason !== 'probe-direct') made.runTo(made.machine.nextDeadline()!.at)
+    const [target] = sent().flatMap(({ message }) => (message.type === 'ping' ? [message.node] : []))
+    made.hear(peer, { type: 'dead', incarnation: 1, node: target!, from: 'x' })
+    made.runTo(made.now + lan.probe.timeoutMs)
+    expect(sent().filter(({ message }) => message.type === 'indirect-ping')).toHaveLength(count)
   })
 })
 

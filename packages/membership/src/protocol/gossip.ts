@@ -140,18 +140,26 @@ export class Outbox {
   /** Sends broadcasts, if there are any that fit: one packet, or with `gossipBursts` some more when many wait. */
   gossip(to: string, peer: PeerIndex): void {
     const checksum = this.#takesChecksum(peer)
+    for (const parts of this.#takeRound(checksum)) this.#packet(to, checksum, parts, 'gossip')
+  }
+
+  /**
+   * Sends a dead member its accusation in place of broadcasts. The broadcasts count as sent: a member that is cut off would otherwise keep
+   * its verdicts on all others, and spread them when it is back.
+   */
+  accuse(to: string, peer: PeerIndex): void {
+    const table = this.#table
+    if ([...this.#takeRound(this.#takesChecksum(peer))].length === 0) return
+    const from = table.name(table.selfIndex)
+    this.send(to, [{ type: 'dead', incarnation: table.evidence(peer), node: table.name(peer), from }], 'gossip')
+  }
+
+  /** Takes the broadcasts for one target from the queue, packet by packet. */
+  #takeRound(checksum: boolean): Iterable<readonly Part[]> {
     const burstBytes = this.#policy.gossipBursts ? MAX_BURST_BYTES : 0
     const { userShare } = this.#gossip
     const room = this.#room(checksum)
-    for (const parts of this.#queue.fillSeveral(
-      burstBytes,
-      room,
-      PART_BYTES,
-      MAX_COMPOUND_PARTS,
-      userShare,
-      this.limits,
-    ))
-      this.#packet(to, checksum, parts, 'gossip')
+    return this.#queue.fillSeveral(burstBytes, room, PART_BYTES, MAX_COMPOUND_PARTS, userShare, this.limits)
   }
 
   #broadcasts(room: number, maxParts: number): readonly Part[] {
@@ -229,8 +237,11 @@ export class Gossip {
     const { tuning, policy, queue, table, out } = this.#context
     for (const target of this.#targets(now)) {
       const to = table.endpoint(target)
-      out.gossip(to, target)
-      this.#sendOversize(to)
+      const isWithheld = policy.guardedGossip === true && !isLive(table, target)
+      // mutant: guard-gossip
+      if (isWithheld) out.accuse(to, target)
+      else out.gossip(to, target)
+      this.#sendOversize(to, isWithheld)
     }
     if (policy.promptGossip) this.#notBeforeMs = now + tuning.gossip.intervalMs / 2
     this.#tickNext(queue.isEmpty ? NEVER : this.#roundAfter(now))
@@ -263,7 +274,7 @@ export class Gossip {
   }
 
   /** Broadcasts that are larger than a packet go to the same targets, each on a stream. Streams take no membership message: it goes alone in a packet. */
-  #sendOversize(to: string): void {
+  #sendOversize(to: string, isWithheld: boolean): void {
     const { queue, out, tuning } = this.#context
     if (!queue.mayHoldOversize(out.maxGossipedPartBytes)) return
     const sent = new Set<number>()
@@ -271,6 +282,7 @@ export class Gossip {
       const item = queue.takeOversize(out.maxGossipedPartBytes, out.limits, sent)
       if (!item) return
       sent.add(item.id)
+      if (isWithheld) continue
       if (item.part.message.type !== 'user') {
         if (item.sizeBytes <= out.maxPartBytes) out.send(to, [item.part.message], 'gossip')
         continue

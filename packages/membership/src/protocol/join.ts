@@ -1,14 +1,15 @@
 /** Joins a cluster by push/pulls with given addresses, and finds members again that were lost, for example after a partition. */
 import { OrderedMap } from '@hearsay/runtime'
-import type { Ping } from '@hearsay/wire'
+import type { Ping, PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import type { RequestId, SeedOutcome } from './inputs-effects.ts'
+import type { Inquiries } from './inquiries.ts'
 import { NO_PEER, type PeerIndex, type PeerTable, StateNumber } from './members.ts'
 import { attemptPauseMs, SOON_FOR_MS } from './missing-seeds.ts'
 import type { PreviousAddress } from './name-conflict.ts'
 import { replyAddress } from './probe.ts'
-import { type ExchangeEnd, type PushPulls, stateOf } from './push-pull.ts'
+import type { ExchangeEnd, PushPulls } from './push-pull.ts'
 import { JOIN_CONCURRENCY } from './tuning.ts'
 
 /** Contacts each address once, a few at a time, and settles the request when all are done. */
@@ -115,12 +116,14 @@ export class Rejoins {
   readonly contacts: FailedContacts
   readonly #context: Context
   readonly #pushPulls: PushPulls
+  readonly #inquiries: Inquiries
   #largestCount = 1
   #tickAt = NEVER
   #mayJoinSenderAt = Number.NEGATIVE_INFINITY
 
-  constructor(context: Context, pushPulls: PushPulls) {
+  constructor(context: Context, pushPulls: PushPulls, inquiries: Inquiries) {
     this.#context = context
+    this.#inquiries = inquiries
     this.#pushPulls = pushPulls
     this.contacts = new FailedContacts(context.table)
   }
@@ -149,14 +152,32 @@ export class Rejoins {
     this.attempt(sender)
   }
 
-  /** Joins through an address, and counts the attempt and its success. `expected`: the member that has to answer there. */
-  attempt(to: string, onEnd?: (end: ExchangeEnd) => void, expected?: string): void {
+  /** Joins through an address, and counts the attempt and its success. `onEnd` learns whether a member answered. */
+  attempt(to: string, onEnd?: (hasAnswered: boolean) => void): void {
     this.counts.attempts++
-    const count = (end: ExchangeEnd): void => {
-      if (end.ok) this.counts.successes++
-      onEnd?.(end)
+    this.#join(to, onEnd)
+  }
+
+  /** As {@link attempt}, but sends nothing about this cluster unless `mayJoin` accepts the members that are known at the address. */
+  attemptIf(
+    to: string,
+    mayJoin: (state: PushPull, now: number) => boolean,
+    onEnd?: (hasAnswered: boolean) => void,
+  ): void {
+    const { table } = this.#context
+    this.counts.attempts++
+    this.#inquiries.ask(to, (state, now) => {
+      if (state && mayJoin(state, now) && table.status(table.selfIndex) === 'alive') this.#join(to, onEnd)
+      else onEnd?.(state !== undefined)
+    })
+  }
+
+  #join(to: string, onEnd: ((hasAnswered: boolean) => void) | undefined): void {
+    const count = ({ ok }: ExchangeEnd): void => {
+      if (ok) this.counts.successes++
+      onEnd?.(ok)
     }
-    this.#pushPulls.begin({ to, join: true, expected, onEnd: count })
+    this.#pushPulls.begin({ to, join: true, onEnd: count })
   }
 
   /** Plans an attempt if one is necessary. To be called when there are fewer members, or the local member is back. */
@@ -185,10 +206,14 @@ export class Rejoins {
   }
 
   #contact(name: string): void {
-    const onEnd = (end: ExchangeEnd): void => {
-      if (end.ok && stateOf(end.remote, name) === StateNumber.left) this.contacts.remove(name)
+    const to = this.contacts.endpoint(name)
+    const isExpected = (state: PushPull): boolean => {
+      const sender = this.#inquiries.senderEntry(state, name, to)
+      if (!sender) this.#context.out.ignored('address-reused', to)
+      if (sender?.state === StateNumber.left) this.contacts.remove(name)
+      return sender !== undefined
     }
-    this.attempt(this.contacts.endpoint(name), onEnd, name)
+    return this.attemptIf(to, isExpected) // mutant: ask-first
   }
 
   #pauseMs(now: number): number {

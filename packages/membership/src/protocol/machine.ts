@@ -10,6 +10,7 @@ import { type Context, type MachineOptions, makeContext } from './context.ts'
 import type { Deadline } from './deadlines.ts'
 import { Gossip } from './gossip.ts'
 import type { Command, Effect, Input } from './inputs-effects.ts'
+import { Inquiries } from './inquiries.ts'
 import { join, type RejoinCounts, Rejoins } from './join.ts'
 import { LocalMember } from './local-member.ts'
 import { snapshot } from './member-table.ts'
@@ -38,6 +39,7 @@ export class Machine {
   readonly #suspectSeqNo: number
   readonly #relays: Relays
   readonly #pushPulls: PushPulls
+  readonly #inquiries: Inquiries
   readonly #rejoins: Rejoins
   readonly #missingSeeds: MissingSeeds
   readonly #commands: Commands
@@ -74,8 +76,9 @@ export class Machine {
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
     this.#pushPulls = new PushPulls(context, this.#changes, localState, hooks?.asksBeforeMerge ?? false)
-    this.#rejoins = new Rejoins(context, this.#pushPulls)
-    this.#missingSeeds = new MissingSeeds(context, this.#rejoins)
+    this.#inquiries = new Inquiries(context)
+    this.#rejoins = new Rejoins(context, this.#pushPulls, this.#inquiries)
+    this.#missingSeeds = new MissingSeeds(context, this.#rejoins, this.#inquiries)
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
   }
 
@@ -187,6 +190,7 @@ export class Machine {
       case 'stream-failed':
         if (
           !this.#detector.streamAnswered(input.exchange, undefined) &&
+          !this.#inquiries.ended(input.exchange, undefined, now) &&
           !this.#pushPulls.failed(input.exchange, input.reason, now)
         )
           this.#commands.streamEnded(input.exchange, input)
@@ -255,6 +259,7 @@ export class Machine {
       this.#relays,
       this.#addressChanges,
       this.#previousAddress,
+      this.#inquiries,
       this.#rejoins,
       this.#missingSeeds,
       this.#clusterMerges,
@@ -317,8 +322,16 @@ export class Machine {
       this.#message(message, from, now)
       isAccused ||= (message.type === 'suspect' || message.type === 'dead') && message.node === this.#context.self.name
     }
+    if (isAccused) this.#answerDeadAccuser(from)
     if (pingsLast)
       for (const message of messages) if (message.type === 'ping') this.#pinged(message, from, isAccused, now)
+  }
+
+  /** Dead members get no gossip that names this member. One that accuses it knows it already, and needs the refutation. */
+  #answerDeadAccuser(from: string): void {
+    const { table, policy, out } = this.#context
+    const peer = policy.guardedGossip ? table.findEndpoint(from) : NO_PEER
+    if (peer !== NO_PEER && table.status(peer) === 'dead') out.send(from, [this.#localMember.statement()], 'gossip')
   }
 
   #pinged(ping: Ping, from: string, isAccused: boolean, now: number): void {
@@ -397,6 +410,7 @@ export class Machine {
 
   #streamReply(exchange: number, message: StreamMessage, now: number): void {
     if (this.#detector.streamAnswered(exchange, message.type === 'ack' ? message.seqNo : undefined)) return
+    if (this.#inquiries.ended(exchange, message, now)) return
     if (!this.#pushPulls.replied(exchange, message, now)) this.#commands.streamEnded(exchange)
     this.#commands.settleIfAlone()
   }

@@ -56,6 +56,8 @@ export interface Policy {
   readonly gossipBursts?: boolean
   /** Pings, requests to relays, and answers have a checksum, as other packets do. */
   readonly checkedProbes?: boolean
+  /** Gossip to a dead member only says that it is dead, since a member of another cluster may have its address by now. */
+  readonly guardedGossip?: boolean
 }
 
 /** The default. */
@@ -79,6 +81,7 @@ export const improved: Policy = {
   peerConnections: true,
   gossipBursts: true,
   checkedProbes: true,
+  guardedGossip: true,
 }
 
 /** As memberlist v0.7.0: every switch is off. */

@@ -8,7 +8,7 @@ import { DeadlineHeap, deadlineOrder, NEVER, type Timed } from './deadlines.ts'
 import { pickPeers } from './gossip.ts'
 import type { LocalMember } from './local-member.ts'
 import { snapshot } from './member-table.ts'
-import { type FailedProbe, hostOf, isAlivePeer, NO_PEER, type PeerIndex } from './members.ts'
+import { type FailedProbe, hostOf, isAlivePeer, isLive, NO_PEER, type PeerIndex } from './members.ts'
 import { ProbeTargets } from './probe-schedule.ts'
 import { portOf, type StatusChanges } from './status-changes.ts'
 import { MAX_RELAYS } from './tuning.ts'
@@ -103,9 +103,10 @@ export class FailureDetector {
     if (!probe) return
     probe.phase = 'indirect'
     this.#plan()
-    const { table, tuning, out } = this.#context
+    const { table, tuning, out, policy } = this.#context
     const target = this.#targetOf(probe)
-    if (target < 0) return
+    // Go relays add gossip to their pings, which must not go to the address of a member that is gone by now.
+    if (target < 0 || (policy.guardedGossip && !isLive(table, target))) return
     this.#askRelays(probe, target)
     if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
     probe.exchange = this.#context.nextExchange()
@@ -365,7 +366,7 @@ export class Relays {
 
   /** Pings the target. The answer goes to `origin`. */
   start(request: IndirectPing, origin: string, now: number): void {
-    const { out, tuning } = this.#context
+    const { out, tuning, table, policy } = this.#context
     if (request.target === null || (request.target.length !== 4 && request.target.length !== 16))
       return out.ignored('address-length', origin)
     // Otherwise a stranger could have this member send packets to any address.
@@ -387,7 +388,11 @@ export class Relays {
     this.#bySeqNo.set(seqNo, relay)
     this.#deadlines.add(relay)
     const to = formatAddress(request.target, portOf(this.#context, request.port))
-    out.sendWithBroadcasts(to, this.#context.ping(request.node, seqNo), 'probe')
+    const ping = this.#context.ping(request.node, seqNo)
+    // The address of a member that is dead, gone or unknown here may belong to another cluster.
+    const target = table.findEndpoint(to)
+    if (policy.guardedGossip && (target === NO_PEER || !isLive(table, target))) out.send(to, [ping], 'probe')
+    else out.sendWithBroadcasts(to, ping, 'probe')
   }
 
   /** The target answered: tells the origin, without the payload. True if the ack belongs to a relay. */

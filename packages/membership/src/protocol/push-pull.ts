@@ -41,8 +41,6 @@ export type ExchangeEnd =
 interface Exchange {
   readonly to: string
   readonly join: boolean
-  /** The member that must have answered: its address may belong to another one by now. */
-  readonly expected: string | undefined
   readonly onEnd: ((end: ExchangeEnd) => void) | undefined
   /** The next periodic exchange is one period after the end of this one. */
   readonly isPeriodic: boolean
@@ -151,10 +149,10 @@ export class PushPulls {
   }
 
   begin(options: ExchangeOptions): void {
-    const { to, join = false, expected, onEnd, isPeriodic = false, membersOnly = false } = options
+    const { to, join = false, onEnd, isPeriodic = false, membersOnly = false } = options
     const { out, tuning } = this.#context
     const exchange = this.#context.nextExchange()
-    this.#exchanges.set(exchange, { to, join, expected, onEnd, isPeriodic })
+    this.#exchanges.set(exchange, { to, join, onEnd, isPeriodic })
     if (join && !membersOnly)
       this.#stateSource = { exchange, to, knownUntil: Number.POSITIVE_INFINITY, isReliedOn: false }
     const timeoutMs = tuning.streamTimeoutMs
@@ -172,14 +170,12 @@ export class PushPulls {
   replied(exchange: number, message: StreamMessage, now: number): boolean {
     const ours = this.#take(exchange, now)
     if (!ours) return false
-    const { to, join, expected, onEnd } = ours
+    const { to, join, onEnd } = ours
     if (message.type !== 'push-pull') {
       this.#missState(exchange)
       const answer = message.type === 'error' ? `: ${message.error}` : ` with ${message.type}`
       onEnd?.({ ok: false, reason: `${to} refused${answer}` })
-    } else if (expected !== undefined && !isFrom(message, expected))
-      onEnd?.({ ok: false, reason: `${to} does not know ${expected}` })
-    else this.#admit({ remote: message, join, from: to, isAnswer: true, onEnd }, now)
+    } else this.#admit({ remote: message, join, from: to, isAnswer: true, onEnd }, now)
     return true
   }
 
@@ -389,15 +385,6 @@ function entryOf({ nodes }: PushPull, name: string): NodeState | undefined {
   if (nodes.entryOf) return nodes.entryOf(name)
   for (const node of nodes) if (node.name === name) return node
   return undefined
-}
-
-/** The status number of a member in a received state; `undefined` when it is not there. */
-export const stateOf = (state: PushPull, name: string): number | undefined => entryOf(state, name)?.state
-
-/** Whether a member may have sent a state. It has itself as alive or left, and others that it lost have it as suspect or dead. */
-function isFrom(state: PushPull, name: string): boolean {
-  const status = stateOf(state, name)
-  return status === StateNumber.alive || status === StateNumber.left
 }
 
 /** Delay between an exchange that found members and the next one. It doubles up to the longest. */

@@ -20,6 +20,7 @@ import { sameVersions } from './member-table.ts'
 import {
   type Evidence,
   type FailedProbe,
+  isLive,
   type Member,
   type MemberStatus,
   memberOf,
@@ -284,7 +285,9 @@ export class StatusChanges {
 
   /** Members do not pass on what they do not believe, so that two with one name would not hear of each other. */
   #tellOfNamesake(peer: PeerIndex, message: CompleteAlive, now: number): void {
-    const { table } = this.#context
+    const { table, policy } = this.#context
+    // Another cluster may have the address of a dead member, and would take the claim for a new member.
+    if (policy.guardedGossip && !isLive(table, peer)) return
     // memberlist would only log it.
     if (startedAtMs(table.incarnation(peer)) === undefined) return
     const copy = { ...message, address: message.address.slice(), meta: null }

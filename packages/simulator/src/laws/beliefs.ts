@@ -9,7 +9,7 @@ import type { SimNode } from '../node.ts'
 import type { Observer } from '../observer.ts'
 import { sameBytes } from '../overlay/storage.ts'
 import { Appointments, Interest } from './checker.ts'
-import { type Claim, claimsOf, heard, isQuiet, isRoutine, isUnasked, ofPacket } from './claims.ts'
+import { type Claim, claimsOf, heard, isInquiry, isQuiet, isRoutine, isUnasked, ofPacket } from './claims.ts'
 import { idleStep, type ProbeStep, Probes } from './probes.ts'
 import { Reference, type ReferenceRecord } from './reference.ts'
 
@@ -69,8 +69,8 @@ interface OwnView extends View {
   score: number
   stopped: boolean
   inputs: number
-  /** Where its streams to lost members lead. */
-  readonly searches: Map<ExchangeId, string>
+  /** Streams on which it asks who is at an address. It must not believe their replies. */
+  readonly inquiries: Set<ExchangeId>
   incarnation: number
   status: MemberStatus
 }
@@ -149,17 +149,18 @@ export class Beliefs implements Observer {
   afterInput(node: SimNode, input: Input, effects: readonly Effect[], now: number): void {
     const view = this.#open(node)
     this.view = view
-    const claims = view.stopped ? noClaims : claimsOf(input, view.self)
-    if (this.due?.reason === 'rejoin')
-      for (const effect of effects) if (effect.kind === 'open-stream') view.searches.set(effect.exchange, effect.to)
-    const isDoubtful = input.kind === 'stream-reply' && ledAstray(view, input.exchange, claims)
+    const isEnd = input.kind === 'stream-reply' || input.kind === 'stream-failed'
+    const endsInquiry = isEnd && view.inquiries.delete(input.exchange)
+    const claims = view.stopped || endsInquiry ? noClaims : claimsOf(input, view.self)
+    for (const effect of effects)
+      if (effect.kind === 'open-stream' && isInquiry(effect.message)) view.inquiries.add(effect.exchange)
     if (input.kind === 'stop') view.stopped = true
     this.probe = view.probes.take(input, this.due, effects, view, now)
     this.facts = this.#factsOf(view, input, effects, claims.length)
     if ((this.facts & Interest.changes) === 0) this.touched = untouched
     else {
-      const evidence = this.#believe(view, claims, effects, now, isDoubtful)
-      this.touched = this.#compare(view, effects, claims, evidence, now, isDoubtful)
+      const evidence = this.#believe(view, claims, effects, now)
+      this.touched = this.#compare(view, effects, claims, evidence, now)
       view.score = node.machine.healthScore
     }
     this.swept = ++view.inputs % SWEEP_EVERY === 0
@@ -172,8 +173,10 @@ export class Beliefs implements Observer {
     for (let at = 0; at < effects.length; at++) {
       const effect = effects[at]!
       if (effect.kind === 'send-packet') facts |= ofPacket(effect.parts)
-      else if (effect.kind === 'open-stream' && effect.message.type === 'push-pull') view.meetings.add(effect.exchange)
-      else if (!isQuiet.has(effect.kind)) facts |= Interest.changes
+      else if (effect.kind === 'open-stream' && effect.message.type === 'push-pull') {
+        view.meetings.add(effect.exchange)
+        facts |= Interest.news
+      } else if (!isQuiet.has(effect.kind)) facts |= Interest.changes
     }
     if (input.kind === 'stream-reply' || input.kind === 'stream-failed') view.meetings.delete(input.exchange)
     if (input.kind === 'packet') for (const { type } of input.messages) facts |= heard[type] ?? 0
@@ -212,7 +215,7 @@ export class Beliefs implements Observer {
       isWhole: !node.running?.isUnderWay && !node.running?.isJoining,
       meetings: new Set(),
       inputs: 0,
-      searches: new Map(),
+      inquiries: new Set(),
       incarnation: node.machine.self.incarnation,
       status: node.machine.self.status,
     }
@@ -228,7 +231,6 @@ export class Beliefs implements Observer {
     claims: readonly Claim[],
     effects: readonly Effect[],
     now: number,
-    isDoubtful: boolean,
   ): ReadonlyMap<string, number> {
     const evidence = new Map<string, number>()
     const note = (name: string): void => {
@@ -236,7 +238,7 @@ export class Beliefs implements Observer {
     }
     for (const claim of claims) {
       note(claim.node)
-      if (!isDoubtful) reference.hear(claim, now)
+      reference.hear(claim, now)
     }
     const { expired, conclusive } = this.probe
     if (expired && conclusive) {
@@ -267,7 +269,6 @@ export class Beliefs implements Observer {
     claims: readonly Claim[],
     evidence: ReadonlyMap<string, number>,
     now: number,
-    isDoubtful: boolean,
   ): Touched[] {
     const names = new Set([view.self, ...evidence.keys()])
     for (const effect of effects) {
@@ -293,7 +294,7 @@ export class Beliefs implements Observer {
         evidenceBefore: evidence.get(name) ?? expected?.evidence ?? 0,
         claims: claims.length === 0 ? noClaims : claims.filter((claim) => claim.node === name),
         // The member that left was asked, and later its name moved.
-        open: isDoubtful || this.due?.reason === 'address-change',
+        open: this.due?.reason === 'address-change',
       })
       if (!isSelf && !agrees(expected, after)) view.reference.adopt(name, after && beliefOf(after))
     }
@@ -348,12 +349,4 @@ export function sameRecord(a: Member, b: Member): boolean {
     a.statusSinceMs === b.statusSinceMs &&
     sameBytes(a.meta, b.meta)
   )
-}
-
-/** Whether the answer to a search for a lost member names no member that was there: then the machine may use or ignore it. */
-function ledAstray({ searches, reference }: OwnView, exchange: ExchangeId, claims: readonly Claim[]): boolean {
-  const endpoint = searches.get(exchange)
-  if (endpoint === undefined) return false
-  searches.delete(exchange)
-  return !claims.some(({ node }) => reference.wasAt(node, endpoint))
 }

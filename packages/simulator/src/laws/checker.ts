@@ -58,7 +58,7 @@ export const Interest = {
   answers: 8,
   /** Something was done for another member. */
   relays: 16,
-  /** A packet was sent that is more than a ping or its answer. */
+  /** A push/pull began, or a packet was sent that is more than a ping or its answer. */
   news: 32,
 } as const
 

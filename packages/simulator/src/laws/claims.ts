@@ -1,6 +1,6 @@
 /** What an input says about members, whichever way it came. */
 import type { Deadline, Input } from '@hearsay/membership/internal'
-import { formatAddress, type PacketMessage, type Part, type PushPull } from '@hearsay/wire'
+import { formatAddress, type PacketMessage, type Part, type PushPull, type StreamMessage } from '@hearsay/wire'
 import { Interest } from './checker.ts'
 import type { Probes } from './probes.ts'
 
@@ -39,6 +39,12 @@ export function claimsOf(input: Input, self: string): readonly Claim[] {
       return none
   }
 }
+
+/** Whether a request only asks for the members of the other side: a push/pull without members and without the application's state. */
+export const isInquiry = (message: StreamMessage): boolean =>
+  message.type === 'push-pull' &&
+  message.userState.length === 0 &&
+  message.nodes[Symbol.iterator]().next().done === true
 
 function ofMessage(message: PacketMessage): Claim | undefined {
   if (message.type === 'alive') {

@@ -4,6 +4,7 @@ import type { Effect } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
 import type { SimNode } from '../node.ts'
 import { Interest, law } from './checker.ts'
+import { isInquiry } from './claims.ts'
 
 /** In clusters up to this size our members send a broadcast to each other member, and twice more. */
 const SMALL_CLUSTER = 9
@@ -157,6 +158,51 @@ export const gossipTargets = law(
       check(count === must, node, () => `it gossips to ${count}, and must to ${must} of ${eligible.length}`)
     },
   }),
+)
+
+export const formerAddresses = law(
+  {
+    name: 'former-addresses',
+    law: 'Gossip to a dead member only accuses it. A search for a lost member sends no state, until a member that was known at that address has answered',
+    interest: Interest.news | Interest.changes,
+  },
+  (beliefs, check) => {
+    /** Where the inquiries of searches lead. */
+    const searches = new WeakMap<object, Map<number, string>>()
+    return {
+      afterInput(node, input, effects) {
+        const { view, due } = beliefs
+        const streams = effects.filter((effect) => effect.kind === 'open-stream')
+        const open = searches.get(view) ?? new Map<number, string>()
+        searches.set(view, open)
+        if (due?.reason === 'rejoin')
+          for (const { to, exchange, message } of streams) {
+            check(isInquiry(message), node, () => `it sends its state to ${to} before anybody answered there`)
+            open.set(exchange, to)
+          }
+        if (input.kind === 'stream-failed') open.delete(input.exchange)
+        if (input.kind === 'stream-reply' && open.has(input.exchange)) {
+          const to = open.get(input.exchange)!
+          open.delete(input.exchange)
+          const entries = input.message.type === 'push-pull' ? [...input.message.nodes] : []
+          const isKnown = entries.some(({ name }) => view.reference.wasAt(name, to))
+          check(isKnown || streams.length === 0, node, () => `it sends its state to a stranger at ${to}`)
+        }
+        if (due?.reason !== 'gossip' || !beliefs.policyOf(node).guardedGossip) return
+        const live = [...view.records.values()].filter(({ status }) => status === 'alive' || status === 'suspect')
+        const addresses = new Set(live.map(({ address }) => address))
+        for (const effect of effects) {
+          if ((effect.kind !== 'send-packet' && effect.kind !== 'open-stream') || addresses.has(effect.to)) continue
+          const isAccusation =
+            effect.kind === 'send-packet' &&
+            effect.parts.every(
+              ({ message }) => message.type === 'dead' && view.records.get(message.node)?.address === effect.to,
+            )
+          check(isAccusation, node, () => `it gossips more than an accusation to the dead member at ${effect.to}`)
+        }
+      },
+    }
+  },
 )
 
 /** A broadcast that remembers how it ended. */

@@ -1,5 +1,5 @@
 /** Members with one thing wrong. The swarm must catch each of them within a bounded number of seeds. */
-import { argument, condition, drop, leftOf, type Mutant, operator, repeat, value } from './mutant.ts'
+import { argument, code, condition, drop, leftOf, type Mutant, operator, repeat, value } from './mutant.ts'
 
 export const mutants: readonly Mutant[] = [
   {
@@ -169,5 +169,17 @@ export const mutants: readonly Mutant[] = [
     wrong: 'a member that was declared dead is not contacted again',
     at: 'look-for-the-lost',
     change: drop,
+  },
+  {
+    name: 'state to a reused address',
+    wrong: 'the address of a lost member gets the state before anybody has answered there',
+    at: 'ask-first',
+    change: code('(this.attempt(to))'),
+  },
+  {
+    name: 'gossip to a reused address',
+    wrong: 'the address of a dead member gets all gossip, though another cluster may have it',
+    at: 'guard-gossip',
+    change: condition(false),
   },
 ]

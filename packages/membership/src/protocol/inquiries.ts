@@ -1,0 +1,63 @@
+/** Finds out who listens at an address, without revealing the local cluster. */
+import { formatAddress, type NodeState, type PushPull, type StreamMessage } from '@hearsay/wire'
+import type { Context } from './context.ts'
+import { StateNumber } from './members.ts'
+import { portOf } from './status-changes.ts'
+
+/** The members that the process at an address knows; `undefined` when it sent none. */
+type OnAnswer = (state: PushPull | undefined, now: number) => void
+
+/**
+ * The address of a former member may belong to another cluster by now, and memberlist merges whatever state it receives. An inquiry is a
+ * push/pull without members and without the application's state, and its reply is not merged. A ping with the expected name would be
+ * cheaper, but memberlist logs a warning for each ping that names another member.
+ */
+export class Inquiries {
+  readonly #context: Context
+  readonly #inFlight = new Map<number, OnAnswer>()
+
+  constructor(context: Context) {
+    this.#context = context
+  }
+
+  ask(to: string, onAnswer: OnAnswer): void {
+    const { out, tuning } = this.#context
+    const exchange = this.#context.nextExchange()
+    this.#inFlight.set(exchange, onAnswer)
+    const message: PushPull = { type: 'push-pull', join: false, nodes: [], userState: noBytes, membersOnly: true }
+    out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs: tuning.streamTimeoutMs })
+  }
+
+  /** Takes the reply on a stream, or `undefined` when the stream failed. True if the stream belongs to an inquiry. */
+  ended(exchange: number, reply: StreamMessage | undefined, now: number): boolean {
+    const onAnswer = this.#inFlight.get(exchange)
+    this.#inFlight.delete(exchange)
+    onAnswer?.(reply?.type === 'push-pull' ? reply : undefined, now)
+    return onAnswer !== undefined
+  }
+
+  /**
+   * The entry of a member in the state that came from an endpoint, if that member sent the state. A sender lists itself as alive or left,
+   * at its own address. The name alone is no proof, since two clusters may both have an `ingester-0`.
+   */
+  senderEntry(state: PushPull, name: string, endpoint: string): NodeState | undefined {
+    for (const entry of state.nodes) {
+      if (entry.name !== name) continue
+      if (entry.state !== StateNumber.alive && entry.state !== StateNumber.left) return undefined
+      return this.isAt(entry, endpoint) ? entry : undefined
+    }
+    return undefined
+  }
+
+  /** Whether an entry of a received state has this endpoint. */
+  isAt({ address, port }: NodeState, endpoint: string): boolean {
+    if (address?.length !== 4 && address?.length !== 16) return false
+    return formatAddress(address, portOf(this.#context, port)) === endpoint
+  }
+
+  stop(): void {
+    this.#inFlight.clear()
+  }
+}
+
+const noBytes = new Uint8Array(0)
