@@ -1,6 +1,6 @@
 /** The hash rings of a node. */
 import type { Memberlist } from '@hearsay/membership'
-import { startedAtMs } from '@hearsay/membership/internal'
+import { clustersMerged, startedAtMs } from '@hearsay/membership/internal'
 import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
@@ -34,6 +34,7 @@ export class Rings {
       unreachable: (message) => new MessagingError('UNREACHABLE', message),
       runsHearsay: (incarnation) => startedAtMs(incarnation) !== undefined,
       writesMarks: settings.allowForeignCodecs,
+      warnOfMerge: (message, fields) => settings.logger?.warn(message, { ...fields, ...clustersMerged }),
       system: withUnixTime(settings),
     })
   }

@@ -8,6 +8,7 @@ import { nodeSystem, type RingSystem } from '../system.ts'
 import { DeadMembers, type MemberEvent } from './dead-members.ts'
 import { type MemberMarks, markOfMember } from './marks.ts'
 import { OwnInstances } from './own-instances.ts'
+import { RingMerges, type RingMergesOptions } from './ring-merges.ts'
 
 export interface RingMembersOptions {
   readonly memberlist: {
@@ -16,7 +17,10 @@ export interface RingMembersOptions {
     member(name: string): { readonly name: string; readonly address: string; readonly status: string } | undefined
   }
   readonly store: RingStore & {
-    on(type: 'change', listener: (change: { readonly key: string; readonly value: unknown }) => void): unknown
+    on(
+      type: 'change',
+      listener: (change: { readonly key: string; readonly value: unknown; readonly deleted?: boolean }) => void,
+    ): unknown
   }
   /** Sends a request to a member. */
   readonly request: (member: string, name: string, body: unknown, time: RequestTime) => Promise<unknown>
@@ -27,16 +31,19 @@ export interface RingMembersOptions {
   /** False: entries hold only what dskit would write. */
   readonly writesMarks: boolean
   readonly system: RingSystem | undefined
+  /** Gets the warning that the rings show two clusters. */
+  readonly warnOfMerge?: RingMergesOptions['warnOfMerge'] | undefined
 }
 
 /** To be created before the memberlist starts. */
 export class RingMembers extends DeadMembers implements DeathWatch {
   readonly marks: MemberMarks
   readonly #own: OwnInstances
+  readonly #merges: RingMerges | undefined
   readonly #options: RingMembersOptions
 
   constructor(options: RingMembersOptions) {
-    const { memberlist, store, runsHearsay, writesMarks, system = nodeSystem } = options
+    const { memberlist, store, runsHearsay, writesMarks, warnOfMerge, system = nodeSystem } = options
     super(runsHearsay, system)
     this.#options = options
     this.#own = new OwnInstances(store, system, () => {
@@ -44,7 +51,11 @@ export class RingMembers extends DeadMembers implements DeathWatch {
       return self && markOfMember(self)
     })
     this.marks = { isAlive: (mark) => this.isAlive(mark), claim: (key, id) => this.#own.claim(key, id) }
+    const merges = warnOfMerge && new RingMerges({ name: memberlist.name, runsHearsay, system, warnOfMerge })
+    this.#merges = merges
+    if (merges) store.on('change', (change) => merges.storeChanged(change))
     memberlist.on('member', (event) => {
+      merges?.memberChanged(event)
       this.memberChanged(event)
       if (event.member.name === memberlist.name) this.#own.resume()
     })
@@ -63,5 +74,6 @@ export class RingMembers extends DeadMembers implements DeathWatch {
   override close(): void {
     super.close()
     this.#own.close()
+    this.#merges?.close()
   }
 }

@@ -39,6 +39,9 @@ type request struct {
 	Remove   bool     `json:"remove"`
 	Keys     []uint32 `json:"keys"`
 	Lookup   string   `json:"lookup"`
+
+	// AgeSeconds is how long ago an instance registered.
+	AgeSeconds int `json:"ageSeconds"`
 }
 
 // instance is one entry of a ring, as the harness reads it.
@@ -130,7 +133,8 @@ func (p *peer) do(ctx context.Context, r request) (any, error) {
 	switch r.Command {
 	case "register":
 		return p.edit(ctx, r.Key, func(desc *ring.Desc) {
-			desc.AddIngester(r.Instance, r.Addr, r.Zone, r.Tokens, ring.InstanceState(ring.InstanceState_value[r.State]), time.Now(), false, time.Time{}, nil)
+			registeredAt := time.Now().Add(-time.Duration(r.AgeSeconds) * time.Second)
+			desc.AddIngester(r.Instance, r.Addr, r.Zone, r.Tokens, ring.InstanceState(ring.InstanceState_value[r.State]), registeredAt, false, time.Time{}, nil)
 		})
 	case "heartbeat", "setState":
 		return p.edit(ctx, r.Key, func(desc *ring.Desc) {

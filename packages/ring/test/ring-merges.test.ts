@@ -1,0 +1,60 @@
+// Goal: rings show that two clusters of Go members have merged, and a first join, a start or a healed partition do not look like that.
+import { expect, it } from 'vitest'
+import { InstanceDesc } from '../src/instances/instance-desc.ts'
+import { RingDesc } from '../src/instances/ring-desc.ts'
+import { RingMerges } from '../src/members/ring-merges.ts'
+
+interface Story {
+  readonly ownAgeSeconds?: number
+  readonly otherAgeSeconds?: number
+  readonly afterMs?: number
+  readonly runsHearsay?: boolean
+  readonly lostMemberReturns?: boolean
+}
+
+/** The instances that are named in warnings when b1, b2 and b3 arrive with their instances at a member that knows a1 and a2. */
+function warningsOf(story: Story): unknown[] {
+  const { ownAgeSeconds = 3600, otherAgeSeconds = 3600, afterMs = 600_000, runsHearsay = false } = story
+  const warnings: unknown[] = []
+  const timers: (() => void)[] = []
+  let now = 0
+  const arm = (_: number, run: () => void) => {
+    timers.push(run)
+    return () => {}
+  }
+  const merges = new RingMerges({
+    name: 'watcher',
+    runsHearsay: () => runsHearsay,
+    system: { now: () => now, arm },
+    warnOfMerge: (_, { instances }) => void warnings.push(instances),
+  })
+  const tell = (type: string, name: string) =>
+    merges.memberChanged({ type, member: { name, address: name, incarnation: 1 } })
+  let value = RingDesc.empty
+  const arrive = (id: string, ageSeconds: number) => {
+    tell('join', id)
+    value = value.with([[id, new InstanceDesc({ id, timestamp: 100_000, registeredTimestamp: 100_000 - ageSeconds })]])
+    merges.storeChanged({ key: 'ring', value })
+  }
+  for (const id of ['a1', 'a2']) arrive(id, ownAgeSeconds)
+  tell('fail', 'a2')
+  now += afterMs
+  for (const id of ['b1', 'b2', 'b3']) arrive(id, otherAgeSeconds)
+  if (story.lostMemberReturns) tell('join', 'a2')
+  for (const run of timers) run()
+  return warnings
+}
+
+it('warns once of Go members that arrive with old instances', () => {
+  expect(warningsOf({})).toEqual(['b1, b2, b3'])
+})
+
+it.each<[string, Story]>([
+  ['instances that have just registered', { otherAgeSeconds: 10 }],
+  ['a group that has just started and finds its cluster', { ownAgeSeconds: 10 }],
+  ['what arrives with the first join', { afterMs: 1000 }],
+  ['members that joined the other side of a partition', { lostMemberReturns: true }],
+  ['members of hearsay, which membership reports', { runsHearsay: true }],
+])('does not warn of %s', (_, story) => {
+  expect(warningsOf(story)).toEqual([])
+})
