@@ -11,7 +11,8 @@ export interface SeedFileOptions {
 }
 
 /**
- * Seeds from a file, separated by line ends, spaces or commas; a `#` begins a comment. The file may be replaced at any time, also through a
+ * Seeds from a file in UTF-8 or UTF-16: a list in JSON or YAML, or seeds separated by line ends, spaces, commas or semicolons. A `#` begins
+ * a comment. The file may be replaced at any time, also through a
  * symbolic link, as Kubernetes does with mounted files. New seeds are tried at once. Throws CONFIG_INVALID.
  */
 export function seedFile(path: string, options: SeedFileOptions = {}): SeedProvider {

@@ -1,20 +1,45 @@
 /** Seeds from a file. */
 import { resolve } from 'node:path'
+import { decodeTextFile } from '@hearsay/runtime/internal'
 import type { SeedProvider } from './seed-list.ts'
-import { pollFile, readText } from './system.ts'
+import { pollFile, readStart } from './system.ts'
 
-/** Seeds from a file, separated by line ends, spaces or commas; a `#` begins a comment. The file is checked for changes every `pollMs`. */
+/** The largest seed file that is read: a larger one is most likely the wrong file. */
+export const MAX_SEED_FILE_BYTES = 4 * 1024 * 1024
+
+/**
+ * Seeds from a file in UTF-8 or UTF-16: a list in JSON or YAML, or seeds separated by line ends, spaces, commas or semicolons. A `#` begins
+ * a comment. The file is checked for changes every `pollMs`.
+ */
 export function fileProvider(path: string, pollMs = 2000): SeedProvider {
   const file = resolve(path)
   return {
     name: `file ${path}`,
-    seeds: async ({ signal }) => seedsIn(await readText(file, signal)),
+    seeds: async ({ signal }) => seedsIn(await readStart(file, MAX_SEED_FILE_BYTES + 1, signal)),
     watch: (changed, { signal }) => pollFile(file, pollMs, changed, signal),
   }
 }
 
-const seedsIn = (text: string): string[] =>
-  text
-    .replace(/#.*/g, '')
-    .split(/[\s,]+/)
-    .filter(Boolean)
+/** From `#` or `//` to the end of the line, and the fence of a code block that was pasted with the list. */
+const COMMENTS = /(?:#|(?<!\S)\/\/|```)[^\r\n\u0085\u2028\u2029]*/g
+
+/** Throws when the file is no list of seeds, so that the last good list stays in use. */
+function seedsIn(bytes: Uint8Array): string[] {
+  if (bytes.length > MAX_SEED_FILE_BYTES)
+    throw new RangeError(`the file is larger than ${MAX_SEED_FILE_BYTES} bytes; check its path`)
+  const text = decodeTextFile(bytes, { fatal: false }).replace(COMMENTS, '')
+  if (text.includes('\0')) throw new TypeError('the file is not text in UTF-8 or UTF-16; save it as UTF-8')
+  if (/^[\s[]*\{/.test(text))
+    throw new TypeError(
+      'the file has JSON objects; write a list of strings, such as ["10.0.0.5:7946"], or one seed per line',
+    )
+  return text
+    .replace(/["'‘’“”\u200b\u2060]/g, '')
+    .split(/[\s,;\u0085]+/)
+    .map(withoutListBrackets)
+    .filter((word) => /[\p{L}\p{N}]/u.test(word))
+}
+
+/** An IPv6 address keeps its own brackets, which have at least two colons between them. */
+const withoutListBrackets = (word: string): string =>
+  word.replace(/(\[[^[\]:]*:[^[\]:]*:[^[\]]*\])|[[\]]/g, (_, ipv6: string | undefined) => ipv6 ?? '')

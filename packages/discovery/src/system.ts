@@ -1,12 +1,13 @@
 /** The files and sockets of this package. */
 import { createSocket } from 'node:dgram'
-import { unwatchFile, watchFile } from 'node:fs'
-import { readFile } from 'node:fs/promises'
+import { createReadStream, unwatchFile, watchFile } from 'node:fs'
 import { isIPv6 } from 'node:net'
+import { buffer } from 'node:stream/consumers'
 import { unlessAborted, whenAborted } from '@hearsay/runtime'
 
-export const readText = (file: string, signal: AbortSignal): Promise<string> =>
-  readFile(file, { encoding: 'utf8', signal })
+/** Reads the first `maxBytes` of a file. */
+export const readStart = (file: string, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> =>
+  buffer(createReadStream(file, { end: maxBytes - 1, signal }))
 
 /** Calls back when a file changes, until `signal` aborts. Polling works on every file system and through symbolic links. */
 export function pollFile(file: string, intervalMs: number, changed: () => void, signal: AbortSignal): void {
