@@ -123,6 +123,7 @@ export function loggerOf(config: Config, { stderr, colour = false }: DaemonIo): 
   const { 'log.format': format, 'log.level': level, 'config.file': file } = values
   const log = createLogger({ format, level, write: stderr, colour })
   if (lacksProfile) log.warn(profileHint, { file, code: 'HEARSAY_PROFILE_MISSING' })
+  for (const { message, code } of config.warnings ?? []) log.warn(message, { code })
   warnIgnored(config, log)
   return log
 }

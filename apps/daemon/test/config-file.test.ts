@@ -56,11 +56,14 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
       await daemon.ready
       expect([daemon.io.err, daemon.io.out]).toEqual([expect.any(String), expect.stringMatching(/^\{"ready":true/)])
       const ours = ['memberlist', 'server']
-      const others = [...readFileSync(join(configurations, name), 'utf8').matchAll(/^(\w+):/gm)]
-        .map(([, key]) => key!)
-        .filter((key) => !ours.includes(key))
+      const others = [...readFileSync(join(configurations, name), 'utf8').matchAll(/^(\w+):.*(?:\n .*)*/gm)].filter(
+        ([, key]) => !ours.includes(key!),
+      )
       expect(daemon.io.logLines).toHaveLength(1)
-      for (const other of others) expect(daemon.io.logLines[0]).toMatch(new RegExp(`settings=".*\\b${other}\\b`))
+      const listed = /settings="(.*?)"/.exec(daemon.io.logLines[0]!)![1]!.split(' ')
+      // Blocks with a ring are read.
+      for (const [block, key] of others)
+        expect(listed.includes(key!), key).toBe(!/\b(\w+_)?ring:|^common:.*replication_factor/s.test(block))
       await stop(daemon)
     },
   )

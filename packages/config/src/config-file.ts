@@ -1,16 +1,27 @@
 /** The configuration file: YAML in the structure of Mimir's and Loki's own files, and often one of those. */
-import { nearest } from '@hearsay/runtime'
+import { nearest, type WarningCode } from '@hearsay/runtime'
+import { decodeTextFile } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
-import { isFileOfMimir, keysOfMimir } from './mimir.ts'
+import { isFileOfMimir, isReadForRings, keysOfMimir } from './mimir.ts'
 import { readAtMost } from './system.ts'
+import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 
 /** The largest configuration file that is read: a larger one is most likely the wrong file. */
 export const MAX_CONFIG_FILE_BYTES = 4 * 1024 * 1024
 
 /** Problems of one file that are shown. */
 const MAX_SHOWN_PROBLEMS = 50
+
+/** Something in a configuration that is probably a mistake, and does not keep the member from starting. */
+export interface ConfigWarning {
+  readonly code: WarningCode
+  /** The place, the cause and the remedy. */
+  readonly message: string
+  /** The flag that it is about. It does not apply when another source sets that flag. */
+  readonly flag?: string
+}
 
 /** What a file sets. */
 export interface ConfigFile extends Source {
@@ -20,6 +31,9 @@ export interface ConfigFile extends Source {
   readonly elsewhere: readonly Elsewhere[]
   /** Whether it has a block that only Mimir, Loki or Tempo have. */
   readonly isOfMimir: boolean
+  readonly warnings: readonly ConfigWarning[]
+  /** Whether line ends or spaces had to be replaced. */
+  readonly isRepaired: boolean
   /** All of it. */
   readonly root: Value
 }
@@ -30,17 +44,25 @@ export const noConfigFile: ConfigFile = {
   ignored: [],
   elsewhere: [],
   isOfMimir: false,
+  warnings: [],
+  isRepaired: false,
   root: { kind: 'nothing' },
 }
 
 /**
  * Reads a file. Never throws: problems come back, each with its line. `environment`: the variables that replace `${NAME}` and `$NAME`; without
- * it, a variable in the file is a problem.
+ * it, a variable in the file is a problem. `repairs`: whether unusual line ends and spaces are read as ordinary ones.
  */
-export function readConfigFile(file: string, table: FlagTable, environment: Environment | undefined): ConfigFile {
+export function readConfigFile(
+  file: string,
+  table: FlagTable,
+  environment: Environment | undefined,
+  repairs = true,
+): ConfigFile {
   const read = readText(file)
   if ('problem' in read) return { ...noConfigFile, problems: [{ flag: '-config.file', message: read.problem }] }
-  const { text, missing } = environment ? expandVariables(read.text, environment) : { text: read.text, missing: [] }
+  const { text: written, oddSpaceLine } = repairs ? repairWhitespace(read.text) : { ...read, oddSpaceLine: undefined }
+  const { text, missing } = environment ? expandVariables(written, environment) : { text: written, missing: [] }
   const { root, hasMore, problems, lineOf } = readYaml(text)
   const place = (line: number, path: string) => [`${file}:${line}`, path].filter(Boolean).join(': ')
   const missingOn = ({ line, lastLine }: Pick<Entry, 'line' | 'lastLine'>) =>
@@ -54,19 +76,32 @@ export function readConfigFile(file: string, table: FlagTable, environment: Envi
   const all = [...inText, ...settings.problems]
   const hidden = all.length - MAX_SHOWN_PROBLEMS
   if (hidden > 0) all.splice(MAX_SHOWN_PROBLEMS, hidden, { flag: file, message: `has ${hidden} more problems` })
+  const warnings = settings.warnings.slice(0, MAX_SHOWN_PROBLEMS)
+  if (oddSpaceLine !== undefined) {
+    const message = `${place(oddSpaceLine, '')}: has a no-break space or an invisible character; it is read as ordinary whitespace here, but not by other programs, so replace it`
+    warnings.unshift({ code: WHITESPACE_CODE, message })
+  }
+  const isBlank = (value: Value) => value.kind === 'nothing' || (value.kind === 'block' && value.entries().length === 0)
+  if (isBlank(root) || (root.kind === 'block' && root.entries().every(({ value }) => isBlank(value)))) {
+    const message = `${file} sets nothing, so no seeds, label or keys come from it; check the path, and the program that writes the file`
+    warnings.push({ code: 'HEARSAY_CONFIG_EMPTY', message })
+  }
+  const ignored = settings.ignored.filter((path) => !isReadForRings(root, path))
   return {
+    warnings,
+    isRepaired: written !== read.text,
     assignments: settings.assignments,
     isOfMimir: isFileOfMimir(root),
     problems: all,
     elsewhere: settings.elsewhere.slice(0, MAX_SHOWN_PROBLEMS),
     root,
-    ignored: hasMore ? [...settings.ignored, 'further documents'] : settings.ignored,
+    ignored: hasMore ? [...ignored, 'further documents'] : ignored,
   }
 }
 
 function readText(file: string): { readonly text: string } | { readonly problem: string } {
   try {
-    return { text: decode(readAtMost(file, MAX_CONFIG_FILE_BYTES)) }
+    return { text: decodeTextFile(readAtMost(file, MAX_CONFIG_FILE_BYTES), { fatal: true }) }
   } catch (error) {
     if (error instanceof RangeError) return { problem: `${file} ${error.message}` }
     const { code } = error as NodeJS.ErrnoException
@@ -77,18 +112,16 @@ function readText(file: string): { readonly text: string } | { readonly problem:
   }
 }
 
-/** Editors and shells of Windows write byte order marks. */
-function decode(bytes: Uint8Array): string {
-  const encoding =
-    bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8'
-  return new TextDecoder(encoding, { fatal: true }).decode(bytes)
-}
+/** How far before a variable the start of a comment is looked for, so that a very long line is not searched again for each variable. */
+const MAX_COMMENT_LENGTH = 256
 
 /** A variable without a value and without a default, which was replaced by nothing. */
 interface MissingVariable {
   readonly name: string
   /** False when it exists, and is empty. */
   readonly isUnset: boolean
+  /** Whether it comes after a `#` on its line. */
+  readonly isComment: boolean
   /** Where it would be in the new text. */
   readonly offset: number
 }
@@ -108,7 +141,10 @@ function expandVariables(
     (written: string, braced?: string, fallback?: string, bare?: string, at = 0) => {
       const name = (braced ?? bare)!
       const value = environment[name] || fallback
-      if (value === undefined) missing.push({ name, isUnset: environment[name] === undefined, offset: at + growth })
+      if (value === undefined) {
+        const isComment = /(^|\s)#[^\n]*$/.test(text.slice(Math.max(0, at - MAX_COMMENT_LENGTH), at))
+        missing.push({ name, isUnset: environment[name] === undefined, isComment, offset: at + growth })
+      }
       growth += (value ?? '').length - written.length
       return value ?? ''
     },
@@ -186,7 +222,12 @@ function readYaml(text: string): {
       if (key !== '<<') {
         const line = lineOf((keyNode as Node | null)?.range?.[0])
         const end = (value as Node | null)?.range?.[1]
-        entries.set(key, { key, line, lastLine: end === undefined ? line : lineOf(end), value: read(value) })
+        entries.set(key, {
+          key,
+          line,
+          lastLine: end === undefined ? line : lineOf(text[end - 1] === '\n' ? end - 1 : end),
+          value: read(value),
+        })
       } else {
         const target = followed(value)
         others.push(...(isSeq(target) ? target.items.map(followed) : [target]))
@@ -275,11 +316,12 @@ function readSettings(
   table: FlagTable,
   place: (line: number, path: string) => string,
   missingOn: ((entry: Entry) => readonly MissingVariable[]) | undefined,
-): Omit<ConfigFile, 'root' | 'isOfMimir'> {
+): Omit<ConfigFile, 'root' | 'isOfMimir' | 'isRepaired'> {
   const assignments: Assignment[] = []
   const problems: FlagProblem[] = []
   const ignored: string[] = []
   const elsewhere: Elsewhere[] = []
+  const warnings: ConfigWarning[] = []
   const complain = (line: number, path: string, message: string) =>
     void problems.push({ flag: place(line, path), message })
 
@@ -343,6 +385,15 @@ function readSettings(
         return complain(line, path, 'contains a variable; -config.expand-env=true replaces it by its value')
       texts.push(kind.isBoolean && !item.isQuoted ? plainBoolean(item.text) : item.text)
     }
+    const gap = SEED_LISTS.includes(name)
+      ? gapInSeeds(
+          value,
+          texts,
+          missingOn?.(entry)?.filter(({ isComment }) => !isComment),
+        )
+      : undefined
+    if (gap)
+      warnings.push({ code: 'HEARSAY_CONFIG_SEEDS_MISSING', message: `${place(line, path)}: ${gap}`, flag: name })
     if (texts.join('') === '') {
       const missing = missingOn?.(entry) ?? []
       const names = (variables: readonly MissingVariable[]) => variables.map((variable) => variable.name).join(', ')
@@ -359,7 +410,28 @@ function readSettings(
 
   if (root.kind === 'block') readBlock(blocksOf(table), root.entries())
   else if (root.kind !== 'nothing') complain(1, '', 'must be blocks of keys, such as memberlist:')
-  return { assignments, problems, ignored, elsewhere }
+  return { assignments, problems, ignored, elsewhere, warnings }
+}
+
+/** Flags without which a member may stay alone. */
+const SEED_LISTS: readonly string[] = ['memberlist.join', 'memberlist.rejoin-seed-nodes']
+
+/** Why a list of seeds names fewer members than was meant. `missing`: absent when variables are not replaced. */
+function gapInSeeds(
+  value: Value,
+  seeds: readonly string[],
+  missing: readonly MissingVariable[] | undefined,
+): string | undefined {
+  const consequence = 'so this member may stay alone'
+  if (missing?.length) {
+    const names = [...new Set(missing.map(({ name }) => name))].slice(0, MAX_SHOWN_PROBLEMS).join(', ')
+    return `the environment has no value for ${names}, ${consequence}; set it`
+  }
+  if (!missing && seeds.some((seed) => seed.includes('$')))
+    return `contains a variable, ${consequence}; -config.expand-env=true replaces it by its value`
+  const isOnPurpose = value.kind === 'scalar' ? value.text === '' : value.kind === 'list' && value.items().length === 0
+  if (isOnPurpose || seeds.some((seed) => /[^\s,]/.test(seed))) return undefined
+  return `has no value, ${consequence}; list the members to join, or write [] to start alone on purpose`
 }
 
 /** What was meant by `- host: 7946`, which is a block of keys to YAML. */

@@ -10,7 +10,7 @@ import {
 } from '@hearsay/node'
 import { nearest } from '@hearsay/runtime'
 import { Document, type Node } from 'yaml'
-import { noConfigFile, readConfigFile } from './config-file.ts'
+import { type ConfigWarning, noConfigFile, readConfigFile } from './config-file.ts'
 import {
   type Assignment,
   defaultOf,
@@ -32,6 +32,7 @@ import { tlsVersions } from './flags/memberlist.ts'
 import { type ComponentRing, componentRings, isFlagOfMimir, otherNames } from './mimir.ts'
 import { type ConfiguredKeys, configuredKeys, readToken, withoutKey } from './secrets.ts'
 import { hostName, randomSuffix } from './system.ts'
+import { WHITESPACE_CODE } from './whitespace.ts'
 
 /** The configuration of the daemon, with defaults. */
 export interface Config {
@@ -44,6 +45,8 @@ export interface Config {
   readonly ignored: readonly string[]
   /** Whether the file is one of Mimir, Loki or Tempo, and nobody named a profile. */
   readonly lacksProfile?: boolean | undefined
+  /** Probable mistakes in the file, which do not keep the member from starting. */
+  readonly warnings?: readonly ConfigWarning[] | undefined
   /** How to read the rings of other components, from their blocks in a shared file. */
   readonly rings: readonly ComponentRing[]
   /** The bearer token that changes need, if there is one. A secret: never print it. */
@@ -81,13 +84,33 @@ Durations are written as 200ms, 30s or 1m30s. Exit status: 0 after leaving, 1 wh
  * back as `invalid`. `-help` and `-version` win over everything else. Default: no environment variables. `usualProfile`: where none is named.
  */
 export function parseConfig(argv: readonly string[], environment: Environment = {}, usualProfile?: Profile): Request {
+  const { request, isRepaired } = readRequest(argv, environment, usualProfile, true)
+  if (request.kind !== 'invalid' || !isRepaired) return request
+  // Odd whitespace can hide mistakes. A file that is valid as long as they are hidden starts a member, as in earlier releases.
+  const { request: literal } = readRequest(argv, environment, usualProfile, false)
+  if (literal.kind !== 'run') return request
+  const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
+  const warning: ConfigWarning = {
+    code: WHITESPACE_CODE,
+    message: `settings in the file are not used, since it has no-break spaces or CR as its line end, and a mistake behind them (${flag}: ${message}); correct both, and run -config.check`,
+  }
+  return { ...literal, config: { ...literal.config, warnings: [warning] } }
+}
+
+/** `repairs`: whether unusual line ends and spaces in the file are read as ordinary ones. `isRepaired`: there were some. */
+function readRequest(
+  argv: readonly string[],
+  environment: Environment,
+  usualProfile: Profile | undefined,
+  repairs: boolean,
+): { readonly request: Request; readonly isRepaired?: boolean } {
   const line = readCommandLine(argv)
   const isSet = (...names: string[]) =>
     line.assignments.some(({ name, text }) => names.includes(name) && /^(1|t|true)$/i.test(text))
-  if (isSet('help', 'h')) return { kind: 'help', text: helpText(flags, profileNames, intro) }
-  if (isSet('version')) return { kind: 'version' }
+  if (isSet('help', 'h')) return { request: { kind: 'help', text: helpText(flags, profileNames, intro) } }
+  if (isSet('version')) return { request: { kind: 'version' } }
   const variables = readEnvironment(flags, environment)
-  const file = configFile([variables.assignments, line.assignments], environment)
+  const file = configFile([variables.assignments, line.assignments], environment, repairs)
   const sources = [file.assignments, variables.assignments, line.assignments]
   const profileText = sources.flat().findLast(({ name }) => name === 'profile')?.text
   // The profile stays the usual one: with such a file, too, there are clusters of hearsay alone.
@@ -103,6 +126,7 @@ export function parseConfig(argv: readonly string[], environment: Environment = 
     ...file.ignored,
     ...unsupportedSettings(values, given),
   ]
+  const overrides = [...variables.assignments, ...line.assignments]
   const rings = componentRings(file.root, profile === 'mimir')
   const config: Config = {
     profile,
@@ -110,6 +134,7 @@ export function parseConfig(argv: readonly string[], environment: Environment = 
     values,
     given,
     ignored,
+    warnings: file.warnings.filter(({ flag }) => !overrides.some(({ name }) => name === flag)),
     rings,
     apiToken: token.value,
     keys: encryption.keys,
@@ -127,8 +152,9 @@ export function parseConfig(argv: readonly string[], environment: Environment = 
   if (lacksProfile && problems.length > 0) problems.unshift({ flag: '-profile', message: profileHint })
   // In the order of the file's lines, after what is in no file.
   const lineOf = ({ flag }: FlagProblem) => Number(/:(\d+)(: |$)/.exec(flag)?.[1] ?? 0)
-  if (problems.length > 0) return { kind: 'invalid', problems: problems.toSorted((a, b) => lineOf(a) - lineOf(b)) }
-  return { kind: values['config.check'] ? 'check' : 'run', config }
+  if (problems.length === 0) return { request: { kind: values['config.check'] ? 'check' : 'run', config } }
+  const sorted = problems.toSorted((a, b) => lineOf(a) - lineOf(b))
+  return { request: { kind: 'invalid', problems: sorted }, isRepaired: file.isRepaired }
 }
 
 /** The flags of `hearsayd`, also under the names that others have for them. */
@@ -143,12 +169,12 @@ function readCommandLine(argv: readonly string[]): ReturnType<typeof readArgumen
 }
 
 /** The configuration file that arguments or variables name. */
-function configFile(sources: readonly (readonly Assignment[])[], environment: Environment) {
+function configFile(sources: readonly (readonly Assignment[])[], environment: Environment, repairs: boolean) {
   const table = { 'config.file': flags['config.file'], 'config.expand-env': flags['config.expand-env'] }
   // Problems of these two flags are reported with those of all others.
   const { values } = resolveFlags(table, sources, 'lan')
   if (values['config.file'] === '') return noConfigFile
-  return readConfigFile(values['config.file'], flags, values['config.expand-env'] ? environment : undefined)
+  return readConfigFile(values['config.file'], flags, values['config.expand-env'] ? environment : undefined, repairs)
 }
 
 /**
@@ -419,9 +445,10 @@ export const problemLines = (problems: readonly FlagProblem[]): string =>
 
 export const profileHint = 'the file is one of Mimir, Loki or Tempo: to join their members, add -profile=mimir'
 
-/** What the user of a valid configuration should know: the missing profile, and what has no effect. One line each. */
-export const configNotes = ({ ignored, lacksProfile }: Config): string =>
+/** What the user of a valid configuration should know: the missing profile, probable mistakes, and what has no effect. One line each. */
+export const configNotes = ({ ignored, lacksProfile, warnings = [] }: Config): string =>
   (lacksProfile ? `${profileHint}\n` : '') +
+  warnings.map(({ message, code }) => `${message} (${code})\n`).join('') +
   (ignored.length === 0 ? '' : `these settings have no effect here: ${ignored.join(' ')}\n`)
 
 /** A value of JSON. */

@@ -161,6 +161,15 @@ export function componentRings(root: Value, isOfMimir: boolean): readonly Compon
   return [...rings.values()]
 }
 
+/** Keys of Loki's `common` block that decide how rings are read. */
+const commonRingKeys = ['ring', 'replication_factor', 'instance_addr', 'instance_interface_names']
+
+/** Whether {@link componentRings} reads something in a top-level block of a file. */
+export const isReadForRings = (root: Value, block: string): boolean =>
+  block === 'common'
+    ? commonRingKeys.some((key) => has(root, `common.${key}`))
+    : ringBlocks.some(([path]) => path.startsWith(`${block}.`) && has(root, path))
+
 const has = (root: Value, path: string): boolean => valueAt(root, path).kind !== 'nothing'
 
 function textAt(root: Value, path: string): string | undefined {

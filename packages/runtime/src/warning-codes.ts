@@ -36,6 +36,21 @@ export type WarningCode =
    */
   | 'HEARSAY_CLUSTERS_MERGED'
   /**
+   * The configuration file sets nothing, so the member has no seeds, label or keys from it. Fix: check the path, and
+   * the program that writes the file.
+   */
+  | 'HEARSAY_CONFIG_EMPTY'
+  /**
+   * A list of members in the configuration file is empty or incomplete, usually because a variable has no value. Fix:
+   * set the variable, with `-config.expand-env`. To start alone on purpose, write `join_members: []`.
+   */
+  | 'HEARSAY_CONFIG_SEEDS_MISSING'
+  /**
+   * The configuration file has no-break spaces, invisible characters or CR as its line end, which hide keys from YAML
+   * parsers. Fix: save it with ordinary spaces and LF, and run `-config.check`.
+   */
+  | 'HEARSAY_CONFIG_WHITESPACE'
+  /**
    * This process was stopped for seconds, and another one took its `dataDir`. This one no longer writes there. Fix:
    * stop one of them, or give each its own directory.
    */
