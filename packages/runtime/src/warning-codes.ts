@@ -51,7 +51,7 @@ export type WarningCode =
    */
   | 'HEARSAY_CONFIG_WHITESPACE'
   /**
-   * A connection to a live member stopped acknowledging without being closed, and a new one works. Nothing was lost.
+   * A connection to a live member stopped acknowledging without being closed, and a new one works.
    * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows.
    */
   | 'HEARSAY_CONNECTION_REPLACED'
