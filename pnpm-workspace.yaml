@@ -12,8 +12,14 @@ catalog:
   # The next major version needs Node.js 22.19.
   "@kubernetes/client-node": 1.4.0
   "@msgpack/msgpack": 3.1.3
+  # The next major version has a dependency that needs Node.js 22.
+  "@nestjs/common": 11.2.14
+  "@nestjs/core": 11.2.14
+  "@nestjs/schedule": 12.0.2
   "@seriousme/openapi-schema-validator": 2.11.0
   "@socket.io/redis-adapter": 8.3.0
+  "@socket.io/redis-emitter": 5.1.0
+  "@socket.io/redis-streams-adapter": 0.3.1
   "@types/express": 5.0.6
   "@types/node": 20.19.43
   "@types/pg": 8.23.1
@@ -33,21 +39,28 @@ catalog:
   hono: 4.13.19
   ioredis: 6.2.0
   markdown-it: 15.0.3
+  # The next minor version needs Node.js 22.
+  moleculer: 0.14.35
   msgpackr: 2.1.3
   nats: 2.29.3
+  node-cron: 4.6.0
   pg: 8.23.1
   pm2: 7.0.4
   pnpm: 10.34.9
   playwright-core: 1.65.1
+  postgres: 4.3.0
   prom-client: 15.1.3
   publint: 0.3.25
   redis: 6.4.0
+  reflect-metadata: 0.2.2
+  rxjs: 7.8.2
   selfsigned: 5.5.0
   snappyjs: 0.7.0
   socket.io: 4.8.4
   # A range, so that applications get the copy of their socket.io, which uWebSockets.js may have changed.
   socket.io-adapter: ^2.5.4
   socket.io-client: 4.8.4
+  socket.io-msgpack-parser: 3.0.2
   socket.io-parser: ^4.2.8
   # The oldest version that the adapter is for.
   socket.io-oldest: npm:socket.io@4.3.1
@@ -56,6 +69,8 @@ catalog:
   typescript: 6.0.3
   # The native compiler checks types in a quarter of the time. It has no API, which the build of declarations needs.
   typescript7: npm:typescript@7.0.2
+  # The next major version needs Node.js 22.19.
+  undici: 7.30.5
   vitest: 4.1.12
   ws: 8.23.4
   yaml: 2.9.1
@@ -67,6 +82,8 @@ strictDepBuilds: true
 overrides: { "msgpackr>msgpackr-extract": "-", "fastify>light-my-request": 6.6.0 }
 engineStrict: true
 strictPeerDependencies: true
+# Moleculer needs ioredis only for its Redis modules, which the benchmark does not load.
+peerDependencyRules: { allowedVersions: { "moleculer>ioredis": "6" } }
 managePackageManagerVersions: false
 # The same for pnpm 11 and newer.
 pmOnFail: ignore

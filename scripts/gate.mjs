@@ -31,7 +31,8 @@ const interop = [
   { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40, lane: 'waiting' },
   { name: 'leases on real servers', run: 'npm run leases', shown: 40, lane: 'waiting' },
   { name: 'programs of released commits', run: 'npx vitest run --root tests/released', lane: 'waiting' },
-  { name: 'PM2 and node:cluster', run: 'npx vitest run --root tests/deployment', lane: 'waiting' },
+  { name: 'real processes', run: 'npx vitest run --root tests/deployment', lane: 'waiting' },
+  { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', lane: 'waiting' },
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'computing' },
 ]
 
@@ -119,6 +120,18 @@ const nightly = [
   {
     name: 'mutants of nodes',
     run: 'npm run -s simulate -- mutants --of nodes --seeds 12 --nodes 3',
+    shown: 30,
+    lane: 'computing',
+  },
+  {
+    name: 'simulated ticks of a scheduled job',
+    run: 'npm run -s simulate -- ticks --seeds 120',
+    shown: 40,
+    lane: 'computing',
+  },
+  {
+    name: 'mutants of runOnce',
+    run: 'npm run -s simulate -- mutants --of ticks --seeds 12 --nodes 5',
     shown: 30,
     lane: 'computing',
   },

@@ -1,14 +1,12 @@
-/** The events of a node: callbacks, a stream of messages, and diagnostics channels. */
+/** The events of a node: those for listeners, and diagnostics channels. */
 import { channel } from 'node:diagnostics_channel'
 import type { KvChange } from '@hearsay/kv'
-import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
-import { demandListener } from '@hearsay/membership/internal'
-import type { NodeMessage } from '@hearsay/messaging/internal'
-import { EventStream, Fifo } from '@hearsay/runtime'
-import { NodeError } from './errors.ts'
+import type { MemberEvent } from '@hearsay/membership'
+import type { GapEvent, NodeMessage, RejoinEvent } from '@hearsay/messaging/internal'
 import type { HearsayNode, SeedStatus } from './node.ts'
 
-export type { NodeMessage }
+export { MAX_WAITING_MESSAGES } from '@hearsay/messaging/internal'
+export type { GapEvent, NodeMessage, RejoinEvent }
 
 /** The events of a node, by name. */
 export interface NodeEvents {
@@ -16,91 +14,10 @@ export interface NodeEvents {
   message: NodeMessage
   /** A change of a member, with evidence. */
   member: MemberEvent
-}
-
-type Type = keyof NodeEvents
-type Listener<T extends Type> = (event: NodeEvents[T]) => void
-
-/** Messages that may wait for a slow reader of a stream; further ones are lost to it. */
-export const MAX_WAITING_MESSAGES = 4096
-
-/** The listeners of a node. Each listens at the memberlist, which counts and logs what it throws. */
-export class NodeListeners {
-  readonly #memberlist: Memberlist
-  readonly #isOfStore: (message: Message) => boolean
-  /** What listens at the memberlist for each listener. */
-  readonly #added: { readonly [T in Type]: Map<Listener<T>, Listener<T>> } = { message: new Map(), member: new Map() }
-  readonly #closing = new AbortController()
-
-  /** The application does not get the messages of the store. */
-  constructor(memberlist: Memberlist, isOfStore: (message: Message) => boolean) {
-    this.#memberlist = memberlist
-    this.#isOfStore = isOfStore
-  }
-
-  /** Calls back for each event, or only for the next one. The same listener is added once. */
-  add<T extends Type>(type: T, listener: Listener<T>, once = false): void {
-    const added = this.#of(type)
-    if (!added || added.has(listener)) return
-    demandListener(listener, type, Object.keys(this.#added))
-    const inner = (event: Message | MemberEvent): unknown => {
-      const given = type === 'message' ? this.#message(event as Message) : event
-      if (given === undefined) return
-      if (once) this.remove(type, listener)
-      return listener(given as NodeEvents[T])
-    }
-    added.set(listener, inner)
-    this.#memberlist.on(type as 'member', inner as Listener<'member'>)
-  }
-
-  remove<T extends Type>(type: T, listener: Listener<T>): void {
-    const added = this.#of(type)
-    const inner = added?.get(listener)
-    if (!added || !inner) return
-    added.delete(listener)
-    this.#memberlist.off(type as 'member', inner as Listener<'member'>)
-  }
-
-  /** The message for the application, unless it is one of the store. */
-  #message(message: Message | NodeMessage): NodeMessage | undefined {
-    // One with data came over a connection, where the store has frames of its own.
-    if ('data' in message) return message
-    return this.#isOfStore(message) ? undefined : { ...message, data: message.payload }
-  }
-
-  /** Messages from now on, at most {@link MAX_WAITING_MESSAGES} of them waiting, until the signal aborts or the node closes. */
-  messages(signal: AbortSignal | undefined): AsyncIterableIterator<NodeMessage> {
-    const waiting = new Fifo<NodeMessage>()
-    const push = (message: NodeMessage): void => stream.push(message)
-    const signals = [signal, this.#closing.signal]
-    const stream: EventStream<NodeMessage> = new EventStream({
-      signals,
-      buffer: {
-        push: (message) => {
-          if (waiting.length === MAX_WAITING_MESSAGES) return false
-          waiting.push(message)
-          return true
-        },
-        shift: () => waiting.shift(),
-      },
-      onEnd: () => this.remove('message', push),
-    })
-    if (!signals.some((each) => each?.aborted)) this.add('message', push)
-    return stream.reader()
-  }
-
-  /** Ends all streams. */
-  close(): void {
-    this.#closing.abort()
-  }
-
-  /** `undefined` for `error`: a node has no such event, but `once` of `node:events` listens for it as well. */
-  #of<T extends Type>(type: T): Map<Listener<T>, Listener<T>> | undefined {
-    if ((type as string) === 'error') return undefined
-    if (Object.hasOwn(this.#added, type)) return this.#added[type] as Map<Listener<T>, Listener<T>>
-    const known = Object.keys(this.#added).join(' and ')
-    throw new NodeError('EVENT_UNKNOWN', `a node has no event ${JSON.stringify(type)}; there are ${known}`)
-  }
+  /** Broadcasts of a member may have been lost. Reload whatever depends on them. */
+  gap: GapEvent
+  /** This node had been declared dead, and is a member again. */
+  rejoin: RejoinEvent
 }
 
 /** What the nodes of a process publish with `node:diagnostics_channel`, by channel. It costs nothing without subscribers. */

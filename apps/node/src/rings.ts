@@ -1,6 +1,6 @@
 /** The hash rings of a node. */
 import type { Memberlist } from '@hearsay/membership'
-import { startedAtMs } from '@hearsay/membership/internal'
+import { clustersMerged, startedAtMs } from '@hearsay/membership/internal'
 import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
@@ -38,6 +38,7 @@ export class Rings {
       runsHearsay: (incarnation) => startedAtMs(incarnation) !== undefined,
       // Instances in another store may belong to other clusters, where a marked one would count as dead.
       writesMarks: settings.allowForeignCodecs && this.store === node.kv,
+      warnOfMerge: (message, fields) => settings.logger?.warn(message, { ...fields, ...clustersMerged }),
       system: withUnixTime(settings),
     })
   }

@@ -5,7 +5,7 @@ import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
-import { nameInUse } from './own-problems.ts'
+import { clustersMerged, nameInUse } from './own-problems.ts'
 import type { OtherCluster } from './protocol/cluster-merges.ts'
 import type { Member, MemberEvent } from './protocol/members.ts'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from './protocol/tuning.ts'
@@ -82,6 +82,14 @@ export class EventListeners {
     for (const stream of [...this.#streams]) stream.end()
   }
 
+  get hasPending(): boolean {
+    return !this.#notifications.isEmpty
+  }
+
+  get pendingBytes(): number {
+    return this.#notifications.sizeBytes
+  }
+
   /** Calls back when everything that waits now has been delivered. */
   afterNotifications(callback: () => void): void {
     if (this.#notifications.isEmpty) callback()
@@ -115,7 +123,7 @@ export class EventListeners {
       'start them with a label of their own (label, -memberlist.cluster-label)'
     const fields = { members: members.join(', ') }
     if (isStarting) this.#settings.logger?.info(message, fields)
-    else this.#warnings.warn('merged', message, { ...fields, code: 'HEARSAY_CLUSTERS_MERGED' })
+    else this.#warnings.warn('merged', message, { ...fields, ...clustersMerged })
   }
 
   /** `payload` is lent: delegates copy what they keep, listeners get a copy. */
@@ -203,7 +211,7 @@ export function demandListener(listener: unknown, event: unknown, events: readon
   if (!events.includes(event as string))
     throw new MemberlistError(
       'INVALID_ARGUMENT',
-      `there is no event ${shown(event)}; there are ${events.join(' and ')}`,
+      `there is no event ${shown(event)}; there are ${events.join(', ').replace(/, (?=\w+$)/, ' and ')}`,
     )
   if (typeof listener !== 'function')
     throw new MemberlistError('INVALID_ARGUMENT', `a listener must be a function, not ${shown(listener)}`)
@@ -211,6 +219,8 @@ export function demandListener(listener: unknown, event: unknown, events: readon
 
 /** Notifications that are delivered in one go, before the sockets are read again. */
 const NOTIFICATIONS_PER_TURN = 1024
+/** A message of a batch counts as this many, so that a flood delays the answer to a probe by a fraction of a millisecond. */
+const MESSAGE_WEIGHT = 8
 
 interface Notification {
   readonly deliver: () => void
@@ -239,6 +249,10 @@ export class Notifications {
 
   get isEmpty(): boolean {
     return this.#waiting.length === 0
+  }
+
+  get sizeBytes(): number {
+    return this.#waitingBytes
   }
 
   /** Queues one, or several in a row that are delivered by the same function. `sizeBytes` is what they hold. `deliver` must not throw. */
@@ -276,7 +290,10 @@ export class Notifications {
     this.#scheduled = false
     if (this.#delivering) return
     this.#delivering = true
-    for (let count = 0; count < NOTIFICATIONS_PER_TURN && this.#deliverOne(); count++);
+    for (let spent = 0; spent < NOTIFICATIONS_PER_TURN; ) {
+      spent += (this.#waiting.first?.count ?? 1) > 1 ? MESSAGE_WEIGHT : 1
+      if (!this.#deliverOne()) break
+    }
     this.#delivering = false
     if (this.#waiting.length === 0) return
     this.#scheduled = true

@@ -36,6 +36,32 @@ export type WarningCode =
    */
   | 'HEARSAY_CLUSTERS_MERGED'
   /**
+   * The configuration file sets nothing, so the member has no seeds, label or keys from it. Fix: check the path, and
+   * the program that writes the file.
+   */
+  | 'HEARSAY_CONFIG_EMPTY'
+  /**
+   * A list of members in the configuration file is empty or incomplete, usually because a variable has no value. Fix:
+   * set the variable, with `-config.expand-env`. To start alone on purpose, write `join_members: []`.
+   */
+  | 'HEARSAY_CONFIG_SEEDS_MISSING'
+  /**
+   * The configuration file has no-break spaces, invisible characters or CR as its line end, which hide keys from YAML
+   * parsers. Fix: save it with ordinary spaces and LF, and run `-config.check`.
+   */
+  | 'HEARSAY_CONFIG_WHITESPACE'
+  /**
+   * A connection to a live member stopped acknowledging without being closed, and a new one works.
+   * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows.
+   */
+  | 'HEARSAY_CONNECTION_REPLACED'
+  /**
+   * A reader of `messages()` or a handler of notifications has consumed nothing for 30 s while messages wait for it.
+   * Once they take 4 MiB, the calls of their senders fail with `MEMBER_SLOW`. Fix: find what the reader or the
+   * handler is waiting for, and end iterators that are no longer read.
+   */
+  | 'HEARSAY_CONSUMER_STALLED'
+  /**
    * This process was stopped for seconds, and another one took its `dataDir`. This one no longer writes there. Fix:
    * stop one of them, or give each its own directory.
    */
@@ -47,6 +73,11 @@ export type WarningCode =
   | 'HEARSAY_DELETIONS_UNKNOWN'
   /** The hook `onDrain` of a ring threw. The instance leaves all the same. Fix: correct the hook; see `error`. */
   | 'HEARSAY_DRAIN_HOOK_FAILED'
+  /**
+   * The function of an update called `set`, `add`, `delete` or `clear` and discarded the result, so that edit was not
+   * written. Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
+   */
+  | 'HEARSAY_EDIT_DISCARDED'
   /**
    * A peer encrypts with a key that this member does not have. Fix: give both the same keys. `hearsay keys` shows
    * their fingerprints.
@@ -61,6 +92,11 @@ export type WarningCode =
    * the stack is in `error`. An error that is meant for the caller needs a `code`.
    */
   | 'HEARSAY_HANDLER_FAILED'
+  /**
+   * So many calls of one handler have not finished that it refuses requests with `TOO_MANY_REQUESTS`. Other handlers
+   * are not affected. Fix: make the handler finish when its `signal` aborts, or send it fewer requests at once.
+   */
+  | 'HEARSAY_HANDLER_OVERLOADED'
   /** A bug in the HTTP API. The caller got the status 500. Fix: report it, with `error`. */
   | 'HEARSAY_HTTP_REQUEST_FAILED'
   /**
@@ -98,6 +134,27 @@ export type WarningCode =
    */
   | 'HEARSAY_LABEL_MISMATCH'
   /**
+   * Redis or Kubernetes does not let the store remove unused leases, so they accumulate. Leases still work. Fix: grant the
+   * permission that `error` names, or pass `cleanup: false` to the store.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_DENIED'
+  /**
+   * The rows of unused leases cannot be deleted from PostgreSQL. Leases keep working. Fix: grant DELETE and run the SQL of
+   * `postgresLeasesCleanupSql()`, as the message says, or pass `cleanup: false`.
+   */
+  | 'HEARSAY_LEASE_CLEANUP_FAILED'
+  /**
+   * A scheduled job has run for a tick that is more than a minute ahead of this clock. It keeps running, and may run more
+   * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas, then rename the job to discard
+   * such ticks.
+   */
+  | 'HEARSAY_LEASE_CLOCK_SKEW'
+  /**
+   * A process waits for a lease that it holds. If the work under the lease awaits that call, it never ends. Fix: pass the
+   * lease to the inner code, or use another name.
+   */
+  | 'HEARSAY_LEASE_NESTED'
+  /**
    * The store of leases does not tell of changes, so a lease that is given back stays free for some time. Fix: do what
    * the message says, such as to pass a pool that connects to PostgreSQL directly.
    */
@@ -108,15 +165,45 @@ export type WarningCode =
    */
   | 'HEARSAY_LEASE_OVERRUN'
   /**
+   * A request for a lease timed out in a pool or pooler that it shares with the application. Fix: give `postgresLeases` a
+   * `pg.Pool` that can open connections of its own to the server.
+   */
+  | 'HEARSAY_LEASE_POOL_BUSY'
+  /**
    * The store of leases does not answer. Nobody gets a lease, and holders lose theirs. Fix: check that the store
    * runs, and that this process reaches it.
    */
   | 'HEARSAY_LEASE_STORE_FAILED'
   /**
+   * Redis has just started and may have forgotten a holder, so it grants no lease for `durationMs`. Fix: wait, or lower
+   * `durationMs` in development.
+   */
+  | 'HEARSAY_LEASE_STORE_STARTING'
+  /**
    * The store of leases answers, but cannot keep leases. Fix: do what `error` says: create the table, or grant the
    * permission.
    */
   | 'HEARSAY_LEASE_STORE_UNUSABLE'
+  /**
+   * Several schemas have a lease table of the same name, and processes that use different ones do not exclude each other.
+   * Fix: pass `table` with its schema, or drop the other tables.
+   */
+  | 'HEARSAY_LEASE_TABLE_AMBIGUOUS'
+  /**
+   * The store fails to read or record the ticks of a scheduled job. The call keeps trying for `storeTimeoutMs`. Fix: check
+   * that the store runs, and that this process reaches it.
+   */
+  | 'HEARSAY_LEASE_TICK_DELAYED'
+  /**
+   * A tick of a scheduled job did not finish, because its runner crashed, was stopped or lost the lease. Fix: check that
+   * replica's log. Pass `onCrash: 'retry'` if another replica should repeat such a tick.
+   */
+  | 'HEARSAY_LEASE_TICK_INTERRUPTED'
+  /**
+   * A member closed at the end of `leave()` while handlers were running, or messages were unacknowledged or unread.
+   * Fix: raise `flushTimeoutMs`, or finish that work before leaving.
+   */
+  | 'HEARSAY_LEAVE_CUT_SHORT'
   /**
    * The daemon stopped without telling all others. They notice it within seconds. Fix: nothing to do; see
    * `error`.
@@ -144,6 +231,12 @@ export type WarningCode =
    * and TCP.
    */
   | 'HEARSAY_MEMBER_UNREACHABLE'
+  /**
+   * Messages for this member were discarded: broadcasts while it was away or too slow, or messages that a reader of
+   * `messages()` had no room for. Fix: listen for the `gap` event and reload the state that depends on broadcasts;
+   * read faster, or end iterators that are no longer read.
+   */
+  | 'HEARSAY_MESSAGES_LOST'
   /** A `MultiClient` wrote to its primary store, but not to another one. Fix: see `store` and `error`. */
   | 'HEARSAY_MIRROR_WRITE_FAILED'
   /**
@@ -252,8 +345,18 @@ export type WarningCode =
    */
   | 'HEARSAY_SETTINGS_IGNORED'
   /**
-   * A Socket.IO server has the option `connectionStateRecovery`, which the adapter does not support. Fix: remove the
-   * option, and let clients ask for what they have missed.
+   * A Socket.IO server has missed broadcasts, for instance in a long partition. By default its clients are made to
+   * reconnect. Fix: let clients reload their state when they connect. Check the network to `member`.
+   */
+  | 'HEARSAY_SOCKET_IO_GAP'
+  /**
+   * A Socket.IO message was not sent to other servers: it is too large or cannot be encoded, or the node was closed.
+   * Fix: keep events below 20 MiB, and call `node.leave()` after the last emit, or after `emitter.flush()`.
+   */
+  | 'HEARSAY_SOCKET_IO_NOT_SENT'
+  /**
+   * Some Socket.IO clients cannot be recovered with `connectionStateRecovery`, and get a new session when they reconnect.
+   * Fix: update older adapters, raise `maxRecoveryBytes`, or remove cycles from `socket.data`.
    */
   | 'HEARSAY_SOCKET_IO_NO_RECOVERY'
   /**
@@ -317,8 +420,3 @@ export type WarningCode =
    * detail of the warning.
    */
   | 'HEARSAY_VALUE_TYPE_FAILED'
-  /**
-   * The function of an update called `set`, `add`, `delete` or `clear` and discarded the result, so that edit was not
-   * written. Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
-   */
-  | 'HEARSAY_EDIT_DISCARDED'
