@@ -65,7 +65,7 @@ export function routeKvstores(
     logger.warn('giving up on a store during shutdown', {
       ring: key,
       error: messageOf(error),
-      code: 'HEARSAY_RING_STORE_FAILED',
+      code: 'HEARSAY_RING_STORE_ABANDONED',
     })
     store.close()
   }
@@ -107,7 +107,7 @@ export function routeKvstores(
           logger.warn('cannot join a ring; trying again', {
             ring: ring.key,
             error: messageOf(error.cause ?? error),
-            code: 'HEARSAY_RING_STORE_FAILED',
+            code: 'HEARSAY_RING_STORE_JOIN_FAILED',
           })
         }
       }

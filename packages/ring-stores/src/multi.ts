@@ -184,7 +184,7 @@ export class MultiRingStore implements RingStore {
           store,
           key,
           error,
-          code: 'HEARSAY_MIRROR_WRITE_FAILED',
+          code: 'HEARSAY_RING_STORE_MIRROR_FAILED',
         })
       }
     })

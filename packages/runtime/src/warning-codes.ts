@@ -249,6 +249,18 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_STORE_FAILED'
   /**
+   * Writes to etcd or Consul failed during a shutdown, so the instance stays in the ring. Fix: start it again, or forget it once the store
+   * is back.
+   */
+  | 'HEARSAY_RING_STORE_ABANDONED'
+  /** A ring in etcd or Consul can be read, but the instance could not be written to it. It is tried again. Fix: see `error`. */
+  | 'HEARSAY_RING_STORE_JOIN_FAILED'
+  /**
+   * A ring could not be copied to the secondary store of `multi`. The next write copies it again. Fix: see `error`, and do not switch
+   * to that store yet.
+   */
+  | 'HEARSAY_RING_STORE_MIRROR_FAILED'
+  /**
    * The key of a ring is gone from etcd or Consul. The last ring stays readable until the next heartbeat creates the key again. Fix:
    * find out whether the store lost its data.
    */

@@ -306,6 +306,6 @@ describe('consul', () => {
     await addInstance(store, 'a')
     expect(memberlist.get(KEY, ringDesc)?.names()).toEqual(['a'])
     expect(store.metrics()).toMatchObject({ mirrorWrites: 1, mirrorWriteErrors: 1 })
-    expect(lines.map(({ fields }) => fields.code)).toEqual(['HEARSAY_MIRROR_WRITE_FAILED'])
+    expect(lines.map(({ fields }) => fields.code)).toEqual(['HEARSAY_RING_STORE_MIRROR_FAILED'])
   })
 })
