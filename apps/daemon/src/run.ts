@@ -33,7 +33,8 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
   const showMember = ({ type, member, evidence }: MemberEvent) => {
     const { name, address, status: state, incarnation } = member
     const by = evidence.accuser === undefined ? '' : `, accused by ${evidence.accuser}`
-    const text = printable(`${name}  ${address}  (${evidence.source}${by})`)
+    const via = evidence.receivedFrom === undefined ? '' : `, received from ${evidence.receivedFrom}`
+    const text = printable(`${name}  ${address}  (${evidence.source}${by}${via})`)
     show({ event: type, name, address, state, incarnation, evidence }, `${timestamp()}  ${type.padEnd(8)}  ${text}`)
   }
   const showUserEvent = ({ name, payload }: UserEvent) => {

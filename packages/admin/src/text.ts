@@ -21,7 +21,7 @@ export function names(all: readonly string[], shown = 3): string {
 
 /** The evidence of an event, in phrases. */
 export function reasons({ type, evidence, claimedBy }: MembershipEventJson): string[] {
-  const { accuser, confirmedBy = [], source, suspectedForMs, probe } = evidence
+  const { accuser, receivedFrom, confirmedBy = [], source, suspectedForMs, probe } = evidence
   const others = confirmedBy.filter((name) => name !== accuser)
   const phrases: string[] = []
   if (accuser !== undefined) phrases.push(`accused by ${accuser}`)
@@ -32,6 +32,7 @@ export function reasons({ type, evidence, claimedBy }: MembershipEventJson): str
     )
   if (suspectedForMs !== undefined) phrases.push(`suspected for ${duration(suspectedForMs)}`)
   if (source !== 'self' || (type !== 'join' && type !== 'reap')) phrases.push(sources[source])
+  if (receivedFrom !== undefined) phrases.push(`received from ${receivedFrom}`)
   if (claimedBy !== undefined) phrases.push(`claimed from ${claimedBy}`)
   return phrases
 }

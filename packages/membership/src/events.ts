@@ -181,11 +181,11 @@ export class EventListeners {
   }
 
   /** Logs who was declared dead, and who of them is back. */
-  #log({ type, member: { name, address }, evidence: { accuser } }: MemberEvent): void {
+  #log({ type, member: { name, address }, evidence: { accuser, receivedFrom } }: MemberEvent): void {
     const { logger, system } = this.#settings
     if (type === 'fail') {
       this.#dead.add(name)
-      logger?.info('a member is dead', { name, address, accuser })
+      logger?.info('a member is dead', { name, address, accuser, ...(receivedFrom && { receivedFrom }) })
       if (this.#failures.add(name, system.now()))
         logger?.warn(
           'a member is found dead and comes back again and again: it crashes, or nobody reaches it at the address that it advertises',

@@ -38,6 +38,8 @@ export interface FailedProbe {
 export interface Evidence {
   /** The first accuser, for `suspect`, `fail` and for the `alive` that ends a suspicion. */
   readonly accuser?: string
+  /** For `suspect` and `fail`: the address that the accusation arrived from. Gossip is forwarded, so it need not be the accuser's. */
+  readonly receivedFrom?: string
   /** Only for `suspect`, and only when a probe by the local member caused it. */
   readonly probe?: FailedProbe
   /** Other members that confirmed the suspicion, in order of arrival. */

@@ -135,7 +135,7 @@ export class StatusChanges {
     this.#raise(peer, message.incarnation)
     table.setStatus(peer, 'suspect', now)
     suspicions.begin(peer, message.from, this.#suspicionTimes(table.size, isDecisive), now)
-    out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}) })
+    out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}), ...sender(from) })
   }
 
   /** A member failed, or leaves: then the message is in its own name. */
@@ -156,8 +156,9 @@ export class StatusChanges {
     this.#claims.settle(peer, false)
     this.#parts.reaper.note(peer, now)
     if (!left) this.#parts.onFailed(peer, now)
+    const evidence = left ? { source } : { ...suspected(message.from, source, suspicion, now), ...sender(from) }
     // mutant: tell-verdict
-    out.event(left ? 'leave' : 'fail', peer, left ? { source } : suspected(message.from, source, suspicion, now))
+    out.event(left ? 'leave' : 'fail', peer, evidence)
   }
 
   /** A member has answered a probe. */
@@ -435,6 +436,8 @@ export class StatusChanges {
     this.#reminders.send({ type, incarnation, node, from }, table.endpoint(peer), now)
   }
 }
+
+const sender = (from: string | undefined): Pick<Evidence, 'receivedFrom'> => (from ? { receivedFrom: from } : {})
 
 /** The evidence at the end of a suspicion. */
 const suspected = (accuser: string, source: Source, suspicion: Suspicion | undefined, now: number): Evidence =>
