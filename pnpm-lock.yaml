@@ -448,9 +448,21 @@ importers:
       '@hearsay/config':
         specifier: workspace:^
         version: link:../config
+      '@hearsay/discovery':
+        specifier: workspace:^
+        version: link:../discovery
+      '@hearsay/kv':
+        specifier: workspace:^
+        version: link:../kv
+      '@hearsay/membership':
+        specifier: workspace:^
+        version: link:../membership
       '@hearsay/node':
         specifier: workspace:^
         version: link:../../apps/node
+      '@hearsay/ring':
+        specifier: workspace:^
+        version: link:../ring
       '@hearsay/wire':
         specifier: workspace:^
         version: link:../wire

@@ -32,7 +32,16 @@ const layers = {
   },
   'packages/socket.io-adapter': { node: 'type' },
   'packages/config': { node: 'any' },
-  'packages/cli': { node: 'any', admin: 'any', config: 'any', wire: 'any' },
+  'packages/cli': {
+    node: 'any',
+    admin: 'any',
+    config: 'any',
+    wire: 'any',
+    discovery: 'any',
+    membership: 'any',
+    kv: 'any',
+    ring: 'any',
+  },
   'apps/node': {
     wire: 'any',
     transport: 'any',

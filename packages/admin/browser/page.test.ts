@@ -1,5 +1,6 @@
 // Goal: whoever opens the page sees at a glance whether the cluster is well, and why not. Method: a real Chromium looks at real members
 // on a network inside this process, while one dies and the network is cut; and at five hundred that are only told of.
+import { ringDesc } from '@hearsay/node'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -45,6 +46,33 @@ async function drawnPercents(page: Page): Promise<number[]> {
     return Math.round(100 * ((turn + 1) % 1))
   })
 }
+
+it('opens on the ring with an unhealthy instance, names it, and shows no share for it', async () => {
+  const all = await cluster(1)
+  const node = all.nodes[0]!
+  const entry = (port: number, ageS: number) => ({
+    addr: `10.0.0.1:${port}`,
+    state: 'ACTIVE',
+    tokens: [port * 2 ** 18],
+    timestamp: Math.floor(Date.now() / 1000) - ageS,
+  })
+  await node.kv.mergeIn('compactor', ringDesc, ringDesc.fromJson({ ingesters: { c: entry(1, 0) } }))
+  await node.kv.mergeIn(
+    'ingesters',
+    ringDesc,
+    ringDesc.fromJson({ ingesters: { a: entry(3000, 0), b: entry(6000, 0), gone: entry(9000, 600) } }),
+  )
+  const looking = await look(browser, node)
+  try {
+    await headline(looking.page, 'gone is unhealthy in ingesters')
+    expect(await looking.page.locator('#ring-choice').inputValue()).toBe('ingesters')
+    const shares = await looking.page.locator('#ring-instances td:last-child > span:first-child').allTextContents()
+    expect(shares).toEqual([expect.stringContaining('%'), expect.stringContaining('%'), 'none'])
+  } finally {
+    await looking.close()
+    await all.close()
+  }
+})
 
 describe('a real cluster', () => {
   let all: Cluster

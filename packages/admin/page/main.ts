@@ -12,7 +12,7 @@ const state = emptyState()
 const views: readonly (readonly [render: () => void, parts: readonly Part[]])[] = [
   [glanceView(state), ['node', 'members', 'events', 'traffic']],
   [membersView(state), ['node', 'members']],
-  [ringView(state), ['rings', 'members']],
+  [ringView(state), ['node', 'rings', 'members']],
   [keysView(state), ['node', 'keys']],
   [changesView(state), ['changes']],
   [timelineView(state), ['events']],

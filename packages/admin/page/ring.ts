@@ -2,6 +2,7 @@
 import type { RingPictureJson } from '../src/overview/ring-picture.ts'
 import { byId, element, keeper, mark, say } from './dom.ts'
 import { counted, percent } from './format.ts'
+import { openingRing } from './ring-choice.ts'
 import { ringDrawing, type Segment, segments } from './ring-drawing.ts'
 import type { State } from './state.ts'
 
@@ -24,10 +25,12 @@ export function ringView(state: State): () => void {
   }
 
   let drawn = ''
+  let picked: string | undefined
   const render = (): void => {
     const rings = [...state.rows.rings.values()].sort((left, right) => (left.key < right.key ? -1 : 1))
     byId('rings').hidden = rings.length === 0
-    const ring = chosen(choice, rings)
+    const ring = rings.find(({ key }) => key === picked) ?? openingRing(rings, state.node?.findings)
+    offer(choice, rings, ring)
     if (!ring) return
     const all = segments(ring, state.rows.members)
     const looks = JSON.stringify([ring.key, ring.arcs, all])
@@ -38,18 +41,19 @@ export function ringView(state: State): () => void {
     summarize(ring.key, all)
     show(all)
   }
-  choice.addEventListener('change', render)
+  choice.addEventListener('change', () => {
+    picked = choice.value
+    render()
+  })
   return render
 }
 
-/** Offers the rings there are; the one that was chosen stays so as long as it is there. */
-function chosen(choice: HTMLSelectElement, rings: readonly RingPictureJson[]): RingPictureJson | undefined {
-  const ring = rings.find(({ key }) => key === choice.value) ?? rings[0]
+/** Lists the rings, and selects the one that is shown. */
+function offer(choice: HTMLSelectElement, rings: readonly RingPictureJson[], ring: RingPictureJson | undefined): void {
   const keys = rings.map(({ key }) => key)
   if (keys.join('\n') !== Array.from(choice.options, ({ value }) => value).join('\n'))
     choice.replaceChildren(...keys.map((key) => element('option', { value: key }, key)))
   if (ring) choice.value = ring.key
-  return ring
 }
 
 function summarize(key: string, all: readonly Segment[]): void {
@@ -89,7 +93,10 @@ function updateRow(row: HTMLElement, { zone, ownership, colour, condition, tone 
   say(where!, zone)
   say(how!, condition)
   mark(how!, 'class', `state ${tone}`)
-  say(share!.firstElementChild!, percent(ownership))
+  // A dead instance keeps its tokens, but serves none of their keys.
+  const isServing = tone !== 'dead'
+  say(share!.firstElementChild!, isServing ? percent(ownership) : 'none')
+  mark(share!, 'title', isServing ? '' : `Its tokens cover ${percent(ownership)} until it is forgotten`)
   const bar = share!.lastElementChild!.firstElementChild as HTMLElement
-  bar.style.width = `${(100 * ownership) / largest}%`
+  bar.style.width = `${isServing ? (100 * ownership) / largest : 0}%`
 }

@@ -30,18 +30,21 @@ export function verdict(
   if (!node.joined) return notJoined(node, alive.length)
   const problem = node.problems?.[0]
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
+  const finding = node.findings?.[0]
+  const ringFault = finding ? ` ${finding.summary}.` : ''
   if (lost >= 2 && lost * 3 >= known)
     return {
       tone: 'bad',
       headline: `${count(lost)} of ${count(known)} members are out of reach`,
-      detail: `${names([...dead, ...suspect], 6)}. So many at once: perhaps the network is cut, and they see the same of us.`,
+      detail: `${names([...dead, ...suspect], 6)}. So many at once: perhaps the network is cut, and they see the same of us.${ringFault}`,
     }
   if (dead.length > 0)
     return {
       tone: 'bad',
       headline: dead.length === 1 ? `${dead[0]} is dead` : `${count(dead.length)} members are dead`,
-      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${others(alive.length)}`,
+      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${others(alive.length)}${ringFault}`,
     }
+  if (finding?.severity === 'error') return { tone: 'bad', headline: finding.summary, detail: advice(node) }
   if (suspect.length > 0)
     return {
       tone: 'warn',
@@ -54,6 +57,7 @@ export function verdict(
       headline: 'This node does not keep up',
       detail: `Its own probes are late or lost (health score ${node.healthScore}); the others look well from here.`,
     }
+  if (finding) return { tone: 'warn', headline: finding.summary, detail: advice(node) }
   const missing = missed(members, events, nowMs)
   if (missing.length > 0)
     return {
@@ -83,6 +87,12 @@ function missed(members: readonly MemberJson[], events: readonly TimelineJson[],
   }
   const missing = [...dead].filter((name) => !known.has(name))
   return missing.length > newcomers ? missing : []
+}
+
+/** The remedy of the first finding, and the next ones. */
+function advice({ findings = [] }: NodeJson): string {
+  const further = findings.slice(1, 3).map(({ summary }) => `${summary}.`)
+  return [findings[0]?.remedy, ...further, 'Run hearsay doctor for details.'].join(' ')
 }
 
 const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`

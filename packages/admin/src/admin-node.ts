@@ -23,7 +23,10 @@ export type AdminRingView = Pick<RingView, 'wallNow' | 'instances' | 'zones' | '
 
 export interface AdminRing extends Pick<Ring, 'replicas' | 'forget' | 'participation' | 'shutdown'> {
   /** Where the node knows which processes are dead, it tells with `followsMembership`. */
-  view(reading?: { readonly followsMembership?: boolean | undefined }): AdminRingView
+  view(reading?: {
+    readonly followsMembership?: boolean | undefined
+    readonly zoneAwareness?: boolean | undefined
+  }): AdminRingView
 }
 
 export interface AdminPartitionRing {

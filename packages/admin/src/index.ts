@@ -2,10 +2,10 @@ export { type Admin, type AdminOptions, AdminOptionsError, createAdmin } from '.
 export type * from './admin-node.ts'
 export type { KeysJson } from './api/encryption-keys.ts'
 export { type KeyJson, keysJson, type WriteJson } from './api/kv.ts'
+export type { LookupJson } from './api/lookup.ts'
 export { type MemberJson, type MembershipEventJson, membersJson, type ReadyJson } from './api/members.ts'
 export {
   type InstanceJson,
-  type LookupJson,
   type ReplicaJson,
   type RingJson,
   type RingSummaryJson,
@@ -27,6 +27,7 @@ export {
   type TrafficJson,
   type UpdateJson,
 } from './overview/overview.ts'
+export type { FindingJson } from './overview/ring-findings.ts'
 export type { RingPictureJson, RingShareJson } from './overview/ring-picture.ts'
 export type { AdminSystem } from './system.ts'
 export { reasons } from './text.ts'

@@ -233,24 +233,37 @@ export interface LookupOptions {
   readonly op?: string | undefined
   readonly rf?: string | undefined
   readonly zoneAware?: string | undefined
+  readonly token?: string | undefined
+  readonly tenant?: string | undefined
+  readonly labels?: string | undefined
+  readonly hash?: string | undefined
 }
 
 /** The replicas of a key, and why it is them. */
 export async function lookup(
   client: Client,
   ring: string,
-  key: string,
-  { op, rf, zoneAware }: LookupOptions,
+  key: string | undefined,
+  { op, rf, zoneAware, token, tenant, labels, hash }: LookupOptions,
   view: View,
 ): Promise<string> {
-  const query = new URLSearchParams({ key })
-  for (const [name, value] of Object.entries({ op, rf, 'zone-aware': zoneAware }))
+  const usage = (message: string) => new CommandError(`lookup: ${message}`, exitCodes.usage)
+  if ([key, token, labels].filter((each) => each !== undefined).length !== 1)
+    throw usage('give exactly one of a text, --token and --labels')
+  if ([tenant, hash].some((each) => (each === undefined) !== (labels === undefined)))
+    throw usage(`--tenant, --labels and --hash go together, as in --hash loki --tenant fake --labels '{app="web"}'`)
+  const query = new URLSearchParams()
+  for (const [name, value] of Object.entries({ key, token, tenant, labels, hash, op, rf, 'zone-aware': zoneAware }))
     if (value !== undefined) query.set(name, value)
   const answer = await client.json<LookupJson>(`/api/v1/rings/${encodeURIComponent(ring)}/lookup?${query}`)
   if (view.json) return jsonLine(answer)
   const table = formatTable(answer.replicas, replicaColumns, view.colour)
   const errors = answer.maxErrors === 0 ? 'all of them are needed' : `${answer.maxErrors} of them may fail`
-  return `${table}${errors}; ${printable(answer.why)}\n`
+  const skipped = (answer.skipped ?? []).map(({ id, addr, reason }) =>
+    printable(`skipped: ${id} at ${addr}, because ${reason}`),
+  )
+  const hashed = labels === undefined ? [] : [`tenant and labels hash to ${printable(answer.keyToken)}`]
+  return `${table}${[...skipped, ...hashed, `${errors}; ${printable(answer.why)}`].join('\n')}\n`
 }
 
 /** What `hearsay keys` does. */

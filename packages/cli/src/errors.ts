@@ -11,6 +11,8 @@ export const exitCodes = {
   notFound: 3,
   /** A conditional write lost: the value has changed. */
   conflict: 4,
+  /** `doctor` found a fault. */
+  findings: 5,
 } as const
 
 /** A failure of `hearsay`. */

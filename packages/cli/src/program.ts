@@ -22,9 +22,12 @@ import {
 } from './api-commands.ts'
 import { Client } from './client.ts'
 import { complete, shellScripts, shells } from './completion.ts'
+import { type ConnectionFlags, connectionOf } from './connection.ts'
 import { type DecodeFlags, decode } from './decode.ts'
+import { type DoctorFlags, doctor } from './doctor/doctor.ts'
+import { forget, forgetThroughDaemon, forgottenText } from './doctor/forget.ts'
 import { CommandError, exitCodes } from './errors.ts'
-import { type ObserveFlags, observeCommand } from './observe.ts'
+import { observeCommand } from './observe.ts'
 import { jsonLine, type View } from './output.ts'
 import { randomKey, readStdin } from './system.ts'
 
@@ -93,7 +96,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .option('--json', "the API's JSON instead of a table")
     .addHelpText(
       'after',
-      '\nExit status: 0, 1 for a failure, 2 for wrong arguments, 3 for not found, 4 for a lost write.',
+      '\nExit status: 0, 1 for a failure, 2 for wrong arguments, 3 for not found, 4 for a lost write,\n5 for a finding of doctor.',
     )
   const viewOf = ({ json = false }: GlobalOptions): View => ({ json, colour: io.stdoutColour ?? false })
   const api =
@@ -126,14 +129,18 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .description('the hash rings, or the instances of one')
     .action(api((client, view, [key]) => (key === undefined ? ringList(client, view) : ringShow(client, key, view))))
   program
-    .command('lookup <ring> <text>')
+    .command('lookup <ring> [text]')
     .description('the instances that hold a key of a ring, and why')
+    .option('--token <number>', 'a place in the ring, instead of a text to hash')
+    .option('--labels <labels>', 'a stream or series such as {app="web"}, instead of a text')
+    .option('--tenant <id>', 'the tenant of the labels')
+    .addOption(new Option('--hash <program>', 'whose hash of tenant and labels to use').choices(['loki', 'mimir']))
     .addOption(
       new Option('--op <operation>', 'kind of operation').choices(['write', 'write-no-extend', 'read', 'reporting']),
     )
     .option('--rf <count>', 'number of replicas')
     .addOption(new Option('--zone-aware <bool>', 'replicas in different zones').choices(['true', 'false']))
-    .action(api((client, view, [ring, key], own: LookupOptions) => lookup(client, ring!, key!, own, view)))
+    .action(api((client, view, [ring, key], own: LookupOptions) => lookup(client, ring!, key, own, view)))
   program
     .command('keys')
     .description('the encryption keys by fingerprint; add, use or remove one')
@@ -152,23 +159,7 @@ function build(io: CliIo, end: (status: number) => void): Command {
     .action(async (_: object, self: Command) =>
       end(await io.runMember(self.args, self.optsWithGlobals<GlobalOptions>().json ?? false)),
     )
-  program
-    .command('observe [seed...]')
-    .description('look into any cluster through one of its members, without becoming one')
-    .option('--label <label>', 'the cluster label')
-    .option('--key <base64>', 'encryption key; repeatable', collect)
-    .option('--key-file <file>', 'file with such keys, one a line')
-    .addOption(new Option('--profile <name>', "hearsayd's profile, for all defaults").choices(profileNames))
-    .addOption(
-      new Option('--transport <name>', 'how members communicate: tcp as in Mimir, else udp').choices(['udp', 'tcp']),
-    )
-    .option('--config <file>', 'YAML of a member: its seeds, label, keys, TLS')
-    .option('--timeout <duration>', 'for each address', '5s')
-    .addHelpText('after', observeHelp)
-    .action(async (seeds: string[], _: object, self: Command) => {
-      const options = self.optsWithGlobals<ObserveFlags & GlobalOptions>()
-      io.stdout(await observeCommand(seeds, options, viewOf(options), io.environment))
-    })
+  addClusterCommands(program, io, viewOf, end)
   program
     .command('decode [hex...]')
     .description(
@@ -235,6 +226,63 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
       await io.untilStopped((signal) => kvWatch(client, key, io.stdout, signal))
     })
 }
+
+/** Commands that talk to the members of a cluster themselves. */
+function addClusterCommands(
+  program: Command,
+  io: CliIo,
+  viewOf: (options: GlobalOptions) => View,
+  end: (status: number) => void,
+): void {
+  withConnection(program.command('doctor [seed...]'), '3s')
+    .description('ask every member of a cluster, without becoming one, and report faults with their remedies')
+    .option('--ring <key>', 'a ring that must exist; repeatable', collect)
+    .addHelpText('after', doctorHelp)
+    .action(async (seeds: string[], _: object, self: Command) => {
+      const options = self.optsWithGlobals<DoctorFlags & GlobalOptions>()
+      const { output, status } = await doctor(connectionOf(seeds, options, io.environment), options, viewOf(options))
+      io.stdout(output)
+      end(status)
+    })
+  withConnection(program.command('observe [seed...]'), '5s')
+    .description('look into any cluster through one of its members, without becoming one')
+    .addHelpText('after', observeHelp)
+    .action(async (seeds: string[], _: object, self: Command) => {
+      const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions>()
+      io.stdout(await observeCommand(connectionOf(seeds, options, io.environment), viewOf(options)))
+    })
+  withConnection(program.command('forget <ring> <instance> [seed...]'), '3s')
+    .description('remove an instance that is gone for good from a ring; without a seed or --config, through a daemon')
+    .option('--force', 'also an instance that is healthy, or whose member is alive')
+    .action(async (ring: string, instance: string, seeds: string[], _: object, self: Command) => {
+      const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions & { readonly force?: boolean }>()
+      const request = { ring, instance, force: options.force ?? false }
+      // A forgotten seed must not send the change to whatever daemon runs here.
+      const isDirect =
+        seeds.length > 0 || Object.keys(self.opts()).some((name) => self.getOptionValueSource(name) === 'cli')
+      if (isDirect) await forget(connectionOf(seeds, options, io.environment), request)
+      else await forgetThroughDaemon(clientOf(options, io), request)
+      io.stdout(forgottenText(request, viewOf(options)))
+    })
+}
+
+const withConnection = (command: Command, timeout: string): Command =>
+  command
+    .option('--label <label>', 'the cluster label')
+    .option('--key <base64>', 'encryption key; repeatable', collect)
+    .option('--key-file <file>', 'file with such keys, one a line')
+    .addOption(new Option('--profile <name>', "hearsayd's profile, for all defaults").choices(profileNames))
+    .addOption(
+      new Option('--transport <name>', 'how members communicate: tcp as in Mimir, else udp').choices(['udp', 'tcp']),
+    )
+    .option('--config <file>', 'YAML of a member: its seeds, label, keys, TLS, and the settings of its rings')
+    .option('--timeout <duration>', 'for each address', timeout)
+
+const doctorHelp = `
+Nothing is changed, and no member remembers the request. Without --config, rings are
+judged with a heartbeat timeout of one minute and three replicas.
+
+Exit status: 0 when there are only notes, 5 for a finding, 1 when no member answers.`
 
 const observeHelp = `
 Seeds are asked in turn until one answers; they are written as in -memberlist.join.

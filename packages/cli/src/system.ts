@@ -1,6 +1,12 @@
-/** What the commands take from the host: standard input, files and random numbers. */
+/** What the commands take from the host: standard input, files, time and random numbers. */
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
+import { setTimeout } from 'node:timers/promises'
+import { asUnixMs, type UnixMs } from '@hearsay/kv'
+
+export const wallNow = (): UnixMs => asUnixMs(Date.now())
+
+export const sleep = (ms: number): Promise<void> => setTimeout(ms)
 
 export const readStdin = (): string => readFileSync(0, 'utf8')
 

@@ -40,6 +40,8 @@ export interface FetchOptions {
   readonly tls?: TlsOptions | undefined
   /** For each address of the seed. Default 5000. */
   readonly timeoutMs?: number | undefined
+  /** Pairs of the store for the member to merge. Default: none, so that nothing changes. */
+  readonly userState?: Uint8Array | undefined
 }
 
 /** The state of a member, and where it came from. */
@@ -55,26 +57,39 @@ export async function fetchState(
   options: FetchOptions,
   signal: AbortSignal,
 ): Promise<FetchedState | string> {
-  const { resolver } = nodeSystem()
-  const forget = whenAborted(signal, () => resolver.cancel?.())
-  const { addresses, reason = '' } = await resolveSeed(seed, defaultPort, resolver).finally(forget)
+  const { addresses, reason = '' } = await seedAddresses(seed, signal)
   let failure = reason
   for (const address of addresses) {
     if (signal.aborted) break
-    const answer = await withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) =>
-      askAddress(address, options, timeout),
-    )
+    const answer = await fetchStateAt(address, options, signal)
     if (answer.ok) return { address, transport: answer.transport, state: answer.state }
     failure = `${address} ${answer.reason}`
   }
   return failure
 }
 
+/** All addresses of a seed, or the reason why it has none. */
+export function seedAddresses(seed: string, signal: AbortSignal): ReturnType<typeof resolveSeed> {
+  const { resolver } = nodeSystem()
+  const forget = whenAborted(signal, () => resolver.cancel?.())
+  return resolveSeed(seed, defaultPort, resolver).finally(forget)
+}
+
+/** Asks the member at one `ip:port`. */
+export const fetchStateAt = (address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> =>
+  withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) => askAddress(address, options, timeout))
+
 /** What a member answers. */
 type Answer =
   | { readonly ok: true; readonly transport: FetchedState['transport']; readonly state: PushPull }
   /** The reason is a sentence without its subject. `isSilent`: the member hung up, as those do that cannot read our question. */
-  | { readonly ok: false; readonly reason: string; readonly isSilent: boolean }
+  | {
+      readonly ok: false
+      readonly reason: string
+      readonly isSilent: boolean
+      /** Something accepted the connection, and gave no state. */
+      readonly isRefusal?: boolean
+    }
 
 const failed = (reason: string, isSilent = false): Answer => ({ ok: false, reason, isSilent })
 
@@ -83,15 +98,16 @@ interface Question {
   readonly address: string
   readonly label: string
   readonly encryption: Encryption
+  readonly userState: Uint8Array
   /** Aborts when the time is over. */
   readonly signal: AbortSignal
 }
 
 /** Tries each transport that the member may have. */
 async function askAddress(address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> {
-  const { label = '', transport, tls } = options
+  const { label = '', transport, tls, userState = new Uint8Array(0) } = options
   // Answers that are not encrypted are read as well: a cluster may be on its way to encryption.
-  const question = { address, label, encryption: { ...options.encryption, verifyIncoming: false }, signal }
+  const question = { address, label, encryption: { ...options.encryption, verifyIncoming: false }, userState, signal }
   const transports = transport ? [transport] : tls ? ['tcp' as const] : await detectFramings(question)
   let result = failed('')
   for (const each of transports) {
@@ -116,7 +132,8 @@ async function askOver(
   try {
     await transport.listen({ onPacket: () => {}, onStream: (stream) => stream.destroy(), onDrop: () => {} })
     const result = await requestState(transport, question)
-    return answerOf(result, question, typeof source === 'string' ? source : 'other')
+    const answer = answerOf(result, question, typeof source === 'string' ? source : 'other')
+    return answer.ok ? answer : { ...answer, isRefusal: true }
   } catch (error) {
     if (question.signal.aborted) return failed('did not answer in time')
     if (error instanceof TransportError) return failed(error.message.replace(`${question.address} `, ''))
@@ -131,10 +148,10 @@ const DIAL_TIMEOUT_MS = 86_400_000
 
 /** A push/pull in which we name no member: the other side answers with its state, and has nothing to remember of us. */
 async function requestState(transport: Transport, question: Question): Promise<StreamResult> {
-  const { address, label, encryption, signal } = question
+  const { address, label, encryption, userState, signal } = question
   const stream = await transport.dial(address, { timeoutMs: DIAL_TIMEOUT_MS, signal })
   const reader = new StreamReader({ role: 'initiator', label, labelMode: 'strict', encryption })
-  const request: PushPull = { type: 'push-pull', join: false, nodes: [], userState: new Uint8Array(0) }
+  const request: PushPull = { type: 'push-pull', join: false, nodes: [], userState }
   const answer = (): Promise<StreamResult> =>
     new Promise((resolve) => {
       const read = (): void => {

@@ -1,6 +1,6 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
 export { CountingResolver, type NameLookupMetrics } from './counting-resolver.ts'
-export { type Framing, fetchState } from './fetch-state.ts'
+export { type FetchOptions, type Framing, fetchState, fetchStateAt, seedAddresses } from './fetch-state.ts'
 export { seedChecks, seedDefaults, seedOptionNames } from './options.ts'
 export { isAlone } from './seed-joiner.ts'

@@ -44,7 +44,7 @@ export interface ReplicaOptions {
 }
 
 /** Options of another reader of the same ring. */
-export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zoneAwareness'> {
+export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zoneAwareness' | 'heartbeatTimeoutMs'> {
   /**
    * An instance whose process membership has found dead counts at once as one without a recent heartbeat. Default false: heartbeats alone
    * decide, as for dskit's clients.

@@ -1,6 +1,6 @@
-/** `/api/v1/rings`: hash rings, the instances that hold a key, and removing an instance. */
-import type { InstanceView, OperationName, OwnershipShare, ReplicaOptions, ReplicationSet } from '@hearsay/ring'
-import type { AdminNode, AdminRing, AdminRingView } from '../admin-node.ts'
+/** `/api/v1/rings`: hash rings, and removing an instance. */
+import type { InstanceView, OwnershipShare } from '@hearsay/ring'
+import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** A ring as the list shows it. */
@@ -92,122 +92,12 @@ function instanceJson(instance: InstanceView, share: OwnershipShare | undefined)
   }
 }
 
-const operationNames: readonly OperationName[] = ['write', 'write-no-extend', 'read', 'reporting']
-
 /** An instance that holds a key. */
 export interface ReplicaJson {
   readonly id: string
   readonly addr: string
   readonly zone: string
   readonly state: string
-}
-
-export interface LookupJson {
-  /** The first token after the key. */
-  readonly token: number
-  /** The instance with that token, healthy or not. */
-  readonly owner: string
-  /** Healthy replicas in ring order from the key. */
-  readonly replicas: readonly ReplicaJson[]
-  /** How many of them may fail without the operation failing. */
-  readonly maxErrors: number
-  /** A sentence on the first token and its owner, the replicas after it, and who was passed over. */
-  readonly why: string
-}
-
-/**
- * Looks a key up: with `rf` replicas, or with as many as this node reads the ring with; in different zones if there are zones, unless
- * `zone-aware=false`. Throws a {@link ProblemError} when the question is wrong or the ring has no answer.
- */
-export function lookup(node: AdminNode, ringKey: string, query: URLSearchParams): LookupJson {
-  const view = viewOf(node, ringKey)
-  const key = query.get('key')
-  if (key === null) throw new ProblemError('query-invalid', 'name the key to look up, as in ?key=job-42')
-  const op = operationNames.find((name) => name === (query.get('op') ?? 'write'))
-  if (!op) throw new ProblemError('query-invalid', `op must be one of ${operationNames.join(', ')}`)
-  const reading = {
-    followsMembership: true,
-    zoneAwareness: zoneAwareness(query) ?? view.zones.some((zone) => zone !== ''),
-    ...replicationFactor(query),
-  }
-  const owner = view.owner(key)
-  if (!owner) throw new ProblemError('lookup-failed', 'no instance of the ring holds a token')
-  const { instances, maxErrors } = replicasOf(node.ring(ringKey), key, { op, reading })
-  return {
-    token: owner.token,
-    owner: owner.instance.id,
-    replicas: instances.map(({ id, address, zone, state }) => ({ id, addr: address, zone, state })),
-    maxErrors,
-    why: why(owner, instances, view),
-  }
-}
-
-function replicationFactor(query: URLSearchParams): { readonly replicationFactor?: number } {
-  const given = query.get('rf')
-  if (given === null) return {}
-  if (!/^[1-9]\d{0,4}$/.test(given))
-    throw new ProblemError('query-invalid', `rf must be a whole number from 1 to 99999: ${given}`)
-  return { replicationFactor: Number(given) }
-}
-
-function zoneAwareness(query: URLSearchParams): boolean | undefined {
-  const given = query.get('zone-aware')
-  if (given !== null && given !== 'true' && given !== 'false')
-    throw new ProblemError('query-invalid', 'zone-aware must be true or false')
-  return given === null ? undefined : given === 'true'
-}
-
-function replicasOf(ring: AdminRing, key: string, options: ReplicaOptions): ReplicationSet {
-  try {
-    return ring.replicas(key, options)
-  } catch (error) {
-    const { code, message } = error as Error & { readonly code?: unknown }
-    if (typeof code === 'string') throw new ProblemError('lookup-failed', message, { code })
-    throw error
-  }
-}
-
-function why(
-  owner: { readonly token: number; readonly instance: InstanceView },
-  replicas: readonly InstanceView[],
-  view: AdminRingView,
-): string {
-  const { id } = owner.instance
-  const first = `the first token after the key is ${owner.token}, held by ${id}`
-  const isReplica = (instance: InstanceView) => replicas.some((replica) => replica.id === instance.id)
-  const faultOf = ({ isHeartbeatHealthy, isDead, state }: InstanceView) =>
-    isHeartbeatHealthy
-      ? state !== 'ACTIVE' && `it is ${state}`
-      : isDead
-        ? 'its process is dead'
-        : 'its heartbeat is too old'
-  const start = isReplica(owner.instance)
-    ? first
-    : `${first}, which does not serve because ${faultOf(owner.instance) || 'its zone is left out'}`
-  const next = replicas.filter((replica) => replica.id !== id)
-  if (next.length === 0) return start
-  const order = inRingOrder(view.instances, owner.token)
-  const last = Math.max(...next.map((replica) => order.findIndex((each) => each.id === replica.id)))
-  const passed = order.slice(0, last).filter((each) => each.id !== id && !isReplica(each))
-  const reasons = passed
-    .slice(0, MAX_EXPLAINED)
-    .map((each) => `${each.id} is passed over because ${faultOf(each) || `zone ${each.zone} has a replica already`}`)
-  if (passed.length > MAX_EXPLAINED) reasons.push(`${passed.length - MAX_EXPLAINED} more are passed over`)
-  return [start, `next in the ring: ${next.map((replica) => replica.id).join(', ')}`, ...reasons].join('; ')
-}
-
-/** Instances of which a lookup says why they are no replicas. */
-const MAX_EXPLAINED = 8
-
-/** Instances in the order of their first tokens from `token` on. */
-function inRingOrder(instances: readonly InstanceView[], token: number): readonly InstanceView[] {
-  return instances
-    .flatMap((instance) => {
-      const first = instance.tokens.find((each) => each >= token) ?? instance.tokens[0]
-      return first === undefined ? [] : [{ instance, distance: (first - token + 2 ** 32) % 2 ** 32 }]
-    })
-    .sort((a, b) => a.distance - b.distance)
-    .map(({ instance }) => instance)
 }
 
 /** `POST /api/v1/rings/{key}/forget` `{"instance"}`: 204, or a {@link ProblemError}: 404 for an unknown instance, 409 for a healthy one. */

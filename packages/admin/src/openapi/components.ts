@@ -56,6 +56,7 @@ const membership: Readonly<Record<string, Schema>> = {
     properties: {
       source: oneOf('probe', 'gossip', 'push-pull', 'suspicion-timeout', 'self'),
       accuser: text,
+      receivedFrom: meaning(text, 'The address that the accusation arrived from'),
       confirmedBy: listOf(text),
       suspectedForMs: number,
       probe: object({ durationMs: number, relays: listOf(text), nackCount: count, triedStream: flag }),
@@ -158,6 +159,8 @@ const rings: Readonly<Record<string, Schema>> = {
     token: meaning(token, 'The first one after the key'),
     owner: text,
     replicas: listOf(object(instance)),
+    'keyToken?': meaning(token, 'The place of the key in the ring'),
+    'skipped?': meaning(listOf(object({ ...instance, reason: text })), 'Replicas that cannot serve the operation'),
     maxErrors: count,
     why: text,
   }),
@@ -171,6 +174,10 @@ const overview: Readonly<Record<string, Schema>> = {
       joined: flag,
       seeds: listOf(ref('Seed')),
       'problems?': listOf(ref('MemberProblem')),
+      'findings?': meaning(
+        listOf(object({ code: text, severity: oneOf('error', 'warning'), 'ring?': text, summary: text, remedy: text })),
+        'Faults of the rings, the most urgent first',
+      ),
       healthScore: count,
       keyCount: count,
       spread: object({ count, exact: flag, medianMs: count, p95Ms: count }),

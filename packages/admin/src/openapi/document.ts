@@ -241,7 +241,11 @@ const operations: Readonly<Record<string, OperationParts>> = {
     key: 'The key of a ring',
     summary: 'Who holds a key, and why',
     parameters: [
-      { name: 'key', in: 'query', required: true, schema: text, description: 'Hashed with 32-bit FNV-1a' },
+      query('key', text, 'Hashed with 32-bit FNV-1a. Exactly one of key, token and labels is required'),
+      query('token', { ...count, maximum: 2 ** 32 - 1 }, 'A place in the ring, which is not hashed'),
+      query('labels', text, 'A stream or series, such as {app="web"}; needs tenant and hash'),
+      query('tenant', text, 'The tenant that the labels belong to'),
+      query('hash', oneOf('loki', 'mimir'), 'Whose hash of tenant and labels to use; op defaults to write-no-extend'),
       query('op', { ...oneOf('write', 'write-no-extend', 'read', 'reporting'), default: 'write' }),
       query(
         'rf',

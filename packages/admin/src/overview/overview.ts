@@ -8,6 +8,7 @@ import { type MemberJson, type MembershipEventJson, membersJson, problemsOf, typ
 import { EventLog, type ServerEvent } from '../http/event-stream.ts'
 import type { AdminSystem } from '../system.ts'
 import { type ChangeJson, Changes, Delays, type SpreadJson } from './changes.ts'
+import { type FindingJson, ringFacts, ringFindings } from './ring-findings.ts'
 import { type RingPictureJson, ringPictures } from './ring-picture.ts'
 
 /** A membership event with its place in the log. */
@@ -25,6 +26,8 @@ export interface NodeJson {
   readonly seeds: readonly SeedStatus[]
   /** As `/ready` has them. */
   readonly problems?: ReadyJson['problems'] | undefined
+  /** Faults of the rings, the most urgent first. Absent when there are none. */
+  readonly findings?: readonly FindingJson[] | undefined
   /** 0 is healthy. It rises when this process is too slow. */
   readonly healthScore: number
   /** Keys of the store, deleted ones included; `keys` has those that changed last. */
@@ -166,6 +169,8 @@ export class Overview {
     this.#measureTraffic(totals(metrics, this.#system.wallNowMs()))
     const { keys, count } = latestKeysJson(this.#node, MAX_SHOWN_KEYS)
     const { name, address, joined } = this.#node
+    const rings = ringFacts(this.#node)
+    const findings = ringFindings(this.#node, rings)
     return {
       node: {
         name,
@@ -173,6 +178,7 @@ export class Overview {
         joined,
         seeds: this.#node.seeds(),
         problems: problemsOf(this.#node),
+        ...(findings.length > 0 && { findings }),
         healthScore: metrics.membership.healthScore,
         keyCount: count,
         spread: this.#delays.summary,
@@ -181,7 +187,10 @@ export class Overview {
       events: this.#events.kept
         .slice(-MAX_SHOWN_EVENTS)
         .map(({ id = '', data }) => ({ id, ...(data as MembershipEventJson) })),
-      rings: ringPictures(this.#node),
+      rings: ringPictures(
+        rings,
+        findings.map(({ ring }) => ring),
+      ),
       keys,
       changes: this.#changes.latest,
       traffic: this.#traffic,

@@ -1,6 +1,8 @@
 /** Hash rings for the live page, as they can be drawn. */
-import type { AdminNode, AdminRingView } from '../admin-node.ts'
+import type { AdminRingView } from '../admin-node.ts'
 import type { InstanceJson } from '../api/rings.ts'
+import { isIngesterRing } from '../checks/components.ts'
+import type { RingFacts } from '../checks/facts.ts'
 
 /** The picture divides the key space into this many pieces: half a degree each. */
 export const PIECES = 720
@@ -23,12 +25,18 @@ export interface RingPictureJson {
   readonly arcs: readonly (readonly [instance: number, pieces: number])[]
 }
 
-/** The rings of a node, in order of their keys. */
-export const ringPictures = (node: AdminNode): readonly RingPictureJson[] =>
-  [...node.rings()]
-    .sort()
+/** Pictures in order of their keys. If there are too many rings, those in `sickKeys` and those of ingesters are kept. */
+export function ringPictures(
+  rings: readonly RingFacts[],
+  sickKeys: readonly (string | undefined)[],
+): readonly RingPictureJson[] {
+  const rank = ({ key }: RingFacts): number => (sickKeys.includes(key) ? 0 : isIngesterRing(key) ? 1 : 2)
+  return [...rings]
+    .sort((a, b) => rank(a) - rank(b) || compare(a.key, b.key))
     .slice(0, MAX_SHOWN_RINGS)
-    .map((key) => ringPicture(key, node.ring(key).view({ followsMembership: true })))
+    .sort((a, b) => compare(a.key, b.key))
+    .map(({ key, view }) => ringPicture(key, view))
+}
 
 function ringPicture(key: string, view: AdminRingView): RingPictureJson {
   const shares = view.ownership()

@@ -1,0 +1,145 @@
+/** `GET /api/v1/rings/{key}/lookup`: the instances that hold a key, and why. */
+import type { InstanceView, OperationName, ReplicaOptions, ReplicationSet } from '@hearsay/ring'
+import type { AdminNode, AdminRing, AdminRingView } from '../admin-node.ts'
+import { operationMasks } from '../dskit/operations.ts'
+import { ProblemError } from '../http/requests.ts'
+import { lookupKey } from './lookup-key.ts'
+import { type ReplicaJson, viewOf } from './rings.ts'
+
+const operationNames = Object.keys(operationMasks) as readonly OperationName[]
+
+export interface LookupJson {
+  /** The first token after the key. */
+  readonly token: number
+  /** The instance with that token, healthy or not. */
+  readonly owner: string
+  /** Healthy replicas in ring order from the key. */
+  readonly replicas: readonly ReplicaJson[]
+  /** The place of the key in the ring. Absent for a `key` that is text. */
+  readonly keyToken?: number
+  /** Replicas that cannot serve the operation, in ring order. Absent when all can. */
+  readonly skipped?: readonly (ReplicaJson & { readonly reason: string })[]
+  /** How many of the healthy replicas may fail without the operation failing. */
+  readonly maxErrors: number
+  /** A sentence on the first token and its owner, the replicas after it, and who was passed over. */
+  readonly why: string
+}
+
+/**
+ * Looks a key up: with `rf` replicas, or with as many as this node reads the ring with; in different zones if there are zones, unless
+ * `zone-aware=false`. Throws a {@link ProblemError} when the question is wrong or the ring has no answer.
+ */
+export function lookup(node: AdminNode, ringKey: string, query: URLSearchParams): LookupJson {
+  const view = viewOf(node, ringKey)
+  const key = lookupKey(query)
+  // The distributors of Loki and Mimir do not replace a replica that is leaving.
+  const defaultOp: OperationName = query.has('hash') ? 'write-no-extend' : 'write'
+  const op = operationNames.find((name) => name === (query.get('op') ?? defaultOp))
+  if (!op) throw new ProblemError('query-invalid', `op must be one of ${operationNames.join(', ')}`)
+  const reading = {
+    followsMembership: true,
+    zoneAwareness: zoneAwareness(query) ?? view.zones.some((zone) => zone !== ''),
+    ...replicationFactor(query),
+  }
+  const owner = view.owner(key)
+  if (!owner) throw new ProblemError('lookup-failed', 'no instance of the ring holds a token')
+  const ring = node.ring(ringKey)
+  // With every state serving and no heartbeat timeout, the same search returns the unhealthy replicas, too.
+  const candidates = replicasOf(ring, key, {
+    op: operationMasks[op] | operationMasks.reporting,
+    reading: { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY },
+  }).instances.flatMap(({ id }) => view.instances.find((each) => each.id === id) ?? [])
+  const skipped = candidates.filter((each) => !each.serves(operationMasks[op]))
+  const { instances, maxErrors } = replicasOf(ring, key, { op, reading }, skipped)
+  return {
+    token: owner.token,
+    owner: owner.instance.id,
+    replicas: instances.map(replicaJson),
+    ...(typeof key === 'number' && { keyToken: key }),
+    ...(skipped.length > 0 && { skipped: skipped.map((each) => ({ ...replicaJson(each), reason: faultOf(each) })) }),
+    maxErrors,
+    why: why(owner, instances, skipped, view),
+  }
+}
+
+const replicaJson = ({ id, address, zone, state }: InstanceView): ReplicaJson => ({ id, addr: address, zone, state })
+
+/** Why an instance does not serve, given that it does not. */
+function faultOf({ isHeartbeatHealthy, isDead, state }: InstanceView): string {
+  if (isHeartbeatHealthy) return `it is ${state}`
+  return isDead ? 'its process is dead' : 'its heartbeat is too old'
+}
+
+function replicationFactor(query: URLSearchParams): { readonly replicationFactor?: number } {
+  const given = query.get('rf')
+  if (given === null) return {}
+  if (!/^[1-9]\d{0,4}$/.test(given))
+    throw new ProblemError('query-invalid', `rf must be a whole number from 1 to 99999: ${given}`)
+  return { replicationFactor: Number(given) }
+}
+
+function zoneAwareness(query: URLSearchParams): boolean | undefined {
+  const given = query.get('zone-aware')
+  if (given !== null && given !== 'true' && given !== 'false')
+    throw new ProblemError('query-invalid', 'zone-aware must be true or false')
+  return given === null ? undefined : given === 'true'
+}
+
+/** `skipped` are named in the error when too few replicas remain. */
+function replicasOf(
+  ring: AdminRing,
+  key: string | number,
+  options: ReplicaOptions,
+  skipped: readonly InstanceView[] = [],
+): ReplicationSet {
+  try {
+    return ring.replicas(key, options)
+  } catch (error) {
+    const { code, message } = error as Error & { readonly code?: unknown }
+    if (typeof code !== 'string') throw error
+    const reasons = skipped.slice(0, MAX_EXPLAINED).map((each) => `${each.id} is skipped because ${faultOf(each)}`)
+    throw new ProblemError('lookup-failed', [message, ...reasons].join('; '), { code })
+  }
+}
+
+function why(
+  owner: { readonly token: number; readonly instance: InstanceView },
+  replicas: readonly InstanceView[],
+  skipped: readonly InstanceView[],
+  view: AdminRingView,
+): string {
+  const { id } = owner.instance
+  const first = `the first token after the key is ${owner.token}, held by ${id}`
+  const isReplica = (instance: InstanceView) => replicas.some((replica) => replica.id === instance.id)
+  const isSkipped = (instance: InstanceView) => skipped.some((each) => each.id === instance.id)
+  const start = isReplica(owner.instance)
+    ? first
+    : `${first}, which does not serve because ${isSkipped(owner.instance) ? faultOf(owner.instance) : 'its zone is left out'}`
+  const next = replicas.filter((replica) => replica.id !== id)
+  const order = inRingOrder(view.instances, owner.token)
+  const last = order.findLastIndex((each) => isReplica(each) || isSkipped(each))
+  const passed = order.slice(0, last + 1).filter((each) => each.id !== id && !isReplica(each))
+  const reasons = passed
+    .slice(0, MAX_EXPLAINED)
+    .map(
+      (each) =>
+        `${each.id} is passed over because ${isSkipped(each) ? faultOf(each) : `zone ${each.zone} has a replica already`}`,
+    )
+  if (passed.length > MAX_EXPLAINED) reasons.push(`${passed.length - MAX_EXPLAINED} more are passed over`)
+  const following = next.length === 0 ? [] : [`next in the ring: ${next.map((replica) => replica.id).join(', ')}`]
+  return [start, ...following, ...reasons].join('; ')
+}
+
+/** Instances of which a lookup says why they are no replicas. */
+const MAX_EXPLAINED = 8
+
+/** Instances in the order of their first tokens from `token` on. */
+function inRingOrder(instances: readonly InstanceView[], token: number): readonly InstanceView[] {
+  return instances
+    .flatMap((instance) => {
+      const first = instance.tokens.find((each) => each >= token) ?? instance.tokens[0]
+      return first === undefined ? [] : [{ instance, distance: (first - token + 2 ** 32) % 2 ** 32 }]
+    })
+    .sort((a, b) => a.distance - b.distance)
+    .map(({ instance }) => instance)
+}

@@ -1,0 +1,42 @@
+/** What the key of a ring and the name of a member tell about Mimir, Loki and Tempo. */
+
+/** The key of a ring without its prefix. */
+export const baseName = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
+
+export const isIngesterRing = (key: string): boolean => baseName(key) === 'ring' && !key.startsWith('rulers/')
+
+/** Components that use their ring to find each other or to share work. One healthy replica is enough for them. */
+const withoutQuorum: ReadonlySet<string> = new Set([
+  'backend-worker',
+  'compactor',
+  'distributor',
+  'index-gateway',
+  'overrides-exporter',
+  'querier',
+  'query-scheduler',
+  'scheduler',
+  'store-gateway',
+])
+
+/** Whether the readers of a ring need a majority of each key's replicas. */
+export const needsQuorum = (key: string): boolean => !withoutQuorum.has(baseName(key)) && !key.startsWith('rulers/')
+
+const productsByRing: ReadonlyMap<string, string> = new Map([
+  ['store-gateway', 'Mimir'],
+  ['query-scheduler', 'Mimir'],
+  ['alertmanager', 'Mimir'],
+  ['scheduler', 'Loki'],
+  ['index-gateway', 'Loki'],
+  ['pattern-ring', 'Loki'],
+  ['metrics-generator', 'Tempo'],
+  ['backend-worker', 'Tempo'],
+  ['live-store', 'Tempo'],
+])
+
+/** The only product that has a ring with this key; `undefined` if there are several or none. */
+export const productOf = (key: string): string | undefined => productsByRing.get(baseName(key))
+
+/** A member's name without the random suffix that it gets at each start. By default that is the id of its instances. */
+export const stableName = (name: string): string => name.replace(/-[0-9a-f]{8}$/, '')
+
+export const hostOf = (address: string): string => address.replace(/:\d+$/, '')

@@ -1,0 +1,90 @@
+/** What the checks of a cluster report. The checks are pure functions: `hearsay doctor` and the live page give them the facts. */
+
+export const findingCodes = [
+  'QUORUM_LOST',
+  'CLUSTER_PARTITIONED',
+  'RING_STORE_UNREADABLE',
+  'RING_MISSING',
+  'RING_EMPTY',
+  'INSTANCES_UNHEALTHY',
+  'ADDRESS_SHARED',
+  'CLUSTERS_MERGED',
+  'LABEL_MISSING',
+  'MEMBERS_DOWN',
+  'MEMBERS_UNREACHABLE',
+  'VIEWS_DIFFER',
+  'CLOCK_AHEAD',
+  'RING_IN_OTHER_STORE',
+  'ZONES_UNBALANCED',
+  'SURVEY_INCOMPLETE',
+  'INSTANCES_RESTARTING',
+  'SEEDS_UNREACHABLE',
+  'LABEL_NOT_SET',
+] as const
+
+/** Listed in {@link findingCodes} with the most urgent first. */
+export type FindingCode = (typeof findingCodes)[number]
+
+/** One result of a check. Its texts contain names from the network, unescaped. */
+export interface Finding {
+  readonly code: FindingCode
+  /** A `note` is advice: the cluster is healthy with it. */
+  readonly severity: 'error' | 'warning' | 'note'
+  /** The key of the ring that it is about. */
+  readonly ring?: string
+  /** One sentence, which stays the same for as long as the fault does. */
+  readonly summary: string
+  /** The evidence, one item a line. */
+  readonly details: readonly string[]
+  readonly remedy: string
+  /** The names of the members that it is about; for a seed that is no member, its address. */
+  readonly members?: readonly string[]
+  /** For INSTANCES_UNHEALTHY. */
+  readonly instances?: readonly UnhealthyInstance[]
+  /** For INSTANCES_UNHEALTHY and QUORUM_LOST, in rings that replicate by quorum. */
+  readonly quorum?: Quorum
+}
+
+export interface UnhealthyInstance {
+  readonly id: string
+  readonly addr: string
+  readonly zone: string
+  readonly state: string
+  readonly heartbeatAgeMs: number
+  /** The name of the live member that runs it; `null` when none is known. */
+  readonly liveMember: string | null
+}
+
+/** Whether every key still has a majority of its replicas. */
+export interface Quorum {
+  readonly reads: boolean
+  readonly writes: boolean
+}
+
+/** Lines of evidence in one finding. */
+const MAX_DETAILS = 50
+
+/** The first lines, and the number of the others. */
+export const limited = (lines: readonly string[]): readonly string[] =>
+  lines.length > MAX_DETAILS ? [...lines.slice(0, MAX_DETAILS), `and ${lines.length - MAX_DETAILS} more`] : lines
+
+export const byUrgency = (findings: readonly Finding[]): readonly Finding[] =>
+  [...findings].sort((left, right) => findingCodes.indexOf(left.code) - findingCodes.indexOf(right.code))
+
+/** Whether a finding is a fault, and not only advice. */
+export const isFault = ({ severity }: Finding): boolean => severity !== 'note'
+
+/** A count with its noun, such as `1 member` or `2 members`. */
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
+
+/** Items by their keys, in the order of first appearance. */
+export function groupBy<Item>(items: Iterable<Item>, keyOf: (item: Item) => string): ReadonlyMap<string, Item[]> {
+  const groups = new Map<string, Item[]>()
+  for (const item of items) {
+    const key = keyOf(item)
+    const group = groups.get(key)
+    if (group) group.push(item)
+    else groups.set(key, [item])
+  }
+  return groups
+}

@@ -1,0 +1,171 @@
+/** Compares what members say about each other, to tell a partition from a crash. */
+import { names } from '../text.ts'
+import { stableName } from './components.ts'
+import type { MemberFacts, MemberView, Survey } from './facts.ts'
+import { counted, type Finding, groupBy, limited } from './findings.ts'
+
+export const isListedAsRunning = ({ status }: MemberFacts): boolean => status === 'alive' || status === 'suspect'
+
+export const checkMembers = (survey: Survey): readonly Finding[] => [
+  ...checkSilences(survey),
+  ...checkConnections(survey),
+  ...checkLabels(survey),
+]
+
+/** The latest records of a member: a restart under the same name, or a refutation, raises the incarnation. */
+function latest(records: readonly MemberFacts[]): readonly MemberFacts[] {
+  const incarnation = records.reduce((highest, each) => Math.max(highest, each.incarnation), 0)
+  return records.filter((each) => each.incarnation === incarnation)
+}
+
+function checkSilences({ views, silences }: Survey): Finding[] {
+  const records = groupBy(
+    views.flatMap(({ members }) => members),
+    ({ name }) => name,
+  )
+  const running = new Set(views.map(({ name }) => stableName(name)))
+  const byAddress = new Map(silences.map((silence) => [silence.address, silence]))
+  const down = new Map<string, string>()
+  const unreachable = new Map<string, string>()
+  const listed = new Set<string>()
+  for (const [name, all] of records) {
+    const current = latest(all)
+    const { address } = current[0]!
+    const silence = byAddress.get(address)
+    listed.add(address)
+    if (!silence || current.some(({ status }) => status === 'left')) continue
+    const doubts = current.filter(({ status }) => status !== 'alive').length
+    const line = `${name} at ${address} ${silence.reason}`
+    if (doubts === 0) unreachable.set(name, line)
+    // A member that has restarted under a new random suffix is no longer missed.
+    else if (!running.has(stableName(name)))
+      down.set(name, `${line}; suspect or dead for ${doubts} of ${counted(views.length, 'member')}`)
+  }
+  const seeds = silences.filter(({ isSeed, address }) => isSeed && !listed.has(address))
+  const seedLine = ({ address, reason }: (typeof seeds)[number]): string => `${address} ${reason}`
+  const findings: Finding[] = []
+  if (down.size > 0)
+    findings.push({
+      code: 'MEMBERS_DOWN',
+      severity: 'error',
+      summary: `${names([...down.keys()])} ${down.size === 1 ? 'is' : 'are'} down: neither the other members nor this machine get an answer`,
+      members: [...down.keys()],
+      details: limited([...down.values()]),
+      remedy:
+        'This looks like a crash. Check the process and its host. If it runs, it is cut off from here, too: run doctor on its host.',
+    })
+  if (unreachable.size > 0)
+    findings.push({
+      code: 'MEMBERS_UNREACHABLE',
+      severity: 'warning',
+      summary: `${names([...unreachable.keys()])} cannot be reached from this machine, but the other members see no fault`,
+      members: [...unreachable.keys()],
+      details: limited([...unreachable.values()]),
+      remedy:
+        'Run doctor again in a minute: by then the members have noticed a crash. If nothing changes, open the gossip port to this machine, or raise --timeout.',
+    })
+  for (const isRefusal of [true, false]) {
+    const group = seeds.filter((seed) => seed.isRefusal === isRefusal)
+    if (group.length > 0)
+      findings.push({
+        code: 'SEEDS_UNREACHABLE',
+        // A seed may be down for a restart. One that refuses is configured differently.
+        severity: isRefusal ? 'warning' : 'note',
+        summary: `${counted(group.length, 'seed')} ${isRefusal ? 'refused the request' : 'did not answer'}, and no member lists ${group.length === 1 ? 'it' : 'them'}`,
+        members: group.map(({ address }) => address),
+        details: limited(group.map(seedLine)),
+        remedy: isRefusal
+          ? 'Give it the same cluster_label, keys and TLS settings as the other members, or remove it from the seeds.'
+          : 'Remove a seed from join_members if it is gone for good.',
+      })
+  }
+  return findings
+}
+
+/** Members that answer this machine are running. If they do not list each other, the fault lies between them. */
+function checkConnections(survey: Survey): Finding[] {
+  const views = survey.views.filter(({ isIdentified }) => isIdentified)
+  const listed = new Map(
+    views.map((view) => [view, new Set(view.members.filter(isListedAsRunning).map(({ address }) => address))]),
+  )
+  const sees = (view: MemberView, other: MemberView): boolean => listed.get(view)!.has(other.address)
+  const groups = connectedGroups(views, (left, right) => sees(left, right) && sees(right, left))
+  if (groups.length > 1)
+    return [
+      {
+        code: 'CLUSTER_PARTITIONED',
+        severity: 'error',
+        summary: `The members form ${groups.length} groups that do not see each other. All of them answer, so this is no crash`,
+        members: groups.slice(1).flatMap((group) => group.map(({ name }) => name)),
+        details: limited(
+          groups.map(
+            (group) =>
+              `${counted(group.length, 'member')}: ${names(
+                group.map(({ name }) => name),
+                6,
+              )}`,
+          ),
+        ),
+        remedy:
+          'Open the gossip port between the groups in both directions, and check advertise_addr and join_members. Set rejoin_interval, so that the groups find each other again. Do not forget their instances.',
+      },
+    ]
+  const lines = views.flatMap((view) => {
+    const missed = views.filter((other) => !sees(view, other)).map(({ name }) => name)
+    return missed.length === 0 ? [] : [`${view.name} does not see ${names(missed)}`]
+  })
+  if (lines.length === 0) return []
+  return [
+    {
+      code: 'VIEWS_DIFFER',
+      severity: 'warning',
+      summary: 'Some members do not see others that are running',
+      members: views.filter((other) => views.some((view) => !sees(view, other))).map(({ name }) => name),
+      details: limited(lines),
+      remedy:
+        'If this lasts for more than a minute, check the network between these members, and whether they are short of CPU.',
+    },
+  ]
+}
+
+/** Connected components, the largest first. */
+function connectedGroups<Item>(items: readonly Item[], areLinked: (left: Item, right: Item) => boolean): Item[][] {
+  const rest = new Set(items)
+  const groups: Item[][] = []
+  for (const first of rest) {
+    rest.delete(first)
+    const group = [first]
+    for (const item of group)
+      for (const other of rest) if (areLinked(item, other) && rest.delete(other)) group.push(other)
+    groups.push(group)
+  }
+  return groups.sort((left, right) => right.length - left.length)
+}
+
+function checkLabels({ views, label, hasDskit }: Survey): Finding[] {
+  const unlabelled = views.filter(({ lacksLabel }) => lacksLabel)
+  if (unlabelled.length > 0)
+    return [
+      {
+        code: 'LABEL_MISSING',
+        severity: 'error',
+        summary: `${names(unlabelled.map(({ name }) => name))} ${unlabelled.length === 1 ? 'lacks' : 'lack'} the cluster label ${JSON.stringify(label)}`,
+        members: unlabelled.map(({ name }) => name),
+        details: limited(unlabelled.map(({ name, address }) => `${name} at ${address} answers only without a label`)),
+        remedy:
+          'Set the same cluster_label on every member. Members with the label drop the messages of those without it.',
+      },
+    ]
+  if (label !== '' || !hasDskit) return []
+  return [
+    {
+      code: 'LABEL_NOT_SET',
+      severity: 'note',
+      summary:
+        'The cluster has no label, so it merges with any other unlabelled cluster that reuses the address of a member',
+      details: [],
+      remedy:
+        'Roll out cluster_label_verification_disabled: true, then cluster_label, and then enable the verification again.',
+    },
+  ]
+}

@@ -1,0 +1,119 @@
+/** Whether each ring is where the configuration expects it, and whether all members have the same one. */
+import { names } from '../text.ts'
+import { baseName, isIngesterRing } from './components.ts'
+import type { EntryFacts, Survey, SurveyedRing } from './facts.ts'
+import { counted, type Finding, limited } from './findings.ts'
+import { ringEmpty } from './ring-checks.ts'
+
+/** Two of dskit's push/pull intervals. A change that is younger may still be on its way. */
+const PROPAGATION_GRACE_MS = 60_000
+
+export const checkPlacement = (survey: Survey): readonly Finding[] => [
+  ...checkMissing(survey),
+  ...checkStores(survey),
+  ...survey.rings.filter(({ store }) => store === 'memberlist').flatMap((ring) => checkCopies(survey, ring)),
+]
+
+function checkMissing({ rings, expectedRings, otherStores, unreadableRings, hasDskit }: Survey): Finding[] {
+  const keys = [...rings.map(({ key }) => key), ...unreadableRings.keys()]
+  const missing = (ring: string | undefined, summary: string): Finding => ({
+    code: 'RING_MISSING',
+    severity: 'error',
+    ...(ring !== undefined && { ring }),
+    summary,
+    details: [
+      keys.length === 0 ? 'there is no ring at all' : `there ${keys.length === 1 ? 'is' : 'are'} ${names(keys, 10)}`,
+    ],
+    remedy:
+      'Check that its instances run, and that kvstore.store and kvstore.prefix are the same for them as for its readers. To check a ring in Consul or etcd, pass their file with --config.',
+  })
+  const findings = expectedRings.flatMap((key) => {
+    const ring = rings.find((each) => each.key === key)
+    // An empty ingester ring is reported whether it is expected or not.
+    if (ring) return ring.view.instances.length === 0 && !isIngesterRing(key) ? [ringEmpty(ring)] : []
+    return keys.includes(key) ? [] : [missing(key, `${otherStores.get(key) ?? 'memberlist'} has no ring ${key}`)]
+  })
+  // Distributors write to ingesters, or to the live stores of newer Tempo releases.
+  const hasIngesters = keys.some((key) => isIngesterRing(key) || baseName(key) === 'live-store')
+  const needsIngesters = keys.length === 0 || keys.some((key) => baseName(key) === 'distributor')
+  if (findings.length === 0 && hasDskit && needsIngesters && !hasIngesters)
+    findings.push(missing(undefined, 'memberlist has no ingester ring'))
+  return findings
+}
+
+function checkStores({ nowMs, views, rings, otherStores, unreadableRings }: Survey): Finding[] {
+  const unreadable = [...unreadableRings].map(
+    ([key, reason]): Finding => ({
+      code: 'RING_STORE_UNREADABLE',
+      severity: 'error',
+      ring: key,
+      summary: `${key} cannot be read from ${otherStores.get(key) ?? 'memberlist'}`,
+      details: [reason],
+      remedy: 'Check the endpoints and credentials in its kvstore block, and that nothing else writes to this key.',
+    }),
+  )
+  const misplaced = [...otherStores].flatMap(([key, store]): Finding[] => {
+    // `multi` mirrors a ring to a second store on purpose.
+    if (store === 'multi') return []
+    const ring = rings.find((each) => each.key === key)
+    const isInStore = (id: string): boolean =>
+      ring?.view.instances.some((each) => each.id === id && each.isHeartbeatHealthy) ?? false
+    const isBeating = ({ isRemoved, heartbeatAtMs }: EntryFacts): boolean =>
+      !isRemoved && nowMs - heartbeatAtMs <= (ring?.heartbeatTimeoutMs ?? PROPAGATION_GRACE_MS)
+    const gossiped = new Set<string>()
+    for (const view of views)
+      for (const [id, entry] of view.rings?.get(key) ?? []) if (isBeating(entry)) gossiped.add(id)
+    const strays = [...gossiped].filter((id) => !isInStore(id))
+    if (strays.length === 0) return []
+    return [
+      {
+        code: 'RING_IN_OTHER_STORE',
+        severity: 'error',
+        ring: key,
+        summary: `${key} is configured for ${store}, but ${names(strays)} ${strays.length === 1 ? 'registers' : 'register'} in memberlist`,
+        details: [],
+        remedy:
+          'Use the same kvstore.store for this ring on every component. To move a ring without downtime, use the store multi.',
+      },
+    ]
+  })
+  return [...unreadable, ...misplaced]
+}
+
+/** Compares each member's copy of a ring with the latest entries of all. Heartbeats always lag, so only a different verdict counts. */
+function checkCopies({ nowMs, views }: Survey, { key, view, entries, heartbeatTimeoutMs }: SurveyedRing): Finding[] {
+  const isSettled = (sinceMs: number): boolean => nowMs - sinceMs > PROPAGATION_GRACE_MS
+  const healthy = view.instances.filter(({ isHeartbeatHealthy }) => isHeartbeatHealthy)
+  const removed = [...entries].filter(([, { isRemoved, heartbeatAtMs }]) => isRemoved && isSettled(heartbeatAtMs))
+  const behind = views.flatMap(({ name, rings }) => {
+    if (!rings) return []
+    const copy = rings.get(key)
+    const lacks = healthy.filter(
+      ({ id, registeredAtMs }) => copy?.get(id)?.isRemoved !== false && isSettled(registeredAtMs),
+    )
+    const outdated = healthy.filter(({ id }) => {
+      const entry = copy?.get(id)
+      return entry?.isRemoved === false && nowMs - entry.heartbeatAtMs > heartbeatTimeoutMs
+    })
+    const kept = removed.filter(([id]) => copy?.get(id)?.isRemoved === false)
+    const faults = [
+      lacks.length > 0 && `lacks ${names(lacks.map(({ id }) => id))}`,
+      outdated.length > 0 && `misses the heartbeats of ${names(outdated.map(({ id }) => id))}`,
+      kept.length > 0 && `missed the removal of ${names(kept.map(([id]) => id))}`,
+    ].filter(Boolean)
+    return faults.length === 0 ? [] : [{ name, line: `${name} ${faults.join('; ')}` }]
+  })
+  if (behind.length === 0) return []
+  return [
+    {
+      code: 'VIEWS_DIFFER',
+      severity: 'error',
+      ring: key,
+      summary: `${key} is out of date on ${counted(behind.length, 'member')}`,
+      members: behind.map(({ name }) => name),
+      details: limited(behind.map(({ line }) => line)),
+      remedy:
+        'Gossip does not reach these members. Check their network and CPU, and their log for dropped messages. Do not forget instances that others see as healthy.',
+    },
+  ]
+}

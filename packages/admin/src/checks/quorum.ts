@@ -1,0 +1,36 @@
+/** Whether reads and writes of a ring still find a majority of replicas. */
+import { operationMasks } from '../dskit/operations.ts'
+import { needsQuorum } from './components.ts'
+import type { RingFacts } from './facts.ts'
+import type { Quorum } from './findings.ts'
+
+/** The distributors of Mimir and Loki do not replace a replica that is leaving. */
+const write = operationMasks['write-no-extend']
+
+/** `undefined` for a ring that needs no quorum, or whose view cannot tell. */
+export function quorumOf({ key, view, replicationFactor }: RingFacts): Quorum | undefined {
+  if (!needsQuorum(key) || replicationFactor === 1 || view.tokenCount === 0) return undefined
+  if (!view.get || !view.replicationSet) return undefined
+  // If any key lacks a quorum, so does the key just before a token of one of its failing replicas. Key 0 covers a ring that is too small.
+  const failing = view.instances.filter((instance) => !instance.serves(write))
+  const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]
+  return {
+    reads: succeeds(() => view.replicationSet?.(operationMasks.read)),
+    writes: keys.every((each) => succeeds(() => view.get?.(each, write))),
+  }
+}
+
+function succeeds(lookup: () => unknown): boolean {
+  try {
+    lookup()
+    return true
+  } catch (error) {
+    if ((error as { readonly code?: unknown }).code === 'NOT_ENOUGH_REPLICAS') return false
+    throw error
+  }
+}
+
+export function describeQuorum({ reads, writes }: Quorum): string {
+  if (reads === writes) return reads ? 'reads and writes still have quorum' : 'reads and writes have lost quorum'
+  return reads ? 'writes have lost quorum, reads still have it' : 'reads have lost quorum, writes still have it'
+}

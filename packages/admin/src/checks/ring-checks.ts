@@ -1,0 +1,202 @@
+/** Checks that need only one view of a ring. */
+import type { InstanceView } from '@hearsay/ring'
+import { duration, names } from '../text.ts'
+import { isIngesterRing, needsQuorum } from './components.ts'
+import type { MemberFacts, RingFacts } from './facts.ts'
+import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
+import { type MemberFinder, memberFinder } from './member-finder.ts'
+import { describeQuorum, quorumOf } from './quorum.ts'
+
+/** An instance that announced its shutdown may be away for this long before it counts as a fault. */
+export const RESTART_GRACE_MS = 300_000
+/** A heartbeat may be this far in the future. Quick successive changes of an entry are dated a few seconds ahead. */
+const CLOCK_TOLERANCE_MS = 30_000
+/** The largest zone may have this many times the instances of the smallest. */
+const ZONE_RATIO_TOLERANCE = 1.25
+/** dskit's default replication factor. */
+const USUAL_REPLICAS = 3
+
+/** Checks rings. `liveMembers`: the members that are known to run. */
+export function checkRings(rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): readonly Finding[] {
+  return byUrgency(
+    rings.flatMap((ring) =>
+      [
+        ...checkHealth(ring, liveMembers),
+        ...checkEmpty(ring),
+        ...checkAddresses(ring),
+        ...checkClocks(ring),
+        ...checkZones(ring),
+      ].map((finding) => ({ ...finding, ring: ring.key })),
+    ),
+  )
+}
+
+const ageOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => view.wallNow - heartbeatAtMs
+
+/** A heartbeat from the far future is not healthy either, but that is a fault of a clock. */
+const isStale = (ring: RingFacts, instance: InstanceView): boolean =>
+  !instance.isHeartbeatHealthy && (instance.isDead || ageOf(ring, instance) >= 0)
+
+const isRestarting = (ring: RingFacts, instance: InstanceView): boolean =>
+  instance.state === 'LEAVING' && ageOf(ring, instance) < RESTART_GRACE_MS
+
+function checkHealth(ring: RingFacts, liveMembers: readonly MemberFacts[]): Finding[] {
+  const { instances } = ring.view
+  const stale = instances.filter((instance) => isStale(ring, instance))
+  const inactive = instances.filter(({ state }) => state !== 'ACTIVE')
+  // A small healthy ring may well have fewer replicas than the view assumes.
+  const isTooSmall = (ring.replicationFactor ?? 0) > instances.length
+  const isJudged =
+    stale.length > 0 ||
+    isTooSmall ||
+    (inactive.length > 0 && instances.length >= (ring.replicationFactor ?? USUAL_REPLICAS))
+  const quorum = isJudged ? quorumOf(ring) : undefined
+  const isLost = quorum !== undefined && !(quorum.reads && quorum.writes)
+  const restarting = isLost ? [] : stale.filter((instance) => isRestarting(ring, instance))
+  const unhealthy = stale.filter((instance) => !restarting.includes(instance))
+  const findings: Finding[] = []
+  if (isLost) findings.push(quorumLost(ring, quorum, [...new Set([...stale, ...inactive])]))
+  if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, memberFinder(ring, liveMembers)))
+  if (restarting.length > 0)
+    findings.push({
+      code: 'INSTANCES_RESTARTING',
+      severity: 'note',
+      summary: `${names(restarting.map(({ id }) => id))} shut down cleanly and may be restarting in ${ring.key}`,
+      details: [],
+      remedy: `None during a rollout. An instance that stays away for ${RESTART_GRACE_MS / 60_000} minutes is reported as unhealthy.`,
+    })
+  return findings
+}
+
+const assumptions = ({ replicationFactor }: RingFacts): readonly string[] =>
+  replicationFactor === undefined
+    ? [`quorum assumes ${USUAL_REPLICAS} replicas, since no replication_factor was given`]
+    : []
+
+const quorumLost = (ring: RingFacts, quorum: Quorum, failing: readonly InstanceView[]): Finding => ({
+  code: 'QUORUM_LOST',
+  severity: 'error',
+  summary: `In ${ring.key}, ${describeQuorum(quorum)}`,
+  details: [
+    `${ring.view.instances.length - failing.length} of ${counted(ring.view.instances.length, 'instance')} can take writes`,
+    ...limited(failing.map((each) => `${each.id} is ${isStale(ring, each) ? 'unhealthy' : each.state}`)),
+    ...assumptions(ring),
+  ],
+  remedy:
+    failing.length === 0
+      ? `Start more instances, or lower replication_factor from ${ring.replicationFactor}.`
+      : 'Bring these instances back, or forget those that are gone for good. Pause any rollout until then.',
+  quorum,
+})
+
+function instancesUnhealthy(
+  ring: RingFacts,
+  quorum: Quorum | undefined,
+  unhealthy: readonly InstanceView[],
+  memberOf: MemberFinder,
+): Finding {
+  const instances = unhealthy.map((instance) => {
+    const { id, address: addr, zone, state, isDead } = instance
+    const liveMember = (isDead ? undefined : memberOf(instance)) ?? null
+    return { id, addr, zone, state, heartbeatAgeMs: Math.round(ageOf(ring, instance)), liveMember }
+  })
+  const lines = instances.map(({ id, addr, state, heartbeatAgeMs, liveMember }) => {
+    const member = liveMember === null ? 'no live member runs it' : `its member ${liveMember} is alive`
+    return `${id} at ${addr} is ${state}, last heartbeat ${duration(Math.max(0, heartbeatAgeMs))} ago; ${member}`
+  })
+  const gone = 'Restart an instance without a live member, or forget it if it is gone for good.'
+  const stuck =
+    'Where the member is alive, forgetting does not last: check its log and its clock, and that heartbeat_timeout is above its heartbeat_period.'
+  return {
+    code: 'INSTANCES_UNHEALTHY',
+    severity: 'error',
+    summary: `${names(instances.map(({ id }) => id))} ${instances.length === 1 ? 'is' : 'are'} unhealthy in ${ring.key}`,
+    details: [...limited(lines), ...(quorum ? [describeQuorum(quorum), ...assumptions(ring)] : [])],
+    remedy: [...new Set(instances.map(({ liveMember }) => (liveMember === null ? gone : stuck)))].join(' '),
+    instances,
+    ...(quorum && { quorum }),
+  }
+}
+
+/** Other rings may be empty on purpose: their component is scaled to zero. */
+const checkEmpty = (ring: RingFacts): Finding[] =>
+  isIngesterRing(ring.key) && ring.view.tokenCount === 0 ? [ringEmpty(ring)] : []
+
+export const ringEmpty = ({ key, view }: RingFacts): Finding => ({
+  code: 'RING_EMPTY',
+  severity: 'error',
+  ring: key,
+  summary: `${key} is empty: no instance holds a token`,
+  details: limited(view.instances.map(({ id, state }) => `${id} is ${state} and has no tokens`)),
+  remedy:
+    'Start the instances of this ring. If they run, check that their kvstore block names the same store and prefix.',
+})
+
+function checkAddresses(ring: RingFacts): Finding[] {
+  // During a rollout, a new instance may get the address of one that has just shut down.
+  const present = ring.view.instances.filter((instance) => instance.address !== '' && !isRestarting(ring, instance))
+  const shared = [...groupBy(present, ({ address }) => address)].filter(
+    // One hearsay member may run several instances on purpose.
+    ([, group]) => new Set(group.map(({ id, memberMark }) => memberMark ?? id)).size > 1,
+  )
+  if (shared.length === 0) return []
+  return [
+    {
+      code: 'ADDRESS_SHARED',
+      severity: 'error',
+      summary: `Several instances of ${ring.key} have the address ${names(shared.map(([address]) => address))}`,
+      details: limited(
+        shared.map(
+          ([address, group]) =>
+            `${address}: ${names(
+              group.map(({ id }) => id),
+              6,
+            )}`,
+        ),
+      ),
+      remedy:
+        'One process receives the replicas of all of them. Give each instance its own instance_addr, or forget the entry that is left from an earlier name.',
+    },
+  ]
+}
+
+function checkClocks(ring: RingFacts): Finding[] {
+  const { instances } = ring.view
+  const ahead = instances.filter((instance) => ageOf(ring, instance) < -CLOCK_TOLERANCE_MS)
+  if (ahead.length === 0) return []
+  return [
+    {
+      code: 'CLOCK_AHEAD',
+      severity: 'warning',
+      summary: `The heartbeat of ${names(ahead.map(({ id }) => id))} in ${ring.key} is dated in the future`,
+      details: limited(ahead.map((each) => `${each.id} at ${each.address} is ${duration(-ageOf(ring, each))} ahead`)),
+      remedy:
+        ahead.length === instances.length
+          ? 'Every instance is ahead, so check the clock of this machine first, and then theirs.'
+          : 'Synchronize the clocks of these hosts. Until the date is reached, dskit ignores later changes of these entries and cannot notice a crash.',
+    },
+  ]
+}
+
+function checkZones({ key, view, zoneAwareness, replicationFactor = 0, removedFromZones }: RingFacts): Finding[] {
+  if (zoneAwareness === false || !needsQuorum(key) || view.zones.every((zone) => zone === '')) return []
+  const sizes = [...groupBy(view.instances, ({ zone }) => zone)].map(([zone, { length }]) => ({ zone, length }))
+  // An instance that unregisters on shutdown is missing from its zone for the time of a restart.
+  const restarting = (zone: string): number => removedFromZones?.filter((each) => each === zone).length ?? 1
+  const smallest = sizes.reduce((least, { zone, length }) => Math.min(least, length + restarting(zone)), Infinity)
+  const isUneven = sizes.some(({ length }) => length > smallest * ZONE_RATIO_TOLERANCE)
+  const isShort = zoneAwareness && new Set([...view.zones, ...(removedFromZones ?? [])]).size < replicationFactor
+  if (!isUneven && !isShort) return []
+  return [
+    {
+      code: 'ZONES_UNBALANCED',
+      severity: 'warning',
+      summary: isShort
+        ? `${key} has fewer zones than its ${replicationFactor} replicas`
+        : `The zones of ${key} are unbalanced`,
+      details: limited(sizes.map(({ zone, length }) => `${zone || '(no zone)'}: ${counted(length, 'instance')}`)),
+      remedy:
+        'Each zone holds one replica of every key. Run one zone for each replica, with the same number of instances in each.',
+    },
+  ]
+}

@@ -1,0 +1,34 @@
+/** All checks of `hearsay doctor`. */
+import type { MemberFacts, Survey } from './facts.ts'
+import { byUrgency, type Finding } from './findings.ts'
+import { checkMembers } from './member-checks.ts'
+import { checkMerge } from './merge-checks.ts'
+import { checkPlacement } from './placement-checks.ts'
+import { checkRings } from './ring-checks.ts'
+
+/** The findings and notes of a survey, the most urgent first. */
+export const checkSurvey = (survey: Survey): readonly Finding[] =>
+  byUrgency([
+    ...checkRings(survey.rings, liveMembersOf(survey)),
+    ...checkMembers(survey),
+    ...checkMerge(survey),
+    ...checkPlacement(survey),
+    ...checkCompleteness(survey),
+  ])
+
+/** The members that answered. */
+export const liveMembersOf = ({ views }: Survey): readonly MemberFacts[] =>
+  views.flatMap((view) => view.members.filter(({ name, address }) => name === view.name && address === view.address))
+
+function checkCompleteness({ unaskedCount }: Survey): readonly Finding[] {
+  if (unaskedCount === 0) return []
+  return [
+    {
+      code: 'SURVEY_INCOMPLETE',
+      severity: 'warning',
+      summary: `${unaskedCount} addresses were not asked, since the cluster lists more members than doctor asks`,
+      details: [],
+      remedy: 'Name the members that matter most as seeds: those are asked first.',
+    },
+  ]
+}

@@ -1,0 +1,9 @@
+/** dskit's ring operations. This package imports only types of `@hearsay/ring`; the type keeps the values equal to those there. */
+import type { operations } from '@hearsay/ring'
+
+export const operationMasks: typeof operations = {
+  write: 0x001e0001,
+  'write-no-extend': 0x00000001,
+  read: 0x001c0007,
+  reporting: 0x0000ffff,
+}

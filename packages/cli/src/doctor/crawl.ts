@@ -1,0 +1,189 @@
+/** Asks the seeds, and then every member that an answer names. No request names a member or carries state, so nothing changes. */
+import { hostOf, isListedAsRunning, type MemberFacts, type MemberView, type Silence } from '@hearsay/admin/internal'
+import { type FetchOptions, fetchStateAt, seedAddresses } from '@hearsay/discovery/internal'
+import { asUnixMs } from '@hearsay/kv'
+import { RingDesc, ringDesc } from '@hearsay/ring'
+import { Keyring, type PushPull } from '@hearsay/wire'
+import type { Connection } from '../connection.ts'
+import { ringSettings } from '../ring-settings.ts'
+import { wallNow } from '../system.ts'
+import { entriesOf, membersIn, ringsIn } from './member-state.ts'
+
+/** Addresses that one run asks. */
+const MAX_ASKED_ADDRESSES = 5000
+/** Requests in flight. Each holds the whole state of a member. */
+const MAX_CONCURRENT_REQUESTS = 32
+/** Merging as of this time keeps an entry from the future, as dskit does. */
+const END_OF_TIME = asUnixMs(8.64e15)
+
+/** What the members answered. */
+export interface Crawl {
+  readonly views: readonly MemberView[]
+  readonly silences: readonly Silence[]
+  readonly unaskedCount: number
+  /** The latest entries of all members, by key. */
+  readonly rings: ReadonlyMap<string, RingDesc>
+  readonly unreadableRings: ReadonlyMap<string, string>
+  /** The connection's options, with the transport that the members turned out to have. */
+  readonly options: FetchOptions
+}
+
+/** Commands end with the process, and each request has its own timeout. */
+const never = new AbortController().signal
+
+export async function crawl(connection: Connection): Promise<Crawl> {
+  const crawler = new Crawler(connection)
+  await crawler.run()
+  return crawler
+}
+
+/** Calls `work` for all items, with a bounded number in flight. */
+export async function forEachConcurrently<Item>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<void>,
+): Promise<void> {
+  const waiting = items.values()
+  const worker = async (): Promise<void> => {
+    for (const item of waiting) await work(item)
+  }
+  await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, worker))
+}
+
+/** Why an address is asked: it is a seed, a member is listed there, or it is the host of an instance that has no member. */
+type Lead = 'seed' | 'member' | 'instance'
+
+class Crawler implements Crawl {
+  views: MemberView[] = []
+  readonly silences: Silence[] = []
+  unaskedCount = 0
+  readonly rings = new Map<string, RingDesc>()
+  readonly unreadableRings = new Map<string, string>()
+  options: FetchOptions
+  readonly #connection: Connection
+  readonly #asked = new Set<string>()
+  /** Names of the members that are listed at each address, except those that have left. */
+  readonly #listed = new Map<string, Set<string>>()
+
+  constructor(connection: Connection) {
+    const { encryptionKeys = [], ...options } = connection.options
+    this.#connection = connection
+    this.options = {
+      ...options,
+      encryption: { keyring: new Keyring(encryptionKeys), verifyIncoming: true, verifyOutgoing: true },
+    }
+  }
+
+  async run(): Promise<void> {
+    const seeds = await Promise.all(this.#connection.seeds.map((seed) => seedAddresses(seed, never)))
+    for (const { text, reason } of seeds)
+      if (reason !== undefined)
+        this.silences.push({ address: text, reason: `has no address (${reason})`, isSeed: true, isRefusal: false })
+    await this.#askAll(
+      seeds.flatMap(({ addresses }) => addresses),
+      'seed',
+    )
+    for (let count = 0; count < this.#asked.size; ) {
+      count = this.#asked.size
+      await this.#askAll([...this.#listed.keys()], 'member')
+      if (count === this.#asked.size) await this.#askAll(this.#hostsWithoutMember(), 'instance')
+    }
+    // A seed under another address than it advertises has been asked again at that one.
+    if (this.views.some(({ isIdentified }) => isIdentified))
+      this.views = this.views.filter(({ isIdentified }) => isIdentified)
+    this.views.sort((left, right) => (left.name < right.name ? -1 : 1))
+    this.silences.sort((left, right) => (left.address < right.address ? -1 : 1))
+  }
+
+  #askAll(addresses: readonly string[], lead: Lead): Promise<void> {
+    const fresh = [...new Set(addresses)].filter((address) => !this.#asked.has(address))
+    const chosen = fresh.slice(0, MAX_ASKED_ADDRESSES - this.#asked.size)
+    if (lead === 'member') this.unaskedCount = fresh.length - chosen.length
+    for (const address of chosen) this.#asked.add(address)
+    return forEachConcurrently(chosen, (address) => this.#ask(address, lead))
+  }
+
+  async #ask(address: string, lead: Lead): Promise<void> {
+    const first = await fetchStateAt(address, this.options, never)
+    const mayLackLabel = !first.ok && first.isRefusal === true && Boolean(this.options.label)
+    const second = mayLackLabel ? await fetchStateAt(address, { ...this.options, label: '' }, never) : first
+    const answer = second.ok ? second : first
+    const fail = (reason: string, isRefusal: boolean): void => {
+      if (lead !== 'instance') this.silences.push({ address, reason, isSeed: lead === 'seed', isRefusal })
+    }
+    if (!answer.ok) return fail(answer.reason, answer.isRefusal ?? false)
+    const members = membersIn(answer.state)
+    if (lead !== 'seed' && !this.#belongs(address, members, answer.state, lead))
+      return fail('is answered by a member of another cluster', true)
+    if (this.options.transport === undefined && answer.transport !== 'other')
+      this.options = { ...this.options, transport: answer.transport }
+    this.#add(address, members, answer.state, !first.ok)
+  }
+
+  /** The address of a dead member may have passed to another cluster, whose members and rings must stay out of the result. */
+  #belongs(address: string, members: readonly MemberFacts[], state: PushPull, lead: Lead): boolean {
+    if (members.some((member) => isListedAsRunning(member) && this.#listed.get(member.address)?.has(member.name)))
+      return true
+    if (lead === 'member') return false
+    // The other side of a long partition has forgotten our members, but it still runs the instance that we miss.
+    return [...(ringsIn(state, this.rings) ?? [])].some(([key, ring]) =>
+      this.#staleInstances(key).some(({ id, addr, registeredTimestamp }) => {
+        const theirs = typeof ring === 'string' ? undefined : ring.get(id)
+        return (
+          hostOf(addr) === hostOf(address) &&
+          theirs?.addr === addr &&
+          theirs.registeredTimestamp === registeredTimestamp
+        )
+      }),
+    )
+  }
+
+  #add(address: string, members: readonly MemberFacts[], state: PushPull, lacksLabel: boolean): void {
+    const here = members.filter((member) => member.address === address && member.status === 'alive')
+    for (const { name, address: listed, status } of members)
+      if (status !== 'left') this.#listed.set(listed, (this.#listed.get(listed) ?? new Set<string>()).add(name))
+    const name = here[0]?.name ?? address
+    const rings = ringsIn(state, this.rings)
+    const entries = [...(rings ?? [])].flatMap(([key, ring]) => {
+      if (typeof ring === 'string') {
+        this.unreadableRings.set(key, `${name}: ${ring}`)
+        return []
+      }
+      this.rings.set(key, ringDesc.merge(this.rings.get(key) ?? RingDesc.empty, ring, END_OF_TIME).state)
+      return [[key, entriesOf(ring)] as const]
+    })
+    this.views.push({
+      name,
+      address,
+      isIdentified: here.length > 0,
+      lacksLabel,
+      members,
+      rings: rings && new Map(entries),
+    })
+  }
+
+  /**
+   * Members forget each other within a minute or two of a partition, and then only stale instances point to the other side. Where all members
+   * gossip on one port, their hosts are asked at that port.
+   */
+  #hostsWithoutMember(): readonly string[] {
+    const [port, otherPort] = new Set([...this.#listed.keys()].map((address) => address.slice(hostOf(address).length)))
+    if (port === undefined || otherPort !== undefined) return []
+    const hosts = [...this.rings.keys()].flatMap((key) => this.#staleInstances(key)).map(({ addr }) => hostOf(addr))
+    return hosts.filter((host) => /^([\d.]{7,15}|\[[\da-f:.]{2,45}\])$/i.test(host)).map((host) => host + port)
+  }
+
+  #staleInstances(key: string): readonly StaleInstance[] {
+    const oldestMs = wallNow() - ringSettings(this.#connection.config, key).heartbeatTimeoutMs
+    const stale: StaleInstance[] = []
+    this.rings.get(key)?.forEach((id, { addr, timestamp, registeredTimestamp, isTombstone }) => {
+      if (!isTombstone && Number(timestamp) * 1000 < oldestMs) stale.push({ id, addr, registeredTimestamp })
+    })
+    return stale
+  }
+}
+
+interface StaleInstance {
+  readonly id: string
+  readonly addr: string
+  readonly registeredTimestamp: number | bigint
+}

@@ -1,0 +1,107 @@
+/** `hearsay doctor SEED…`: asks every member, and prints findings with their remedies. */
+import { checkSurvey, counted, type Finding, isFault, type Survey } from '@hearsay/admin/internal'
+import type { Connection, ConnectionFlags } from '../connection.ts'
+import { exitCodes } from '../errors.ts'
+import { type Colour, jsonLine, painted, printable, type View } from '../output.ts'
+import { sleep } from '../system.ts'
+import { commandLine } from './shell.ts'
+import { takeSurvey } from './survey.ts'
+
+export interface DoctorFlags extends ConnectionFlags {
+  readonly ring?: readonly string[]
+}
+
+/** Time for gossip to spread a join or a leave before the members are asked again. */
+const SECOND_LOOK_DELAY_MS = 1000
+/** Commands that are suggested for one finding. */
+const MAX_COMMANDS = 50
+
+/** Findings that a member which joins or leaves during the survey can cause. */
+const transient: ReadonlySet<Finding['code']> = new Set([
+  'CLUSTER_PARTITIONED',
+  'MEMBERS_DOWN',
+  'MEMBERS_UNREACHABLE',
+  'SEEDS_UNREACHABLE',
+  'VIEWS_DIFFER',
+])
+
+interface Reported extends Finding {
+  /** Shell commands that carry the remedy out. */
+  readonly commands: readonly string[]
+}
+
+/** Rejects with a `CommandError` when no member answers. */
+export async function doctor(
+  connection: Connection,
+  flags: DoctorFlags,
+  view: View,
+): Promise<{ readonly output: string; readonly status: number }> {
+  const { survey, findings } = await examine(connection, flags.ring)
+  const reported = findings.map((finding) => ({ ...finding, commands: commandsFor(finding, survey, flags) }))
+  return {
+    output: view.json ? jsonLine(reportJson(survey, reported)) : reportText(survey, reported, view.colour),
+    status: findings.some(isFault) ? exitCodes.findings : exitCodes.ok,
+  }
+}
+
+/** A transient finding counts only if two surveys have it. */
+async function examine(
+  connection: Connection,
+  expectedRings: readonly string[] | undefined,
+): Promise<{ readonly survey: Survey; readonly findings: readonly Finding[] }> {
+  const first = await takeSurvey(connection, expectedRings)
+  const suspected = checkSurvey(first.survey)
+  const mayPass = (finding: Finding): boolean => isFault(finding) && transient.has(finding.code)
+  if (!suspected.some(mayPass)) return { survey: first.survey, findings: suspected }
+  await sleep(SECOND_LOOK_DELAY_MS)
+  // The seeds may have restarted meanwhile.
+  const seeds = [...connection.seeds, ...first.survey.views.slice(0, 3).map(({ address }) => address)]
+  const { survey } = await takeSurvey({ ...connection, seeds }, expectedRings)
+  // One fault can change its code between the surveys, as when an unreachable member becomes suspect. Its members stay the same.
+  const before = new Set(suspected.filter(mayPass).flatMap(({ members = [] }) => members))
+  const isConfirmed = (finding: Finding): boolean =>
+    !mayPass(finding) || (finding.members ?? []).some((name) => before.has(name))
+  return { survey, findings: checkSurvey(survey).filter(isConfirmed) }
+}
+
+/** The commands repeat the connection options, except for keys: those are secrets. */
+function commandsFor({ ring, instances = [] }: Finding, { views }: Survey, flags: DoctorFlags): readonly string[] {
+  const { config, label, keyFile, profile, transport, key } = flags
+  const options = Object.entries({
+    config,
+    label,
+    'key-file': keyFile ?? (key && 'KEY_FILE'),
+    profile,
+    transport,
+  }).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const]))
+  const seed = views.slice(0, 1).map(({ address }) => address)
+  return instances
+    .filter(({ liveMember }) => liveMember === null)
+    .slice(0, MAX_COMMANDS)
+    .map(({ id }) => commandLine('hearsay forget', options, [ring ?? '', id, ...seed]))
+}
+
+const reportJson = ({ views, silences, rings }: Survey, reported: readonly Reported[]): object => ({
+  healthy: !reported.some(isFault),
+  members: views.map(({ name, address }) => ({ name, address })),
+  unanswered: silences.map(({ address, reason }) => ({ address, reason })),
+  rings: rings.map(({ key, store, view }) => ({ key, store, instances: view.instances.length })),
+  findings: reported.filter(isFault),
+  notes: reported.filter((each) => !isFault(each)),
+})
+
+const colours: Readonly<Record<Finding['severity'], Colour>> = { error: 'red', warning: 'yellow', note: 'grey' }
+
+function reportText({ views, rings }: Survey, reported: readonly Reported[], colour: boolean): string {
+  const blocks = reported.map(({ severity, code, summary, details, remedy, commands }) =>
+    [
+      `${painted(`${severity} ${code}`, colour ? colours[severity] : undefined)}: ${printable(summary)}`,
+      ...details.map((line) => `  ${printable(line)}`),
+      `  Remedy: ${printable(remedy)}`,
+      ...commands.map((command) => `    ${command}`),
+    ].join('\n'),
+  )
+  const faults = reported.filter(isFault).length
+  const total = `${faults === 0 ? 'No findings' : counted(faults, 'finding')}. ${counted(views.length, 'member')} answered, with ${counted(rings.length, 'ring')}.`
+  return `${[...blocks, total].join('\n\n')}\n`
+}

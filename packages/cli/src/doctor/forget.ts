@@ -1,0 +1,98 @@
+/** `hearsay forget RING INSTANCE`: removes an instance from a ring, as the Forget button of dskit's ring page does. */
+import { liveMembersOf, memberFinder, type Survey } from '@hearsay/admin/internal'
+import { type FetchOptions, fetchStateAt } from '@hearsay/discovery/internal'
+import { asUnixMs } from '@hearsay/kv'
+import { encodeFullState, encodePair } from '@hearsay/kv/internal'
+import { type InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
+import { tombstone } from '@hearsay/ring/internal'
+import type { Client } from '../client.ts'
+import type { Connection } from '../connection.ts'
+import { CommandError, exitCodes } from '../errors.ts'
+import { jsonLine, printable, type View } from '../output.ts'
+import { sleep, wallNow } from '../system.ts'
+import { forEachConcurrently } from './crawl.ts'
+import { ringsIn } from './member-state.ts'
+import { takeSurvey } from './survey.ts'
+
+export interface ForgetRequest {
+  readonly ring: string
+  readonly instance: string
+  /** Also an instance that is healthy, or whose member is alive. */
+  readonly force: boolean
+}
+
+/** A member answers before it merges what it was sent, so only a later answer confirms the removal. */
+const MAX_ATTEMPTS = 4
+const RETRY_DELAY_MS = 200
+
+export const forgottenText = ({ ring, instance }: ForgetRequest, view: View): string =>
+  view.json
+    ? jsonLine({ ring, instance, forgotten: true })
+    : `${printable(instance)}: removed from ${printable(ring)}\n`
+
+export async function forgetThroughDaemon(client: Client, { ring, instance }: ForgetRequest): Promise<void> {
+  await client.request(`/api/v1/rings/${encodeURIComponent(ring)}/forget`, {
+    method: 'POST',
+    body: JSON.stringify({ instance }),
+    headers: { 'content-type': 'application/json' },
+  })
+}
+
+/** Asks all members first: an instance that is unhealthy for one of them may be healthy for the others. Rejects with a {@link CommandError}. */
+export async function forget(connection: Connection, request: ForgetRequest): Promise<void> {
+  const { survey, crawled } = await takeSurvey(connection)
+  assertForgettable(survey, request)
+  const entry = crawled.rings.get(request.ring)!.get(request.instance)!
+  await spreadTombstone(survey, crawled.options, request, entry)
+}
+
+function assertForgettable(survey: Survey, { ring: key, instance: id, force }: ForgetRequest): void {
+  const refusal = (message: string, status: number): CommandError => new CommandError(printable(message), status)
+  const unreadable = survey.unreadableRings.get(key)
+  if (unreadable !== undefined) throw refusal(`${key} cannot be read: ${unreadable}`, exitCodes.failed)
+  const ring = survey.rings.find((each) => each.key === key)
+  if (!ring) throw refusal(`there is no ring ${key}; hearsay observe lists the rings`, exitCodes.notFound)
+  const instance = ring.view.instances.find((each) => each.id === id)
+  if (!instance) throw refusal(`${key} has no instance ${id}; hearsay observe lists the instances`, exitCodes.notFound)
+  if (force) return
+  const member = memberFinder(ring, liveMembersOf(survey))(instance)
+  const hasHeartbeat = survey.nowMs - instance.heartbeatAtMs <= ring.heartbeatTimeoutMs
+  if (!hasHeartbeat && member === undefined) return
+  const reason = hasHeartbeat ? `${id} has a recent heartbeat` : `${member}, the member of ${id}, is alive`
+  throw refusal(`${reason}, and a running instance registers again. Stop it first, or pass --force`, exitCodes.conflict)
+}
+
+/** Sends the tombstone, and nothing else, to the members that hold the entry. Gossip brings it to those that cannot be reached from here. */
+async function spreadTombstone(
+  { views }: Survey,
+  options: FetchOptions,
+  { ring: key, instance: id }: ForgetRequest,
+  entry: InstanceDesc,
+): Promise<void> {
+  // dskit keeps an entry that is dated later than its tombstone.
+  const removed = tombstone(entry, asUnixMs(Math.max(wallNow(), Number(entry.timestamp) * 1000)))
+  const value = ringDesc.encode(RingDesc.of([[id, removed]]))
+  const userState = encodeFullState([
+    encodePair({ key, value, codecId: ringDesc.codecId, deleted: false, updateTimeMs: asUnixMs(0) }),
+  ])
+  const pending = new Map(
+    views.filter(({ rings }) => rings?.get(key)?.get(id)?.isRemoved === false).map((view) => [view, '']),
+  )
+  for (let attempt = 0; attempt < MAX_ATTEMPTS && pending.size > 0; attempt++) {
+    await sleep(attempt * RETRY_DELAY_MS)
+    await forEachConcurrently([...pending.keys()], async (view) => {
+      const request = { ...options, userState, ...(view.lacksLabel && { label: '' }) }
+      const answer = await fetchStateAt(view.address, request, new AbortController().signal)
+      const ring = answer.ok ? ringsIn(answer.state, new Map())?.get(key) : undefined
+      if (ring instanceof RingDesc && ring.get(id)?.isTombstone !== false) pending.delete(view)
+      else pending.set(view, `${view.name} ${answer.ok ? 'still has it' : answer.reason}`)
+    })
+  }
+  const [reason] = pending.values()
+  if (reason !== undefined)
+    throw new CommandError(
+      printable(
+        `the removal of ${id} is not confirmed by ${pending.size} of the members: ${reason}. Stop the instance if it runs, and run the command again`,
+      ),
+    )
+}

@@ -1,0 +1,47 @@
+/** Reads the answer of one member. */
+import type { EntryFacts, MemberFacts } from '@hearsay/admin/internal'
+import { decodeFullState } from '@hearsay/kv/internal'
+import { memberOf, statuses } from '@hearsay/membership/internal'
+import { type RingDesc, ringDesc } from '@hearsay/ring'
+import { decodeRing } from '@hearsay/ring/internal'
+import type { PushPull } from '@hearsay/wire'
+
+/** Rings that are read from one member. */
+const MAX_RINGS = 256
+
+export const membersIn = ({ nodes }: PushPull): readonly MemberFacts[] =>
+  Array.from(nodes, (node) => {
+    const { name, address, status, incarnation } = memberOf(node, statuses[node.state] ?? 'dead')
+    return { name, address, status, incarnation }
+  })
+
+/**
+ * The rings of a member by key, or why one cannot be read; `undefined` if it shares no store. A `KvStore` is not used, since it rejects the
+ * entries from the future that doctor has to report. `known`: rings whose equal entries are shared, which saves decoding them.
+ */
+export function ringsIn(
+  { userState }: PushPull,
+  known: ReadonlyMap<string, RingDesc>,
+): ReadonlyMap<string, RingDesc | string> | undefined {
+  const { pairs } = decodeFullState(userState)
+  if (pairs.length === 0) return undefined
+  const rings = pairs.filter(({ codecId, deleted }) => codecId === ringDesc.codecId && !deleted)
+  return new Map(
+    rings.slice(0, MAX_RINGS + 1).map(({ key, value }, index): [string, RingDesc | string] => {
+      if (index === MAX_RINGS) return [key, `only the first ${MAX_RINGS} rings of a member are read`]
+      try {
+        return [key, decodeRing(value, known.get(key))]
+      } catch (error) {
+        return [key, (error as Error).message]
+      }
+    }),
+  )
+}
+
+export function entriesOf(ring: RingDesc): ReadonlyMap<string, EntryFacts> {
+  const entries = new Map<string, EntryFacts>()
+  ring.forEach((id, { timestamp, isTombstone }) => {
+    entries.set(id, { heartbeatAtMs: Number(timestamp) * 1000, isRemoved: isTombstone })
+  })
+  return entries
+}
