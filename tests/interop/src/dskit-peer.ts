@@ -88,9 +88,9 @@ export class DskitPeer extends GoPeer {
     key: string,
     instance: string,
     tokens: readonly number[],
-    { addr = '127.0.0.1:9095', zone = '', state = 'ACTIVE' } = {},
+    { addr = '127.0.0.1:9095', zone = '', state = 'ACTIVE', heartbeatAge = 0, registeredAt = 0 } = {},
   ): Promise<void> {
-    return this.ask('register', { key, instance, addr, zone, tokens, state })
+    return this.ask('register', { key, instance, addr, zone, tokens, state, heartbeatAge, registeredAt })
   }
 
   setState(key: string, instance: string, state: string): Promise<void> {

@@ -66,6 +66,14 @@ export class RingOracle extends GoPeer {
     return this.ask('instance-ring', { ring: base64(ringDesc.encode(ring)), options, questions })
   }
 
+  /** Where Loki and Mimir place each label set of a tenant, and the set as Loki prints it. */
+  labelTokens(
+    tenant: string,
+    sets: readonly Readonly<Record<string, string>>[],
+  ): Promise<{ text: string; loki: number; mimir: number }[]> {
+    return this.ask('label-tokens', { tenant, sets })
+  }
+
   /** Merges rings one after the other: the end state, and what the last one changed. */
   async mergeRings(rings: readonly RingDesc[]): Promise<{ state: RingDesc; change: RingDesc | undefined }> {
     const encoded = rings.map((ring) => base64(ringDesc.encode(ring)))

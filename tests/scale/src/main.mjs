@@ -2,11 +2,18 @@
 //
 //   npm run scale -- crowd [--nodes 100] [--processes 4] [--minutes 5]
 //   npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minutes 5]
+//   npm run scale -- doctor [--nodes 100]
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
+
+// It runs from source, since it finds the Go peers by the place of their module.
+if (process.argv[2] === 'doctor') {
+  const { runProgram } = await import('../../interop/src/typescript.mjs')
+  await runProgram(join(import.meta.dirname, 'doctor.ts'))
+}
 
 const folder = join(import.meta.dirname, '..', '.build', String(process.pid))
 await build({

@@ -14,6 +14,9 @@ npm run scale -- visitors [--viewers 50] [--requests 200] [--nodes 20] [--minute
   A daemon among members, with so many pages open and so many requests a second. Status 0 if all agree, every request was answered and no
   probe was lost.
 
+npm run scale -- doctor [--nodes 100]
+  Times hearsay doctor among so many dskit processes. Status 0 if each run takes less than 5 s and finds nothing.
+
 npm run scale -- week
   What happens to a cluster in an ordinary week: restarts, more and fewer members, a changed address, a wrong clock, a name used twice. Status 0
   if all agree after each of them, and the log has a warning for each mistake and no other.

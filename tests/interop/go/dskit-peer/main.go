@@ -39,6 +39,10 @@ type request struct {
 	Remove   bool     `json:"remove"`
 	Keys     []uint32 `json:"keys"`
 	Lookup   string   `json:"lookup"`
+	// Seconds since the heartbeat of an entry. A negative age lies in the future.
+	HeartbeatAge int64 `json:"heartbeatAge"`
+	// Unix seconds; 0 is now.
+	RegisteredAt int64 `json:"registeredAt"`
 }
 
 // instance is one entry of a ring, as the harness reads it.
@@ -130,7 +134,12 @@ func (p *peer) do(ctx context.Context, r request) (any, error) {
 	switch r.Command {
 	case "register":
 		return p.edit(ctx, r.Key, func(desc *ring.Desc) {
-			desc.AddIngester(r.Instance, r.Addr, r.Zone, r.Tokens, ring.InstanceState(ring.InstanceState_value[r.State]), time.Now(), false, time.Time{}, nil)
+			entry := desc.AddIngester(r.Instance, r.Addr, r.Zone, r.Tokens, ring.InstanceState(ring.InstanceState_value[r.State]), time.Now(), false, time.Time{}, nil)
+			entry.Timestamp -= r.HeartbeatAge
+			if r.RegisteredAt != 0 {
+				entry.RegisteredTimestamp = r.RegisteredAt
+			}
+			desc.Ingesters[r.Instance] = entry
 		})
 	case "heartbeat", "setState":
 		return p.edit(ctx, r.Key, func(desc *ring.Desc) {

@@ -16,6 +16,7 @@ var commands = map[string]func(line json.RawMessage) (any, error){
 	"partition-ring":        askedOf(askPartitionRing),
 	"merge-partition-rings": askedOf(mergePartitionRings),
 	"requests":              askedOf(playScenes),
+	"label-tokens":          askedOf(hashLabels),
 	"tokens":                askedOf(generateTokens),
 	"tokens-file":           askedOf(passThroughTokensFile),
 }

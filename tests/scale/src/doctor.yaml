@@ -1,0 +1,5 @@
+memberlist:
+  cluster_label: scale
+ingester:
+  ring:
+    heartbeat_timeout: 1h
