@@ -469,6 +469,9 @@ importers:
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../ring
+      '@hearsay/ring-stores':
+        specifier: workspace:^
+        version: link:../ring-stores
       '@hearsay/wire':
         specifier: workspace:^
         version: link:../wire

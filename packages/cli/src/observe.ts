@@ -2,36 +2,67 @@
 
 import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
 import type { Config } from '@hearsay/config'
-import { type NodeError, type Observation, observe, partitionRingDesc, RingView, ringDesc } from '@hearsay/node'
+import {
+  type NodeError,
+  type Observation,
+  observe,
+  partitionRingDesc,
+  RingView,
+  ringDesc,
+  type ValueType,
+} from '@hearsay/node'
 import { keyColumns, membersTable, ringTable } from './api-commands.ts'
 import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
 import { ringSettings } from './ring-settings.ts'
+import { readStored, type Stored } from './stored-rings.ts'
 import { wallNow } from './system.ts'
 
+/** What a member knows, and what the configured stores hold. */
+interface Observed {
+  /** `undefined` when only a store was read. */
+  readonly seen: Observation | undefined
+  readonly stored: Stored
+  readonly rings: readonly (RingJson & { readonly store?: string })[]
+}
+
 /** Members, keys and rings in the API's own forms; keys with their values. */
-function observationJson(seen: Observation, rings: readonly RingJson[]): object {
+function observationJson({ seen, stored, rings }: Observed): object {
+  const storeErrors =
+    stored.failures.size > 0 ? [...stored.failures].map(([key, reason]) => ({ key, reason })) : undefined
+  if (!seen) return { members: [], keys: [], rings, storeErrors }
   const { seed, address, transport, kv } = seen
   const events = recentEvents(seen)
   const keys = keysJson(seen).keys.map((key) => {
     const type = kv.entry(key.key)?.type
     return type ? { ...key, value: type.toJson(kv.get(key.key) ?? type.empty()) } : key
   })
-  return { seed, address, transport, ...membersJson(seen.members()), keys, rings, events }
+  return { seed, address, transport, ...membersJson(seen.members()), keys, rings, events, storeErrors }
 }
 
 /** The same as tables. */
-function observationText(seen: Observation, rings: readonly RingJson[], colour: boolean): string {
+function observationText(observed: Observed, colour: boolean): string {
+  const { seen, stored, rings } = observed
+  const parts = [
+    ...(seen ? [membersText(seen, colour), ...application(seen)] : []),
+    ...rings.map(
+      (ring) => `ring ${printable(ring.key)}${ring.store ? ` in ${ring.store}` : ''}\n${ringTable(ring, colour)}`,
+    ),
+    ...partitionRings(observed, colour),
+    ...failureLines(stored).map((line) => `${line}\n`),
+  ]
+  return parts.length > 0 ? parts.join('\n') : 'the configured store has no rings\n'
+}
+
+function membersText(seen: Observation, colour: boolean): string {
   const { members } = membersJson(seen.members())
   const count = `${members.length} member${members.length === 1 ? '' : 's'}`
-  return [
-    `${seen.address} knows ${count}\n${membersTable(members, colour)}`,
-    ...application(seen),
-    ...rings.map((ring) => `ring ${printable(ring.key)}\n${ringTable(ring, colour)}`),
-    ...partitionRings(seen, colour),
-  ].join('\n')
+  return `${seen.address} knows ${count}\n${membersTable(members, colour)}`
 }
+
+const failureLines = ({ failures }: Stored): readonly string[] =>
+  [...failures].map(([key, reason]) => printable(`${key} cannot be read: ${reason}`))
 
 /** The application's data: keys of the store, events of Serf, or the size of anything else. */
 function application(seen: Observation): readonly string[] {
@@ -58,19 +89,30 @@ const recentEvents = ({ serf }: Observation) =>
     events.map(({ name, payload }) => ({ name, time, payload: new TextDecoder().decode(payload) })),
   )
 
+/** The gossiped values of a type, with those that were read from a configured store in place of their gossiped copies. */
+function valuesOf<State>(
+  seen: Observation | undefined,
+  type: ValueType<State>,
+  stored: ReadonlyMap<string, State>,
+): [string, State][] {
+  const gossiped = (seen?.kv.entries() ?? []).flatMap(({ key, codecId }): [string, State][] => {
+    const value = codecId === type.codecId && !stored.has(key) ? seen?.kv.get(key, type) : undefined
+    return value ? [[key, value]] : []
+  })
+  return [...gossiped, ...stored]
+}
+
 /** Heartbeats are judged by the timeout that the configuration gives each ring. */
-const ringsOf = (seen: Observation, config: Config): readonly RingJson[] =>
-  seen.rings().flatMap((key) => {
-    const ring = seen.kv.get(key, ringDesc)
+const ringsOf = (seen: Observation | undefined, stored: Stored, config: Config): Observed['rings'] =>
+  valuesOf(seen, ringDesc, stored.rings).map(([key, ring]) => {
     const { heartbeatTimeoutMs } = ringSettings(config, key)
-    return ring ? [ringViewJson(key, new RingView(ring, wallNow(), { heartbeatTimeoutMs }))] : []
+    const store = stored.rings.has(key) ? stored.blockOf(key)?.store : undefined
+    return { ...ringViewJson(key, new RingView(ring, wallNow(), { heartbeatTimeoutMs })), ...(store && { store }) }
   })
 
 /** Partitions with their owners, as Mimir and Tempo have them. */
-const partitionRings = ({ kv }: Observation, colour: boolean): readonly string[] =>
-  kv.entries().flatMap(({ key, codecId }) => {
-    const ring = codecId === partitionRingDesc.codecId ? kv.get(key, partitionRingDesc) : undefined
-    if (!ring) return []
+const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly string[] =>
+  valuesOf(seen, partitionRingDesc, stored.partitionRings).flatMap(([key, ring]) => {
     const { partitions, owners } = partitionRingDesc.toJson(ring)
     const ownersOf = (id: string) =>
       Object.entries(owners).flatMap(([name, { ownedPartition }]) => (String(ownedPartition) === id ? [name] : []))
@@ -87,15 +129,22 @@ const partitionRings = ({ kv }: Observation, colour: boolean): readonly string[]
     return [`partition ring ${printable(key)}\n${table}`]
   })
 
-/** Asks the seeds, or those of the configuration, in turn. Rejects with a {@link CommandError}. */
+/** Asks the seeds in turn, and reads the stores of the configuration. Rejects with a {@link CommandError}. */
 export async function observeCommand({ seeds, config, options }: Connection, view: View): Promise<string> {
-  if (seeds.length === 0) throw new CommandError('name a member to ask: hearsay observe HOST:PORT', exitCodes.usage)
-  const seen = await observe(seeds, options).catch((error: NodeError) => {
+  const fail = (error: NodeError): never => {
     throw new CommandError(
       printable(error.message),
       error.code === 'CONFIG_INVALID' ? exitCodes.usage : exitCodes.failed,
     )
-  })
-  const rings = ringsOf(seen, config)
-  return view.json ? jsonLine(observationJson(seen, rings)) : observationText(seen, rings, view.colour)
+  }
+  const [seen, stored] = await Promise.all([
+    seeds.length > 0 ? observe(seeds, options).catch(fail) : undefined,
+    readStored(config),
+  ])
+  if (!seen && !stored.isConfigured)
+    throw new CommandError('name a member to ask: hearsay observe HOST:PORT', exitCodes.usage)
+  if (!seen && stored.rings.size === 0 && stored.failures.size > 0)
+    throw new CommandError(failureLines(stored).join('; '))
+  const observed = { seen, stored, rings: ringsOf(seen, stored, config) }
+  return view.json ? jsonLine(observationJson(observed)) : observationText(observed, view.colour)
 }

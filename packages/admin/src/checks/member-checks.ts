@@ -70,7 +70,7 @@ function checkSilences({ views, silences }: Survey): Finding[] {
       findings.push({
         code: 'SEEDS_UNREACHABLE',
         // A seed may be down for a restart. One that refuses is configured differently.
-        severity: isRefusal ? 'warning' : 'note',
+        severity: isRefusal || views.length === 0 ? 'warning' : 'note',
         summary: `${counted(group.length, 'seed')} ${isRefusal ? 'refused the request' : 'did not answer'}, and no member lists ${group.length === 1 ? 'it' : 'them'}`,
         members: group.map(({ address }) => address),
         details: limited(group.map(seedLine)),

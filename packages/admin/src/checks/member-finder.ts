@@ -5,7 +5,7 @@ import type { MemberFacts, RingFacts } from './facts.ts'
 import { groupBy } from './findings.ts'
 
 /** Returns the name of the member; `undefined` when none fits. */
-export type MemberFinder = (instance: InstanceView) => string | undefined
+type MemberFinder = (instance: InstanceView) => string | undefined
 
 /**
  * By default a member is named like its instance. Hosts are compared only in a ring where no name fits, since the address of a dead instance

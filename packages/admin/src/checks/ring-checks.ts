@@ -4,7 +4,7 @@ import { duration, names } from '../text.ts'
 import { isIngesterRing, needsQuorum } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
-import { type MemberFinder, memberFinder } from './member-finder.ts'
+import { memberFinder } from './member-finder.ts'
 import { describeQuorum, quorumOf } from './quorum.ts'
 
 /** An instance that announced its shutdown may be away for this long before it counts as a fault. */
@@ -56,7 +56,7 @@ function checkHealth(ring: RingFacts, liveMembers: readonly MemberFacts[]): Find
   const unhealthy = stale.filter((instance) => !restarting.includes(instance))
   const findings: Finding[] = []
   if (isLost) findings.push(quorumLost(ring, quorum, [...new Set([...stale, ...inactive])]))
-  if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, memberFinder(ring, liveMembers)))
+  if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, liveMembers))
   if (restarting.length > 0)
     findings.push({
       code: 'INSTANCES_RESTARTING',
@@ -93,15 +93,17 @@ function instancesUnhealthy(
   ring: RingFacts,
   quorum: Quorum | undefined,
   unhealthy: readonly InstanceView[],
-  memberOf: MemberFinder,
+  liveMembers: readonly MemberFacts[],
 ): Finding {
+  const memberOf = memberFinder(ring, liveMembers)
   const instances = unhealthy.map((instance) => {
     const { id, address: addr, zone, state, isDead } = instance
     const liveMember = (isDead ? undefined : memberOf(instance)) ?? null
     return { id, addr, zone, state, heartbeatAgeMs: Math.round(ageOf(ring, instance)), liveMember }
   })
   const lines = instances.map(({ id, addr, state, heartbeatAgeMs, liveMember }) => {
-    const member = liveMember === null ? 'no live member runs it' : `its member ${liveMember} is alive`
+    const unknown = liveMembers.length === 0 ? 'no member answered that could run it' : 'no live member runs it'
+    const member = liveMember === null ? unknown : `its member ${liveMember} is alive`
     return `${id} at ${addr} is ${state}, last heartbeat ${duration(Math.max(0, heartbeatAgeMs))} ago; ${member}`
   })
   const gone = 'Restart an instance without a live member, or forget it if it is gone for good.'

@@ -5,10 +5,12 @@ import { asUnixMs } from '@hearsay/kv'
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import { type InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { tombstone } from '@hearsay/ring/internal'
+import { type KvstoreSettings, openRingStore } from '@hearsay/ring-stores'
 import type { Client } from '../client.ts'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { jsonLine, printable, type View } from '../output.ts'
+import { describeStoreError } from '../stored-rings.ts'
 import { sleep, wallNow } from '../system.ts'
 import { forEachConcurrently } from './crawl.ts'
 import { ringsIn } from './member-state.ts'
@@ -40,10 +42,33 @@ export async function forgetThroughDaemon(client: Client, { ring, instance }: Fo
 
 /** Asks all members first: an instance that is unhealthy for one of them may be healthy for the others. Rejects with a {@link CommandError}. */
 export async function forget(connection: Connection, request: ForgetRequest): Promise<void> {
-  const { survey, crawled } = await takeSurvey(connection)
+  const { survey, crawled, stored } = await takeSurvey(connection)
   assertForgettable(survey, request)
-  const entry = crawled.rings.get(request.ring)!.get(request.instance)!
-  await spreadTombstone(survey, crawled.options, request, entry)
+  const block = stored.blockOf(request.ring)
+  const entry = (block ? stored : crawled).rings.get(request.ring)!.get(request.instance)!
+  await (block ? removeFromStore(block, request, entry) : spreadTombstone(survey, crawled.options, request, entry))
+}
+
+/** With `multi`, the next heartbeat of any instance mirrors the removal to the secondary store. */
+async function removeFromStore(
+  block: KvstoreSettings,
+  { ring: key, instance: id, force }: ForgetRequest,
+  judged: InstanceDesc,
+): Promise<void> {
+  const store = openRingStore(block, { logger: false })
+  let hasReturned = false
+  try {
+    await store.update(key, ringDesc, (ring) => {
+      hasReturned = !force && (ring.get(id)?.timestamp ?? 0) > judged.timestamp
+      return hasReturned ? ring : ring.with([[id, undefined]])
+    })
+  } catch (error) {
+    throw new CommandError(printable(`${key} cannot be changed in ${block.store}: ${describeStoreError(error)}`))
+  } finally {
+    store.close()
+  }
+  if (hasReturned)
+    throw new CommandError(printable(`${id} has just sent a heartbeat, so it was not removed`), exitCodes.conflict)
 }
 
 function assertForgettable(survey: Survey, { ring: key, instance: id, force }: ForgetRequest): void {

@@ -1,0 +1,74 @@
+/** Rings that the `kvstore` blocks of a configuration place in etcd or Consul. */
+import { isIngesterRing } from '@hearsay/admin/internal'
+import type { Config } from '@hearsay/config'
+import { readMultiSwitch } from '@hearsay/config/internal'
+import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
+import { type KvstoreSettings, readRings } from '@hearsay/ring-stores'
+import { CommandError, exitCodes } from './errors.ts'
+import { printable } from './output.ts'
+
+/** What was read from etcd and Consul, by key. */
+export interface Stored {
+  /** Whether the configuration selects such a store. */
+  readonly isConfigured: boolean
+  readonly rings: ReadonlyMap<string, RingDesc>
+  readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
+  /** Why a key could not be read. */
+  readonly failures: ReadonlyMap<string, string>
+  /** The block of a key, with the primary store in place of `multi`. `undefined` for a key in memberlist. */
+  blockOf(key: string): Block | undefined
+}
+
+/** `isMulti`: the ring may also be mirrored to memberlist. */
+type Block = KvstoreSettings & { readonly isMulti: boolean }
+
+/** Reads each configured store once. A failure of a store is part of the result. */
+export async function readStored(config: Config): Promise<Stored> {
+  const blocks = (config.kvstores ?? []).map((block) => withPrimary(block, config))
+  const isRemote = ({ store, problems }: Block): boolean => store !== 'memberlist' || problems.length > 0
+  const blockOf = (key: string): Block | undefined => {
+    const block = blocks.find(
+      ({ keys, coversPrefix, prefix }) => keys.includes(key) || (coversPrefix && key.startsWith(prefix)),
+    )
+    return block && isRemote(block) ? block : undefined
+  }
+  const stored = {
+    rings: new Map<string, RingDesc>(),
+    partitionRings: new Map<string, PartitionRingDesc>(),
+    failures: new Map<string, string>(),
+  }
+  async function read(block: Block): Promise<void> {
+    const own = <Value>(values: ReadonlyMap<string, Value>): [string, Value][] =>
+      [...values].filter(([key]) => blockOf(key) === block)
+    try {
+      const { rings, partitionRings, invalid } = await readRings(block)
+      for (const [key, ring] of own(rings)) stored.rings.set(key, ring)
+      for (const [key, ring] of own(partitionRings)) stored.partitionRings.set(key, ring)
+      // Loki keeps other values under the prefix of its rings.
+      for (const [key, error] of own(invalid))
+        if (block.keys.includes(key) || isIngesterRing(key)) stored.failures.set(key, describeStoreError(error))
+    } catch (error) {
+      for (const key of block.keys.length > 0 ? block.keys : [`${block.prefix}ring`])
+        stored.failures.set(key, describeStoreError(error))
+    }
+  }
+  await Promise.all(blocks.filter(isRemote).map(read))
+  return { ...stored, isConfigured: blocks.some(isRemote), blockOf }
+}
+
+export function describeStoreError(error: unknown): string {
+  const { code, message } = error as Error & { readonly code?: string }
+  return code === undefined ? message : `${message} (${code})`
+}
+
+/** The servers read `multi` from its primary store, which their runtime configuration may have switched. */
+function withPrimary({ multi, ...block }: KvstoreSettings, { runtimeConfigFiles = [] }: Config): Block {
+  if (!multi) return { ...block, isMulti: false }
+  try {
+    const { primary } = readMultiSwitch(runtimeConfigFiles)
+    return { ...block, store: primary === multi.secondary ? multi.secondary : multi.primary, isMulti: true }
+  } catch (error) {
+    const message = `the runtime configuration names the primary store, and cannot be read: ${(error as Error).message}`
+    throw new CommandError(printable(message), exitCodes.usage)
+  }
+}
