@@ -1,5 +1,5 @@
 /** For the daemon, the command and the demo. It may change in any release. */
-export { hostOf, isIngesterRing } from './checks/components.ts'
+export { hostOf, isIngesterRing, stableName } from './checks/components.ts'
 export type { EntryFacts, MemberFacts, MemberView, Silence, Survey, SurveyedRing } from './checks/facts.ts'
 export { counted, type Finding, isFault } from './checks/findings.ts'
 export { isListedAsRunning } from './checks/member-checks.ts'

@@ -10,6 +10,7 @@ import { createNode } from '@hearsay/node'
 import { afterAll, describe, type TestContext, test } from 'vitest'
 import { openingRing } from '../../../packages/admin/page/ring-choice.ts'
 import { verdict } from '../../../packages/admin/page/verdict.ts'
+import { SerfAgent } from '../src/agents/serf-agent.ts'
 import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
 import { hearsay } from '../src/hearsay-command.ts'
 import { waitFor } from '../src/wait-for.ts'
@@ -244,6 +245,20 @@ describe.concurrent('hearsay doctor', () => {
     for (const peer of [near, far]) context.expect(await peer.metric('cluster_members_count')).toBe(1)
   })
 
+  test('tells a member that restarted without joining from one that is down', async (context) => {
+    const [first, second] = await cluster(context, ['go-1', 'go-2-aaaaaaaa'], { 'pullpush-interval': '0s' })
+    await register(first, { a: {} })
+    await second.kill()
+    await start(context, 'go-2-bbbbbbbb', { 'bind-port': portOf(second) })
+    context.expect((await doctor(first.address)).codes).toEqual(['CLUSTER_PARTITIONED'])
+  })
+
+  test('finds nothing among Serf agents, whose state is no store', async (context) => {
+    await using agent = await SerfAgent.start('serf-1')
+    await agent.event('deploy', 'v1')
+    context.expect(await doctor(agent.address)).toMatchObject({ status: 0, notes: [], members: [{ name: 'serf-1' }] })
+  })
+
   test('leaves out another cluster that has taken over the host of a dead instance', async (context) => {
     const ours = await start(context, 'ours')
     const other = await start(context, 'other', { 'bind-addr': '127.0.0.2', 'bind-port': portOf(ours) })
@@ -322,17 +337,15 @@ describe.concurrent('hearsay doctor', () => {
     await register(staging, { a: {} }, 'collectors/index-gateway')
     context.expect((await doctor(prod.address)).codes).toEqual([])
     await synchronize([prod, staging])
-    context
-      .expect((await doctor(prod.address)).findings)
-      .toMatchObject([
-        {
-          code: 'CLUSTERS_MERGED',
-          details: [
-            context.expect.stringMatching(/Loki.*Mimir/),
-            context.expect.stringMatching(/prod-ingester-N.*test-ingester-N/),
-          ],
-        },
-      ])
+    context.expect((await doctor(prod.address)).findings).toMatchObject([
+      {
+        code: 'CLUSTERS_MERGED',
+        details: [
+          context.expect.stringMatching(/Loki.*Mimir/),
+          context.expect.stringMatching(/prod-ingester-N.*test-ingester-N/),
+        ],
+      },
+    ])
   })
 
   test('reports two merged clusters whose instances have the same ids', async (context) => {

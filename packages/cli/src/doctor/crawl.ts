@@ -1,5 +1,12 @@
 /** Asks the seeds, and then every member that an answer names. No request names a member or carries state, so nothing changes. */
-import { hostOf, isListedAsRunning, type MemberFacts, type MemberView, type Silence } from '@hearsay/admin/internal'
+import {
+  hostOf,
+  isListedAsRunning,
+  type MemberFacts,
+  type MemberView,
+  type Silence,
+  stableName,
+} from '@hearsay/admin/internal'
 import { type FetchOptions, fetchStateAt, seedAddresses } from '@hearsay/discovery/internal'
 import { asUnixMs } from '@hearsay/kv'
 import { RingDesc, ringDesc } from '@hearsay/ring'
@@ -61,7 +68,7 @@ class Crawler implements Crawl {
   options: FetchOptions
   readonly #connection: Connection
   readonly #asked = new Set<string>()
-  /** Names of the members that are listed at each address, except those that have left. */
+  /** The members that are listed at each address, except those that have left. Names lack their random suffix, which a restart changes. */
   readonly #listed = new Map<string, Set<string>>()
 
   constructor(connection: Connection) {
@@ -121,7 +128,11 @@ class Crawler implements Crawl {
 
   /** The address of a dead member may have passed to another cluster, whose members and rings must stay out of the result. */
   #belongs(address: string, members: readonly MemberFacts[], state: PushPull, lead: Lead): boolean {
-    if (members.some((member) => isListedAsRunning(member) && this.#listed.get(member.address)?.has(member.name)))
+    if (
+      members.some(
+        (member) => isListedAsRunning(member) && this.#listed.get(member.address)?.has(stableName(member.name)),
+      )
+    )
       return true
     if (lead === 'member') return false
     // The other side of a long partition has forgotten our members, but it still runs the instance that we miss.
@@ -140,7 +151,8 @@ class Crawler implements Crawl {
   #add(address: string, members: readonly MemberFacts[], state: PushPull, lacksLabel: boolean): void {
     const here = members.filter((member) => member.address === address && member.status === 'alive')
     for (const { name, address: listed, status } of members)
-      if (status !== 'left') this.#listed.set(listed, (this.#listed.get(listed) ?? new Set<string>()).add(name))
+      if (status !== 'left')
+        this.#listed.set(listed, (this.#listed.get(listed) ?? new Set<string>()).add(stableName(name)))
     const name = here[0]?.name ?? address
     const rings = ringsIn(state, this.rings)
     const entries = [...(rings ?? [])].flatMap(([key, ring]) => {
