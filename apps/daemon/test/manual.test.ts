@@ -47,8 +47,9 @@ const argumentsOf = (line: string): string[] =>
     .replaceAll('/etc/mimir/mimir.yaml', mimir)
     .replaceAll(/(?<==)\S*hearsay\.yaml/g, ours)
     .replaceAll(/(?<==)gossip\.keys/g, keys)
-    .split(/\s+/)
+    .match(/'[^']*'|\S+/g)!
     .slice(1)
+    .map((word) => word.replace(/^'(.*)'$/, '$1'))
 
 describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.md', 'apps/daemon/README.md'])(
   '%s',

@@ -16,8 +16,8 @@ export class StorePeer extends GoPeer {
   }
 
   /** Runs an ingester's lifecycler. It is ACTIVE when this resolves. */
-  join(key: string, instance: string, { tokens = 16, periodMs = 500 } = {}): Promise<void> {
-    return this.ask('join', { key, instance, count: tokens, periodMs })
+  join(key: string, instance: string, { tokens = 16, periodMs = 500, port = 9095 } = {}): Promise<void> {
+    return this.ask('join', { key, instance, count: tokens, periodMs, port })
   }
 
   leave(): Promise<void> {

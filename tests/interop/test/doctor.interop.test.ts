@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createAdmin, type OverviewJson } from '@hearsay/admin'
 import type { Finding } from '@hearsay/admin/internal'
-import { createNode } from '@hearsay/node'
+import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
 import { afterAll, describe, type TestContext, test } from 'vitest'
 import { openingRing } from '../../../packages/admin/page/ring-choice.ts'
 import { verdict } from '../../../packages/admin/page/verdict.ts'
@@ -95,6 +95,25 @@ async function runIngesters(peers: readonly DskitPeer[]): Promise<void> {
   await synchronize(peers)
 }
 
+/** A member that has joined, and then neither probes nor gossips, so that its view stays as it is. */
+async function passiveNode(seed: DskitPeer, options: NodeOptions = {}): Promise<HearsayNode> {
+  const rarely = { intervalMs: 3_600_000 }
+  await register(seed, { a: {} })
+  const tuning = { probe: rarely, gossip: rarely, pushPull: rarely }
+  const node = await createNode({
+    name: 'ts-1',
+    profile: 'mimir',
+    bindAddress: '127.0.0.1',
+    bindPort: 0,
+    join: [seed.address],
+    tuning,
+    logger: false,
+    ...options,
+  })
+  await waitFor('it has the ring', () => node.rings().includes(RING))
+  return node
+}
+
 const portOf = ({ address }: DskitPeer): number => Number(address.split(':')[1])
 
 describe.concurrent('hearsay doctor', () => {
@@ -157,16 +176,7 @@ describe.concurrent('hearsay doctor', () => {
 
   test('tells a member that only this machine misses', async (context) => {
     const go = await start(context, 'go-1')
-    // The only other member never probes, so it keeps listing go-1 as alive.
-    await using node = await createNode({
-      name: 'ts-1',
-      profile: 'mimir',
-      bindAddress: '127.0.0.1',
-      bindPort: 0,
-      join: [go.address],
-      tuning: { probe: { intervalMs: 3_600_000 } },
-    })
-    await node.ring(RING).join({ tokens: 1 })
+    await using node = await passiveNode(go)
     await go.kill()
     context
       .expect((await doctor(node.address)).findings)
@@ -246,8 +256,13 @@ describe.concurrent('hearsay doctor', () => {
   })
 
   test('tells a member that restarted without joining from one that is down', async (context) => {
-    const [first, second] = await cluster(context, ['go-1', 'go-2-aaaaaaaa'], { 'pullpush-interval': '0s' })
+    const [first, second] = await cluster(context, ['go-1', 'go-2-aaaaaaaa'], {
+      'pullpush-interval': '0s',
+      'retransmit-factor': 1,
+    })
+    // Each message is gossiped once. When this entry has arrived, no news of a member is left that would introduce the new process.
     await register(first, { a: {} })
+    await waitFor('the entry has arrived', () => second.ring(RING))
     await second.kill()
     await start(context, 'go-2-bbbbbbbb', { 'bind-port': portOf(second) })
     context.expect((await doctor(first.address)).codes).toEqual(['CLUSTER_PARTITIONED'])
@@ -271,15 +286,17 @@ describe.concurrent('hearsay doctor', () => {
     context.expect(await other.ring(RING)).toHaveProperty('c')
   })
 
-  test('finds a member that gossip does not reach', async (context) => {
-    const quiet = { 'gossip-interval': '1h', 'pullpush-interval': '0s' }
-    const [first] = await cluster(context, ['go-1', 'go-2'], quiet)
-    await register(first, { a: {} })
-    const third = await start(context, 'go-3', quiet)
-    await third.join(first.address)
+  test('finds a member that does not see another', async (context) => {
+    const [near, far] = await Promise.all([
+      start(context, 'go-1'),
+      start(context, 'go-2', { 'bind-addr': '127.0.0.2' }),
+    ])
+    await synchronize([near, far])
+    await using node = await passiveNode(near, { allowedCidrs: ['127.0.0.1/32'] })
+    await waitFor('go-2 lists it', async () => (await far.metric('cluster_members_count')) === 3)
     context
-      .expect((await doctor(first.address)).findings)
-      .toContainEqual(context.expect.objectContaining({ code: 'VIEWS_DIFFER', details: ['go-2 does not see go-3'] }))
+      .expect((await doctor(node.address)).findings)
+      .toMatchObject([{ code: 'VIEWS_DIFFER', details: ['ts-1 does not see go-2'] }])
   })
 
   test.for<[string, Record<string, Entry>, string]>([

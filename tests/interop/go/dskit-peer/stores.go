@@ -28,6 +28,7 @@ type storeRequest struct {
 	Partition int32  `json:"partition"`
 	Count     int    `json:"count"`
 	PeriodMs  int    `json:"periodMs"`
+	Port      int    `json:"port"`
 	Store     string `json:"store"`
 	Mirror    *bool  `json:"mirror"`
 }
@@ -115,7 +116,7 @@ func (p *storePeer) join(ctx context.Context, r storeRequest) (err error) {
 	var config ring.LifecyclerConfig
 	flagext.DefaultValues(&config)
 	config.RingConfig.KVStore = p.config
-	config.ID, config.Addr, config.Port = r.Instance, "127.0.0.1", 9095
+	config.ID, config.Addr, config.Port = r.Instance, "127.0.0.1", r.Port
 	config.NumTokens, config.HeartbeatPeriod = r.Count, time.Duration(r.PeriodMs)*time.Millisecond
 	if p.lifecycler, err = ring.NewLifecycler(config, nil, "ingester", r.Key, false, p.logger, prometheus.NewRegistry()); err != nil {
 		return err
