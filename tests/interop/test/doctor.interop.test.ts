@@ -175,12 +175,11 @@ describe.concurrent('hearsay doctor', () => {
   })
 
   test('tells a member that only this machine misses', async (context) => {
+    const { expect } = context
     const go = await start(context, 'go-1')
     await using node = await passiveNode(go)
     await go.kill()
-    context
-      .expect((await doctor(node.address)).findings)
-      .toMatchObject([{ code: 'MEMBERS_UNREACHABLE', members: ['go-1'] }])
+    expect((await doctor(node.address)).findings).toMatchObject([{ code: 'MEMBERS_UNREACHABLE', members: ['go-1'] }])
   })
 
   test('says whether a live member stands behind an unhealthy instance, and forget respects that', async (context) => {
@@ -220,6 +219,7 @@ describe.concurrent('hearsay doctor', () => {
     ['two zones are unhealthy', stale, stale, { reads: false, writes: false }],
     ['one zone is unhealthy and one is leaving', stale, { state: 'LEAVING' }, { reads: true, writes: false }],
   ])('judges quorum as dskit does when %s', async ([, a, b, quorum], context) => {
+    const { expect } = context
     const go = await start(context, 'go-1')
     await register(go, { a: { ...a, zone: 'a' }, b: { ...b, zone: 'b' }, c: { zone: 'c' } })
     await go.watch(RING)
@@ -228,13 +228,14 @@ describe.concurrent('hearsay doctor', () => {
         () => true,
         () => false,
       )
-    context.expect({ reads: await works('read'), writes: await works('write-no-extend') }).toEqual(quorum)
+    expect({ reads: await works('read'), writes: await works('write-no-extend') }).toEqual(quorum)
     const { codes, findings } = await doctor(go.address)
-    context.expect(codes).toEqual([...(quorum.writes ? [] : ['QUORUM_LOST']), 'INSTANCES_UNHEALTHY'])
-    context.expect(findings[0]!.quorum).toEqual(quorum)
+    expect(codes).toEqual([...(quorum.writes ? [] : ['QUORUM_LOST']), 'INSTANCES_UNHEALTHY'])
+    expect(findings[0]!.quorum).toEqual(quorum)
   })
 
   test('finds the other side of a partition that the members have forgotten', async (context) => {
+    const { expect } = context
     const near = await start(context, 'near')
     const far = await start(context, 'far', { 'bind-addr': '127.0.0.2', 'bind-port': portOf(near) })
     const entries = {
@@ -243,7 +244,7 @@ describe.concurrent('hearsay doctor', () => {
     }
     await register(near, { ...entries, far: { ...entries.far, ...stale } })
     await register(far, { ...entries, near: { ...entries.near, ...stale } })
-    context.expect((await doctor(near.address)).findings).toMatchObject([
+    expect((await doctor(near.address)).findings).toMatchObject([
       { code: 'CLUSTER_PARTITIONED', details: ['1 member: far', '1 member: near'] },
       {
         code: 'VIEWS_DIFFER',
@@ -251,11 +252,12 @@ describe.concurrent('hearsay doctor', () => {
         details: ['far misses the heartbeats of near', 'near misses the heartbeats of far'],
       },
     ])
-    context.expect((await hearsay('forget', RING, 'far', near.address)).status).toBe(4)
-    for (const peer of [near, far]) context.expect(await peer.metric('cluster_members_count')).toBe(1)
+    expect((await hearsay('forget', RING, 'far', near.address)).status).toBe(4)
+    for (const peer of [near, far]) expect(await peer.metric('cluster_members_count')).toBe(1)
   })
 
   test('tells a member that restarted without joining from one that is down', async (context) => {
+    const { expect } = context
     const [first, second] = await cluster(context, ['go-1', 'go-2-aaaaaaaa'], {
       'pullpush-interval': '0s',
       'retransmit-factor': 1,
@@ -265,28 +267,29 @@ describe.concurrent('hearsay doctor', () => {
     await waitFor('the entry has arrived', () => second.ring(RING))
     await second.kill()
     await start(context, 'go-2-bbbbbbbb', { 'bind-port': portOf(second) })
-    context.expect((await doctor(first.address)).codes).toEqual(['CLUSTER_PARTITIONED'])
+    expect((await doctor(first.address)).codes).toEqual(['CLUSTER_PARTITIONED'])
   })
 
   test('finds nothing among Serf agents, whose state is no store', async (context) => {
+    const { expect } = context
     await using agent = await SerfAgent.start('serf-1')
     await agent.event('deploy', 'v1')
-    context.expect(await doctor(agent.address)).toMatchObject({ status: 0, notes: [], members: [{ name: 'serf-1' }] })
+    expect(await doctor(agent.address)).toMatchObject({ status: 0, notes: [], members: [{ name: 'serf-1' }] })
   })
 
   test('leaves out another cluster that has taken over the host of a dead instance', async (context) => {
+    const { expect } = context
     const ours = await start(context, 'ours')
     const other = await start(context, 'other', { 'bind-addr': '127.0.0.2', 'bind-port': portOf(ours) })
     await register(ours, { a: {}, b: {}, c: { addr: '127.0.0.2:9095', registeredAt: 1000, ...stale } })
     await register(other, { c: { addr: '127.0.0.2:9095' } })
-    context
-      .expect(await doctor(ours.address))
-      .toMatchObject({ codes: ['INSTANCES_UNHEALTHY'], members: [{ name: 'ours' }] })
-    context.expect((await hearsay('forget', RING, 'c', ours.address)).status).toBe(0)
-    context.expect(await other.ring(RING)).toHaveProperty('c')
+    expect(await doctor(ours.address)).toMatchObject({ codes: ['INSTANCES_UNHEALTHY'], members: [{ name: 'ours' }] })
+    expect((await hearsay('forget', RING, 'c', ours.address)).status).toBe(0)
+    expect(await other.ring(RING)).toHaveProperty('c')
   })
 
   test('finds a member that does not see another', async (context) => {
+    const { expect } = context
     const [near, far] = await Promise.all([
       start(context, 'go-1'),
       start(context, 'go-2', { 'bind-addr': '127.0.0.2' }),
@@ -294,9 +297,9 @@ describe.concurrent('hearsay doctor', () => {
     await synchronize([near, far])
     await using node = await passiveNode(near, { allowedCidrs: ['127.0.0.1/32'] })
     await waitFor('go-2 lists it', async () => (await far.metric('cluster_members_count')) === 3)
-    context
-      .expect((await doctor(node.address)).findings)
-      .toMatchObject([{ code: 'VIEWS_DIFFER', details: ['ts-1 does not see go-2'] }])
+    expect((await doctor(node.address)).findings).toMatchObject([
+      { code: 'VIEWS_DIFFER', details: ['ts-1 does not see go-2'] },
+    ])
   })
 
   test.for<[string, Record<string, Entry>, string]>([
@@ -310,38 +313,40 @@ describe.concurrent('hearsay doctor', () => {
     ['ZONES_UNBALANCED', { a: { zone: 'x' }, b: { zone: 'x' }, c: { zone: 'y' }, d: { zone: 'z' } }, 'x: 2 instances'],
     ['RING_EMPTY', { a: { state: 'PENDING', tokens: [] } }, 'a is PENDING and has no tokens'],
   ])('reports %s (%#)', async ([code, entries, detail], context) => {
+    const { expect } = context
     const go = await start(context, 'go-1')
     await register(go, entries)
     const { status, findings } = await doctor(go.address)
-    context.expect({ status, findings }).toMatchObject({ status: 5, findings: [{ code, ring: RING }] })
-    context.expect(findings[0]!.details[0]).toContain(detail)
+    expect({ status, findings }).toMatchObject({ status: 5, findings: [{ code, ring: RING }] })
+    expect(findings[0]!.details[0]).toContain(detail)
   })
 
   test('does not call a zone unbalanced while an instance that unregistered restarts', async (context) => {
+    const { expect } = context
     const go = await start(context, 'go-1')
     await register(go, { a: { zone: 'x' }, b: { zone: 'x' }, c: { zone: 'y' }, d: { zone: 'y' } })
     await go.unregister(RING, 'd')
-    context.expect((await doctor(go.address)).codes).toEqual([])
+    expect((await doctor(go.address)).codes).toEqual([])
   })
 
   test('reports a ring that is missing, or has another prefix', async (context) => {
+    const { expect } = context
     const go = await start(context, 'go-1')
     await register(go, { a: {} }, 'collectors/distributor')
-    context
-      .expect((await doctor(go.address)).findings)
-      .toMatchObject([{ code: 'RING_MISSING', summary: 'memberlist has no ingester ring' }])
+    expect((await doctor(go.address)).findings).toMatchObject([
+      { code: 'RING_MISSING', summary: 'memberlist has no ingester ring' },
+    ])
     await register(go, { a: {} }, 'loki/ring')
-    context.expect((await doctor(go.address)).codes).toEqual([])
+    expect((await doctor(go.address)).codes).toEqual([])
     const config = configFile('ingester: { ring: { kvstore: { store: memberlist } } }')
     for (const option of [`--ring=${RING}`, `--config=${config}`])
-      context
-        .expect((await doctor(go.address, option)).findings)
-        .toMatchObject([
-          { code: 'RING_MISSING', ring: RING, details: ['there are collectors/distributor and loki/ring'] },
-        ])
+      expect((await doctor(go.address, option)).findings).toMatchObject([
+        { code: 'RING_MISSING', ring: RING, details: ['there are collectors/distributor and loki/ring'] },
+      ])
   })
 
   test('reports clusters that have merged', async (context) => {
+    const { expect } = context
     const [prod, staging] = await Promise.all([start(context, 'go-1'), start(context, 'go-2')])
     const entry = (port: number, registeredAt: number): Entry => ({
       addr: `127.0.0.1:${port}`,
@@ -352,32 +357,29 @@ describe.concurrent('hearsay doctor', () => {
     await register(staging, { 'test-ingester-0': entry(9002, 5000), 'test-ingester-1': entry(9003, 5010) })
     await register(prod, { a: {} }, 'collectors/store-gateway')
     await register(staging, { a: {} }, 'collectors/index-gateway')
-    context.expect((await doctor(prod.address)).codes).toEqual([])
+    expect((await doctor(prod.address)).codes).toEqual([])
     await synchronize([prod, staging])
-    context.expect((await doctor(prod.address)).findings).toMatchObject([
+    expect((await doctor(prod.address)).findings).toMatchObject([
       {
         code: 'CLUSTERS_MERGED',
-        details: [
-          context.expect.stringMatching(/Loki.*Mimir/),
-          context.expect.stringMatching(/prod-ingester-N.*test-ingester-N/),
-        ],
+        details: [expect.stringMatching(/Loki.*Mimir/), expect.stringMatching(/prod-ingester-N.*test-ingester-N/)],
       },
     ])
   })
 
   test('reports two merged clusters whose instances have the same ids', async (context) => {
+    const { expect } = context
     const one = await start(context, 'ingester-0-aaaaaaaa')
     const other = await start(context, 'ingester-0-bbbbbbbb', { 'bind-addr': '127.0.0.2' })
     await register(one, { 'ingester-0': {} })
     await synchronize([one, other])
-    context
-      .expect((await doctor(one.address)).findings)
-      .toMatchObject([
-        { code: 'CLUSTERS_MERGED', details: [context.expect.stringContaining('share the instance id ingester-0')] },
-      ])
+    expect((await doctor(one.address)).findings).toMatchObject([
+      { code: 'CLUSTERS_MERGED', details: [expect.stringContaining('share the instance id ingester-0')] },
+    ])
   })
 
   test('reports a member without the label, and a seed with another one', async (context) => {
+    const { expect } = context
     const [labelled, bare, foreign] = await Promise.all([
       start(context, 'go-1', { 'cluster-label': 'prod' }),
       start(context, 'go-2'),
@@ -385,20 +387,20 @@ describe.concurrent('hearsay doctor', () => {
     ])
     await register(labelled, { a: {} })
     const { findings } = await doctor(labelled.address, bare.address, foreign.address, '--label=prod')
-    context
-      .expect(findings)
-      .toMatchObject([
-        { code: 'CLUSTER_PARTITIONED' },
-        { code: 'LABEL_MISSING', members: ['go-2'] },
-        { code: 'SEEDS_UNREACHABLE', members: [foreign.address] },
-      ])
-    context
-      .expect(await hearsay('doctor', labelled.address))
-      .toMatchObject({ status: 1, err: context.expect.stringContaining('--label') })
+    expect(findings).toMatchObject([
+      { code: 'CLUSTER_PARTITIONED' },
+      { code: 'LABEL_MISSING', members: ['go-2'] },
+      { code: 'SEEDS_UNREACHABLE', members: [foreign.address] },
+    ])
+    expect(await hearsay('doctor', labelled.address)).toMatchObject({
+      status: 1,
+      err: expect.stringContaining('--label'),
+    })
   })
 })
 
 test('the live page of a member that starts after a crash names the unhealthy ingester and opens on its ring', async (context) => {
+  const { expect } = context
   const go = await start(context, 'go-1')
   await register(go, { 'compactor-0': {} }, 'collectors/compactor')
   await register(go, { 'ingester-0': {}, 'ingester-1': {}, 'ingester-2': stale })
@@ -409,16 +411,17 @@ test('the live page of a member that starts after a crash names the unhealthy in
   const response = await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'), { remoteAddress: '127.0.0.1' })
   const overview = (await response.json()) as OverviewJson
   const { summary } = (await doctor(go.address)).findings[0]!
-  context.expect(summary).toBe(`ingester-2 is unhealthy in ${RING}`)
-  context.expect(verdict(overview.node, overview.members)).toMatchObject({ tone: 'bad', headline: summary })
-  context.expect(openingRing(overview.rings, overview.node.findings)?.key).toBe(RING)
+  expect(summary).toBe(`ingester-2 is unhealthy in ${RING}`)
+  expect(verdict(overview.node, overview.members)).toMatchObject({ tone: 'bad', headline: summary })
+  expect(openingRing(overview.rings, overview.node.findings)?.key).toBe(RING)
 })
 
 test('hearsay observe --config judges heartbeats by the timeout of the file', async (context) => {
+  const { expect } = context
   const go = await start(context, 'go-1')
   await register(go, { a: { heartbeatAge: 120 } })
   const isHealthy = async (...argv: string[]): Promise<boolean> =>
     JSON.parse((await hearsay('observe', '--json', go.address, ...argv)).out).rings[0].instances[0].healthy
-  context.expect(await isHealthy()).toBe(false)
-  context.expect(await isHealthy('--config', configFile('ingester: { ring: { heartbeat_timeout: 10m } }'))).toBe(true)
+  expect(await isHealthy()).toBe(false)
+  expect(await isHealthy('--config', configFile('ingester: { ring: { heartbeat_timeout: 10m } }'))).toBe(true)
 })
