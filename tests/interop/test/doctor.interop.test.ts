@@ -174,12 +174,17 @@ describe.concurrent('hearsay doctor', () => {
     expect((await hearsay(...argv)).status).toBe(3)
   })
 
-  test('tells a member that only this machine misses', async (context) => {
+  test('tells a member that only this machine misses, and does not offer to forget its instance', async (context) => {
     const { expect } = context
     const go = await start(context, 'go-1')
+    await register(go, { 'go-1': stale }, 'collectors/compactor')
     await using node = await passiveNode(go)
     await go.kill()
-    expect((await doctor(node.address)).findings).toMatchObject([{ code: 'MEMBERS_UNREACHABLE', members: ['go-1'] }])
+    expect((await doctor(node.address)).findings).toMatchObject([
+      { code: 'INSTANCES_UNHEALTHY', instances: [{ liveMember: 'go-1' }], commands: [] },
+      { code: 'MEMBERS_UNREACHABLE', members: ['go-1'] },
+    ])
+    expect((await hearsay('forget', 'collectors/compactor', 'go-1', node.address)).status).toBe(4)
   })
 
   test('says whether a live member stands behind an unhealthy instance, and forget respects that', async (context) => {

@@ -18,6 +18,24 @@ function latest(records: readonly MemberFacts[]): readonly MemberFacts[] {
   return records.filter((each) => each.incarnation === incarnation)
 }
 
+/** The members that answered, and those that only this machine cannot reach: a firewall must not make an instance look abandoned. */
+export function liveMembersOf({ views, silences }: Survey): readonly MemberFacts[] {
+  const silent = new Set(silences.map(({ address }) => address))
+  const records = groupBy(
+    views.flatMap(({ members }) => members.filter(({ address }) => silent.has(address))),
+    ({ name }) => name,
+  )
+  const vouchedFor = [...records.values()]
+    .map(latest)
+    .filter((current) => current.every(({ status }) => status === 'alive'))
+  return [
+    ...views.flatMap((view) =>
+      view.members.filter(({ name, address }) => name === view.name && address === view.address),
+    ),
+    ...vouchedFor.flatMap((current) => current.slice(0, 1)),
+  ]
+}
+
 function checkSilences({ views, silences }: Survey): Finding[] {
   const records = groupBy(
     views.flatMap(({ members }) => members),

@@ -1,7 +1,7 @@
 /** All checks of `hearsay doctor`. */
-import type { MemberFacts, Survey } from './facts.ts'
+import type { Survey } from './facts.ts'
 import { byUrgency, type Finding } from './findings.ts'
-import { checkMembers } from './member-checks.ts'
+import { checkMembers, liveMembersOf } from './member-checks.ts'
 import { checkMerge } from './merge-checks.ts'
 import { checkPlacement } from './placement-checks.ts'
 import { checkRings } from './ring-checks.ts'
@@ -15,10 +15,6 @@ export const checkSurvey = (survey: Survey): readonly Finding[] =>
     ...checkPlacement(survey),
     ...checkCompleteness(survey),
   ])
-
-/** The members that answered. */
-export const liveMembersOf = ({ views }: Survey): readonly MemberFacts[] =>
-  views.flatMap((view) => view.members.filter(({ name, address }) => name === view.name && address === view.address))
 
 function checkCompleteness({ unaskedCount }: Survey): readonly Finding[] {
   if (unaskedCount === 0) return []
