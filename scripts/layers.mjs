@@ -33,7 +33,17 @@ const layers = {
   },
   'packages/socket.io-adapter': { node: 'type' },
   'packages/config': { node: 'any', 'ring-stores': 'type' },
-  'packages/cli': { node: 'any', admin: 'any', config: 'any', wire: 'any' },
+  'packages/cli': {
+    node: 'any',
+    admin: 'any',
+    config: 'any',
+    wire: 'any',
+    discovery: 'any',
+    membership: 'any',
+    kv: 'any',
+    ring: 'any',
+    'ring-stores': 'any',
+  },
   'apps/node': {
     wire: 'any',
     transport: 'any',

@@ -1,42 +1,68 @@
 /** `hearsay observe SEED…`: what one member of any cluster knows, without becoming one. */
 
-import { keysJson, membersJson, ringViewJson } from '@hearsay/admin'
-import { type Config, type Environment, nodeOptions, parseConfig } from '@hearsay/config'
-import { parseDuration } from '@hearsay/config/internal'
+import { keysJson, membersJson, type RingJson, ringViewJson } from '@hearsay/admin'
+import type { Config } from '@hearsay/config'
 import {
-  type Logger,
   type NodeError,
   type Observation,
-  type ObserveOptions,
   observe,
   partitionRingDesc,
+  RingView,
+  ringDesc,
+  type ValueType,
 } from '@hearsay/node'
 import { keyColumns, membersTable, ringTable } from './api-commands.ts'
+import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
+import { ringSettings } from './ring-settings.ts'
+import { readStored, type Stored } from './stored-rings.ts'
+import { wallNow } from './system.ts'
+
+/** What a member knows, and what the configured stores hold. */
+interface Observed {
+  /** `undefined` when only a store was read. */
+  readonly seen: Observation | undefined
+  readonly stored: Stored
+  readonly rings: readonly (RingJson & { readonly store?: string })[]
+}
 
 /** Members, keys and rings in the API's own forms; keys with their values. */
-function observationJson(seen: Observation): object {
+function observationJson({ seen, stored, rings }: Observed): object {
+  const storeErrors =
+    stored.failures.size > 0 ? [...stored.failures].map(([key, reason]) => ({ key, reason })) : undefined
+  if (!seen) return { members: [], keys: [], rings, storeErrors }
   const { seed, address, transport, kv } = seen
   const events = recentEvents(seen)
   const keys = keysJson(seen).keys.map((key) => {
     const type = kv.entry(key.key)?.type
     return type ? { ...key, value: type.toJson(kv.get(key.key) ?? type.empty()) } : key
   })
-  return { seed, address, transport, ...membersJson(seen.members()), keys, rings: rings(seen), events }
+  return { seed, address, transport, ...membersJson(seen.members()), keys, rings, events, storeErrors }
 }
 
 /** The same as tables. */
-function observationText(seen: Observation, colour: boolean): string {
+function observationText(observed: Observed, colour: boolean): string {
+  const { seen, stored, rings } = observed
+  const parts = [
+    ...(seen ? [membersText(seen, colour), ...application(seen)] : []),
+    ...rings.map(
+      (ring) => `ring ${printable(ring.key)}${ring.store ? ` in ${ring.store}` : ''}\n${ringTable(ring, colour)}`,
+    ),
+    ...partitionRings(observed, colour),
+    ...failureLines(stored).map((line) => `${line}\n`),
+  ]
+  return parts.length > 0 ? parts.join('\n') : 'the configured store has no rings\n'
+}
+
+function membersText(seen: Observation, colour: boolean): string {
   const { members } = membersJson(seen.members())
   const count = `${members.length} member${members.length === 1 ? '' : 's'}`
-  return [
-    `${seen.address} knows ${count}\n${membersTable(members, colour)}`,
-    ...application(seen),
-    ...rings(seen).map((ring) => `ring ${printable(ring.key)}\n${ringTable(ring, colour)}`),
-    ...partitionRings(seen, colour),
-  ].join('\n')
+  return `${seen.address} knows ${count}\n${membersTable(members, colour)}`
 }
+
+const failureLines = ({ failures }: Stored): readonly string[] =>
+  [...failures].map(([key, reason]) => printable(`${key} cannot be read: ${reason}`))
 
 /** The application's data: keys of the store, events of Serf, or the size of anything else. */
 function application(seen: Observation): readonly string[] {
@@ -63,17 +89,30 @@ const recentEvents = ({ serf }: Observation) =>
     events.map(({ name, payload }) => ({ name, time, payload: new TextDecoder().decode(payload) })),
   )
 
-const rings = (seen: Observation) =>
-  seen.rings().flatMap((key) => {
-    const view = seen.ring(key)
-    return view ? [ringViewJson(key, view)] : []
+/** The gossiped values of a type, with those that were read from a configured store in place of their gossiped copies. */
+function valuesOf<State>(
+  seen: Observation | undefined,
+  type: ValueType<State>,
+  stored: ReadonlyMap<string, State>,
+): [string, State][] {
+  const gossiped = (seen?.kv.entries() ?? []).flatMap(({ key, codecId }): [string, State][] => {
+    const value = codecId === type.codecId && !stored.has(key) ? seen?.kv.get(key, type) : undefined
+    return value ? [[key, value]] : []
+  })
+  return [...gossiped, ...stored]
+}
+
+/** Heartbeats are judged by the timeout that the configuration gives each ring. */
+const ringsOf = (seen: Observation | undefined, stored: Stored, config: Config): Observed['rings'] =>
+  valuesOf(seen, ringDesc, stored.rings).map(([key, ring]) => {
+    const { heartbeatTimeoutMs } = ringSettings(config, key)
+    const store = stored.rings.has(key) ? stored.blockOf(key)?.store : undefined
+    return { ...ringViewJson(key, new RingView(ring, wallNow(), { heartbeatTimeoutMs })), ...(store && { store }) }
   })
 
 /** Partitions with their owners, as Mimir and Tempo have them. */
-const partitionRings = ({ kv }: Observation, colour: boolean): readonly string[] =>
-  kv.entries().flatMap(({ key, codecId }) => {
-    const ring = codecId === partitionRingDesc.codecId ? kv.get(key, partitionRingDesc) : undefined
-    if (!ring) return []
+const partitionRings = ({ seen, stored }: Observed, colour: boolean): readonly string[] =>
+  valuesOf(seen, partitionRingDesc, stored.partitionRings).flatMap(([key, ring]) => {
     const { partitions, owners } = partitionRingDesc.toJson(ring)
     const ownersOf = (id: string) =>
       Object.entries(owners).flatMap(([name, { ownedPartition }]) => (String(ownedPartition) === id ? [name] : []))
@@ -90,70 +129,22 @@ const partitionRings = ({ kv }: Observation, colour: boolean): readonly string[]
     return [`partition ring ${printable(key)}\n${table}`]
   })
 
-/** Options as commander gives them. */
-export interface ObserveFlags {
-  readonly label?: string
-  readonly key?: readonly string[]
-  readonly keyFile?: string
-  readonly profile?: string
-  readonly transport?: string
-  readonly config?: string
-  readonly timeout: string
-}
-
-/** The flags of hearsayd with the same meaning: the configuration of a member is enough to observe its cluster. */
-const sameAs = {
-  label: 'memberlist.cluster-label',
-  key: 'memberlist.encryption-key',
-  keyFile: 'memberlist.encryption-key-file',
-  profile: 'profile',
-  transport: 'memberlist.transport',
-  config: 'config.file',
-} as const
-
-const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} }
-
-/** Asks the seeds, or those of the configuration, in turn. Rejects with a {@link CommandError}. */
-export async function observeCommand(
-  seeds: readonly string[],
-  flags: ObserveFlags,
-  view: View,
-  environment: Environment = {},
-): Promise<string> {
-  const timeoutMs = parseDuration(flags.timeout)
-  if (!timeoutMs || timeoutMs < 0)
-    throw new CommandError(`--timeout: ${JSON.stringify(flags.timeout)} is not a duration such as 10s`, exitCodes.usage)
-  const config = configured(flags, environment)
-  const asked = seeds.length > 0 ? seeds : config.values['memberlist.join']
-  if (asked.length === 0) throw new CommandError('name a member to ask: hearsay observe HOST:PORT', exitCodes.usage)
-  const seen = await observe(asked, { ...observeOptions(config), timeoutMs }).catch((error: NodeError) => {
+/** Asks the seeds in turn, and reads the stores of the configuration. Rejects with a {@link CommandError}. */
+export async function observeCommand({ seeds, config, options }: Connection, view: View): Promise<string> {
+  const fail = (error: NodeError): never => {
     throw new CommandError(
       printable(error.message),
       error.code === 'CONFIG_INVALID' ? exitCodes.usage : exitCodes.failed,
     )
-  })
-  return view.json ? jsonLine(observationJson(seen)) : observationText(seen, view.colour)
-}
-
-function configured(flags: ObserveFlags, environment: Environment): Config {
-  // A variable in a file is always replaced by its value.
-  const expand = flags.config === undefined ? [] : ['-config.expand-env=true']
-  const given = Object.entries(sameAs).flatMap(([name, flag]) =>
-    [flags[name as keyof typeof sameAs] ?? []].flat().map((value) => `-${flag}=${value}`),
-  )
-  // A file with TLS is most often one of Mimir, Loki or Tempo. Of the profile, nothing but the transport matters here.
-  const request = parseConfig([...given, ...expand], environment, 'mimir')
-  if (request.kind === 'run') return request.config
-  const problems = request.kind === 'invalid' ? request.problems : []
-  const named = (flag: string): string => {
-    const own = Object.entries(sameAs).find(([, same]) => `-${same}` === flag)?.[0]
-    return own ? `--${own.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}` : flag
   }
-  throw new CommandError(problems.map(({ flag, message }) => `${named(flag)}: ${message}`).join('; '), exitCodes.usage)
-}
-
-function observeOptions(config: Config): ObserveOptions {
-  const { label, encryptionKeys, tls } = nodeOptions(config, silent)
-  const isSaid = config.given.has('memberlist.transport') || config.given.has('profile')
-  return { label, encryptionKeys, tls, transport: isSaid ? config.values['memberlist.transport'] : undefined }
+  const [seen, stored] = await Promise.all([
+    seeds.length > 0 ? observe(seeds, options).catch(fail) : undefined,
+    readStored(config),
+  ])
+  if (!seen && !stored.isConfigured)
+    throw new CommandError('name a member to ask: hearsay observe HOST:PORT', exitCodes.usage)
+  if (!seen && stored.rings.size === 0 && stored.failures.size > 0)
+    throw new CommandError(failureLines(stored).join('; '))
+  const observed = { seen, stored, rings: ringsOf(seen, stored, config) }
+  return view.json ? jsonLine(observationJson(observed)) : observationText(observed, view.colour)
 }

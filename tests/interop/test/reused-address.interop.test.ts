@@ -12,7 +12,7 @@ const brisk: DskitFlags = { 'pullpush-interval': '1s', 'gossip-to-dead-nodes-tim
 /** A dskit member with an instance that registered an hour ago. */
 async function ingester(name: string, token: number, seed?: DskitPeer, flags: DskitFlags = {}): Promise<DskitPeer> {
   const peer = await DskitPeer.start(name, { ...brisk, ...flags })
-  await peer.register(key, name, [token], { ageSeconds: 3600 })
+  await peer.register(key, name, [token], { registeredAt: Math.floor(Date.now() / 1000) - 3600 })
   if (seed) await peer.join(seed.address)
   return peer
 }
