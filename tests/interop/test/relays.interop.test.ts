@@ -24,17 +24,27 @@ it.each<readonly Version[]>([
       async () => (await node.metrics()).messaging.openConnections >= connected.length - 1,
     )
 
-  for (const writer of nodes) {
-    await writer.write(`${writer.name}-`, 'by', writer.name, CHANGES)
-    for (const node of nodes)
-      await waitFor(
-        `${node.name} has the changes of ${writer.name}`,
-        async () => (await node.written(`${writer.name}-`, 'by', writer.name)) === CHANGES,
-      )
+  const writeEverywhere = async (round: string): Promise<void> => {
+    for (const writer of nodes) {
+      const prefix = `${round}-${writer.name}-`
+      await writer.write(prefix, 'by', writer.name, CHANGES)
+      for (const node of nodes)
+        await waitFor(
+          `${node.name} has the changes of ${writer.name}`,
+          async () => (await node.written(prefix, 'by', writer.name)) === CHANGES,
+        )
+    }
   }
-  for (const node of connected) {
+  // The exchanges of state that follow a join or a new connection may deliver the first changes.
+  await writeEverywhere('first')
+  const before = await Promise.all(
+    connected.map(async (node) => (await node.metrics()).kv.broadcastOutcomes.stored ?? 0),
+  )
+  await writeEverywhere('counted')
+  for (const [index, node] of connected.entries()) {
     const { kv } = await node.metrics()
-    expect([kv.broadcastOutcomes.stored, kv.peerMessagesInvalid], node.name).toEqual([CHANGES * (nodes.length - 1), 0])
+    const stored = (kv.broadcastOutcomes.stored ?? 0) - before[index]!
+    expect([stored, kv.peerMessagesInvalid], node.name).toEqual([CHANGES * (nodes.length - 1), 0])
     expect(node.complaints()).toEqual([])
   }
 })
