@@ -11,7 +11,8 @@ const frames: readonly Frame[] = [
   { kind: 'store', body: long },
 ]
 
-const plain = (all: ReturnType<typeof singly>) => all.map((each) => ('body' in each ? { ...each, body: [...each.body] } : each))
+const plain = (all: ReturnType<typeof singly>) =>
+  all.map((each) => ('body' in each ? { ...each, body: [...each.body] } : each))
 
 describe('a batch', () => {
   it.each(frames)('keeps a long frame behind a short one: $kind', (frame) => {
