@@ -24,7 +24,7 @@ export interface Row {
 }
 
 const RING = { instances: 30, tokens: 128 }
-const HEARTBEATS = { instances: 3, periodMs: 1000, warmUpMs: 3000, measuredMs: 4000 }
+const HEARTBEATS = { instances: 3, periodMs: 1000, warmUpMs: 4000, measuredMs: 4000 }
 
 /** `rateLimit`: Consul's blocking queries per second; empty for each side's default. */
 async function startSides(startOurs: StartOurs, store: StoreName, address: string, rateLimit = '') {
@@ -72,6 +72,8 @@ async function requestsPerHeartbeat(startOurs: StartOurs, store: StoreName, serv
   const measure = async (side: 'dskit' | 'hearsay'): Promise<number[]> => {
     await using sides = await startSides(startOurs, store, counter.address)
     for (let at = 0; at < instances; at++) {
+      // Instances that start together would write together, and their conflicts would be counted.
+      await sleep(periodMs / instances)
       if (side === 'hearsay') await sides.ours.ask(`join collectors/${side} i${at} ${periodMs}`)
       else {
         await sides.go.join(side, `i${at}`, { tokens: RING.tokens, periodMs })
