@@ -80,7 +80,8 @@ async function requestsPerHeartbeat(startOurs: StartOurs, store: StoreName, serv
         await sides.go.monitor(side, 60_000)
       }
     }
-    await sleep(warmUpMs)
+    // The window starts and ends between two heartbeats.
+    await sleep(warmUpMs + periodMs / instances / 2)
     const before = await counter.read()
     await sleep(measuredMs)
     const after = await counter.read()
