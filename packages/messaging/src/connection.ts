@@ -61,6 +61,8 @@ export class Connection<Call> {
   /** How long acknowledgements have taken lately. */
   roundTripMs: number | undefined
   usedAtMs: number
+  /** It is listed for the next flush. */
+  isFlushDue = false
   /** This side begins nothing new. */
   isClosing = false
   /** The other side begins nothing new. */

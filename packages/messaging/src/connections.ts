@@ -59,7 +59,7 @@ export class Connections<Call> {
   readonly #retention = new Retention<Call>((effect) => this.#effects.push(effect))
   readonly #byId = new Map<number, Connection<Call>>()
   /** Something may have to be written there. */
-  #toFlush = new Set<Connection<Call>>()
+  #toFlush: Connection<Call>[] = []
   readonly #sequences = { last: 0 }
   #isFlushAsked = false
   #checkAt: number | undefined
@@ -295,7 +295,8 @@ export class Connections<Call> {
   }
 
   #flushSoon(connection: Connection<Call>): void {
-    this.#toFlush.add(connection)
+    if (!connection.isFlushDue) this.#toFlush.push(connection)
+    connection.isFlushDue = true
     if (this.#isFlushAsked) return
     this.#isFlushAsked = true
     this.#effects.push({ kind: 'flush-soon' })
@@ -303,7 +304,8 @@ export class Connections<Call> {
 
   #flush(): void {
     const connections = this.#toFlush
-    this.#toFlush = new Set()
+    this.#toFlush = []
+    for (const connection of connections) connection.isFlushDue = false
     this.#isFlushAsked = false
     // mutant: flush-all
     for (const connection of connections) {

@@ -18,7 +18,9 @@ const STORE_LANE = 1
 /** Estimated heap use of a segment, and of a call with its promise. */
 const SEGMENT_BYTES = 384
 const CALL_BYTES = 512
-const FIRST_SEGMENT_BYTES = 256
+const MIN_SEGMENT_BYTES = 128
+/** Node takes buffers below 4 KiB from a pool. */
+const MAX_FIRST_SEGMENT_BYTES = 4000
 
 /** `retained`: broadcasts, which outlive the absence of their member. `reply`: answers and cancellations. */
 export type Traffic = 'message' | 'retained' | 'store' | 'request' | 'reply' | 'notice'
@@ -91,6 +93,8 @@ export class Outbox<Call> {
   /** The segment that takes further frames. */
   #open: Segment<Call> | undefined
   #sizeBytes = 0
+  /** The first buffer of a segment: what the last batch has needed, so that steady traffic needs no second one. */
+  #segmentBytes = MIN_SEGMENT_BYTES
   #freshBytes = 0
   #freshCalls = 0
   #segmentCount = 0
@@ -139,6 +143,7 @@ export class Outbox<Call> {
    * @param isPaused Whether the member has paused messages.
    */
   take(splits: boolean, isPaused: boolean): Part<Call>[] | undefined {
+    if (this.#freshBytes > 0) this.#segmentBytes = Math.min(this.#freshBytes, MAX_FIRST_SEGMENT_BYTES)
     this.#freshBytes = 0
     this.#freshCalls = 0
     // A second round serves the lanes to which the queue has just moved something.
@@ -188,7 +193,8 @@ export class Outbox<Call> {
       open!.isLate === placement.isLate &&
       open!.isStale === placement.isStale
     if (fits && !placement.isAlone) return open!
-    const segment = this.#push(new BatchWriter(Math.max(room, FIRST_SEGMENT_BYTES)), placement)
+    const segment = this.#push(new BatchWriter(Math.max(room, placement.isAlone ? 0 : this.#segmentBytes)), placement)
+    this.#segmentBytes = MIN_SEGMENT_BYTES
     segment.isAlone = placement.isAlone || room > MAX_GATHERED_BYTES
     if (!segment.isAlone) this.#open = segment
     return segment

@@ -5,6 +5,7 @@ import { abortedBy, failureError, invalidArgument } from './call-errors.ts'
 import { MessagingError } from './errors.ts'
 import type { AnswerFrame, FailureFrame, RequestFrame } from './frames.ts'
 import { Answering, type Body, type Handlers, Refusal } from './handlers.ts'
+import { IdTable } from './id-table.ts'
 import type { LocalTurns } from './local-turns.ts'
 import type { Counters } from './metrics.ts'
 import type { Call } from './options.ts'
@@ -77,8 +78,7 @@ class Asked implements Call {
 
 export class Requests {
   readonly #host: RequestsHost
-  /** In the order in which they began. */
-  readonly #asked = new Map<number, Asked>()
+  readonly #asked = new IdTable<Asked>()
   readonly #counts = new Map<string, number>()
   readonly #slots = new RequestSlots()
   #lastId = 0
@@ -104,10 +104,10 @@ export class Requests {
     if (count >= MAX_UNANSWERED_REQUESTS) return caller.failed(this.#tooMany(member))
     this.#counts.set(member, count + 1)
     const asked = new Asked(this, this.#nextId(), member, name, caller)
-    this.#asked.set(asked.id, asked)
+    this.#asked.add(asked.id, asked)
     if (timeoutMs === DEFAULT_TIMEOUT_MS) {
       asked.deadlineMs = host.system.now() + timeoutMs
-      this.#disarm ??= host.system.arm(timeoutMs, () => this.#expire())
+      if (this.#disarm === undefined) this.#wakeIn(timeoutMs)
     } else if (timeoutMs < Number.POSITIVE_INFINITY)
       asked.disarm = host.system.arm(timeoutMs, () => this.#timeOut(asked, timeoutMs))
     if (signal) asked.stopListening = whenAborted(signal, () => this.#giveUp(asked, abortedBy(signal)))
@@ -142,7 +142,10 @@ export class Requests {
   }
 
   close(error: MessagingError): void {
-    this.lost(Array.from(this.#asked.keys()), error)
+    this.lost(
+      Array.from(this.#asked, ([id]) => id),
+      error,
+    )
     this.#disarm?.()
   }
 
@@ -181,17 +184,24 @@ export class Requests {
 
   /** Times out the requests with the default timeout that are due, and waits for the next one. */
   #expire(): void {
-    const { system } = this.#host
-    const now = system.now()
-    for (const asked of this.#asked.values()) {
-      if (asked.deadlineMs === undefined) continue
-      if (asked.deadlineMs > now) {
-        this.#disarm = system.arm(asked.deadlineMs - now, () => this.#expire())
-        return
-      }
-      this.#timeOut(asked, DEFAULT_TIMEOUT_MS)
+    const now = this.#host.system.now()
+    let nextMs = Number.POSITIVE_INFINITY
+    const isPending = ([, asked]: [number, Asked]): boolean => {
+      if (asked.deadlineMs === undefined) return false
+      if (asked.deadlineMs <= now) this.#timeOut(asked, DEFAULT_TIMEOUT_MS)
+      else nextMs = Math.min(nextMs, asked.deadlineMs)
+      return asked.deadlineMs > now
     }
+    // A request that begins meanwhile, in a listener of a signal, arms a timer of its own.
     this.#disarm = undefined
+    for (const entry of this.#asked.slotted()) isPending(entry)
+    for (const entry of this.#asked.others()) if (isPending(entry)) break
+    if (nextMs < Number.POSITIVE_INFINITY) this.#wakeIn(nextMs - now)
+  }
+
+  #wakeIn(delayMs: number): void {
+    this.#disarm?.()
+    this.#disarm = this.#host.system.arm(delayMs, () => this.#expire())
   }
 
   #timeOut(asked: Asked, timeoutMs: number): void {

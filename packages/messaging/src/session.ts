@@ -5,6 +5,7 @@
  */
 import { Fifo } from '@hearsay/runtime'
 import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from './frames.ts'
+import { IdTable } from './id-table.ts'
 import { completes, Outbox, type Part, type Placement, Segment } from './outbox.ts'
 import { Reassembly } from './reassembly.ts'
 
@@ -31,9 +32,9 @@ export class Session<Call> {
   /** The address of the other side of the last connection that brought something. */
   address = ''
   /** Requests of this member that have no answer yet, with the segments that carry them. */
-  readonly asked = new Map<number, Segment<Call>>()
+  readonly asked = new IdTable<Segment<Call>>()
   /** Requests of the other member that are being answered. */
-  readonly answering = new Set<number>()
+  readonly answering = new IdTable<true>()
   /** The number of the last batch that was received. */
   received = 0
   /** Sent before the next frame. */
@@ -64,7 +65,7 @@ export class Session<Call> {
 
   add(frame: Frame, call: Call | undefined, placement: Placement): void {
     const segment = this.outbox.add(frame, call, placement)
-    if (placement.traffic === 'request') this.asked.set((frame as { readonly id: number }).id, segment)
+    if (placement.traffic === 'request') this.asked.add((frame as { readonly id: number }).id, segment)
     else if (placement.traffic === 'retained') this.#lastGap = undefined
   }
 
@@ -185,7 +186,7 @@ export class Session<Call> {
       if ((frame.kind === 'answer' || frame.kind === 'failure') && !this.asked.delete(frame.id)) strayAnswers++
       else if (isRequest && this.answering.has(frame.id)) repeatedRequests++
       else {
-        if (isRequest) this.answering.add(frame.id)
+        if (isRequest) this.answering.add(frame.id, true)
         frames.push(frame)
       }
     }
