@@ -578,7 +578,6 @@ export class Connections<Call> {
     if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
     this.#checkBy(peer.nextDeadlineMs)
     this.#peers.settle(peer)
-    this.#stopIdleChecks()
   }
 
   /** Finds a session that has lost its connection another one, if it needs one. */
@@ -618,7 +617,6 @@ export class Connections<Call> {
     else this.#retention.died(peer, incarnation, this.#now)
     this.#checkBy(peer.nextDeadlineMs)
     this.#peers.settle(peer)
-    this.#stopIdleChecks()
   }
 
   /** What was learned of a member, and an attempt that began before, are of no use. */
@@ -647,10 +645,6 @@ export class Connections<Call> {
 
   #checkBy(atMs: number): void {
     if (atMs < (this.#checkAt ?? Number.POSITIVE_INFINITY)) this.#checkAt = atMs
-  }
-
-  #stopIdleChecks(): void {
-    if (!this.#peers.hasActive) this.#checkAt = undefined // mutant: stop-checks
   }
 
   #check(): void {

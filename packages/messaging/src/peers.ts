@@ -8,10 +8,6 @@ export class Peers<Call> {
   readonly #active = new Map<string, Peer<Call>>()
   readonly #dormant = new Map<string, Peer<Call>>()
 
-  get hasActive(): boolean {
-    return this.#active.size > 0
-  }
-
   /** Those with a connection, an attempt to open one, or a deadline. */
   active(): IterableIterator<Peer<Call>> {
     return this.#active.values()

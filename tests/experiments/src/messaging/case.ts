@@ -70,11 +70,37 @@ const plain = { kind: 'send', mixed: false, replies: false } as const
 const endless = { kind: 'request', name: 'never', timeoutMs: 30_000, abortMs: 0 } as const
 const faultKinds = ['crash', 'cut', 'break', 'slow', 'stall', 'doubt', 'busy', 'drop'] as const
 
+const forth = { from: 0, to: 1 }
+const greeting: Step = { atMs: 0, ...forth, ...small, ...plain }
+const interrupted = (kind: 'break' | 'drop', atMs: number): Pick<MessagingCase, 'steps'> => ({
+  steps: [greeting, { ...greeting, atMs }, { atMs: atMs + 1, kind, ...forth }],
+})
+
+/** Among several faults most outcomes are excused, so a few of every twenty seeds have exactly one. */
+const SINGLE_FAULT_SEEDS = 20
+const singleFaults: Readonly<Record<number, (atMs: number) => Pick<MessagingCase, 'steps'> & Partial<MessagingCase>>> =
+  {
+    5: (atMs) => interrupted('drop', atMs),
+    7: (atMs) => interrupted('break', atMs),
+    9: (atMs) => ({
+      steps: [
+        { atMs, kind: 'busy', node: 1, forMs: 15_000 },
+        { ...greeting, atMs, count: 500, sizeBytes: 20_000 },
+      ],
+    }),
+    10: (atMs) => ({ older: [1], steps: [{ atMs, ...forth, ...small, ...endless, name: 'echo', count: 1500 }] }),
+  }
+
 /** Draws a case. */
 export function drawMessagingCase(seed: number, maxNodes: number): MessagingCase {
   const random = new World({ seed }).random('messaging case')
   const one = <T>(choices: readonly T[]): T => choices[Math.floor(random() * choices.length)]!
   const between = (least: number, most: number): number => least + Math.floor(random() * (most - least + 1))
+  const single = singleFaults[seed % SINGLE_FAULT_SEEDS]
+  if (single) {
+    const network = { latencyMs: one([5, 100]), pieceBytes: 65_536, encrypts: random() < 0.2 }
+    return { seed, nodes: 2, others: [], older: [], ...network, ...single(between(2000, 50_000)) }
+  }
   const nodes = between(2, Math.max(2, maxNodes))
   const steps: Step[] = []
   const pair = (): { from: number; to: number } => {

@@ -95,12 +95,6 @@ export const messagingMutants: readonly Mutant[] = [
     change: value(() => false),
   },
   {
-    name: 'checks go on',
-    wrong: 'the timer stays when the last connection is closed',
-    at: 'stop-checks',
-    change: condition(false),
-  },
-  {
     name: 'places not given back',
     wrong: 'a request that has ended keeps its place among those under way',
     at: 'next-request',
