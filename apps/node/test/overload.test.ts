@@ -111,7 +111,7 @@ describe('requests', () => {
   })
 })
 
-it.each(['request', 'ring', 'send', 'notify', 'broadcast'] as const)(
+it.each(['request', 'ring', 'send', 'notify', 'broadcast', 'failure'] as const)(
   'a loop of local calls yields to the event loop: %s',
   async (kind) => {
     const [a] = await cluster('a')
@@ -124,6 +124,7 @@ it.each(['request', 'ring', 'send', 'notify', 'broadcast'] as const)(
       send: () => a!.send('a', 1),
       notify: () => a!.notify('a', 'echo', 1),
       broadcast: () => a!.broadcast(1, { to: 'all' }),
+      failure: () => a!.request('nobody', 'echo', 1).catch(() => {}),
     }[kind]
     let hasYielded = false
     void setImmediate().then(() => (hasYielded = true))

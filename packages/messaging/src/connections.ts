@@ -3,13 +3,13 @@
  * when it breaks or falls silent, and closed when it is idle.
  */
 import type { DeadlineInput } from '@hearsay/runtime'
+import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admission.ts'
 import { Connection } from './connection.ts'
 import {
   Flow,
   type FlowFrame,
   type Frame,
   type FramesRead,
-  frameRoom,
   isInOrder,
   MAX_CARRIED_PACKET_BYTES,
   type NoticeFrame,
@@ -17,24 +17,15 @@ import {
   readFrames,
 } from './frames.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, PacketFallback, SendProblem } from './inputs-effects.ts'
-import { MAX_GATHERED_BYTES, MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
-import { endRequests, FailedCalls, type Failure, failSession, type Peer, restartSession } from './peer.ts'
+import { isOverdue, judge, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
+import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
+import { endRequests, type Failure, failQueuedMessages, failSession, type Peer, restartSession } from './peer.ts'
 import { Peers } from './peers.ts'
 import { Retention } from './retention.ts'
 import { Session } from './session.ts'
 
-/** A connection without traffic is closed after this time. */
-export const IDLE_MS = 60_000
-/** A connection is closed when the other side has acknowledged nothing for this long. */
-export const STALL_MS = 30_000
-/** A replacement is dialled when an acknowledgement is overdue by this long, beyond two round trips. The time doubles with each replacement that does not help. */
-export const REPLACE_AFTER_MS = 1500
 /** Calls fail when a session has had no connection for this long. */
 export const RESUME_MS = 3000
-/** A connection on which only the other side has something to send is tested after this time without an acknowledgement. */
-const KEEPALIVE_MS = 2000
-/** Lowest throughput that still counts as progress. Acknowledgements cover whole batches, so a large batch gets more time. */
-const SLOWEST_BYTES_PER_MS = 100
 /** Interval between checks of the connections, while something is in flight and while nothing is. */
 const BUSY_CHECK_MS = 1000
 const IDLE_CHECK_MS = 5000
@@ -186,6 +177,12 @@ export class Connections<Call> {
     return Array.from(this.#peers.active()).flatMap((peer) => (isWaiting(peer) ? [peer.name] : []))
   }
 
+  /** Members from which a call of the application awaits an acknowledgement. */
+  awaited(): string[] {
+    const isAwaited = ({ traffic, calls }: Segment<Call>): boolean => traffic !== 'store' && calls.length > 0
+    return Array.from(this.#peers.active()).flatMap(({ name, session }) => (session.has(isAwaited) ? [name] : []))
+  }
+
   /** Why a packet for the member at `address` has to go through the transport; `undefined` if its connection can take it now. */
   packetFallback(member: string, address: string, sizeBytes: number, now: number): PacketFallback | undefined {
     const connection = this.#peers.find(member)?.current
@@ -199,7 +196,7 @@ export class Connections<Call> {
   #send({ member, frame, call, isRetained = false, isShared = false }: InputOf<Call, 'send'>): void {
     const peer = this.#peers.get(member)
     const traffic = trafficOf(frame, isRetained)
-    const problem = this.#refusal(peer, frame, traffic)
+    const problem = refusalOf(peer, frame, traffic, this.#now)
     if (problem !== undefined) {
       if (isRetained && problem === 'too-slow') this.#retention.discarded(peer)
       this.#notTaken(member, call, problem)
@@ -222,23 +219,11 @@ export class Connections<Call> {
     else if (!isAway && peer.attempt === undefined) this.#connect(peer, isShared)
   }
 
-  #refusal(peer: Peer<Call>, frame: Frame, traffic: Traffic): SendProblem | undefined {
-    if (peer.memberlistOnlyUntilMs > this.#now) return 'memberlist-only'
-    if (traffic === 'message' && peer.current?.peerFlow === Flow.stalled) return 'stalled'
-    // Messages that a member has paused leave room for requests and for the store.
-    const isPaused = (peer.current?.peerFlow ?? Flow.open) !== Flow.open
-    const limit = isPaused && (traffic === 'request' || traffic === 'store') ? 1.5 : 1
-    return isFull(peer.session, frame, limit * MAX_WAITING_BYTES) ? 'too-slow' : undefined
-  }
-
   #answer({ session, frame }: InputOf<Call, 'answer'>): void {
     if (!session.answering.delete(frame.id)) return
     const peer = this.#peers.get(session.member)
-    const limit = (peer.current?.peerFlow ?? Flow.open) === Flow.open ? MAX_WAITING_BYTES : 1.5 * MAX_WAITING_BYTES
-    const isRefused = frame.kind !== 'failure' && isFull(session, frame, limit)
-    this.#reply(peer, session, isRefused ? unread(frame.id) : frame)
-    // The member keeps asking and reads nothing.
-    if (session.outbox.sizeBytes > 1.75 * MAX_WAITING_BYTES)
+    this.#reply(peer, session, admittedAnswer(peer, session, frame))
+    if (session.outbox.sizeBytes > MAX_UNREAD_BYTES)
       for (const connection of Array.from(peer.open)) this.#close(connection, 'stalled')
   }
 
@@ -383,16 +368,7 @@ export class Connections<Call> {
       for (const other of peer.open) if (other !== connection && !other.isClosing) this.#retire(other)
     }
     this.#effects.push({ kind: 'flow-changed' })
-    if (flow !== Flow.stalled || peer.current !== connection) return
-    // Their senders would wait without end, perhaps while the member waits for them.
-    const failed = new FailedCalls<Call>()
-    peer.session.filter((segment) => {
-      if (segment.sequence > 0 || (segment.traffic !== 'message' && segment.traffic !== 'retained')) return true
-      segment.isStale = segment.traffic === 'retained'
-      failed.add(segment.isStale ? 'retained' : 'stalled', segment)
-      return segment.isStale
-    })
-    this.#effects.push(...failed.effects(peer.name))
+    if (flow === Flow.stalled && peer.current === connection) this.#effects.push(...failQueuedMessages(peer.session))
   }
 
   #readPackets({ packetAddress: from }: Connection<Call>, frames: readonly PacketFrame[]): void {
@@ -477,7 +453,7 @@ export class Connections<Call> {
     const connection = replacement?.connection
     peer.replacement = undefined
     if (!connection || !peer.open.has(connection) || connection === silent) return
-    if (silent === undefined || !this.#isOverdue(peer, silent)) return this.#retire(connection)
+    if (silent === undefined || !isOverdue(silent, peer.replacements, this.#now)) return this.#retire(connection)
     this.#effects.push({ kind: 'reconnected', member: peer.name, silentMs: this.#now - silent.waitsSinceMs })
     this.#setCurrent(peer, connection, true)
     if (!silent.session.isResumable) this.#close(silent, 'stalled')
@@ -665,20 +641,17 @@ export class Connections<Call> {
   }
 
   #checkConnection(peer: Peer<Call>, connection: Connection<Call>, isKept: boolean): void {
-    const { isUnconfirmed, isQuiet, isClosing, session } = connection
-    const unusedMs = this.#now - connection.usedAtMs
-    if (this.#overdueMs(connection) >= STALL_MS) return this.#close(connection, 'stalled')
-    if (isClosing && isQuiet && unusedMs >= STALL_MS) return this.#close(connection, 'idle')
-    if (!isKept && !isClosing && isQuiet && unusedMs >= IDLE_MS) this.#retire(connection)
+    const verdict = judge(connection, this.#now)
+    if (verdict === 'stalled' || verdict === 'idle') return this.#close(connection, verdict)
+    if (verdict === 'unused' && !isKept) this.#retire(connection)
     const mayDial = peer.current === connection && peer.attempt === undefined && !peer.replacement?.connection
     // mutant: replace-silent
-    if (mayDial && this.#isOverdue(peer, connection)) {
+    if (mayDial && isOverdue(connection, peer.replacements, this.#now)) {
       this.#connect(peer)
       peer.replacement = { attempt: peer.attempt!, dialledAtMs: this.#now }
     }
     // A cancellation of nothing has to be acknowledged, too, and shows whether the connection still works.
-    const isSilent = !isUnconfirmed && !isQuiet && this.#now - connection.waitsSinceMs >= KEEPALIVE_MS // mutant: ask-the-silent
-    if (isSilent) this.#reply(peer, session, { kind: 'cancel', id: 0 })
+    if (verdict === 'silent') this.#reply(peer, connection.session, { kind: 'cancel', id: 0 })
   }
 
   #checkPeer(peer: Peer<Call>): void {
@@ -690,38 +663,10 @@ export class Connections<Call> {
     this.#checkBy(peer.nextDeadlineMs)
     this.#peers.settle(peer)
   }
-
-  /** How long the next acknowledgement has taken beyond what the size of its batch explains. */
-  #overdueMs({ isUnconfirmed, waitsSinceMs, oldestUnconfirmedBytes }: Connection<Call>): number {
-    return isUnconfirmed ? this.#now - waitsSinceMs - oldestUnconfirmedBytes / SLOWEST_BYTES_PER_MS : 0
-  }
-
-  /** Whether a connection may have been dropped on the way, without a reset. Packets of membership have their own fallback. */
-  #isOverdue(peer: Peer<Call>, connection: Connection<Call>): boolean {
-    const patienceMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** peer.replacements
-    return !connection.session.isQuiet && this.#overdueMs(connection) >= patienceMs
-  }
 }
 
 const noCalls: readonly never[] = []
 
 const replyPlacement = { traffic: 'reply', isLate: false, isStale: false, isAlone: false, isShared: false } as const
 
-function trafficOf(frame: Frame, isRetained: boolean): Traffic {
-  if (isRetained) return 'retained'
-  if (frame.kind === 'store') return 'store'
-  return frame.kind === 'request' && frame.id !== 0 ? 'request' : 'message'
-}
-
-const isFull = ({ outbox }: Session<unknown>, frame: Frame, limitBytes: number): boolean =>
-  !outbox.isEmpty && outbox.sizeBytes + frameRoom(frame) > limitBytes
-
 const wantsAck = (frame: PacketFrame): boolean => frame.wantsAck
-
-const unread = (id: number): Frame => ({
-  kind: 'failure',
-  id,
-  code: 'MEMBER_SLOW',
-  cause: '',
-  message: 'its send queue for this member is full, since answers are read more slowly than they are produced',
-})

@@ -224,7 +224,8 @@ export class Messages {
 
   /** Where nobody awaits the call, what another member does must not end this process. A mistake of the caller does. */
   readonly #failed = <T>({ to, promise, settle }: Pending<T>, error: Error): void =>
-    settle(droppableFailure(error, this.#isOfOthers(error, to), promise))
+    // Many failures need no I/O, and a loop that retries them must not block the event loop.
+    void this.messaging.yieldIfBusy().then(() => settle(droppableFailure(error, this.#isOfOthers(error, to), promise)))
 
   readonly #sendFailed = (sending: Sending, error: MessagingError): void => {
     const { to, bytes, signal } = sending

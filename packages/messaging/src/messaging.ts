@@ -21,7 +21,7 @@ import { type MessagingSystem, nodeSystem } from './system.ts'
 /** What has not finished, for a member that is about to close. */
 interface Unfinished {
   readonly handlers: readonly UnfinishedCalls[]
-  /** Members that have not acknowledged everything. */
+  /** Members that have not acknowledged every call of the application. */
   readonly members: readonly string[]
   /** Requests of this member without an answer. */
   readonly requests: number
@@ -307,7 +307,7 @@ export class Messaging {
   unfinished(): Unfinished {
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
-      members: this.#machine.unacknowledged(),
+      members: this.#machine.awaited(),
       requests: this.#requests.count,
       hasUnread: !this.#receiver.isEmpty,
     }

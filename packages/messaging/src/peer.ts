@@ -2,7 +2,7 @@
 import type { Connection } from './connection.ts'
 import { Flow } from './frames.ts'
 import type { ConnectionsEffect, SendProblem } from './inputs-effects.ts'
-import type { Segment } from './outbox.ts'
+import { isMessage, type Segment } from './outbox.ts'
 import { Session } from './session.ts'
 
 /** Why the calls of a session fail. */
@@ -86,7 +86,7 @@ export class Peer<Call> {
 }
 
 /** Calls that fail, by the problem that they are told. */
-export class FailedCalls<Call> {
+class FailedCalls<Call> {
   readonly #calls = new Map<SendProblem, Call[]>()
 
   /** Takes the calls away from a segment. */
@@ -129,6 +129,18 @@ export function failSession<Call>(session: Session<Call>, failure: Failure): Con
   if (hasRequests || hasLostReplies) session.addNotice({ resetAt: session.received }) // mutant: tell-reset
   if (hasRequests) effects.push(endRequests(session, asked, problem === 'gone'))
   return effects
+}
+
+/** The member consumes no messages. Their senders would wait without end, perhaps while the member waits for them. Broadcasts stay queued. */
+export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
+  const failed = new FailedCalls<Call>()
+  session.filter((segment) => {
+    if (segment.sequence > 0 || !isMessage(segment.traffic)) return true
+    segment.isStale = segment.traffic === 'retained'
+    failed.add(segment.isStale ? 'retained' : 'stalled', segment)
+    return segment.isStale
+  })
+  return failed.effects(session.member)
 }
 
 /** Another process has the name of the member. It gets only what is still queued and was not meant for its predecessor alone. */

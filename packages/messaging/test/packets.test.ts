@@ -3,9 +3,10 @@
 import type { Lane } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { PACKET_ACK_INTERVAL_MS, PACKET_STALL_MS } from '../src/connection.ts'
-import { Connections, IDLE_MS, MAX_PACKET_CONNECTIONS, STALL_MS } from '../src/connections.ts'
+import { Connections, MAX_PACKET_CONNECTIONS } from '../src/connections.ts'
 import { BatchWriter, MAX_CARRIED_PACKET_BYTES, readFrames } from '../src/frames.ts'
 import type { Messaging, MessagingHost, MessagingSystem } from '../src/index.ts'
+import { IDLE_MS, STALL_MS } from '../src/liveness.ts'
 import { MAX_FULLY_CONNECTED_MEMBERS, REDIAL_MS, REDIAL_UNSUPPORTED_MS } from '../src/packet-carrier.ts'
 import { Members, text } from './members.ts'
 

@@ -284,6 +284,20 @@ describe('a consumer that is stuck', () => {
   })
 })
 
+it.each([1, 2, 3, 4, 5])(
+  'members that leave together while their stores change do not warn (seed %i)',
+  async (seed) => {
+    const { cluster, a, b, c } = await trio(seed)
+    const leaving = [a, b].map(({ node }) => node.leave())
+    for (let count = 0; count < 2000; count++) {
+      for (const { node } of [a, b, c]) node.publish('count', count).catch(() => {})
+      await cluster.wait(0.5)
+    }
+    await cluster.finish(Promise.all(leaving))
+    expect([...a.warnings, ...b.warnings]).not.toContain('HEARSAY_LEAVE_CUT_SHORT')
+  },
+)
+
 it('leave() says which handlers it cuts off', async () => {
   const { cluster, a, b, c } = await trio()
   b.node.handle('endless', () => new Promise(() => {}))

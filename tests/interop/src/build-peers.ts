@@ -1,10 +1,10 @@
 /** Installs and builds what the suites run, before the first test: they run side by side, and each would do it on its own. */
 import { etcdProgram } from '../../leases/src/servers/etcd.ts'
+import { consulProgram } from './consul-program.ts'
 import { requirePrograms } from './debian-packages.ts'
 import { goMemberBinary } from './differential/go-member-binary.ts'
 import { goBinary } from './go-build.ts'
 import { buildMemberlistPeers } from './memberlist-peer.ts'
-import { consulProgram } from './ring-servers.ts'
 
 export function setup(): void {
   requirePrograms('the comparison with other programs', {

@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import { createEtcdClient } from '@hearsay/etcd'
 import { consulRingStore, etcdRingStore, type RemoteRingStore, type RemoteStoreOptions } from '@hearsay/ring-stores'
 import { freePort } from '../../../scripts/free-port.mjs'
-import { HOST, programOf, ServerProcess, temporaryFolder } from '../../leases/src/processes.ts'
+import { HOST, ServerProcess, temporaryFolder } from '../../leases/src/processes.ts'
 import { NO_FSYNC, startEtcd, urlOf } from '../../leases/src/servers/etcd.ts'
+import { consulProgram } from './consul-program.ts'
 import { PATIENCE_MS, waitFor } from './wait-for.ts'
 
 export interface RingServer extends AsyncDisposable {
@@ -21,8 +22,6 @@ export interface RingServer extends AsyncDisposable {
   put(key: string, value: Uint8Array): Promise<void>
   delete(key: string): Promise<void>
 }
-
-export const consulProgram = (): string => programOf('consul', { conda: ['consul'] })
 
 /** A single server in development mode, which keeps its data in memory. `config` is added to its configuration. */
 export async function consulServer(

@@ -1,0 +1,47 @@
+/** Decides which frames the send queue of a member takes. */
+import { Flow, type Frame, frameRoom } from './frames.ts'
+import type { SendProblem } from './inputs-effects.ts'
+import { MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
+import type { Peer } from './peer.ts'
+import type { Session } from './session.ts'
+
+/** The send queue while a member has paused messages. The additional room is for requests, answers and the store. */
+const MAX_PAUSED_QUEUE_BYTES = 96 * 1024 * 1024
+/** The send queue with the refusals of answers. A member that keeps asking and reads nothing is disconnected beyond it. */
+export const MAX_UNREAD_BYTES = 112 * 1024 * 1024
+
+export function trafficOf(frame: Frame, isRetained: boolean): Traffic {
+  if (isRetained) return 'retained'
+  if (frame.kind === 'store') return 'store'
+  return frame.kind === 'request' && frame.id !== 0 ? 'request' : 'message'
+}
+
+/** Why a frame is not queued; `undefined` if it is. */
+export function refusalOf<Call>(
+  peer: Peer<Call>,
+  frame: Frame,
+  traffic: Traffic,
+  now: number,
+): SendProblem | undefined {
+  if (peer.memberlistOnlyUntilMs > now) return 'memberlist-only'
+  if (traffic === 'message' && peer.current?.peerFlow === Flow.stalled) return 'stalled'
+  const limitBytes = traffic === 'request' || traffic === 'store' ? callLimitBytes(peer) : MAX_WAITING_BYTES
+  return isFull(peer.session, frame, limitBytes) ? 'too-slow' : undefined
+}
+
+/** The answer, or a failure in its place if the queue is full. */
+export function admittedAnswer<Call>(
+  peer: Peer<Call>,
+  session: Session<Call>,
+  frame: Frame & { readonly id: number },
+): Frame {
+  if (frame.kind === 'failure' || !isFull(session, frame, callLimitBytes(peer))) return frame
+  const message = 'its send queue for this member is full, since answers are read more slowly than they are produced'
+  return { kind: 'failure', id: frame.id, code: 'MEMBER_SLOW', cause: '', message }
+}
+
+const callLimitBytes = <Call>({ current }: Peer<Call>): number =>
+  current && current.peerFlow !== Flow.open ? MAX_PAUSED_QUEUE_BYTES : MAX_WAITING_BYTES
+
+const isFull = ({ outbox }: Session<unknown>, frame: Frame, limitBytes: number): boolean =>
+  !outbox.isEmpty && outbox.sizeBytes + frameRoom(frame) > limitBytes

@@ -1,0 +1,46 @@
+/** Decides from its acknowledgements whether a connection still works. */
+import type { Connection } from './connection.ts'
+
+/** A connection without traffic is closed after this time. */
+export const IDLE_MS = 60_000
+/** A connection is closed when the other side has acknowledged nothing for this long. */
+export const STALL_MS = 30_000
+/** A replacement is dialled when an acknowledgement is overdue by this long, beyond two round trips. The time doubles with each replacement that does not help. */
+export const REPLACE_AFTER_MS = 1500
+/** A connection on which only the other side has something to send is tested after this time without an acknowledgement. */
+const KEEPALIVE_MS = 2000
+/** Lowest throughput that still counts as progress. Acknowledgements cover whole batches, so a large batch gets more time. */
+const SLOWEST_BYTES_PER_MS = 100
+
+/**
+ * - `stalled`: it has acknowledged nothing for too long.
+ * - `idle`: it is closing, and the other side has not agreed in time.
+ * - `unused`: it has carried nothing for a long time.
+ * - `silent`: only the other side has something to send, so a failure would go unnoticed.
+ */
+export function judge<Call>(
+  connection: Connection<Call>,
+  now: number,
+): 'stalled' | 'idle' | 'unused' | 'silent' | undefined {
+  const { isUnconfirmed, isQuiet, isClosing, usedAtMs, waitsSinceMs } = connection
+  if (overdueMs(connection, now) >= STALL_MS) return 'stalled'
+  if (isQuiet && now - usedAtMs >= (isClosing ? STALL_MS : IDLE_MS)) return isClosing ? 'idle' : 'unused'
+  const isSilent = !isUnconfirmed && !isQuiet && now - waitsSinceMs >= KEEPALIVE_MS // mutant: ask-the-silent
+  return isSilent ? 'silent' : undefined
+}
+
+/**
+ * Whether a connection may have been dropped on the way, without a reset. Packets of membership have their own fallback.
+ *
+ * @param replacements Connections in a row that were replaced without an acknowledgement.
+ */
+export function isOverdue<Call>(connection: Connection<Call>, replacements: number, now: number): boolean {
+  const patienceMs = (REPLACE_AFTER_MS + 2 * (connection.roundTripMs ?? 0)) * 2 ** replacements
+  return !connection.session.isQuiet && overdueMs(connection, now) >= patienceMs
+}
+
+/** How long the next acknowledgement has taken beyond what the size of its batch explains. */
+const overdueMs = <Call>(
+  { isUnconfirmed, waitsSinceMs, oldestUnconfirmedBytes }: Connection<Call>,
+  now: number,
+): number => (isUnconfirmed ? now - waitsSinceMs - oldestUnconfirmedBytes / SLOWEST_BYTES_PER_MS : 0)
