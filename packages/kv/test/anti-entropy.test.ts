@@ -1,5 +1,5 @@
 // Stores that are compared find out what they lack, and those that agree say next to nothing.
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { orSet } from '../src/values/or-set.ts'
@@ -126,6 +126,13 @@ describe('a comparison', () => {
   })
 
   it('does not send a large value that changes all the time again and again, and finds what it lacks', async () => {
+    // The value is sent after five postponed comparisons of one pair, and chance decides how often that pair is compared.
+    let state = 1
+    const random = vi.spyOn(Math, 'random').mockImplementation(() => {
+      state = (state * 48_271) % 2_147_483_647
+      return state / 2_147_483_647
+    })
+    onTestFinished(() => random.mockRestore())
     const { network, stores, system } = cluster(3)
     const [a, b] = stores as [(typeof stores)[0], (typeof stores)[0]]
     const names = Array.from({ length: 1000 }, (_, index) => `entry ${index}`)
