@@ -89,6 +89,12 @@ const singleFaults: Readonly<Record<number, (atMs: number) => Pick<MessagingCase
       ],
     }),
     10: (atMs) => ({ older: [1], steps: [{ atMs, ...forth, ...small, ...endless, name: 'echo', count: 1500 }] }),
+    14: (atMs) => ({
+      steps: [
+        { atMs, ...forth, ...small, ...endless },
+        { atMs: atMs + 1000, kind: 'doubt', ...forth, forMs: 5000 },
+      ],
+    }),
   }
 
 /** Draws a case. */
