@@ -3,7 +3,7 @@
 import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
 import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
 import type { KvStore, PlainValue } from '@hearsay/kv'
-import { Histogram, isStorePair, PublishedState } from '@hearsay/kv/internal'
+import { Histogram, isStorePair, PublishedState, storeDelegate } from '@hearsay/kv/internal'
 import {
   type JoinResult,
   type Member,
@@ -15,7 +15,7 @@ import {
   type SpreadResult,
   type ZoneRouting,
 } from '@hearsay/membership'
-import { isBytes, Messages, NodeListeners, nameOf } from '@hearsay/messaging/internal'
+import { isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
@@ -51,7 +51,7 @@ import {
   zoneRouting,
 } from './options.ts'
 import { Rings } from './rings.ts'
-import { createStore, storeDelegate, storePeers } from './store.ts'
+import { createStore } from './store.ts'
 import { createTransport } from './transport.ts'
 
 /**

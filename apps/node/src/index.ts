@@ -53,6 +53,7 @@ export {
   seedProblem,
   type Tuning,
 } from '@hearsay/membership'
+export type { TuningOverrides } from '@hearsay/membership/internal'
 export { MessagingError, type MessagingErrorCode, type MessagingMetrics } from '@hearsay/messaging'
 export {
   activePartitionBatchRing,
@@ -152,7 +153,6 @@ export {
   type Profile,
   profiles,
   type TransportSource,
-  type TuningOverrides,
 } from './options.ts'
 export { type SeedFileOptions, seedFile } from './seed-file.ts'
 export { tlsOptionProblems } from './transport.ts'

@@ -1,12 +1,13 @@
 /** Leaving a cluster: the rings, then what was not sent or answered yet, then the cluster. Each has a time limit, and all have one. */
-import { isAlone } from '@hearsay/discovery/internal'
+import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
-import { type Ring, RingError } from '@hearsay/ring'
+import type { Ring, RingError } from '@hearsay/ring'
+import { leaveRing } from '@hearsay/ring/internal'
 import { OptionProblems } from '@hearsay/runtime'
-import { abortSignal, type Checks, checkOptions, must, TimeLimit, withTimeout } from '@hearsay/runtime/internal'
+import { abortSignal, type Checks, checkOptions, must, type TimeLimit } from '@hearsay/runtime/internal'
 import type { SerfMember } from '@hearsay/serf/internal'
 import { throwIfInvalid } from './errors.ts'
 import type { LeaveOptions } from './node.ts'
@@ -64,42 +65,4 @@ export async function leaveCluster(
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
   return failure
-}
-
-/** The share of the time for what an application does before it gives up its keys. The rest is for telling the others. */
-const SHARE_FOR_HOOKS = 0.75
-
-async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError | undefined> {
-  try {
-    const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
-    if (await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
-      return undefined
-    return new RingError('LEAVE_FAILED', `there was no time to take ${ring.instance.id} out of ${ring.key}`)
-  } catch (error) {
-    return error as RingError
-  }
-}
-
-/** Waits until the work is done, no other member is left, the memberlist closes, or the time is over. */
-async function whileOthersListen(
-  memberlist: Memberlist,
-  limit: TimeLimit,
-  timeoutMs: number,
-  work: (signal: AbortSignal) => Promise<unknown>,
-): Promise<void> {
-  const stop = new AbortController()
-  const stopped = new Promise((resolve) => stop.signal.addEventListener('abort', resolve))
-  // Without other members nothing leaves the queue, and the last one may leave while we wait.
-  const checkMembers = (): void => {
-    if (isAlone(memberlist)) stop.abort()
-  }
-  memberlist.on('member', checkMembers)
-  try {
-    checkMembers()
-    const stepLimit = new TimeLimit(limit.timers, limit.atMost(timeoutMs), limit.signal)
-    await stepLimit.allows(Promise.race([work(stop.signal), stopped]))
-  } finally {
-    memberlist.off('member', checkMembers)
-    stop.abort()
-  }
 }

@@ -16,19 +16,21 @@ import type { MessagingMetrics } from '@hearsay/messaging'
 import type {
   Abortable,
   BroadcastResult,
+  MemberMessaging,
   NotifyOptions,
   RequestContext,
   RequestHandler,
   RequestOptions,
 } from '@hearsay/messaging/internal'
-import type { RingOptions as FullRingOptions, PartitionRing, Ring } from '@hearsay/ring'
-import type { DelayMetrics } from '@hearsay/ring/internal'
+import type { PartitionRing, Ring } from '@hearsay/ring'
+import type { DelayMetrics, NodeRingOptions as RingOptions } from '@hearsay/ring/internal'
 import type { SerfNode } from '@hearsay/serf/internal'
 import type { TransportStats } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
 import type { NodeEvents, NodeMessage } from './events.ts'
 
 export type { RingInstanceOptions } from '@hearsay/ring'
+export type { NodeRingOptions as RingOptions } from '@hearsay/ring/internal'
 export type { Abortable, BroadcastResult, NotifyOptions, RequestContext, RequestHandler, RequestOptions, SeedStatus }
 
 /** Counters of every layer. */
@@ -44,27 +46,6 @@ export interface NodeMetrics {
   readonly zoneRouting?: ZoneRoutingMetrics & { readonly zone: string; readonly role: 'member' | 'bridge' }
 }
 
-/** How a ring is read, and how this node takes part. All readers need the same replicas, zone awareness and excluded zones. */
-export interface RingOptions
-  extends Pick<
-    FullRingOptions,
-    'replicationFactor' | 'zoneAwareness' | 'excludedZones' | 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'
-  > {
-  /** The id in the ring. Default: the node's name. */
-  readonly instanceId?: string | undefined
-  /** `host:port` in the ring. Default: the node's address. */
-  readonly address?: string | undefined
-  /** Where the instance runs: replicas are in different zones. Default: none. */
-  readonly zone?: string | undefined
-  /**
-   * Instances that were silent for longer are removed while this node takes part. `Infinity`: never. Default ten times the heartbeat timeout;
-   * never under the profile `mimir`, where Mimir itself looks after its rings.
-   */
-  readonly autoForgetAfterMs?: number | undefined
-  /** The file that keeps our tokens over restarts, in dskit's format. Default: one in `dataDir`, if that is set. */
-  readonly tokensFile?: string | undefined
-}
-
 /** How long leaving may take as a whole. */
 export interface LeaveOptions {
   /** For all steps together. Default: no limit. */
@@ -74,7 +55,7 @@ export interface LeaveOptions {
 }
 
 /** A member of a cluster, with its view of the other members, its store and its rings. */
-export interface HearsayNode {
+export interface HearsayNode extends MemberMessaging {
   readonly name: string
   /** `ip:port` that other members use. */
   readonly address: string
@@ -115,45 +96,6 @@ export interface HearsayNode {
   published<T = PlainValue>(key: string): ReadonlyMap<string, T>
   /** The same as it is now, and again whenever it differs, until the node closes or `signal` aborts. */
   watchPublished<T = PlainValue>(key: string, options?: Abortable): AsyncIterableIterator<ReadonlyMap<string, T>>
-  /**
-   * Sends bytes or plain data to one member, by name. Messages to a member arrive in order, and `send` waits while it is slow. Resolves when the
-   * member has the message; with `reliable: false` it is one packet, which may get lost. Go programs and older releases get bytes only, each
-   * on a stream of its own.
-   */
-  send(
-    to: string | Pick<Member, 'name'>,
-    body: unknown,
-    options?: Abortable & { readonly reliable?: boolean | undefined },
-  ): Promise<void>
-  /**
-   * Gossips bytes to a few members, `retransmitMultiplier × digits of n`, which do not pass them on. `key`: a newer broadcast of the same key
-   * replaces an older one that was not sent yet. With `to: 'all'`, each live member gets the message once, and the result says who has it.
-   * It is retained for a minute for members that are declared dead; a member that returns without it gets a `gap` event.
-   */
-  broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
-  broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
-  /**
-   * Answers requests of a name that other members, or this one, send with `request` and `notify`. Bodies and answers are bytes or plain data.
-   * Returns a function that ends it. Throws a `MessagingError` with HANDLER_EXISTS when there is one already.
-   */
-  handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
-  /**
-   * Asks the handler of a member, and resolves with its answer. Rejects with a `MessagingError`: HANDLER_FAILED has the error of the handler as
-   * `cause`; MEMBER_GONE as soon as the member is known to be dead; TIMEOUT; NO_HANDLER; NOT_SUPPORTED for Go programs and older releases; …
-   */
-  request<Answer = unknown>(
-    to: string | Pick<Member, 'name'>,
-    name: string,
-    body?: unknown,
-    options?: RequestOptions,
-  ): Promise<Answer>
-  /** Calls the handler of a member without waiting for its answer. Resolves when the member has the message. In order with `send`. */
-  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
-  /**
-   * Resolves when every live member knows this node, so that no broadcast sent afterwards skips it, and this node knows every member that they
-   * know. Await it before serving what depends on broadcasts. `missed` lists the members that did not answer.
-   */
-  announce(options?: Abortable): Promise<BroadcastResult>
   /** Calls back for each of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors of a listener are logged. */
   on<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
   /** The same, for the next event only. */

@@ -2,7 +2,7 @@
 import { type Framing, fetchState } from '@hearsay/discovery/internal'
 import { asUnixMs, KvStore } from '@hearsay/kv'
 import type { Member } from '@hearsay/membership'
-import { memberOf, statuses } from '@hearsay/membership/internal'
+import { checkEncryptionKeys, encryptionOf, memberOf, statuses } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, RingView, replicaDesc, ringDesc } from '@hearsay/ring'
 import { nodeClock, OptionProblems } from '@hearsay/runtime'
 import { type Checks, checkedLater, checkOptions } from '@hearsay/runtime/internal'
@@ -11,7 +11,7 @@ import type { TlsOptions } from '@hearsay/transport'
 import type { PushPull } from '@hearsay/wire'
 import { NodeError, throwIfInvalid } from './errors.ts'
 import type { SeedStatus } from './node.ts'
-import { checkEncryptionKeys, encryptionOf, type NodeOptions, type TransportSource } from './options.ts'
+import type { NodeOptions, TransportSource } from './options.ts'
 
 /** What the members of a cluster have to agree on with us, so that they answer. */
 export interface ObserveOptions extends Pick<NodeOptions, 'label' | 'encryptionKeys'> {

@@ -6,33 +6,30 @@ import type { AnyValueType, KvStoreOptions, KvSystem } from '@hearsay/kv'
 import { valueTypeProblems } from '@hearsay/kv/internal'
 import {
   encodeZoneMeta,
-  isZone,
   lan,
   local,
-  MAX_ZONE_BYTES,
   Memberlist,
   MemberlistConfigError,
   type MemberlistOptions,
   mimir,
   type NodeSystem,
   nodeSystem,
-  type Tuning,
   wan,
-  ZoneRole,
   ZoneRouting,
 } from '@hearsay/membership'
+import {
+  checkEncryptionKeys,
+  checkZone,
+  encryptionOf,
+  type TuningOverrides,
+  tune,
+  withMoves,
+  zonePlace,
+} from '@hearsay/membership/internal'
 import type { PersistenceSystem } from '@hearsay/persistence'
 import type { RingStore } from '@hearsay/ring'
 import { type DelayTrackerOptions, delayTrackerChecks } from '@hearsay/ring/internal'
-import {
-  type Given,
-  given,
-  loggerOf,
-  type OptionProblem,
-  OptionProblems,
-  type ProblemLogger,
-  type Some,
-} from '@hearsay/runtime'
+import { type Given, loggerOf, type OptionProblem, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
 import {
   abortSignal,
   type Check,
@@ -58,7 +55,6 @@ import {
   type TlsOptions,
   type Transport,
 } from '@hearsay/transport'
-import { type Encryption, KEY_LENGTHS_BYTES, Keyring, MAX_KEYS } from '@hearsay/wire'
 import { type NodeError, throwIfInvalid } from './errors.ts'
 import { tlsOptionProblems } from './transport.ts'
 
@@ -69,9 +65,6 @@ export type Profile = 'lan' | 'wan' | 'local' | 'mimir' | 'serf' | 'alertmanager
 export interface TransportSource {
   transport(options?: { readonly address?: string }): Transport
 }
-
-/** Single numbers that replace those of the profile. Times in milliseconds. */
-export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
 
 /** Options of `createNode` about joining. */
 export interface JoinOptions extends SeedOptions {
@@ -206,12 +199,6 @@ const memberlist = {
   maxDecompressedBytes: 40 * MIB,
 } as const
 
-/**
- * Where containers move, a member that crashed is back within seconds at another address. Others accept the new address once the member
- * was dead for five probe intervals: by then it is not just slow.
- */
-const withMoves = (tuning: Tuning): Tuning => ({ ...tuning, deadNodeReclaimMs: 5 * tuning.probe.intervalMs })
-
 /** The presets by name. */
 export const profiles: Readonly<Record<Profile, ProfileSettings>> = {
   lan: { ...memberlist, tuning: withMoves(lan) },
@@ -257,31 +244,6 @@ export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemL
     >
   > &
   Pick<ProfileSettings, 'tuning' | 'streamCompression' | 'maxDecompressedBytes' | 'delegateProtocol'>
-
-/** A problem never shows a key itself. */
-export const checkEncryptionKeys: Check = (problems, keys, path) => {
-  if (!problems.require(Array.isArray(keys), path, 'must be a list of keys, each a Uint8Array')) return
-  const { length } = keys as unknown[]
-  if (!problems.require(length <= MAX_KEYS, path, `must be at most ${MAX_KEYS} keys, not ${length}`)) return
-  for (const [index, key] of (keys as unknown[]).entries()) {
-    const length = key instanceof Uint8Array ? key.length : undefined
-    const isKey = length !== undefined && KEY_LENGTHS_BYTES.includes(length)
-    const found = length === undefined ? `a ${typeof key}` : length
-    const wanted = "must be a Uint8Array of 16, 24 or 32 bytes, such as randomBytes(32) or Buffer.from(text, 'base64')"
-    problems.require(isKey, `${path}[${index}]`, `${wanted}, not ${found}`)
-  }
-}
-
-type ZoneOptions = NonNullable<NodeOptions['zoneAwareRouting']>
-
-const zoneChecks: Checks<ZoneOptions> = {
-  zone: must(`a name of 1 to ${MAX_ZONE_BYTES} bytes`, (value) => typeof value === 'string' && isZone(value)),
-  role: (problems, value, path) => problems.choice(value, path, ['member', 'bridge']),
-}
-
-/** An empty zone is refused, and so is one that is missing. */
-export const checkZone: Check = (problems, value, path) =>
-  checkOptions(problems, typeof value === 'object' && value !== null ? { zone: '', ...value } : value, zoneChecks, path)
 
 const ipAddress: Check = (problems, value, path) => {
   const problem = value === '' ? undefined : ipProblem(String(value))
@@ -399,17 +361,6 @@ function withoutWrong(settings: Settings, problems: OptionProblems): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => !wrong.has(name))) as unknown as Settings
 }
 
-/** A preset with single numbers changed. Wrong values and names are kept, for the memberlist to refuse. */
-function tune(base: Tuning, overrides: TuningOverrides = {}): Tuning {
-  if (typeof overrides !== 'object' || overrides === null) return overrides
-  const tuned: Record<string, unknown> = { ...base }
-  for (const [name, value] of Object.entries(overrides)) {
-    const isGroup = typeof value === 'object' && value !== null
-    if (value !== undefined) tuned[name] = isGroup ? { ...(tuned[name] as object), ...given(value) } : value
-  }
-  return tuned as unknown as Tuning
-}
-
 /** A bridge exchanges states with one member of its zone and one of another, as in dskit. */
 const BRIDGE_PUSH_PULL_NODES = 2
 
@@ -462,19 +413,6 @@ function mapsAddress({ transport, bindAddress = '', advertiseAddress }: Settings
   const [first = ''] = [bindAddress].flat()
   return transport === 'tcp' && (advertiseAddress !== undefined || ['', '0.0.0.0', '::'].includes(first))
 }
-
-/** Keys and switches of encryption. */
-export const encryptionOf = ({
-  encryptionKeys = [],
-  gossipVerifyIncoming = true,
-  gossipVerifyOutgoing = true,
-}: NodeOptions): Omit<Encryption, 'version'> => ({
-  keyring: new Keyring(encryptionKeys),
-  verifyIncoming: gossipVerifyIncoming,
-  verifyOutgoing: gossipVerifyOutgoing,
-})
-
-const zonePlace = ({ zone, role = 'member' }: ZoneOptions) => ({ zone, role: ZoneRole[role] })
 
 /** A node's metadata: its zone, if it has one, and then its own. */
 export const withZone = ({ zoneAwareRouting }: NodeOptions, meta: Uint8Array | undefined): Uint8Array | undefined =>

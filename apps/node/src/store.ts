@@ -1,11 +1,7 @@
 /** The key-value store of a node. */
-import { type KvDelegate, type KvPeers, KvStore } from '@hearsay/kv'
-import { isStorePair } from '@hearsay/kv/internal'
-import type { Memberlist } from '@hearsay/membership'
+import { KvStore } from '@hearsay/kv'
 import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
-import type { Messaging } from '@hearsay/messaging'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
-import { nodeClock, ThrottledLogger } from '@hearsay/runtime'
 import { pick } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
 import { type Settings, withUnixTime } from './options.ts'
@@ -46,38 +42,4 @@ export function createStore(
       'messageHistoryBytes',
     ),
   })
-}
-
-/** The connections of messaging, as the store uses them. The store itself selects its peers. */
-export function storePeers(memberlist: Memberlist, messaging: Messaging, { logger, system }: Settings): KvPeers {
-  const log = new ThrottledLogger(system ?? nodeClock, logger)
-  return {
-    names: () =>
-      memberlist
-        .members()
-        .filter(({ isSelf, status }) => !isSelf && (status === 'alive' || status === 'suspect'))
-        .map(({ name }) => name),
-    send: (member, payload) => messaging.sendToStore(member, payload),
-    onUnreachable: (member, reason) =>
-      log.warn(member, 'a member is alive, but cannot be connected, so that changes of the store reach it late', {
-        code: 'HEARSAY_STREAMS_BLOCKED',
-        member,
-        reason,
-        advice: `let TCP through to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
-      }),
-  }
-}
-
-/**
- * The store as a delegate. `isShared`: the application sends messages, too, and what is no pair is one of them. `peers`: the stores that can be told
- * things directly.
- */
-export function storeDelegate(delegate: Required<KvDelegate>, peers: KvPeers, isShared: boolean): Required<KvDelegate> {
-  return {
-    ...delegate,
-    attach: (host) => delegate.attach({ ...host, peers }),
-    onMessage: (payload, source) => {
-      if (!isShared || isStorePair(payload)) delegate.onMessage(payload, source)
-    },
-  }
 }

@@ -30,4 +30,5 @@ export type {
 export { KvMachine } from './replication/machine.ts'
 export { Reading } from './replication/reading.ts'
 export { isStorePair } from './shared-channel.ts'
+export { storeDelegate } from './store-delegate.ts'
 export { encodeValueAt } from './values/msgpack.ts'

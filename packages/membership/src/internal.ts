@@ -1,6 +1,7 @@
 /** The machine and its parts, for the other packages of hearsay, simulators and tests. They may change with every release. */
 
 export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeDecisionsOptions } from './delegates.ts'
+export { checkEncryptionKeys, encryptionOf } from './encryption-options.ts'
 export { demandListener } from './events.ts'
 export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
@@ -45,3 +46,5 @@ export {
   MAX_WAITING_NOTICES,
 } from './protocol/tuning.ts'
 export { noAnswer } from './seeds.ts'
+export { type TuningOverrides, tune, withMoves } from './tuning-overrides.ts'
+export { checkZone, zonePlace } from './zone-options.ts'

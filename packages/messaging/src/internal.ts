@@ -13,5 +13,7 @@ export type {
   RequestOptions,
 } from './member-calls.ts'
 export { Messages, nameOf } from './member-messages.ts'
+export type { MemberMessaging } from './member-messaging.ts'
 export { MAX_WAITING_MESSAGES } from './message-readers.ts'
 export { NodeListeners } from './node-listeners.ts'
+export { storePeers } from './store-peers.ts'

@@ -5,11 +5,13 @@ export { decodeRing, MAX_RING_BYTES, MAX_RING_INSTANCES } from './instances/deco
 export { bytesOf, encodeRing, encodeRingMessage } from './instances/encode.ts'
 export { tokenList } from './instances/instance-desc.ts'
 export { dropTombstones, MAX_SKEW_MS, mergeRings, tombstone } from './instances/merge-and-tombstones.ts'
+export { leaveRing } from './leave-within.ts'
 export { movedRanges } from './lookup/key-ranges.ts'
 export { extendsIn, servesIn } from './lookup/replicas.ts'
 export { reduceSeed } from './lookup/shuffle-shards.ts'
 export type { NamedInstance } from './lookup/topology.ts'
 export { RingMembers } from './members/ring-members.ts'
+export type { RingOptions as NodeRingOptions } from './node-ring-options.ts'
 export { dskitCodecIds, MAX_BEACONS_BYTES, MAX_REPLICA_BYTES } from './other-dskit-values.ts'
 export { mergePartitionRings } from './partitions/merge-and-tombstones.ts'
 export {

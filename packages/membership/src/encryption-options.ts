@@ -1,0 +1,34 @@
+/** The encryption options of a node. */
+import type { Check } from '@hearsay/runtime/internal'
+import { type Encryption, KEY_LENGTHS_BYTES, Keyring, MAX_KEYS } from '@hearsay/wire'
+
+interface EncryptionOptions {
+  readonly encryptionKeys?: readonly Uint8Array[] | undefined
+  readonly gossipVerifyIncoming?: boolean | undefined
+  readonly gossipVerifyOutgoing?: boolean | undefined
+}
+
+/** A problem never shows a key itself. */
+export const checkEncryptionKeys: Check = (problems, keys, path) => {
+  if (!problems.require(Array.isArray(keys), path, 'must be a list of keys, each a Uint8Array')) return
+  const { length } = keys as unknown[]
+  if (!problems.require(length <= MAX_KEYS, path, `must be at most ${MAX_KEYS} keys, not ${length}`)) return
+  for (const [index, key] of (keys as unknown[]).entries()) {
+    const length = key instanceof Uint8Array ? key.length : undefined
+    const isKey = length !== undefined && KEY_LENGTHS_BYTES.includes(length)
+    const found = length === undefined ? `a ${typeof key}` : length
+    const wanted = "must be a Uint8Array of 16, 24 or 32 bytes, such as randomBytes(32) or Buffer.from(text, 'base64')"
+    problems.require(isKey, `${path}[${index}]`, `${wanted}, not ${found}`)
+  }
+}
+
+/** Keys and switches of encryption. */
+export const encryptionOf = ({
+  encryptionKeys = [],
+  gossipVerifyIncoming = true,
+  gossipVerifyOutgoing = true,
+}: EncryptionOptions): Omit<Encryption, 'version'> => ({
+  keyring: new Keyring(encryptionKeys),
+  verifyIncoming: gossipVerifyIncoming,
+  verifyOutgoing: gossipVerifyOutgoing,
+})

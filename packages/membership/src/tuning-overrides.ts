@@ -1,0 +1,23 @@
+/** Derives the tuning of a node from a preset. */
+import { given, type Some } from '@hearsay/runtime'
+import type { Tuning } from './protocol/tuning.ts'
+
+/** Single numbers that replace those of the profile. Times in milliseconds. */
+export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
+
+/** A preset with single numbers changed. Wrong values and names are kept, for the memberlist to refuse. */
+export function tune(base: Tuning, overrides: TuningOverrides = {}): Tuning {
+  if (typeof overrides !== 'object' || overrides === null) return overrides
+  const tuned: Record<string, unknown> = { ...base }
+  for (const [name, value] of Object.entries(overrides)) {
+    const isGroup = typeof value === 'object' && value !== null
+    if (value !== undefined) tuned[name] = isGroup ? { ...(tuned[name] as object), ...given(value) } : value
+  }
+  return tuned as unknown as Tuning
+}
+
+/**
+ * Where containers move, a member that crashed is back within seconds at another address. Others accept the new address once the member
+ * was dead for five probe intervals: by then it is not just slow.
+ */
+export const withMoves = (tuning: Tuning): Tuning => ({ ...tuning, deadNodeReclaimMs: 5 * tuning.probe.intervalMs })

@@ -1,0 +1,23 @@
+/** The option `zoneAwareRouting` of a node. */
+import { type Check, type Checks, checkOptions, must } from '@hearsay/runtime/internal'
+import { isZone, MAX_ZONE_BYTES, ZoneRole } from './protocol/gossip.ts'
+
+interface ZoneOptions {
+  readonly zone: string
+  readonly role?: 'member' | 'bridge' | undefined
+}
+
+const zoneChecks: Checks<ZoneOptions> = {
+  zone: must(`a name of 1 to ${MAX_ZONE_BYTES} bytes`, (value) => typeof value === 'string' && isZone(value)),
+  role: (problems, value, path) => problems.choice(value, path, ['member', 'bridge']),
+}
+
+/** An empty zone is refused, and so is one that is missing. */
+export const checkZone: Check = (problems, value, path) =>
+  checkOptions(problems, typeof value === 'object' && value !== null ? { zone: '', ...value } : value, zoneChecks, path)
+
+/** The zone and the role as dskit encodes them. */
+export const zonePlace = ({ zone, role = 'member' }: ZoneOptions): { zone: string; role: number } => ({
+  zone,
+  role: ZoneRole[role],
+})
