@@ -37,6 +37,15 @@ const oddLines = (events: readonly GoEvent[]): string[] =>
     /\[(WARN|ERR|ERROR)\]|Suspect |Marking |Failed UDP ping/.test(line) && !REFUTES.test(line) ? [line] : [],
   )
 
+/**
+ * Waits until the probes in flight have timed out, and their accusations have been gossiped. A probe lasts one more interval for each point of
+ * the prober's health score, which every failed probe may raise.
+ */
+async function probesInFlight(members: readonly MemberlistPeer[]): Promise<void> {
+  const scores = await Promise.all(members.map((member) => member.health()))
+  await sleep((Math.max(...scores) + 1) * often.intervalMs + 1000)
+}
+
 describe('the name of a member that left and returns at another address', () => {
   it.each(['Go', 'us'])('moves after the old address was pinged, when the member joins through %s', async (way) => {
     const tap = tapped()
@@ -211,8 +220,7 @@ describe.concurrent('members that lost each other', () => {
     tap.cutOff(true)
     await waitFor('we have lost them', isLost, detection)
     await waitFor('they find us dead', () => go.every((each) => each.heard('leave', 'ts-1')), detection)
-    // Probes that are under way come to their end, and what was said meanwhile is said for the last time.
-    await sleep(often.intervalMs + 1000)
+    await probesInFlight(go)
     const before = go.map(({ events }) => events.length)
     tap.cutOff(false)
     await agreed(go, [node], everybody)
@@ -273,7 +281,7 @@ describe.concurrent('members that lost each other', () => {
     await agreed([go, other], [node], everybody)
     await other.kill()
     await waitFor('it is found dead', () => statusOf(node, 'go-2') === 'dead' && go.heard('leave', 'go-2'), detection)
-    await sleep(often.intervalMs + 1000)
+    await probesInFlight([go])
     const before = go.events.length
     await using back = await MemberlistPeer.start({ name: 'go-2', ...times, bindPort })
     await agreed([go, back], [node], everybody)
