@@ -95,7 +95,7 @@ describe('the page of differences', () => {
     const visible = differences.filter(([, , , seen]) => seen!.startsWith('a Go peer'))
     expect(visible).not.toEqual([])
     for (const [div, , , , , shown] of visible)
-      expect(shown, div).toMatch(/Go: (every suite|not shown|tried by hand|`tests\/interop\/test\/)/)
+      expect(shown, div).toMatch(/Go: (every suite|not shown|not automated|`tests\/interop\/test\/)/)
   })
 
   it('is linked from the pages about compatibility and about the protocol', () => {

@@ -9,8 +9,6 @@ const page = join(import.meta.dirname, '..', '..', '..', 'docs', 'reference', 's
 /** Writes the page. */
 export function writePage({ rows, environment, packages }) {
   const { node, go, cpu, libraries, pairs } = environment
-  const targets = rows.filter(({ target }) => target !== undefined)
-  const met = targets.filter((row) => row.met)
   const parts = [
     '# Speed',
     '',
@@ -18,7 +16,7 @@ export function writePage({ rows, environment, packages }) {
     "divided by Go's, the median of the pairs. Ratios count only within one run, and absolute times are for orientation. The command is",
     '`npm run bench -- --write`, and [bench](../../tests/bench/README.md) has the method. [Ring growth](ring-growth.md) has the cost of larger rings.',
     '',
-    `Node ${node}, ${go}, ${libraries.join(', ')}; ${cpu}; ${pairs} pairs. ${met.length} of ${targets.length} targets met.`,
+    `Node ${node}, ${go}, ${libraries.join(', ')}; ${cpu}; ${pairs} pairs.`,
     '',
     ...markdownTable(rows, '95 % interval'),
     '',

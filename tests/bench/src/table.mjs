@@ -33,9 +33,12 @@ export function aligned(lines, isNumber) {
   )
 }
 
-/** Lines of a Markdown table of the same. */
+/** Drops the last two columns, the target and whether it is met. They are for developers, and published pages give only the figures. */
+export const withoutTargets = (lines) => lines.map((cells) => cells.slice(0, -2))
+
+/** Lines of a Markdown table for a published page. */
 export const markdownTable = (rows, interval) =>
-  markdown([headings(interval), ...rows.map(cellsOf)], (column) => column > 1)
+  markdown(withoutTargets([headings(interval), ...rows.map(cellsOf)]), (column) => column > 1)
 
 /** Lines of a Markdown table; the first of `lines` is its heading. */
 export function markdown(lines, isNumber) {

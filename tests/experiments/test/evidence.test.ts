@@ -92,7 +92,7 @@ describe('pages', () => {
     writeEvidence(folder, evidence())
     writeEvidence(folder, evidence({ id: 'e9', title: 'Less', checks: [{ what: 'mean', found: 9, low: 0, high: 1 }] }))
     const page = readFileSync(join(folder, 'e99.md'), 'utf8')
-    for (const part of ['# E99 Nothing', '1 of 1 bands hold', '![All](e99-all.svg)', '| mean', 'missed', 'A reason.'])
+    for (const part of ['# E99 Nothing', '1 of 1 bands hold', '![All](e99-all.svg)', '| mean', '| p99 ', 'A reason.'])
       expect(page).toContain(part)
     expect(readFileSync(join(folder, 'e9.md'), 'utf8')).toContain('OUTSIDE')
     const rows = readFileSync(join(folder, 'README.md'), 'utf8')

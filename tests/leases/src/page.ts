@@ -11,28 +11,17 @@ export interface Measurement {
 }
 
 const page = new URL('../../../docs/reference/leases.md', import.meta.url)
-const aims: Readonly<Partial<Record<Fault, string>>> = {
-  'given back': '100 ms',
-  killed: '11 s',
-  stopped: '11 s',
-  silent: '11 s',
-  closed: '11 s',
-}
 
 export function writePage(results: ReadonlyMap<string, Measurement>, durationMs: number, load: number): void {
   const stores = Array.from(results.keys())
   const all = Array.from(results.values())
   const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
   const faults = Object.entries(faultNames).map(([fault, text]) =>
-    row([
-      text,
-      aims[fault as Fault] ?? '',
-      ...all.map(({ rounds }) => rangeOf(rounds.map((times) => times[fault as Fault]))),
-    ]),
+    row([text, ...all.map(({ rounds }) => rangeOf(rounds.map((times) => times[fault as Fault])))]),
   )
   const crowd = [
-    row(['requests a second while 100 processes wait', '2', ...all.map((each) => each.requestsPerSecond.toFixed(1))]),
-    row(['then the holder gives it back, at best', '100 ms', ...all.map((each) => textOf(each.crowdHandOverMs))]),
+    row(['requests a second while 100 processes wait', ...all.map((each) => each.requestsPerSecond.toFixed(1))]),
+    row(['then the holder gives it back, at best', ...all.map((each) => textOf(each.crowdHandOverMs))]),
   ]
   writeFileSync(
     page,
@@ -44,7 +33,7 @@ write was refused. The command is \`HEARSAY_LEASES=full npm run leases -- faults
 
 Shortest and longest time of ${all[0]!.rounds.length} rounds. Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]!.model.trim()}, with a load of ${load.toFixed(1)} before.
 
-${[row(['what happens', 'aim', ...stores]), row(Array(stores.length + 2).fill('-')), ...faults, ...crowd].join('\n')}
+${[row(['what happens', ...stores]), row(Array(stores.length + 1).fill('-')), ...faults, ...crowd].join('\n')}
 
 The requests are counted by the store. One process renews the lease three times in ${durationMs / 1000} s, and the others hear of changes.
 

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { aligned, amount, markdown } from '../table.mjs'
+import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'messaging-speed.md')
 
@@ -47,14 +47,14 @@ export function writePage(rows, environment) {
   const parts = [
     '# Speed of messages and of the store',
     '',
-    'Members of hearsay talk to each other directly. Here they are beside servers that others send messages through, and plain TCP, as real processes',
-    'over loopback in one run. The ratio is hearsay divided by the other, the median of the rounds. Ratios count only within one run, and',
-    'absolute figures are for orientation. The command is `npm run bench -- --messaging --write`. The [method](../../tests/bench/README.md#messaging)',
-    'also says what is not the same on both sides.',
+    'hearsay members connect to each other directly. This page compares them with brokers, RPC libraries and plain TCP, as real processes on',
+    'loopback in one run. The ratio is hearsay divided by the peer, as the median of the rounds. Compare ratios only within one run; absolute figures',
+    'depend on the machine. The command is `npm run bench -- --messaging --write`. The [method](../../tests/bench/README.md#messaging) also lists the',
+    'differences between the two sides.',
     '',
     about(environment),
     '',
-    ...markdown(linesOf(rows), isNumber),
+    ...markdown(withoutTargets(linesOf(rows)), isNumber),
   ]
   writeFileSync(page, `${parts.join('\n')}\n`)
 }

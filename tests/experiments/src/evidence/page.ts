@@ -21,7 +21,7 @@ export interface Evidence {
   readonly plots: readonly { readonly name: string; readonly caption: string; readonly svg: string }[]
   /** Bands of faithful profiles. */
   readonly checks: readonly Check[]
-  /** Targets of ours: reported as they are. */
+  /** Key figures of hearsay. The command prints them with their targets; the page has only the figures. */
   readonly targets: readonly {
     readonly what: string
     readonly found: number
@@ -87,7 +87,7 @@ function page(evidence: Evidence): string {
     ...tables.map(({ heading, columns, rows, note }) => sections([`## ${heading}`, table(columns, rows), note])),
     ...plots.map(({ name, caption }) => `![${caption}](${id}-${name}.svg)`),
     checks.length > 0 ? sections(['## Bands of the faithful profiles', BANDS, checkTable(checks)]) : undefined,
-    targets.length > 0 ? sections(['## Targets of ours', targetTable(targets)]) : undefined,
+    targets.length > 0 ? sections(['## Key figures of hearsay', keyFigureTable(targets)]) : undefined,
     notes.length > 0 ? sections(['## Reading', ...notes]) : undefined,
     sections(['## Traces', evidence.tracesOf ?? TRACES_OF, traceTable(traces)]),
     bytes.length > 0
@@ -98,12 +98,10 @@ function page(evidence: Evidence): string {
 
 /** One line, which the list repeats. */
 function summary(evidence: Evidence): string {
-  const { checks, targets, bytes = [] } = evidence
+  const { checks, bytes = [] } = evidence
   const parts: string[] = []
   const missed = checks.filter((check) => standing(check) === 'OUTSIDE').length
   if (checks.length > 0) parts.push(`${checks.length - missed} of ${checks.length} bands hold`)
-  const met = targets.filter((target) => target.met).length
-  if (targets.length > 0) parts.push(`ours reaches ${met} of ${targets.length} targets`)
   if (bytes.length > 0)
     parts.push(
       bytes.every((each) => each.byReference === each.asBytes)
@@ -125,10 +123,10 @@ const checkTable = (checks: readonly Check[]): string =>
     ]),
   )
 
-const targetTable = (targets: Evidence['targets']): string =>
+const keyFigureTable = (targets: Evidence['targets']): string =>
   table(
-    [{ heading: 'figure', align: 'left' }, 'ours', 'target', { heading: '', align: 'left' }],
-    targets.map(({ what, found, target, met }) => [what, found, target, met ? 'reached' : 'missed']),
+    [{ heading: 'figure', align: 'left' }, 'value'],
+    targets.map(({ what, found }) => [what, found]),
   )
 
 const traceTable = (traces: Evidence['traces']): string =>
@@ -169,7 +167,7 @@ function list(folder: string): string {
     'Published figures of papers beside those of simulated clusters. Each page names the command that makes it.',
     [
       '- `faithful` members behave as memberlist v0.7.0 and, where a page says so, as the papers. `improved`, or ours, is what hearsay does by default.',
-      '- A **band** is the range around a published figure in which faithful members must be. A **target** is what hearsay should reach, and the **limit** is the best that is possible.',
+      '- A **band** is the range around a published figure in which faithful members must be. The **limit** is the theoretical optimum.',
       '- **Bytes give the same trace**: a run that encodes and decodes every packet is the same as one that does not.',
     ].join('\n'),
     table(
