@@ -5,9 +5,12 @@ import { aborted, MemberlistError } from './errors.ts'
 import type { Input, Outcome, RequestId } from './protocol/inputs-effects.ts'
 
 /**
- * How far news about the local member got: `transmitted` as often as gossip sends anything; `superseded` by newer news
- * before that; `no-peers`: nobody else is there; or `timeout`, and it is still being sent. None of them says that a peer
- * believes it.
+ * The outcome of gossiping a change to the local member. None of the values guarantees that a peer accepted the change.
+ *
+ * - `transmitted`: it was sent the configured number of times.
+ * - `superseded`: a newer change replaced it first.
+ * - `no-peers`: there are no other members.
+ * - `timeout`: the wait timed out, and the change is still being sent.
  */
 export type SpreadResult = 'transmitted' | 'superseded' | 'no-peers' | 'timeout'
 
@@ -101,14 +104,17 @@ export function bytes(value: unknown, name: string): Uint8Array {
 export function payloadWithin(value: unknown, mostBytes: number): Uint8Array {
   const payload = bytes(value, 'payload')
   if (payload.length <= mostBytes) return payload
-  throw new MemberlistError('TOO_LARGE', `${payload.length} bytes; at most ${mostBytes} are taken`)
+  throw new MemberlistError(
+    'TOO_LARGE',
+    `the payload is too large: ${payload.length} bytes, and the limit is ${mostBytes}`,
+  )
 }
 
 /** The name of a member, or of an object that has one. */
 export function memberName(value: unknown): string {
   const name = typeof value === 'object' && value !== null ? (value as { readonly name?: unknown }).name : value
   if (typeof name === 'string') return name
-  throw invalid('a member or its name is wanted', value)
+  throw invalid('expected a member or a member name', value)
 }
 
 export function demandDelegate<T>(value: T): T {
@@ -117,8 +123,8 @@ export function demandDelegate<T>(value: T): T {
 }
 
 export function seedList(value: unknown): readonly string[] {
-  if (!Array.isArray(value)) throw invalid('seeds must be a list of strings', value)
+  if (!Array.isArray(value)) throw invalid('seeds must be an array of strings', value)
   const wrong = value.findIndex((seed) => typeof seed !== 'string')
   if (wrong < 0) return value
-  throw invalid('seeds must be a list of strings', value[wrong])
+  throw invalid('seeds must be an array of strings', value[wrong])
 }

@@ -12,85 +12,104 @@ import type { Machine } from './protocol/machine.ts'
 import type { Member } from './protocol/members.ts'
 import { MAX_META_BYTES } from './protocol/tuning.ts'
 
-/** Where a user message came from. The sender's name is not on the wire. */
+/** The origin of a user message. The wire format does not include the sender's name. */
 export interface MessageSource {
-  /** Address of the datagram or stream. */
+  /** Source address of the datagram or stream. */
   readonly from: string
   readonly channel: 'packet' | 'stream'
   /**
-   * The member at that address. Known for packets, and for the answer to an exchange that we began; a peer that opens a stream
-   * does so from any port.
+   * Name of the member at that address. Set for packets and for replies to a push/pull that this member initiated.
+   * Inbound streams come from ephemeral ports, so their member is unknown.
    */
   readonly member?: string | undefined
 }
 
-/** What membership offers to a delegate. */
+/** The membership operations available to a delegate. */
 export interface DelegateHost {
   /** The name of the local member. */
   readonly name?: string | undefined
-  /** Queues something for gossip. */
+  /** Queues a broadcast for gossip. */
   broadcast(item: Broadcast): void
-  /** Members that are alive or suspect, the local one included. */
+  /** Returns the number of alive or suspect members, including the local one. */
   memberCount(): number
   /** Names of the other members that are alive or suspect. */
   memberNames(): readonly string[]
-  /** The latest incarnation of a member. It rises when the member restarts, and when it refutes a suspicion. */
+  /** Returns the latest incarnation of a member. It increases when the member restarts or refutes a suspicion. */
   incarnationOf(name: string): number | undefined
-  /** Exchanges states now with this member, if it is alive or suspect. */
+  /** Starts a push/pull with the named member immediately, if it is alive or suspect. */
   exchangeWith(name: string): void
-  /** Exchanges states now with so many random members that are alive, in addition to the schedule. */
+  /** Starts push/pulls with `count` random alive members immediately, in addition to the periodic ones. */
   requestPushPull(count: number): void
-  /** Sends a user message to a live member in one packet. A message that does not fit is dropped. The bytes must not change. */
+  /**
+   * Sends a user message to a live member in one packet. A message that does not fit is dropped. Do not modify
+   * `payload` afterwards.
+   */
   sendPacket?(name: string, payload: Uint8Array): void
 }
 
-/** A push/pull that asks to be merged. */
+/** Describes the push/pull that a delegate's `merge` hook is asked to approve. */
 export interface MergeRequest {
-  /** Always true: only exchanges of a join need an answer, on both sides. */
+  /** Always true: only the push/pull of a join needs approval, on both sides. */
   readonly join: boolean
-  /** The address of the other side's stream. */
+  /** Remote address of the stream. */
   readonly from: string
 }
 
 /**
- * What an application may decide, add and learn. An error of a hook is counted and logged. It counts as a veto where a veto is
- * possible, and as no answer elsewhere.
+ * Hooks through which an application observes and influences membership. An error thrown by a hook is counted and
+ * logged. It is treated as a veto if the hook can veto, and as no result otherwise.
  *
- * `alive`, `meta`, `pingPayload` and `localState` are called in the middle of a change. They are synchronous, and calls to the
- * member from inside of them take effect afterwards. Of several delegates the first one with an answer is taken; a veto of any
- * counts. `conflict` and `onPing` are called in order, after the change. `onMessage` and `mergeRemoteState` are called right
- * after the change, since their bytes are only lent.
+ * `alive`, `meta`, `pingPayload` and `localState` run synchronously during a state change; any calls they make to the
+ * `Memberlist` take effect afterwards. With several delegates, the first result is used and any delegate can veto.
+ * `conflict` and `onPing` are called in order after the change. `onMessage` and `mergeRemoteState` are called
+ * immediately after the change, because their buffers are valid only during the call.
  */
 export interface Delegate {
   /** Called once, before any other hook. */
   attach?(host: DelegateHost): void
-  /** A user message. `payload` is lent for the call. */
+  /** Receives a user message. `payload` is valid only during the call; copy it to keep it. */
   onMessage?(payload: Uint8Array, source: MessageSource): void
   /**
-   * Our part of a push/pull; may be empty. The wire has room for one, so the first delegate that has any is taken. The bytes are
-   * sent a little later and must not change.
+   * Returns the application state to send in a push/pull, which may be empty. The wire format carries one state, so the
+   * first non-empty one is used. It is sent asynchronously; do not modify it afterwards.
    */
   localState?(join: boolean): Uint8Array
-  /** The other side's part of a push/pull, unless it is empty. `state` is lent for the call. Every delegate gets it. */
+  /**
+   * Receives the peer's application state from a push/pull, unless it is empty. Called on every delegate. `state` is
+   * valid only during the call.
+   */
   mergeRemoteState?(state: Uint8Array, join: boolean, source: MessageSource): void
-  /** Whether the application keeps a member's state up to date itself. Then periodic push/pulls with it carry only members. */
+  /**
+   * Returns whether the application replicates its state to `member` by other means. If so, periodic push/pulls with
+   * that member carry only the member list.
+   */
   keepsUp?(member: string): boolean
-  /** Whether the application still waits for a current state. A join then exchanges it with each seed, not with one of each cluster. */
+  /**
+   * Returns whether the application is still waiting for up-to-date state. If so, a join exchanges application state
+   * with every seed instead of one seed per cluster.
+   */
   needsState?(): boolean
-  /** Whether to believe an `alive` message. Called for each one, also for stale ones; never for the local member. */
+  /**
+   * Returns whether to accept an `alive` message. Called for every such message, including stale ones, but never for
+   * the local member.
+   */
   alive?(member: Member): boolean
   /**
-   * Whether to merge the members that the other side of a join knows. No answer within the stream timeout counts as a veto. The
-   * other side has merged our members already, and gossip may still bring its members in: only `alive` keeps a member out.
+   * Returns whether to merge the peer's member list during a join. No result within the stream timeout counts as a
+   * veto. The peer has already merged the local member list, and gossip may still introduce its members, so only
+   * `alive` can keep a member out.
    */
   merge?(members: readonly Member[], request: MergeRequest): boolean | Promise<boolean>
-  /** The metadata of the local member, at most 512 bytes. Called by `start()`, and by `updateMeta()` without bytes. */
+  /**
+   * Returns the local member's metadata, at most 512 bytes. Called by `start()`, and by `updateMeta()` when no metadata
+   * is passed.
+   */
   meta?(): Uint8Array
-  /** What the answer to a ping carries, at most 512 bytes. */
+  /** Returns the payload to attach to ping acks, at most 512 bytes. */
   pingPayload?(): Uint8Array
-  /** A probe was answered directly and in time. `payload` is the other side's `pingPayload`. */
+  /** Called when a direct probe is acknowledged in time. `payload` is the peer's `pingPayload`. */
   onPing?(member: Member, rttMs: number, payload: Uint8Array): void
-  /** Another address claims the name of a member, and is not believed. */
+  /** Called when another address claims the name of an existing member and the claim is rejected. */
   conflict?(existing: Member, claimedBy: string): void
 }
 
@@ -181,7 +200,7 @@ export class Delegates {
     if (meta.length > MAX_META_BYTES)
       throw new MemberlistError(
         'META_TOO_LONG',
-        `a delegate's metadata has ${meta.length} bytes; at most ${MAX_META_BYTES} are allowed`,
+        `a delegate's metadata is too large: ${meta.length} bytes, and the limit is ${MAX_META_BYTES}`,
       )
     return meta.length > 0 ? meta : undefined
   }
@@ -190,7 +209,7 @@ export class Delegates {
   pingPayload(maxBytes: number): Uint8Array {
     const payload = this.#first((delegate) => delegate.pingPayload?.())
     if (payload.length <= maxBytes) return payload
-    this.#failed(new Error(`pingPayload() gave ${payload.length} bytes; at most ${maxBytes} are sent`))
+    this.#failed(new Error(`pingPayload() returned ${payload.length} bytes, and the limit is ${maxBytes}`))
     return noBytes
   }
 
@@ -200,7 +219,7 @@ export class Delegates {
       if (!delegate.alive) return true
       const answer: unknown = callGuarded((each) => each.alive?.(member) ?? true, delegate, this.#failed)
       // The message is judged now: an answer that comes later is too late.
-      if (answer instanceof Promise) this.#failed(new Error('alive() has to answer at once, and gave a promise'))
+      if (answer instanceof Promise) this.#failed(new Error('alive() must be synchronous, but it returned a promise'))
       return answer === true
     })
   }
@@ -234,7 +253,7 @@ export class Delegates {
       const answer: unknown = callGuarded(ask, delegate, this.#failed)
       if (answer === undefined) continue
       if (!(answer instanceof Uint8Array))
-        this.#failed(new Error(`a hook that has to give bytes gave ${shown(answer)}`))
+        this.#failed(new Error(`a delegate hook must return a Uint8Array, not ${shown(answer)}`))
       else if (answer.length > 0) return answer
     }
     return noBytes

@@ -132,9 +132,9 @@ export const noResearch = internal.noResearch
 export const snapshot = internal.snapshot
 /** @deprecated Import it from `@hearsay/membership/internal`. */
 export const startedAtMs = internal.startedAtMs
-/** @deprecated It is for the checks of hearsay's own options. */
+/** @deprecated Intended only for validating hearsay's own options. */
 export const Problems = OptionProblems
-/** @deprecated It is for the checks of hearsay's own options. */
+/** @deprecated Intended only for validating hearsay's own options. */
 export type Problems = OptionProblems
 /** @deprecated Use {@link NO_PEER}. */
 export const NOBODY = NO_PEER

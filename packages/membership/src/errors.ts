@@ -5,49 +5,43 @@ export type MemberlistErrorCode =
   /** The member was not started. Fix: await `start()` first. */
   | 'NOT_STARTED'
   /**
-   * `start`, or `receive` of a stream, was called twice, or `use` after `start`. Fix: call each once, and `use`
-   * first.
+   * `start` or a stream's `receive` was called twice, or `use` was called after `start`. Fix: call each only once, and
+   * call `use` before `start`.
    */
   | 'ALREADY_STARTED'
-  /** This member was closed. Fix: create another one. */
+  /** This member was closed. Fix: create a new one. */
   | 'CLOSED'
   /** This member has left the cluster. Fix: call `rejoin` first. */
   | 'LEFT'
-  /** `rejoin` was called for a member that has not left. Fix: nothing to do. */
+  /** `rejoin` was called on a member that has not left. Fix: no action is needed. */
   | 'NOT_LEFT'
-  /** The signal aborted the call. Fix: nothing to do. */
+  /** The call was aborted by its signal. Fix: no action is needed. */
   | 'ABORTED'
-  /** An argument that no call could use; the message names it. Fix: correct the argument. */
+  /** An argument is invalid; the message names it. Fix: correct the argument. */
   | 'INVALID_ARGUMENT'
-  /** The metadata have more than 512 bytes. Fix: put large state into the store. */
+  /** The metadata exceeds 512 bytes. Fix: keep large state in the key-value store. */
   | 'META_TOO_LONG'
-  /**
-   * The incarnation is the highest possible, so that others would not believe the change. Fix: give the member
-   * another name.
-   */
+  /** The incarnation has reached its maximum, so peers would ignore the change. Fix: give the member another name. */
   | 'INCARNATION_EXHAUSTED'
-  /** No live member has this name. Fix: take a name from `members()`. */
+  /** No live member has this name. Fix: use a name from `members()`. */
   | 'UNKNOWN_MEMBER'
   /**
-   * A message is larger than what can be sent in this way; the message of the error has the limit. Fix: send less, or
-   * with `reliable: true`.
+   * The payload exceeds the size limit given in the error message. Fix: send a smaller payload, or use
+   * `reliable: true`.
    */
   | 'TOO_LARGE'
-  /** An empty message is not delivered on a stream. Fix: send at least one byte. */
+  /** An empty message cannot be sent over a stream. Fix: send at least one byte. */
   | 'EMPTY'
-  /**
-   * The message could not be delivered; the `cause` or the message says why. Fix: try again when the member can be
-   * reached.
-   */
+  /** The message could not be sent; see `cause` or the error message. Fix: retry when the member is reachable. */
   | 'SEND_FAILED'
-  /** The member did not answer a ping. Fix: try again: packets get lost. */
+  /** The member did not acknowledge a ping. Fix: retry, since packets can be lost. */
   | 'NO_ANSWER'
-  /** No stream to the member could be opened, or it did not answer on it. Fix: open its port for TCP. */
+  /** A stream to the member could not be opened, or the member did not reply on it. Fix: open its port for TCP. */
   | 'CONNECT_FAILED'
-  /** The incarnation store could be neither read nor written; its error is the `cause`. Fix: correct the store. */
+  /** Reading or writing the incarnation store failed. Fix: resolve the error in `cause`. */
   | 'INCARNATION_STORE'
 
-/** A local failure of a `Memberlist`. */
+/** An error thrown by a `Memberlist` operation. */
 export class MemberlistError extends Error {
   static {
     brandError(MemberlistError, 'MemberlistError')
@@ -62,6 +56,6 @@ export class MemberlistError extends Error {
   }
 }
 
-export const aborted = (): MemberlistError => new MemberlistError('ABORTED', 'the operation was called off')
+export const aborted = (): MemberlistError => new MemberlistError('ABORTED', 'the operation was aborted')
 export const closed = (): MemberlistError => new MemberlistError('CLOSED', 'this member was closed')
 export const notStarted = (): MemberlistError => new MemberlistError('NOT_STARTED', 'call start() first')

@@ -11,7 +11,7 @@ import type { Member, MemberEvent } from './protocol/members.ts'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from './protocol/tuning.ts'
 import { RepeatedFailures } from './repeated-failures.ts'
 
-/** A user message, with a copy of its bytes. */
+/** A received user message. The payload is a copy that the listener may keep. */
 export interface Message extends MessageSource {
   readonly payload: Uint8Array
 }
@@ -108,19 +108,23 @@ export class EventListeners {
 
   /** Both members look healthy, and each sees a cluster without the other: nothing else would tell. */
   nameInUse({ name, address, claimedBy }: Pick<Member, 'name' | 'address'> & { readonly claimedBy: string }): void {
-    this.#warnings.warn(name, 'two living members have one name, and others believe only one: give each its own name', {
+    this.#warnings.warn(
       name,
-      address,
-      claimedBy,
-      ...nameInUse,
-    })
+      'two live members have the same name, and peers accept only one of them: give each a unique name',
+      {
+        name,
+        address,
+        claimedBy,
+        ...nameInUse,
+      },
+    )
   }
 
   /** Says how to keep clusters apart. Members that start at the same time often meet in groups, which is nothing to warn of. */
   clustersMerged({ memberCount, members, isStarting }: OtherCluster): void {
     const message =
-      `this cluster has become one with another, of ${memberCount} members; if they do not belong together, stop the members of one, and ` +
-      'start them with a label of their own (label, -memberlist.cluster-label)'
+      `this cluster has merged with another cluster of ${memberCount} members; if that is unintended, stop the members of one cluster and ` +
+      'restart them with a different label (label, -memberlist.cluster-label)'
     const fields = { members: members.join(', ') }
     if (isStarting) this.#settings.logger?.info(message, fields)
     else this.#warnings.warn('merged', message, { ...fields, ...clustersMerged })
@@ -172,7 +176,7 @@ export class EventListeners {
   /** A bug of ours: it is counted and logged. */
   fault(error: unknown, input: string): void {
     this.#counters.faults++
-    this.#settings.logger?.error('a fault inside membership: please report it', {
+    this.#settings.logger?.error('internal error in membership: please report it', {
       input,
       error: errorText(error),
       code: 'HEARSAY_MEMBERSHIP_FAULT',
@@ -182,7 +186,7 @@ export class EventListeners {
   /** A hook of the application threw. */
   failed(error: unknown): void {
     this.#counters.delegateErrors++
-    this.#settings.logger?.error('a hook of the application threw', {
+    this.#settings.logger?.error('an application listener or delegate threw an error', {
       error: errorText(error),
       code: 'HEARSAY_LISTENER_FAILED',
     })
@@ -196,7 +200,7 @@ export class EventListeners {
       logger?.info('a member is dead', { name, address, accuser, ...(receivedFrom && { receivedFrom }) })
       if (this.#failures.add(name, system.now()))
         logger?.warn(
-          'a member is found dead and comes back again and again: it crashes, or nobody reaches it at the address that it advertises',
+          'a member is flapping between dead and alive: it keeps crashing, or its advertised address is unreachable',
           { name, address, code: 'HEARSAY_MEMBER_FLAPPING' },
         )
     } else if (type === 'reap') this.#dead.delete(name)
@@ -211,13 +215,13 @@ export function demandListener(listener: unknown, event: unknown, events: readon
   if (!events.includes(event as string))
     throw new MemberlistError(
       'INVALID_ARGUMENT',
-      `there is no event ${shown(event)}; there are ${events.join(', ').replace(/, (?=\w+$)/, ' and ')}`,
+      `unknown event ${shown(event)}; valid events are ${events.join(', ').replace(/, (?=\w+$)/, ' and ')}`,
     )
   if (typeof listener !== 'function')
     throw new MemberlistError('INVALID_ARGUMENT', `a listener must be a function, not ${shown(listener)}`)
 }
 
-/** Notifications that are delivered in one go, before the sockets are read again. */
+/** Notifications delivered before yielding to the event loop. */
 const NOTIFICATIONS_PER_TURN = 1024
 /** A message of a batch counts as this many, so that a flood delays the answer to a probe by a fraction of a millisecond. */
 const MESSAGE_WEIGHT = 8

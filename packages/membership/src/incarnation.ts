@@ -5,11 +5,14 @@ import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
 import { MAX_INCARNATION } from './protocol/tuning.ts'
 
-/** Where an incarnation survives a restart. Both may reject; what they reject with becomes the `cause` of ours. */
+/**
+ * Persists the incarnation across restarts. If either method rejects, its error becomes the `cause` of the resulting
+ * `MemberlistError`.
+ */
 export interface IncarnationStore {
-  /** The number saved last; `undefined` when there is none, or none that can be used. */
+  /** Returns the last saved incarnation, or `undefined` if there is no usable one. */
   load(): Promise<number | undefined>
-  /** Keeps a number: once this has resolved, `load` finds it, also after a crash. */
+  /** Saves an incarnation durably: once the promise resolves, `load` must return it even after a crash. */
   save(incarnation: number): Promise<void>
 }
 
@@ -49,15 +52,18 @@ export class IncarnationKeeper {
     const saved = await this.#attempt('read', () => this.#store.load())
     const usable = saved !== undefined && Number.isSafeInteger(saved) && saved >= 0 && saved <= MAX_INCARNATION
     if (saved !== undefined && !usable)
-      logger?.warn('the saved incarnation is no whole number, and is not used', {
+      logger?.warn('ignoring the saved incarnation: it is not an integer', {
         saved,
         code: 'HEARSAY_INCARNATION_INVALID',
       })
     const first = Math.min(MAX_INCARNATION, usable ? Math.max(saved + 1, floor) : floor)
     if (first === MAX_INCARNATION)
-      logger?.error('the incarnations of this name are used up: others will not believe it; choose another name', {
-        code: 'HEARSAY_INCARNATION_EXHAUSTED',
-      })
+      logger?.error(
+        'the incarnation numbers for this name are exhausted, so peers will ignore its updates; choose another name',
+        {
+          code: 'HEARSAY_INCARNATION_EXHAUSTED',
+        },
+      )
     await this.#attempt('written', () => this.#store.save(ahead(first)))
     this.#saved = ahead(first)
     return first

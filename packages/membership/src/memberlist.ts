@@ -27,17 +27,18 @@ import { type JoinResult, joinSeeds, resolveSeed, SeedMemory, SharedLookups } fr
 const DEFAULT_LEAVE_TIMEOUT_MS = 20_000
 const DEFAULT_META_TIMEOUT_MS = 10_000
 
-/** How long a call may take. */
+/** Timeout and cancellation options for a call. */
 export interface WaitOptions {
-  /** How long to wait, 0 or more; `Infinity` waits for ever. */
+  /** Maximum time to wait, 0 or more. `Infinity` disables the timeout. */
   readonly timeoutMs?: number | undefined
-  /** Ends the call when it aborts. */
+  /** Aborts the call. */
   readonly signal?: AbortSignal | undefined
 }
 type SignalOption = Pick<WaitOptions, 'signal'>
 
 /**
- * One member of a cluster. Make it, `use` delegates, `start` it, `join`; in the end `leave` and `close`.
+ * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
+ * `leave` and then `close`.
  */
 export class Memberlist {
   readonly #settings: MemberlistSettings
@@ -64,7 +65,7 @@ export class Memberlist {
   #starting: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
-  /** Throws `MemberlistConfigError` with every problem of the options. */
+  /** Throws a `MemberlistConfigError` that lists every invalid option. */
   constructor(options: MemberlistOptions) {
     const settings = checkOptions(options)
     const { system, tuning, policy, incarnationStore } = settings
@@ -99,14 +100,15 @@ export class Memberlist {
 
   /** Adds a delegate: `memberlist.use(kv.delegate())`. Throws `ALREADY_STARTED` after `start`. */
   use(delegate: Delegate): this {
-    if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() comes before start()')
+    if (this.#starting) throw new MemberlistError('ALREADY_STARTED', 'use() must be called before start()')
     this.#listeners.delegates.add(demandDelegate(delegate))
     return this
   }
 
   /**
-   * Listens, and starts. Rejects with the transport's error when it cannot listen, with `INCARNATION_STORE` when the store cannot be
-   * used, and with `META_TOO_LONG` when a delegate's metadata is too long. Listeners are called only after it has resolved.
+   * Starts listening and runs the protocol. Rejects with the transport's error if listening fails, with
+   * `INCARNATION_STORE` if the incarnation store fails, and with `META_TOO_LONG` if a delegate's metadata is too long.
+   * No listener is called before the promise resolves.
    */
   start(): Promise<void> {
     if (this.#closing) return Promise.reject(closed())
@@ -119,28 +121,34 @@ export class Memberlist {
     return this.#settings.name
   }
 
-  /** `ip:port` that peers use. */
+  /** The advertised address, as `ip:port`. */
   get address(): string {
     if (!this.#listening) throw notStarted()
     return this.#listening.advertised
   }
 
-  /** The range from which the transport took its port, if it has one. {@link join} then also contacts the range on this host. */
+  /**
+   * The port range from which the transport chose its port, if any. {@link join} then also contacts that range on this
+   * host.
+   */
   get portRange(): PortRange | undefined {
     return this.#rangeJoiner?.range
   }
 
-  /** The keys, which may change at any time. Nothing is encrypted while there are none; the first key turns encryption on. */
+  /**
+   * The encryption keys, which can be changed at any time. Traffic is unencrypted while the keyring is empty; adding
+   * the first key enables encryption.
+   */
   get keyring(): Keyring {
     return this.#settings.encryption.keyring
   }
 
-  /** The label of the cluster; empty for none. */
+  /** The cluster label, or an empty string if there is none. */
   get label(): string {
     return this.#settings.label
   }
 
-  /** What messages of this cluster are sealed with, also when its keys change. */
+  /** The cluster's encryption settings. The object reflects later key changes. */
   get encryption(): Encryption {
     return this.#settings.encryption
   }
@@ -150,45 +158,52 @@ export class Memberlist {
     return this.#running().self
   }
 
-  /** Snapshots of every record; dead and left ones are listed until they are forgotten. */
+  /** Returns a snapshot of every known member, including dead and left members until they are reaped. */
   members(): readonly Member[] {
     return this.#machine?.members() ?? []
   }
 
-  /** The snapshot of one record; `undefined` when there is none. */
+  /** Returns a snapshot of the named member, or `undefined` if it is unknown. */
   member(name: string): Member | undefined {
     return this.#machine?.member(name)
   }
 
-  /** What an operator has to mend so that other members see this one; empty when nothing is known to be wrong. */
+  /** Returns the known problems that keep peers from seeing this member and need an operator's attention. */
   problems(): readonly MemberProblem[] {
     return [this.#advertised?.problem, this.#ownName.problem].filter((problem) => problem !== undefined)
   }
 
-  /** The longest payload that {@link send} takes with `reliable: false`. */
+  /** The largest payload that {@link send} accepts with `reliable: false`. */
   get maxPacketPayloadBytes(): number {
     return this.#running().maxPacketPayloadBytes
   }
-  /** 0 is healthy. */
+  /** Lifeguard's local health score. 0 is healthy; higher values mean that this member is degraded. */
   get healthScore(): number {
     return this.#machine?.healthScore ?? 0
   }
 
-  /** Messages that wait to be gossiped, by class. */
+  /** Returns the depth of the gossip queue for each broadcast class. */
   queueDepths(): ReturnType<Machine['queueDepths']> {
     return this.#running().queueDepths()
   }
 
   /**
-   * Exchanges states with each address of the seeds once. Resolves with what became of each seed, also when the signal aborts after
-   * one was joined. The seeds are remembered: as long as one of them is not among the live members, it is looked up and tried again,
-   * soon at first, then every `tuning.rejoin.intervalMs`. Rejects: `ABORTED` before the first answer, `LEFT`, `CLOSED`.
+   * Performs one push/pull with every address of every seed. Resolves with the result for each seed, even if the signal
+   * aborts after a seed was joined.
+   *
+   * Seeds are remembered. While a seed is not among the live members, it is resolved and retried: frequently at first,
+   * then every `tuning.rejoin.intervalMs`.
+   *
+   * Rejects with `LEFT`, `CLOSED`, or `ABORTED` if the signal aborts before the first reply.
    */
   join(seeds: readonly string[], { signal }: SignalOption = {}): Promise<JoinResult> {
     return this.#call(() => this.#join(seedList(seeds), signal))
   }
 
-  /** Exchanges states with a live member now. Resolves with whether it has answered. Rejects: `ABORTED`, `LEFT`, `CLOSED`. */
+  /**
+   * Performs a push/pull with a live member immediately, and resolves with whether it replied. Rejects with `ABORTED`,
+   * `LEFT` or `CLOSED`.
+   */
   exchangeWith(name: string, { signal }: SignalOption = {}): Promise<boolean> {
     return this.#call(async (machine) => {
       const member = machine.member(name)
@@ -197,17 +212,20 @@ export class Memberlist {
     })
   }
 
-  /** Sets the one callback for gossip which says that the member `by` has declared this one dead. It must not throw. */
+  /**
+   * Sets the callback for gossip reporting that the member `by` declared this member dead. Replaces any previous
+   * callback. The callback must not throw.
+   */
   onDeclaredDead(callback: (by: string, incarnation: number) => void): void {
     this.#onDeclaredDead = callback
   }
 
-  /** Membership events from now on. Ends on `signal` and when the memberlist closes. */
+  /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
   events({ signal }: SignalOption = {}): AsyncIterableIterator<MemberEvent> {
     return this.#listeners.stream(signal)
   }
 
-  /** Calls back for each message or membership event. Errors of a listener are logged and counted. */
+  /** Adds a listener for user messages or membership events. Errors thrown by a listener are logged and counted. */
   on(type: 'message', listener: (message: Message) => void): this
   on(type: 'member', listener: (event: MemberEvent) => void): this
   on<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): this {
@@ -224,8 +242,9 @@ export class Memberlist {
   }
 
   /**
-   * Sends bytes to one member by name: on a stream, or, with `reliable: false`, as one packet. Resolves when the operating system has
-   * them. Rejects: `UNKNOWN_MEMBER`, `TOO_LARGE`, `EMPTY`, `SEND_FAILED`, `ABORTED`.
+   * Sends bytes to the named member over a stream, or as a single packet with `reliable: false`. Resolves once the data
+   * has been handed to the operating system. Rejects with `UNKNOWN_MEMBER`, `TOO_LARGE`, `EMPTY`, `SEND_FAILED` or
+   * `ABORTED`.
    */
   send(
     to: string | Pick<Member, 'name'>,
@@ -236,7 +255,7 @@ export class Memberlist {
       const name = memberName(to)
       const own = bytes(payload, 'payload').slice()
       // Peers drop an empty message on a stream, and refuse one that is too large, without an answer.
-      if (reliable && own.length === 0) throw new MemberlistError('EMPTY', 'an empty message is not delivered')
+      if (reliable && own.length === 0) throw new MemberlistError('EMPTY', 'cannot send an empty message')
       if (reliable) payloadWithin(own, MAX_STREAM_USER_BYTES)
       const { result, reason } = await this.#calls.ask({ kind: 'send', to: name, payload: own, reliable }, signal)
       if (result === 'sent') return
@@ -245,35 +264,43 @@ export class Memberlist {
     })
   }
 
-  /** Tells the listeners of `message`, in turn. `next` gives each of the messages, or `undefined`, and must not throw. They hold `sizeBytes`. */
+  /**
+   * Queues `count` messages for the `message` listeners, in order with membership events.
+   *
+   * @param sizeBytes Total size of the messages.
+   * @param next Decodes one message when it is due. Returns `undefined` to skip it. Must not throw.
+   */
   deliver(count: number, sizeBytes: number, next: () => Message | undefined): void {
     this.#listeners.deliver(count, sizeBytes, next)
   }
 
-  /** Calls a listener of the application. What it throws or rejects with is logged and counted, as for those of {@link on}. */
+  /**
+   * Calls an application listener. Exceptions and rejections are logged and counted, as for listeners added with
+   * {@link on}.
+   */
   callListener<Event>(listener: (event: Event) => void, event: Event): void {
     callGuarded(listener, event, (error) => this.#listeners.failed(error))
   }
 
-  /** Whether events or messages wait for their listeners. */
+  /** Whether any events or messages are queued for listeners. */
   get hasPendingEvents(): boolean {
     return this.#listeners.hasPending
   }
 
-  /** The size of the messages that wait for their listeners. */
+  /** Total size of the messages queued for listeners. */
   get pendingMessageBytes(): number {
     return this.#listeners.pendingBytes
   }
 
-  /** Calls back when the listeners have heard of everything before; at once, if they have. */
+  /** Calls `callback` after all queued events and messages have been delivered, or immediately if there are none. */
   inTurn(callback: () => void): void {
     this.#listeners.afterNotifications(callback)
   }
 
   /**
-   * Gossips bytes: this member sends them to `retransmitMultiplier × digits of n` members, which do not pass them on. A newer
-   * broadcast with the same key replaces one that is still queued. When the queue is full, the one that was sent most often is
-   * dropped, and counted as `broadcast-queue-full`. Throws `TOO_LARGE`, `NOT_STARTED`, `CLOSED`.
+   * Gossips bytes to `retransmitMultiplier × ceil(log10(n + 1))` of the `n` members. Recipients do not forward them. A
+   * newer broadcast replaces a queued one with the same key. When the queue is full, the most transmitted broadcast is
+   * dropped and counted as `broadcast-queue-full`. Throws `TOO_LARGE`, `NOT_STARTED` or `CLOSED`.
    */
   broadcast(key: string, payload: Uint8Array): void {
     this.#running()
@@ -285,9 +312,9 @@ export class Memberlist {
   }
 
   /**
-   * Announces new metadata. Without bytes it asks the delegates for `meta`, and announces the old one again if there is none. It takes
-   * effect at once; the promise says how far the news got within `timeoutMs` (default 10 s). Rejects: `META_TOO_LONG`,
-   * `INCARNATION_EXHAUSTED`, `LEFT`, `ABORTED`.
+   * Announces new metadata. If none is passed, uses the delegates' `meta`, or else announces the current metadata
+   * again. The change applies locally at once; the promise reports how far gossip got within `timeoutMs` (default 10
+   * s). Rejects with `META_TOO_LONG`, `INCARNATION_EXHAUSTED`, `LEFT` or `ABORTED`.
    */
   updateMeta(
     meta?: Uint8Array,
@@ -299,11 +326,14 @@ export class Memberlist {
     })
   }
 
-  /** Pings one member directly; the round-trip time in milliseconds. Rejects: `UNKNOWN_MEMBER`, `NO_ANSWER`. */
+  /**
+   * Pings a member directly and resolves with the round-trip time in milliseconds. Rejects with `UNKNOWN_MEMBER` or
+   * `NO_ANSWER`.
+   */
   ping(name: string, { signal }: SignalOption = {}): Promise<number> {
     return this.#call(async (machine) => {
       const address = machine.member(name)?.address
-      if (!address) throw new MemberlistError('UNKNOWN_MEMBER', `no member is called ${name}`)
+      if (!address) throw new MemberlistError('UNKNOWN_MEMBER', `no member is named ${name}`)
       const { result, rttMs = 0 } = await this.#calls.ask({ kind: 'ping', node: name, address }, signal)
       if (result !== 'answered') throw new MemberlistError('NO_ANSWER', `${name} did not answer`)
       return rttMs
@@ -311,21 +341,22 @@ export class Memberlist {
   }
 
   /**
-   * Asks a live member to keep a stream open, and sends it `hello`, 1 to 64 bytes. `undefined`: it answers, and speaks only memberlist's
-   * protocol or does not agree. Rejects: `UNKNOWN_MEMBER`, `CONNECT_FAILED`, `ABORTED`.
+   * Opens a persistent stream to a live member and sends it `hello` (1 to 64 bytes). Resolves with `undefined` if the
+   * member declines or supports only memberlist's protocol. Rejects with `UNKNOWN_MEMBER`, `CONNECT_FAILED` or
+   * `ABORTED`.
    */
   connect(name: string, hello: Uint8Array, { signal }: SignalOption = {}): Promise<MemberConnection | undefined> {
     return this.#call(() => this.#calls.during(this.#connections.open(name, hello, signal)))
   }
 
-  /** Lets members ask this one to keep a stream open, from now on. */
+  /** Starts accepting persistent streams from other members. */
   acceptConnections(handler: ConnectionHandler): void {
     this.#connections.accept(handler)
   }
 
   /**
-   * Offers each packet for a live member to `carrier` before the transport, from now on. Returns `undefined` and offers none unless the
-   * transport opens a connection for each packet.
+   * Offers every packet for a live member to `carrier` before falling back to the transport. Has no effect and returns
+   * `undefined` unless the transport opens a connection per packet.
    */
   carryPackets(carrier: PacketCarrier): PacketEndpoint | undefined {
     const { transport, tuning } = this.#settings
@@ -343,17 +374,18 @@ export class Memberlist {
   }
 
   /**
-   * Announces that this member leaves, so that others record it as left and not as failed. Resolves when that was spread, when no
-   * other member is there, or after `timeoutMs` (default 20 s); the member has left in each case. A second call waits for the same
-   * announcement. The member still answers and listens, until it closes or comes back with `rejoin`.
+   * Announces a graceful leave, so that peers record this member as left rather than failed. Resolves when the
+   * announcement has been gossiped, when there are no other members, or after `timeoutMs` (default 20 s); the member
+   * has left in every case. A second call waits for the same announcement. The member keeps listening and replying
+   * until `close`, and can return with `rejoin`.
    */
   leave({ timeoutMs = DEFAULT_LEAVE_TIMEOUT_MS, signal }: WaitOptions = {}): Promise<SpreadResult> {
     return this.#call(async () => (await this.#calls.ask({ kind: 'leave', timeoutMs }, signal)).result)
   }
 
   /**
-   * Comes back after `leave`, with a higher incarnation, so that others believe it at once. Rejects: `NOT_LEFT`,
-   * `INCARNATION_EXHAUSTED`.
+   * Rejoins after `leave` with a higher incarnation, so that peers accept the member immediately. Rejects with
+   * `NOT_LEFT` or `INCARNATION_EXHAUSTED`.
    */
   rejoin({ signal }: SignalOption = {}): Promise<void> {
     return this.#call(async () => {
@@ -362,7 +394,7 @@ export class Memberlist {
     })
   }
 
-  /** Stops without an announcement. Idempotent; resolves when every timer is cancelled and every socket closed. */
+  /** Stops without notifying peers. Idempotent. Resolves when all timers are cancelled and all sockets are closed. */
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
@@ -372,7 +404,7 @@ export class Memberlist {
     return this.close()
   }
 
-  /** Counters since the start, and gauges. */
+  /** Returns cumulative counters and current gauges. */
   metrics(): MemberlistMetrics {
     return this.#counters.snapshot(this.#machine)
   }
@@ -479,7 +511,7 @@ export class Memberlist {
   async #contact(address: string, signal?: AbortSignal): Promise<SeedOutcome> {
     this.#running()
     if (this.#advertised?.isOutOfReachFrom(address))
-      return { address, ok: false, reason: `${address} was not asked: ${this.#advertised.loopbackProblem}` }
+      return { address, ok: false, reason: `${address} was not contacted: ${this.#advertised.loopbackProblem}` }
     return (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
   }
 
@@ -488,7 +520,7 @@ export class Memberlist {
     return this.#settings.seedPort ?? this.portRange?.first ?? parseAddress(this.#listening!.bound)!.port
   }
 
-  /** Whether a seed of an earlier join is another living member by now, or has one among its addresses. */
+  /** Returns whether a seed from an earlier join resolves to at least one other live member. */
   isSeedAlive(seed: string): boolean {
     const addresses = this.#seeds.addressesOf(seed).flatMap((address) => this.#rangeJoiner?.peersAt(address) ?? address)
     return addresses.some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))

@@ -2,56 +2,56 @@
 import { OrderedMap } from '@hearsay/runtime'
 import type { Machine } from './protocol/machine.ts'
 
-/** A snapshot of the counters since the start, and of a few gauges. */
+/** A snapshot of the cumulative counters and current gauges. */
 export interface MemberlistMetrics {
-  /** Packets and bytes through the transport, encrypted if they are. */
+  /** Packets received by the transport. The related byte counts are measured after encryption. */
   readonly packetsIn: number
   readonly packetsOut: number
   readonly packetBytesIn: number
   readonly packetBytesOut: number
-  /** Messages by type, inside packets and streams. */
+  /** Messages received in packets and streams, by type. */
   readonly messagesIn: Readonly<Record<string, number>>
   readonly messagesOut: Readonly<Record<string, number>>
-  /** Bytes from outside that were refused, by reason. */
+  /** Rejected packets and streams, by reason. */
   readonly drops: Readonly<Record<string, number>>
-  /** The same by host and reason, for the hosts from which bytes were refused last. */
+  /** Rejected packets and streams by host and reason, for the most recently rejected hosts. */
   readonly dropsByPeer: Readonly<Record<string, Readonly<Record<string, number>>>>
-  /** Messages that were understood and ignored, by cause. */
+  /** Messages that were decoded but ignored, by cause. */
   readonly ignoredMessages?: Readonly<Record<string, number>>
   /**
-   * The same counts in the same order, with the codes that some causes had before.
+   * The counts of `ignoredMessages` in the same order, keyed by the former codes of the causes.
    * @deprecated Use {@link ignoredMessages}.
    */
   readonly ignored: Readonly<Record<string, number>>
-  /** Push/pulls that this member began, that it answered, and that failed. */
+  /** Push/pulls that this member initiated. */
   readonly pushPullsInitiated: number
   readonly pushPullsServed: number
   readonly pushPullsFailed: number
-  /** How often this member refuted a suspicion or a death of its own. */
+  /** Times this member refuted a suspect or dead message about itself. */
   readonly refutations: number
-  /** Indirect pings for other members that are under way. Refused ones are in `ignoredMessages`. */
+  /** Indirect pings in flight on behalf of other members. Rejected requests are counted in `ignoredMessages`. */
   readonly relays: number
-  /** Attempts to find lost members again, and how many of them were answered. */
+  /** Attempts to reconnect to lost members, and how many succeeded. */
   readonly rejoins: { readonly attempts: number; readonly successes: number }
-  /** Membership events by type, also `conflict`, and `reap` for members that were forgotten. */
+  /** Membership events by type, including `conflict`, and `reap` for removed records. */
   readonly events: Readonly<Record<string, number>>
-  /** Hooks and listeners of the application that threw or rejected. */
+  /** Calls to application hooks and listeners that threw or rejected. */
   readonly delegateErrors: number
-  /** Merges that a delegate refused, and how many of them because it did not answer in time. */
+  /** Merges vetoed by a delegate, including those where it timed out. */
   readonly mergeVetoes: number
   readonly mergeTimeouts: number
-  /** Events that readers of `events()` lost because they were too slow. */
+  /** Events dropped because a reader of `events()` was too slow. */
   readonly eventsLost: number
-  /** Notifications that were delivered early because too many waited. */
+  /** Notifications delivered early because the queue was full. */
   readonly noticesHurried: number
-  /** Delays of timers and of reading in this process, in milliseconds, if they were long enough to matter for failure detection. */
+  /** Event loop delays, in milliseconds, that were long enough to affect failure detection. */
   readonly lag: { readonly count: number; readonly totalMs: number; readonly maxMs: number }
-  /** Lookups of seeds to find the cluster again, and how many of them found no address. */
+  /** Seed lookups performed to rejoin the cluster. */
   readonly seedLookups: number
   readonly seedLookupFailures: number
-  /** How often the incarnation could not be saved. */
+  /** Failed attempts to save the incarnation. */
   readonly incarnationSaveErrors: number
-  /** Errors inside membership, which are bugs of ours. Everything else went on. */
+  /** Internal errors in membership. Each indicates a bug in hearsay; the member kept running. */
   readonly faults?: number
   readonly members: number
   readonly healthScore: number
@@ -91,7 +91,7 @@ export class Tally {
   }
 }
 
-/** Hosts whose refusals are counted one by one. The host that was quiet for longest is forgotten first. */
+/** Hosts with individual drop counters. The least recently seen host is evicted first. */
 export const MAX_COUNTED_PEERS = 256
 
 /** Counts by peer and name. Addresses come from outside, so only the latest {@link MAX_COUNTED_PEERS} are kept. */

@@ -38,64 +38,81 @@ import {
 
 /** Options of a `Memberlist`. */
 export interface MemberlistOptions {
-  /** Unique in the cluster: 1 to 255 bytes, without `/`. */
+  /** The member's name, unique in the cluster: 1 to 255 bytes, without `/`. */
   readonly name: string
-  /** Carries packets and streams. */
+  /** The transport for packets and streams. */
   readonly transport: Transport
   /** Intervals, timeouts and limits of the protocol. Default {@link lan}. */
   readonly tuning?: Tuning | undefined
   /** Cluster label, at most 255 bytes. Default none. */
   readonly label?: string | undefined
-  /** `strict`: only our label. `ignore`: any label or none (dskit's migration mode). `stripped-by-proxy`: none. Default `strict`. */
+  /**
+   * Which labels inbound traffic may carry. `strict`: only this member's label. `ignore`: any label or none (dskit's
+   * migration mode). `stripped-by-proxy`: no label. Default `strict`.
+   */
   readonly labelMode?: 'strict' | 'stripped-by-proxy' | 'ignore' | undefined
   /**
-   * Keys and two switches, read for each message. Default: an empty keyring and both switches on, so that nothing is encrypted until
-   * a key is added to {@link Memberlist.keyring}.
+   * The keyring, and whether encryption is enforced for inbound and outbound traffic. Read for every message. Default:
+   * an empty keyring with both enforced, so that nothing is encrypted until a key is added to
+   * {@link Memberlist.keyring}.
    */
   readonly encryption?: Omit<Encryption, 'version'> | undefined
-  /** 1 to 5, as memberlist's. 1 encrypts with padding, and takes every member's port for its own. Default 2. */
+  /**
+   * The memberlist protocol version, 1 to 5. Version 1 pads encrypted messages and assumes that every member uses the
+   * local port. Default 2.
+   */
   readonly protocolVersion?: number | undefined
-  /** Networks, such as `10.0.0.0/8`, that members may be in. Default: any. */
+  /** Networks, such as `10.0.0.0/8`, from which members are accepted. Default: any. */
   readonly allowedCidrs?: readonly string[] | undefined
-  /** How packets and streams are compressed. Default `lzw`, which every member reads. */
+  /** Compression for packets and streams. Default `lzw`, which every member can decode. */
   readonly compression?: 'lzw' | 'snappy' | 'none' | undefined
-  /** Whether a compressed stream message is used even if it is larger. Default `if-smaller`. */
+  /** Whether to send a stream message compressed even when that makes it larger. Default `if-smaller`. */
   readonly streamCompression?: 'always' | 'if-smaller' | undefined
-  /** At most 512 bytes. A delegate's `meta` comes before it. Default empty. */
+  /** The member's metadata, at most 512 bytes. A delegate's `meta` takes precedence. Default empty. */
   readonly meta?: Uint8Array | undefined
-  /** Versions of the application's protocol, which every member checks. Default 0, 0, 0. */
+  /**
+   * Minimum, maximum and current version of the application's protocol. Members check them for compatibility. Default
+   * 0, 0, 0.
+   */
   readonly delegateProtocol?: { readonly min: number; readonly max: number; readonly current: number } | undefined
-  /** The first incarnation. Default: whole seconds since 2020-01-01 UTC, so that it is higher after a restart. */
+  /** The initial incarnation. Default: whole seconds since 2020-01-01 UTC, so that it increases across restarts. */
   readonly initialIncarnation?: number | undefined
-  /** Keeps the incarnation over restarts, so that it never goes back, whatever the clock does. Default none. */
+  /** Persists the incarnation, so that it never decreases across restarts even if the clock does. Default none. */
   readonly incarnationStore?: IncarnationStore | undefined
-  /** Bound on what compressed data may expand to. Default 40 MiB. */
+  /** Maximum size of decompressed data. Default 40 MiB. */
   readonly maxDecompressedBytes?: number | undefined
   /**
-   * Announce an IPv4 address in 16 bytes instead of 4, as dskit mostly does. Its members compare bytes: a member that changes the form
-   * looks like another one of the same name. Default false.
+   * Announces an IPv4 address in its 16-byte form instead of 4 bytes, as dskit usually does. dskit compares addresses
+   * bytewise, so a member that switches form appears as a name conflict. Default false.
    */
   readonly mapsAddress?: boolean | undefined
-  /** Port of seeds that name none. Default: the port that this member listens on, as in memberlist. */
+  /** Port for seeds that do not specify one. Default: the port that this member listens on, as in memberlist. */
   readonly seedPort?: number | undefined
   /**
-   * Size up to which packets are filled with gossip, label and encryption included: 512 to 65,507 bytes, and at most the transport's budget.
-   * A larger broadcast travels on a stream. Default 1232 for UDP, which fits an MTU of 1280; a transport's own budget if that is above 1400.
+   * Size to which packets are filled with gossip, including label and encryption overhead: 512 to 65,507 bytes, and at
+   * most the transport's budget. Larger broadcasts are sent over a stream. Default 1232 for UDP, which fits an MTU of
+   * 1280, or the transport's budget if that exceeds 1400.
    */
   readonly packetSizeBytes?: number | undefined
-  /** Packets that may wait to be handled; further ones are dropped and counted. Default 4096. */
+  /** Size of the inbound packet queue. Further packets are dropped and counted. Default 4096. */
   readonly waitingPackets?: number | undefined
-  /** Differences from memberlist, each of which can be switched off. Default: all are on. */
+  /** Deviations from memberlist's behaviour, each of which can be disabled. Default: all are enabled. */
   readonly policy?: Some<Policy> | undefined
-  /** Chooses members for gossip and periodic push/pulls, such as a `ZoneRouting`. Default: all members are possible. */
+  /**
+   * Selects the targets of gossip and periodic push/pulls, for example a `ZoneRouting`. Default: all members are
+   * eligible.
+   */
   readonly routing?: Routing | undefined
-  /** Default: warnings and errors become warnings of the process, unless `system` is given. `false`: silence. Pino fits, too. */
+  /**
+   * Receives log messages; pino is also supported. `false` disables logging. Default: warnings and errors are emitted
+   * as process warnings, unless `system` is set.
+   */
   readonly logger?: Logger | false | undefined
-  /** Clock, timers, random numbers and DNS. Default: those of this process. */
+  /** Clock, timers, random source and DNS resolver. Default: those of this process. */
   readonly system?: NodeSystem | undefined
 }
 
-/** Options are invalid; `problems` has all of them. Fix: correct each. */
+/** One or more options are invalid; `problems` lists them all. Fix: correct each listed option. */
 export class MemberlistConfigError extends Error {
   static {
     brandError(MemberlistConfigError, 'MemberlistConfigError')
@@ -134,7 +151,7 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   }),
   protocolVersion: oneOf(1, 2, 3, 4, 5),
   allowedCidrs(problems, value, path) {
-    if (!problems.require(Array.isArray(value), path, 'must be a list of networks')) return
+    if (!problems.require(Array.isArray(value), path, 'must be an array of networks')) return
     for (const [index, network] of (value as readonly unknown[]).entries()) {
       const problem = typeof network === 'string' ? cidrProblem(network) : 'must be a string such as 10.0.0.0/8'
       problems.require(problem === undefined, `${path}[${index}]`, problem ?? '')

@@ -6,11 +6,11 @@ import { isLoopback, isOfHost } from './protocol/local-member.ts'
 import type { Member } from './protocol/members.ts'
 import type { Reach } from './protocol/reachability.ts'
 
-/** Something about this member that an operator has to mend. It is in the log as well. */
+/** A problem with this member that needs an operator's attention. It is also logged. */
 export interface MemberProblem {
-  /** As in the log. `docs/reference/errors.md` has a table of them. */
+  /** The warning code, as logged. See `docs/reference/errors.md`. */
   readonly code: ProblemFields['code']
-  /** What is wrong, and what to do. */
+  /** Describes the problem and its remedy. */
   readonly message: string
 }
 
@@ -35,8 +35,8 @@ export class OwnName {
   /** Another member with this name has answered at `claimedBy`. */
   shared({ name, address, claimedBy }: Pick<Member, 'name' | 'address'> & { readonly claimedBy: string }): void {
     const message =
-      `the name ${name} is also that of the living member at ${claimedBy}, so that some members do not accept this one at ${address}; ` +
-      'give each member its own name'
+      `the name ${name} is also used by the live member at ${claimedBy}, so some members reject this one at ${address}; ` +
+      'give each member a unique name'
     this.#other = { message, untilMs: this.#clock.now() + NAME_PROBLEM_MS }
   }
 
@@ -88,10 +88,10 @@ export class AdvertisedAddress {
   /** Why members on other hosts are not joined. */
   get loopbackProblem(): string {
     if (!this.#hadNetwork)
-      return `this member advertises ${this.#advertised}, since this machine had no network when it started; restart this process when there is one`
+      return `this member advertises ${this.#advertised} because the machine had no network at startup; restart this process once the network is up`
     return (
       `this member advertises ${this.#advertised}, which other hosts cannot reach; set the advertised address ` +
-      '(advertiseAddress, -memberlist.advertise-addr) to one that they can, and listen on it'
+      '(advertiseAddress, -memberlist.advertise-addr) to a reachable one, and listen on it'
     )
   }
 
@@ -124,22 +124,22 @@ export class AdvertisedAddress {
       return {
         code: 'HEARSAY_ADDRESS_GONE',
         message:
-          `this machine no longer has the address ${advertised.replace(/:\d+$/, '')}, at which others look for this member${this.#others}; ` +
-          'restart this process, and if the advertised address is configured, change it',
+          `this machine no longer has the advertised address ${advertised.replace(/:\d+$/, '')}${this.#others}; ` +
+          'restart this process, and update the advertised address if it is configured explicitly',
       }
     if (this.#reach === 'no-packets')
       return {
         code: 'HEARSAY_PACKETS_BLOCKED',
         message:
           `other members connect to this one at ${advertised}, but their packets do not arrive; open the port for UDP too, ` +
-          "or give all members transport: 'tcp' (-memberlist.transport=tcp), which needs no UDP",
+          "or set transport: 'tcp' (-memberlist.transport=tcp) on all members, which needs no UDP",
       }
     if (this.#reach === 'unknown')
       return {
         code: 'HEARSAY_MEMBER_NOT_ACCEPTED',
         message:
-          `other members answer this one, and do not take it into their cluster; the networks that they allow (allowedCidrs, -memberlist.allowed-cidr) may leave out ` +
-          `${advertised}, or their application refuses it`,
+          `other members reply to this one but do not admit it to their cluster; their allowed networks (allowedCidrs, -memberlist.allowed-cidr) may exclude ` +
+          `${advertised}, or their application rejects it`,
       }
     if (this.#remote !== undefined)
       return {
@@ -150,7 +150,7 @@ export class AdvertisedAddress {
     return {
       code: 'HEARSAY_MEMBER_UNREACHABLE',
       message:
-        `other members cannot reach this one at ${advertised}, and take it for dead${this.#others}; set the advertised address ` +
+        `other members cannot reach this one at ${advertised} and declare it dead${this.#others}; set the advertised address ` +
         '(advertiseAddress, -memberlist.advertise-addr) to one that they can reach, and open its port for UDP and TCP',
     }
   }
@@ -174,5 +174,5 @@ export class AdvertisedAddress {
   }
 }
 
-/** Addresses in a message. */
+/** Local addresses listed in a warning. */
 const MAX_NAMED_ADDRESSES = 4

@@ -11,9 +11,12 @@ import { type JoiningHost, type JoinResult, joinSeeds } from './seeds.ts'
 const STAGGER_MS = 20
 /** How long a join waits for a first answer from a host that it does not depend on. Another program may hold a port and never answer. */
 const OPTIONAL_HOST_WAIT_MS = 1000
-/** Unanswered contacts with ports of a range. Above it, the remaining ports of a host on which a member was found are skipped. */
+/**
+ * Pending connection attempts to the ports of a range. Above the limit, the remaining ports of a host are skipped once
+ * a member is found on it.
+ */
 export const MAX_PENDING_RANGE_CONTACTS = 256
-/** Different reasons that the failure of a host names. */
+/** Distinct failure reasons reported for one host. */
 const MAX_NAMED_REASONS = 3
 
 /** The local member, as {@link PortRangeJoiner} needs it. */
@@ -127,7 +130,7 @@ export class PortRangeJoiner {
         resolve({
           address,
           ok: false,
-          reason: `${address}: no member was joined on the ports ${first} to ${last}: ${reasons.join('; ')}`,
+          reason: `${address}: could not join a member on ports ${first} to ${last}: ${reasons.join('; ')}`,
         })
       }, reject)
     }).finally(() => this.#scans.delete(host))

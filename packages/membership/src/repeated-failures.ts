@@ -4,7 +4,7 @@ import { OrderedMap } from '@hearsay/runtime'
 /** So many failures within this time are no accident. */
 const FAILURES = 3
 const WITHIN_MS = 10 * 60_000
-/** Members whose failures are counted. Then the one that failed longest ago is dropped. */
+/** Members tracked for flapping. Above the limit, the one with the oldest failure is evicted. */
 export const MAX_FAILED_MEMBERS = 1024
 
 /** Counts failures by name. */

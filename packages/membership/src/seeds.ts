@@ -10,13 +10,13 @@ import type { SeedOutcome } from './protocol/inputs-effects.ts'
 import { SOON_FOR_MS, SOON_MS } from './protocol/missing-seeds.ts'
 import { JOIN_CONCURRENCY, MAX_JOIN_BATCH, MAX_REMEMBERED_SEEDS, MAX_SEED_ADDRESSES } from './protocol/tuning.ts'
 
-/** Looks names up. Both reject when there is no such name. */
+/** Resolves DNS names. Both lookup methods reject if the name does not exist. */
 export interface Resolver {
   /** IPv4 and IPv6 addresses of a host. */
   addresses(host: string): Promise<readonly string[]>
   /** Targets of an SRV record. */
   services(name: string): Promise<readonly { readonly host: string; readonly port: number }[]>
-  /** Ends all lookups that are under way; they reject. A member calls it when it closes. */
+  /** Cancels all lookups in flight, which then reject. Called when the member closes. */
   cancel?(): void
 }
 
@@ -72,9 +72,9 @@ export interface BadSeed {
 /** The result of a lookup. */
 export interface ResolvedSeed {
   readonly text: string
-  /** `ip:port` each. */
+  /** The resolved addresses, as `ip:port`. */
   readonly addresses: readonly string[]
-  /** Why there are none. */
+  /** Why the lookup returned no addresses, if so. */
   readonly reason: string | undefined
 }
 
@@ -86,7 +86,7 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
   const plus = text.indexOf('+')
   if (plus >= 0) {
     const kind = kinds.find((candidate) => candidate === text.slice(0, plus))
-    if (!kind) return bad(`${text.slice(0, plus)}+ is no kind of lookup; there are dns+, dnssrv+ and dnssrvnoa+`)
+    if (!kind) return bad(`unknown lookup prefix ${text.slice(0, plus)}+; use dns+, dnssrv+ or dnssrvnoa+`)
     const { host, port, problem } = splitPort(text.slice(plus + 1))
     if (problem) return bad(problem)
     if (host === '') return bad('a name is missing')
@@ -98,17 +98,20 @@ export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
   const { host, port, problem } = splitPort(text.slice(slash + 1))
   if (problem) return bad(problem)
   if (host === '') return bad('a host is missing')
-  if (/[\s/]/.test(host)) return bad(`${JSON.stringify(host)} is no host; write HOST:PORT alone`)
+  if (/[\s/]/.test(host)) return bad(`${JSON.stringify(host)} is not a valid host; use HOST:PORT`)
   return { text, kind: 'plain', host, port: port ?? defaultPort }
 }
 
-/** Why a string is not a seed, in a sentence that begins with it; `undefined` when it is one. Looks no names up. */
+/**
+ * Validates the syntax of a seed without resolving it. Returns a message that begins with `text`, or `undefined` if the
+ * seed is valid.
+ */
 export function seedProblem(text: string): string | undefined {
   const seed = parseSeed(text, 0)
   return 'reason' in seed ? seed.reason : undefined
 }
 
-/** Looks a seed up. Never rejects: a failure is an outcome with a sentence. */
+/** Resolves a seed to addresses. Never rejects: a failure is reported in `reason`. */
 export async function resolveSeed(text: string, defaultPort: number, resolver: Resolver): Promise<ResolvedSeed> {
   const seed = parseSeed(text, defaultPort)
   if ('reason' in seed) return { text, addresses: [], reason: seed.reason }
@@ -167,7 +170,11 @@ function splitPort(text: string): { host: string; port: number | undefined; prob
   const digits = text.slice(colon + 1)
   const port = Number(digits)
   if (!/^\d+$/.test(digits) || port > 65_535)
-    return { host, port: undefined, problem: `${digits === '' ? 'nothing' : digits} is no port from 0 to 65535` }
+    return {
+      host,
+      port: undefined,
+      problem: `the port must be a number from 0 to 65535, not ${digits === '' ? 'empty' : digits}`,
+    }
   return { host, port }
 }
 
@@ -176,7 +183,7 @@ function splitPort(text: string): { host: string; port: number | undefined; prob
  * batch.
  */
 
-/** What became of one seed of a join. */
+/** The result of a join for one seed. */
 export type JoinedSeed =
   /** `confirmed`: at least one of the addresses was seen to list this member as alive. */
   | { readonly seed: string; readonly ok: true; readonly addresses: readonly string[]; readonly confirmed: boolean }
@@ -184,20 +191,23 @@ export type JoinedSeed =
       readonly seed: string
       readonly ok: false
       readonly reason: string
-      /** The seed stands for this member, and for no other. */
+      /** Set if the seed resolves only to this member. */
       readonly isSelf?: true
-      /** The address of another living member that has this member's name, if that is the reason. */
+      /** The address of another live member with this member's name, if that caused the failure. */
       readonly nameHolder?: string
     }
 
-/** What became of a join. */
+/** The result of a join. */
 export interface JoinResult {
   readonly seeds: readonly JoinedSeed[]
-  /** Seeds with at least one address that exchanged states with us. */
+  /** Number of seeds with at least one address that completed a push/pull. */
   readonly joinedCount: number
-  /** Addresses that exchanged states with us. A seed may stand for several, and several for one. */
+  /**
+   * Number of addresses that completed a push/pull. A seed may resolve to several addresses, and several seeds to the
+   * same one.
+   */
   readonly reachedCount: number
-  /** This member is among the addresses. It does not count in `reachedCount`. */
+  /** Set if this member's own address is among the resolved ones. It is not counted in `reachedCount`. */
   readonly includesSelf?: true
 }
 

@@ -1,21 +1,24 @@
 /** Lets packets travel on connections that stay open, where the transport would open a connection for each of them. */
 import type { Address, CarriedPacketCounters, Lane, Transport } from '@hearsay/transport'
 
-/** Sends packets on connections that stay open. `@hearsay/messaging` has one. */
+/** Sends packets over persistent connections. `@hearsay/messaging` provides an implementation. */
 export interface PacketCarrier {
-  /** Returns false to leave the packet to the transport. `packet` is labelled and encrypted already, and is never changed. */
+  /**
+   * Returns false to let the transport send the packet instead. `packet` is already labelled and encrypted, and is
+   * never modified.
+   */
   send(member: string, to: Address, packet: Uint8Array, lane: Lane): boolean
 }
 
-/** What a {@link PacketCarrier} gets from membership. */
+/** The membership operations available to a {@link PacketCarrier}. */
 export interface PacketEndpoint {
-  /** How long the answer to a ping may take. */
+  /** Timeout for the ack of a ping. */
   readonly probeTimeoutMs: number
   /** The number of live members, including the local one. */
   memberCount(): number
-  /** Hands in a packet that arrived on a connection. Membership may keep and change `packet`. */
+  /** Delivers a packet that arrived on a connection. Membership may retain and modify `packet`. */
   receive(from: Address, packet: Uint8Array): void
-  /** Sends a packet of the probe lane again, through the transport. */
+  /** Resends a probe-lane packet through the transport. */
   resend(to: Address, packet: Uint8Array): void
 }
 
@@ -29,7 +32,7 @@ export interface CarryingMember {
   onPacket(from: Address, packet: Uint8Array): void
 }
 
-/** Addresses that are remembered as reachable. With more, all are forgotten and proven again. */
+/** Addresses cached as reachable. Above the limit, the cache is cleared and addresses are verified again. */
 export const MAX_PROVEN_ADDRESSES = 4096
 
 /** Joins a carrier to a member, and keeps the packet counters of the transport complete. */

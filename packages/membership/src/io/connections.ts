@@ -17,31 +17,34 @@ import { MAX_NAME_BYTES } from '../protocol/tuning.ts'
 import type { Network, Opening } from './network.ts'
 import { streamReader, unreadableAnswer } from './streams.ts'
 
-/** A stream to another member that stays open after its handshake. What travels on it is not memberlist's protocol. */
+/** A persistent stream to another member. After the handshake it no longer carries memberlist's protocol. */
 export interface MemberConnection {
   /** The name of the member at the other end. */
   readonly member: string
-  /** The address that the member advertises: the one that was dialled, or the one that its ping names. */
+  /** The member's advertised address: the one that was dialled, or the one in its handshake ping. */
   readonly address?: string | undefined
-  /** What the other side sent in its ping or ack. */
+  /** The hello that the peer sent in its handshake ping or ack. */
   readonly hello: Uint8Array
-  /** What this side sent in its own. */
+  /** The hello that the local member sent. */
   readonly ownHello: Uint8Array
-  /** The label of the side that dialled: what is encrypted authenticates it. */
+  /** The cluster label of the dialling side. Encrypted data uses it as associated data. */
   readonly label?: string | undefined
-  /** Only what follows the handshake. `receive` has not been called. */
+  /** The stream, positioned after the handshake. `receive` has not been called yet. */
   readonly stream: TransportStream
 }
 
-/** Decides about the connections that other members ask for, and gets them. */
+/** Accepts or rejects connection requests from other members, and receives the accepted connections. */
 export interface ConnectionHandler {
-  /** The hello of this side, 1 to 64 bytes, or `undefined` to refuse. `member` is the name that the peer gives itself. */
+  /**
+   * Returns the local hello (1 to 64 bytes), or `undefined` to reject the connection. `member` is the name that the
+   * peer claims.
+   */
   answer(member: string, hello: Uint8Array): Uint8Array | undefined
-  /** The handshake is complete. */
+  /** Called when the handshake is complete. */
   opened(connection: MemberConnection): void
 }
 
-/** Bytes that a connection may bring before its `receive` is called. With more, it is closed. */
+/** Bytes buffered for a connection before its `receive` is called. Above the limit, the connection is closed. */
 export const MAX_UNREAD_CONNECTION_BYTES = 4 * 1024 * 1024
 
 /** The connections of one member. */
@@ -78,7 +81,7 @@ export class Connections {
     const hello = helloOf(greeting)
     const to = this.#live(member)?.address
     if (to === undefined || member === this.#members().self.name)
-      throw new MemberlistError('UNKNOWN_MEMBER', `no other live member is called ${member}`)
+      throw new MemberlistError('UNKNOWN_MEMBER', `no other live member is named ${member}`)
     if (signal?.aborted) throw aborted()
     if (this.#isOff) return undefined
     const asked = this.#dial(member, to, hello)

@@ -6,9 +6,9 @@ import { Driver, type DriverSystem } from '@hearsay/runtime'
 import { type Deadline, isVerdict } from '../protocol/deadlines.ts'
 import type { Effect, Input } from '../protocol/inputs-effects.ts'
 
-/** Clock, timers and event loop, as the driver needs them. */
+/** The clock, timers and event loop access that the driver needs. */
 export interface System extends DriverSystem {
-  /** Calls back after one more look at the sockets. */
+  /** Calls `callback` after the event loop has polled for I/O once more. */
   afterIo(callback: () => void): void
 }
 
@@ -48,11 +48,11 @@ export interface DriverOptions {
   readonly waitingPackets?: number | undefined
 }
 
-/** Packets, or due timers, that are handled before the rest of the process runs. */
+/** Packets or due timers handled before yielding to the event loop. */
 export const PACKETS_PER_TURN = 256
-/** Packets that may wait by default. When so many wait, new ones are refused. */
+/** Default size of the inbound packet queue. When it is full, new packets are dropped. */
 export const WAITING_PACKETS_LIMIT = 4096
-/** Draining stops after this many bytes. */
+/** Bytes read from the sockets before a pending suspicion or death verdict proceeds. */
 export const DRAIN_LIMIT_BYTES = 16 * 1024 * 1024
 /** The sockets count as drained when so many rounds through the event loop brought nothing. */
 const QUIET_ROUNDS = 2

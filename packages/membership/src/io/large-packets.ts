@@ -9,11 +9,11 @@ import type { ReadingTurns } from './reading-turns.ts'
 
 /** Packets within these bounds are read at once. Members with UDP send at most 64 KiB, and all of them at most 255 messages. */
 export const PROMPT_LIMITS = { maxDecompressedBytes: 64 * 1024, maxMessages: 512 } as const
-/** What larger packets may expand to in one second. dskit's members send each other 15 packets of at most 10 MiB. */
+/** Total decompressed size of large packets per second. dskit members send each other 15 packets of at most 10 MiB. */
 export const MAX_EXPANDED_BYTES = 192 * 1024 * 1024
-/** Large packets that wait for their turn. */
+/** Large packets queued for decompression. */
 export const MAX_WAITING_LARGE_PACKETS = 1024
-/** Their bytes, as received. */
+/** Total size, as received, of the large packets queued for decompression. */
 export const MAX_WAITING_LARGE_PACKET_BYTES = 64 * 1024 * 1024
 
 /** Why a packet was refused, or a part of it. */
@@ -64,7 +64,7 @@ export class LargePackets {
   add(from: Address, payload: Uint8Array): void {
     const sizeBytes = payload.length
     if (this.#waiting >= MAX_WAITING_LARGE_PACKETS || this.#waitingBytes + sizeBytes > MAX_WAITING_LARGE_PACKET_BYTES) {
-      const detail = `${this.#waiting} large packets wait`
+      const detail = `${this.#waiting} large packets are queued`
       return this.#onRead(from, { messages: [], drops: [{ reason: 'too-many-large-packets', offset: 0, detail }] })
     }
     this.#waiting++

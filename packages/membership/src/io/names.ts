@@ -1,6 +1,6 @@
 /** What the files of the system say about names: `/etc/hosts` and `/etc/resolv.conf`. */
 
-/** Search domains that are tried; further ones are left out. */
+/** DNS search domains tried for a name. Further ones are ignored. */
 export const MAX_SEARCH_DOMAINS = 32
 
 const lines = (text: string): string[][] =>

@@ -151,7 +151,7 @@ export class Network implements TransportHandler {
 
   onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string): void {
     this.counters.drops.add(`transport-${reason}`)
-    this.settings.logger?.debug('the transport dropped something', { reason, peer, detail })
+    this.settings.logger?.debug('the transport dropped a packet or stream', { reason, peer, detail })
   }
 
   /** Something arrived: so many bytes, a connection, or the end of one. */
@@ -171,7 +171,7 @@ export class Network implements TransportHandler {
     if (difference) {
       const [what, code] = difference
       this.#warnings.warn(`${reason} ${host}`, what, { peer, detail, code })
-    } else this.settings.logger?.debug('bytes from a peer were refused', { peer, reason, offset, detail })
+    } else this.settings.logger?.debug('rejected data from a peer', { peer, reason, offset, detail })
   }
 
   /** `label`: that of the request, in an answer. */
@@ -182,12 +182,16 @@ export class Network implements TransportHandler {
     const bytes = encodeStreamMessage(dated, { compression, when: streamCompression, label, encryption })
     if (isFrameTooLarge(bytes)) {
       this.counters.drops.add('own-state-too-large')
-      this.#warnings.warn('own-state-too-large', 'the own state is larger than peers take encrypted', {
-        peer,
-        sizeBytes: bytes.length,
-        limitBytes: MAX_FRAME_BYTES,
-        code: 'HEARSAY_STATE_TOO_LARGE',
-      })
+      this.#warnings.warn(
+        'own-state-too-large',
+        'the local state exceeds the size that peers accept in an encrypted message',
+        {
+          peer,
+          sizeBytes: bytes.length,
+          limitBytes: MAX_FRAME_BYTES,
+          code: 'HEARSAY_STATE_TOO_LARGE',
+        },
+      )
     }
     return bytes
   }
@@ -199,7 +203,7 @@ export class Network implements TransportHandler {
   }
 }
 
-/** Pings of one packet that are answered, the indirect ones included. Members send one. */
+/** Pings answered per packet, including indirect pings. Members normally send one. */
 export const MAX_PINGS_PER_PACKET = 8
 
 /** Whether a packet has to wait for its turn. It was decoded with {@link PROMPT_LIMITS}. */
@@ -215,19 +219,19 @@ const MAX_CLOCK_SECONDS = 0xffff_ffff
 const differences: Partial<Readonly<Record<Refusal['reason'], readonly [what: string, code: ProblemFields['code']]>>> =
   {
     'label-mismatch': [
-      'a peer uses another cluster label: give both the same, if they belong to one cluster',
+      'a peer uses a different cluster label: if it belongs to this cluster, configure the same label on both',
       'HEARSAY_LABEL_MISMATCH',
     ],
     'decrypt-failed': [
-      'a peer uses another encryption key: give both the same keys',
+      'a peer uses a different encryption key: configure the same keys on both',
       'HEARSAY_ENCRYPTION_KEY_MISMATCH',
     ],
     'not-encrypted': [
-      'a peer does not encrypt, and this member insists on it: give both the same keys and transport',
+      'a peer does not encrypt, but this member requires encryption: configure the same keys and transport on both',
       'HEARSAY_PEER_NOT_ENCRYPTED',
     ],
     encrypted: [
-      'a peer encrypts, and this member has no key: give both the same keys',
+      'a peer encrypts, but this member has no key: configure the same keys on both',
       'HEARSAY_ENCRYPTION_KEY_MISSING',
     ],
   }

@@ -291,7 +291,7 @@ export class Streams {
         if (settled || !effect.expectReply) return
         reader.end()
         read()
-        fail(`${effect.to} closed the stream without an answer; it may use another cluster label or version`)
+        fail(`${effect.to} closed the stream without replying; it may use a different cluster label or version`)
       },
       onClose: (error) => {
         if (effect.expectReply && !hasAnswer && isReset(error)) fail(`${effect.to} ${meanings.empty}`)
@@ -305,7 +305,7 @@ export class Streams {
     if (!effect.expectReply && isFrameTooLarge(request))
       return finish(() => {
         stream.destroy()
-        const reason = `${request.length} bytes once encrypted, which no member takes`
+        const reason = `the message is too large: ${request.length} bytes after encryption, which no member accepts`
         this.#fail(effect, true, reason, true)
       })
     if (header.length > 0) stream.write(header)
@@ -342,13 +342,12 @@ export function streamReader(settings: NetworkSettings, role: StreamRole): Strea
 /** What it most likely means that a peer's answer cannot be read. */
 const meanings: Readonly<Partial<Record<DropReason, string>>> = {
   // A member that refuses what it was sent says nothing at all.
-  empty:
-    'closed the connection without an answer; it may have another cluster label, other encryption keys or another transport',
-  'not-encrypted': 'does not encrypt, and this member insists on it; give both the same encryption keys',
-  encrypted: 'encrypts, and this member has no key; give it the same encryption keys',
-  'decrypt-failed': 'encrypts with a key that this member does not have; give both the same encryption keys',
-  'label-mismatch': 'has another cluster label',
-  'unknown-type': 'answered with something that members do not say; another program may listen there; correct the port',
+  empty: 'closed the connection without replying; it may use a different cluster label, encryption keys or transport',
+  'not-encrypted': 'does not encrypt, but this member requires encryption; configure the same encryption keys on both',
+  encrypted: 'encrypts, but this member has no key; configure the same encryption keys on both',
+  'decrypt-failed': 'encrypts with a key that this member does not have; configure the same encryption keys on both',
+  'label-mismatch': 'uses a different cluster label',
+  'unknown-type': 'did not reply with the memberlist protocol; another program may be listening there; check the port',
 }
 
 /** What a peer causes that closes a connection before it has read everything, as Go's members do with what they refuse. */
@@ -356,4 +355,4 @@ const isReset = (error: Error | undefined): boolean => ['ECONNRESET', 'EPIPE'].i
 
 /** One sentence that begins with the peer's address. */
 export const unreadableAnswer = (peer: string, { reason, detail }: Drop): string =>
-  `${peer} ${meanings[reason] ?? `sent an answer that cannot be read: ${detail}`}`
+  `${peer} ${meanings[reason] ?? `sent a reply that cannot be decoded: ${detail}`}`

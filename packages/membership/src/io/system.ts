@@ -8,14 +8,17 @@ import type { Resolver } from '../seeds.ts'
 import type { System } from './driver.ts'
 import { addressesInHosts, fullNames } from './names.ts'
 
-/** All that a member needs of its process. A simulation has its own. */
+/** The process facilities that a member depends on. Simulations supply their own implementation. */
 export interface NodeSystem extends System {
-  /** Milliseconds since 1970. For the first incarnation, and for the order in which members are probed. */
+  /** Unix time in milliseconds. Used for the initial incarnation and the probe order. */
   wallNow(): number
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number
   readonly resolver: Resolver
-  /** IP addresses of this host. A member that listens on all of them does not join itself there. Default: only loopback. */
+  /**
+   * IP addresses of this host, so that a member listening on all interfaces does not join itself. Default: only
+   * loopback.
+   */
   readonly hostAddresses?: () => readonly string[]
 }
 
@@ -82,7 +85,7 @@ export function nameResolver({
     try {
       let failure: unknown
       for (const fullName of fullNames(await read(resolvConf), name)) {
-        if (cancelCount > before) throw Object.assign(new Error('the lookup was called off'), { code: 'ECANCELLED' })
+        if (cancelCount > before) throw Object.assign(new Error('the lookup was aborted'), { code: 'ECANCELLED' })
         try {
           return await ask(from, fullName)
         } catch (error) {
@@ -130,7 +133,9 @@ export function nameResolver({
   }
 }
 
-/** Clocks, timers, random numbers and DNS of this process. Timers keep the process alive, as sockets do. */
+/**
+ * Returns the real clocks, timers, random source and DNS resolver. Its timers keep the process alive, as sockets do.
+ */
 export function nodeSystem(): NodeSystem {
   return {
     ...nodeClock,

@@ -9,7 +9,10 @@ import { PagedMap } from './member-index.ts'
 import { NO_PEER, type PeerIndex } from './members.ts'
 import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS } from './tuning.ts'
 
-/** In order of priority. The class decides how often an item is sent, and its share of a packet. `control`: membership messages. */
+/**
+ * Broadcast classes in priority order. The class determines an item's retransmit count and its share of each packet.
+ * `control` is for membership messages.
+ */
 export type BroadcastClass = 'control' | 'local' | 'relayed' | 'user'
 
 /** Why an item left the queue. */
@@ -21,14 +24,18 @@ export type BroadcastEnd =
 
 /** A payload to be gossiped. */
 export interface Broadcast {
-  /** What it is about, such as a key of the KV store. Only items with the same class and key replace each other. */
+  /**
+   * The subject of the broadcast, such as a KV store key. Only items with the same class and key replace each other.
+   */
   readonly key: string
-  /** The entries that it contains. It is replaced by a newer item that contains at least the same entries. */
+  /**
+   * Names of the entries in the payload. A newer item replaces this one only if it contains at least the same entries.
+   */
   readonly names: readonly string[]
-  /** An item of a lower version does not replace it. */
+  /** An item with a lower version does not replace this one. */
   readonly version: number
   readonly class: BroadcastClass
-  /** Without the byte for the message type. Not copied. */
+  /** The payload, without the message type byte. It is not copied. */
   readonly payload: Uint8Array
   readonly onFinished?: (end: BroadcastEnd) => void
 }
@@ -51,9 +58,9 @@ export interface QueuedItem {
   older: QueuedItem | undefined
 }
 
-/** Items queued in class control. There is at most one for each member. */
+/** Items queued in the `control` class. There is at most one per member. */
 export const MAX_QUEUED_CONTROL_ITEMS = 65_536
-/** Bytes queued in class control: 2 KiB for each item, twice as much as the longest one takes. */
+/** Bytes queued in the `control` class: 2 KiB per item, twice the size of the largest one. */
 export const MAX_QUEUED_CONTROL_BYTES = 128 * 1024 * 1024
 
 /** Classes in order of priority. */
@@ -324,7 +331,7 @@ export class BroadcastQueue {
 /** Empty tiers that are kept for reuse. */
 const SPARE_TIERS = 8
 
-/** Items and bytes waiting in one class. */
+/** The number and total size of the items queued in one class. */
 export interface QueueDepth {
   readonly items: number
   readonly bytes: number

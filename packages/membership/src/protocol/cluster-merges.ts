@@ -14,7 +14,7 @@ const STARTING_MS = 60_000
 const HEALING_MS = 60_000
 /** In a large cluster, news of a few new members may be late. Another cluster is at least this share of all. */
 const LEAST_SHARE = 0.25
-/** Names in a report. */
+/** Member names listed in a cluster merge warning. */
 const MAX_NAMED = 5
 
 /** Another cluster that has become one with that of the local member. */

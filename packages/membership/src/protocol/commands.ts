@@ -26,7 +26,7 @@ interface PendingPing extends Timed {
   readonly sentAtMs: number
 }
 
-/** Pings of the application that may wait for an answer at once. */
+/** Application pings in flight. */
 export const MAX_PENDING_PINGS = 4096
 
 /** The result of requests that a member cannot fulfil after it left. */
@@ -34,7 +34,7 @@ export const hasLeft: Outcome = { type: 'rejected', code: 'LEFT', reason: 'this 
 const isExhausted: Outcome = {
   type: 'rejected',
   code: 'INCARNATION_EXHAUSTED',
-  reason: `incarnation ${MAX_INCARNATION} is the last one: others would ignore whatever this member announces now`,
+  reason: `the incarnation has reached its maximum (${MAX_INCARNATION}), so peers would ignore further updates from this member`,
 }
 
 /** Requests of the application that take time. */
@@ -94,7 +94,7 @@ export class Commands {
       return this.#settle(request, {
         type: 'rejected',
         code: 'META_TOO_LONG',
-        reason: `metadata has ${meta.length} bytes; at most ${MAX_META_BYTES} are allowed`,
+        reason: `the metadata is too large: ${meta.length} bytes, and the limit is ${MAX_META_BYTES}`,
       })
     if (this.#localMember.isExhausted) return this.#settle(request, isExhausted)
     const untilMs = now + timeoutMs
@@ -107,7 +107,7 @@ export class Commands {
     const { table, out, tuning } = this.#context
     const peer = table.find(to)
     if (peer === NO_PEER || !isLive(table, peer))
-      return this.#settle(request, { type: 'send', result: 'unknown-member', reason: `no live member is called ${to}` })
+      return this.#settle(request, { type: 'send', result: 'unknown-member', reason: `no live member is named ${to}` })
     if (reliable) {
       const exchange = this.#context.nextExchange()
       this.#sends.set(exchange, request)
@@ -125,7 +125,7 @@ export class Commands {
       return this.#settle(request, {
         type: 'send',
         result: 'too-large',
-        reason: `${payload.length} bytes do not fit a packet; at most ${out.maxPartBytes - 1} do, or send reliably`,
+        reason: `the payload is too large for a packet: ${payload.length} bytes, and the limit is ${out.maxPartBytes - 1}; send it with reliable: true`,
       })
     out.send(table.endpoint(peer), [{ type: 'user', payload }], 'gossip')
     this.#settle(request, { type: 'send', result: 'sent' })

@@ -20,8 +20,8 @@ const CHECKSUM_BYTES = 5
 const CHECKSUM_PROTOCOL = 5
 
 /**
- * A member gets a further packet in a round only while those before have fewer bytes. A Go member on Linux has room for 200 KiB by default,
- * and gets gossip of about three members in a round.
+ * Bytes sent to one member in a gossip round, after which it gets no further packet. A Go member on Linux has a 200 KiB
+ * receive buffer by default, and receives gossip from about three members per round.
  */
 export const MAX_BURST_BYTES = 20 * 1024
 
@@ -312,15 +312,18 @@ export class Gossip {
   }
 }
 
-/** Restricts the targets of one round. */
+/** Restricts the targets of one gossip or push/pull round. */
 export interface RoundChoice {
-  /** Whether a member may be chosen at random. Its status is checked elsewhere. */
+  /** Returns whether a member is eligible for random selection. Its status is checked separately. */
   isCandidate(peer: PeerIndex): boolean
-  /** Comes first, if its status allows it; `NO_PEER` for none. */
+  /** A member to select first if its status allows, or `NO_PEER` for none. */
   readonly preferred: PeerIndex
 }
 
-/** Restricts the targets of gossip and of periodic push/pulls. Probes, relays, joins and requested exchanges ignore it. */
+/**
+ * Restricts the targets of gossip and periodic push/pulls. Does not apply to probes, indirect pings, joins or
+ * explicitly requested push/pulls.
+ */
 export interface Routing {
   choose(table: PeerTable, random: () => number): RoundChoice
 }
@@ -396,9 +399,9 @@ function pickFromAll(
   }
 }
 
-/** Roles by number, as dskit writes them to metadata. Other numbers are kept, and mean the same as `member`. */
+/** Role numbers, as dskit encodes them in metadata. Unknown numbers are preserved and treated as `member`. */
 export const ZoneRole = { member: 1, bridge: 2 } as const
-/** Longest name of a zone, in bytes of UTF-8. */
+/** Maximum length of a zone name, in UTF-8 bytes. */
 export const MAX_ZONE_BYTES = 16
 
 const VERSION = 1
@@ -406,9 +409,9 @@ const HEADER_BYTES = 3
 
 /** The zone of a member, and whether it gossips to other zones. */
 export interface ZonePlace {
-  /** Empty: unknown. */
+  /** The zone name, or an empty string if it is unknown. */
   readonly zone: string
-  /** A number of {@link ZoneRole}. */
+  /** A {@link ZoneRole} value. */
   readonly role: number
 }
 
@@ -416,7 +419,10 @@ const unknownPlace: ZonePlace = { zone: '', role: ZoneRole.member }
 const utf8 = new TextEncoder()
 const text = new TextDecoder()
 
-/** Metadata with a zone and a role. dskit ignores `tail`, which belongs to the application. The zone must pass {@link isZone}. */
+/**
+ * Encodes a zone and role as member metadata. `tail` holds application data, which dskit ignores. The zone must satisfy
+ * {@link isZone}.
+ */
 export function encodeZoneMeta({ zone, role }: ZonePlace, tail: Uint8Array = new Uint8Array(0)): Uint8Array {
   const name = utf8.encode(zone)
   const meta = new Uint8Array(HEADER_BYTES + name.length + tail.length)
@@ -426,7 +432,7 @@ export function encodeZoneMeta({ zone, role }: ZonePlace, tail: Uint8Array = new
   return meta
 }
 
-/** The zone and role in metadata. Metadata of any other form give an unknown zone. */
+/** Decodes the zone and role from member metadata. Metadata in any other format yields an unknown zone. */
 export function decodeZoneMeta(meta: Uint8Array): ZonePlace {
   if (meta.length < HEADER_BYTES || meta[0] !== VERSION) return unknownPlace
   const [role, length] = [meta[1]!, meta[2]!]
@@ -434,14 +440,14 @@ export function decodeZoneMeta(meta: Uint8Array): ZonePlace {
   return { role, zone: isComplete ? text.decode(meta.subarray(HEADER_BYTES, HEADER_BYTES + length)) : '' }
 }
 
-/** Whether a zone can be announced: 1 to 16 bytes. */
+/** Returns whether `zone` is a valid zone name: 1 to 16 bytes. */
 export const isZone = (zone: string): boolean => zone !== '' && utf8.encode(zone).length <= MAX_ZONE_BYTES
 
 /** Counters of a {@link ZoneRouting}. */
 export interface ZoneRoutingMetrics {
-  /** Rounds for which members were chosen. */
+  /** Rounds for which targets were selected. */
   readonly choices: number
-  /** Of these, rounds without a restriction, since a zone had no live bridge. Counted only after the member has joined. */
+  /** Rounds that were unrestricted because a zone had no live bridge. Counted only after the member has joined. */
   readonly skipped: number
 }
 
@@ -453,12 +459,12 @@ const noRestriction: RoundChoice = { isCandidate: () => true, preferred: NO_PEER
  */
 export class ZoneRouting implements Routing {
   readonly #own: ZonePlace
-  /** Before the member has tried its seeds, a missing bridge means nothing. */
+  /** Whether the member has tried its seeds. Until then, a missing bridge is expected. */
   hasJoined = false
   #choices = 0
   #skipped = 0
 
-  /** `own` is what the local member announces. */
+  /** `own` is the zone and role that the local member announces. */
   constructor(own: ZonePlace) {
     this.#own = own
   }

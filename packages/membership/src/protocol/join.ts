@@ -41,7 +41,7 @@ export function join(
     const address = waiting.shift()
     if (address === undefined) return
     if (table.status(table.selfIndex) === 'left') {
-      finish({ address, ok: false, reason: `${address} was not asked: this member has left` })
+      finish({ address, ok: false, reason: `${address} was not contacted: this member has left` })
       return next()
     }
     contact(context, pushPulls, previousAddress, address, (outcome) => {
@@ -76,8 +76,8 @@ function contact(
       if (nameHolder === undefined) return goOn()
       const own = context.table.endpoint(context.table.selfIndex)
       const reason =
-        `${to}: the name ${name} is in use by the member at ${nameHolder}, so that this one at ${own} is not accepted; ` +
-        'give each member its own name'
+        `${to}: the name ${name} is in use by the member at ${nameHolder}, so this one at ${own} is rejected; ` +
+        'give each member a unique name'
       done({ address: to, ok: false, reason, nameHolder })
     })
   }
@@ -97,7 +97,7 @@ function contact(
 
 /** Times between attempts vary by a fifth. */
 const JITTER = 0.2
-/** Failed members that are remembered, as a multiple of the largest number of members. */
+/** Failed members remembered for rejoining, as a multiple of the peak member count. */
 const CONTACTS_PER_MEMBER = 2
 
 /** Counts since the start. */

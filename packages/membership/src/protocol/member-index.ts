@@ -124,8 +124,8 @@ export class NameIndex {
 
 const INITIAL_HEADS = 64
 /**
- * Records examined in one search. A chain is longer only when many names claim one endpoint. What is not found within this
- * number counts as unknown, so that the cost of a packet is bounded.
+ * Records examined in one hash lookup, which bounds the cost of a packet. A chain is longer only when many names claim
+ * one endpoint; records beyond the limit are treated as unknown.
  */
 export const MAX_CHAIN_STEPS = 128
 

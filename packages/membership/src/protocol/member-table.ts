@@ -343,7 +343,7 @@ export class MetaColumn {
   }
 }
 
-/** Different versions that are kept: their numbers have 16 bits. */
+/** Distinct protocol version combinations stored. They are indexed by a 16-bit number. */
 export const MAX_VERSION_KINDS = 65_535
 
 /**

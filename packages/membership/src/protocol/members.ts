@@ -2,41 +2,41 @@
 import { formatAddress, type NodeState, type NodeStates, PackedStates, type Versions } from '@hearsay/wire'
 import { mixed } from './member-index.ts'
 
-/** `left`: the member announced that it leaves. `dead`: it was found to have failed. */
+/** A member's status. `left` means that it announced a graceful leave, and `dead` that it was detected as failed. */
 export type MemberStatus = 'alive' | 'suspect' | 'dead' | 'left'
 
 /** An immutable snapshot of one member. */
 export interface Member {
   readonly name: string
-  /** `ip:port`, as dialled. */
+  /** The member's advertised address, as `ip:port`. */
   readonly address: string
   readonly meta: Uint8Array
   readonly status: MemberStatus
   readonly incarnation: number
   readonly versions: Versions | null
-  /** Monotonic milliseconds of the last change of `status`. */
+  /** Monotonic time of the last `status` change, in milliseconds. */
   readonly statusSinceMs: number
-  /** Round-trip time of its last direct answer, if it ever gave one. */
+  /** Round-trip time of the member's last direct ack, if any. */
   readonly rttMs: number | undefined
-  /** This is the local member. */
+  /** Whether this is the local member. */
   readonly isSelf: boolean
 }
 
-/** A probe by the local member that got no answer, with everything that was tried. */
+/** Details of an unacknowledged probe by the local member. */
 export interface FailedProbe {
-  /** From the first ping to the end of the probe. */
+  /** Time from the first ping to the end of the probe. */
   readonly durationMs: number
-  /** Members that were asked to ping the target. */
+  /** Members that were asked to ping the target indirectly. */
   readonly relays: readonly string[]
-  /** How many of them reported in time that they got no answer either. */
+  /** Number of relays that sent a nack in time. */
   readonly nackCount: number
-  /** A ping on a stream was tried as well. */
+  /** Whether a fallback ping over a stream was also tried. */
   readonly triedStream: boolean
 }
 
-/** Where a change of status came from. */
+/** The cause of a status change. */
 export interface Evidence {
-  /** The first accuser, for `suspect`, `fail` and for the `alive` that ends a suspicion. */
+  /** The first member to raise the suspicion. Set for `suspect`, `fail` and the `alive` that ends a suspicion. */
   readonly accuser?: string
   /** For `suspect` and `fail`: the address that the accusation arrived from. Gossip is forwarded, so it need not be the accuser's. */
   readonly receivedFrom?: string
@@ -44,28 +44,30 @@ export interface Evidence {
   readonly probe?: FailedProbe
   /** Other members that confirmed the suspicion, in order of arrival. */
   readonly confirmedBy?: readonly string[]
-  /** A probe, a gossiped message, a push/pull, the end of a suspicion, or the local member itself. */
+  /**
+   * What triggered the change: a probe, a gossip message, a push/pull, a suspicion timeout or the local member itself.
+   */
   readonly source: 'probe' | 'gossip' | 'push-pull' | 'suspicion-timeout' | 'self'
-  /** For `fail` and for the `alive` that ends a suspicion: how long it lasted. */
+  /** Duration of the suspicion. Set for `fail` and the `alive` that ends a suspicion. */
   readonly suspectedForMs?: number
 }
 
 /**
- * A change in the membership. For each name: `join`, then any of `update`, `suspect`, `alive`, then `leave` or `fail`, then
- * `join` again.
+ * A membership change. Events for one member occur in this order: `join`, then any of `update`, `suspect` and `alive`,
+ * then `leave` or `fail`, then possibly `join` again.
  */
 export interface MemberEvent {
   readonly type: 'join' | 'update' | 'suspect' | 'alive' | 'leave' | 'fail' | 'reap' | 'conflict'
   readonly member: Member
   readonly evidence: Evidence
-  /** Only for `conflict`: the address that claimed the name and was not accepted. */
+  /** Only for `conflict`: the address whose claim to the name was rejected. */
   readonly claimedBy?: string
 }
 
-/** Identifies a record for as long as it exists. Indices of removed records are used again. */
+/** Identifies a record for its lifetime. Indices of removed records are reused. */
 export type PeerIndex = number
 
-/** The index that stands for no record. */
+/** Sentinel index meaning "no record". */
 export const NO_PEER: PeerIndex = -1
 
 /** How a push/pull writes the status of a member. */
@@ -73,7 +75,7 @@ export const StateNumber = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
 /** By {@link StateNumber}. */
 export const statuses: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left']
 
-/** A record to be added. */
+/** A member record to add to a {@link PeerTable}. */
 export interface PeerRecord {
   readonly name: string
   /** 4 or 16 bytes, exactly as received. They are relayed unchanged, since memberlist compares them byte by byte. */
@@ -83,40 +85,46 @@ export interface PeerRecord {
   readonly versions: Versions | null
   /** Highest accepted incarnation. */
   readonly incarnation: number
-  /** Highest incarnation of any message about this member, also of those that changed nothing. Never below `incarnation`. */
+  /** Highest incarnation seen in any message about this member, including ignored ones. Never below `incarnation`. */
   readonly evidence: number
   readonly status: MemberStatus
-  /** Monotonic milliseconds of the last change of `status`. */
+  /** Monotonic time of the last `status` change, in milliseconds. */
   readonly statusSinceMs: number
 }
 
 /**
- * Records by index, by name and by endpoint. Byte arrays that it returns are valid until the table changes. Production uses
- * `PeerColumns`; the simulator has a table that thousands of members share.
+ * Member records, addressable by index, name and endpoint. Returned byte arrays are valid until the table changes.
+ * Production uses `PeerColumns`; the simulator uses a table shared by thousands of members.
  */
 export interface PeerTable {
-  /** The local member. Its record is never removed. */
+  /** Index of the local member, whose record is never removed. */
   readonly selfIndex: PeerIndex
-  /** All records, also the local one and those of dead and left members. Formulas that scale with the cluster use it. */
+  /**
+   * Number of records, including the local member and dead or left members. Used in formulas that scale with cluster
+   * size.
+   */
   readonly size: number
-  /** Records that are alive or suspect, the local one included. */
+  /** Number of alive or suspect members, including the local one. */
   readonly liveCount: number
   /** 32-bit hash of the endpoints of members that are alive or suspect. Tables that agree on them have the same hash. */
   readonly liveHash: number
-  /** All indices are below it. */
+  /** Exclusive upper bound of all indices. */
   readonly capacity: number
   /** Whether there is a record at an index. Removed records leave gaps. */
   has(index: PeerIndex): boolean
-  /** {@link NO_PEER} for an unknown name. */
+  /** Finds a member by name. Returns {@link NO_PEER} if it is unknown. */
   find(name: string): PeerIndex
-  /** The member at an endpoint, `ip:port` in canonical form. Live members come first. {@link NO_PEER} when there is none. */
+  /**
+   * Finds the member at a canonical `ip:port` endpoint, preferring live members. Returns {@link NO_PEER} if there is
+   * none.
+   */
   findEndpoint(endpoint: string): PeerIndex
-  /** As {@link findEndpoint}, by address and port. */
+  /** Like {@link findEndpoint}, but takes an address and a port. */
   findAt(address: Uint8Array, port: number): PeerIndex
   /** Whether the member has this endpoint. An IPv4 address mapped into IPv6 equals the IPv4 address. */
   isAt(index: PeerIndex, address: Uint8Array, port: number): boolean
   name(index: PeerIndex): string
-  /** As received. */
+  /** Returns the address bytes exactly as received. */
   address(index: PeerIndex): Uint8Array
   port(index: PeerIndex): number
   /** `ip:port` in canonical form. */
@@ -131,23 +139,23 @@ export interface PeerTable {
   status(index: PeerIndex): MemberStatus
   statusSinceMs(index: PeerIndex): number
   rttMs(index: PeerIndex): number | undefined
-  /** Copies the bytes. The name must be new. */
+  /** Adds a record, copying its byte arrays. The name must not be in the table yet. */
   add(record: PeerRecord): PeerIndex
   setIncarnation(index: PeerIndex, incarnation: number): void
   setEvidence(index: PeerIndex, evidence: number): void
-  /** Does nothing when the status stays the same. */
+  /** Sets a member's status. Does nothing if the status is unchanged. */
   setStatus(index: PeerIndex, status: MemberStatus, now: number): void
   setEndpoint(index: PeerIndex, address: Uint8Array, port: number): void
   setMeta(index: PeerIndex, meta: Uint8Array): void
   setVersions(index: PeerIndex, versions: Versions | null): void
   setRtt(index: PeerIndex, rttMs: number): void
-  /** Ignores the local member. */
+  /** Removes a record, unless it is the local member's. */
   remove(index: PeerIndex): void
   /** Members that are alive or suspect, in an order that all tables share; see `ProbeSchedule`. */
   circle(number: number): Circle
-  /** All records as a push/pull sends them. They stay valid when the table changes. */
+  /** Returns all records in push/pull format. The result stays valid when the table changes. */
   states(): NodeStates
-  /** The entries of a received state that may change something here. */
+  /** Filters a received state down to the entries that may change this table. */
   news(states: NodeStates): Iterable<NodeState>
 }
 

@@ -84,8 +84,8 @@ export function disagreement(remote: Iterable<NodeState>, alive: Iterable<Versio
       continue
     offenders.add(node)
     reason ??=
-      `member ${node.name} speaks protocol ${protocolCurrent} and delegate protocol ${delegateCurrent}, ` +
-      'which lie outside of what members here understand'
+      `member ${node.name} uses protocol ${protocolCurrent} and delegate protocol ${delegateCurrent}, ` +
+      'which the members of this cluster do not support'
   }
   return { offenders, reason }
 }
@@ -102,17 +102,17 @@ export function strictDisagreement(remote: Iterable<NodeState>, local: readonly 
     ...local,
   ]
   const { protocol, delegate } = commonOf(all.map(({ isAlive, versions }) => (isAlive ? versions : null)))
-  for (const { name = 'of this side', versions } of all) {
+  for (const { name = 'of this cluster', versions } of all) {
     const { protocolCurrent, delegateCurrent } = versions ?? noVersions
     if (!protocol.includes(protocolCurrent))
-      return `member ${name} speaks protocol ${protocolCurrent}, outside of ${protocol.min} to ${protocol.max}`
+      return `member ${name} uses protocol ${protocolCurrent}, outside the supported range ${protocol.min} to ${protocol.max}`
     if (!delegate.includes(delegateCurrent))
-      return `member ${name} speaks delegate protocol ${delegateCurrent}, outside of ${delegate.min} to ${delegate.max}`
+      return `member ${name} uses delegate protocol ${delegateCurrent}, outside the supported range ${delegate.min} to ${delegate.max}`
   }
   return undefined
 }
 
-/** States that may wait for the application at once: each may be large. */
+/** Remote states awaiting the application's merge decision. Each may be large. */
 export const MAX_HELD_MERGES = 8
 
 /** A state that is about to be merged. */

@@ -17,7 +17,7 @@ const SHARED_BY = 8
 const JITTER = 0.2
 /** How long a seed may have been gone before it was declared dead. */
 const UNNOTICED_MS = 60_000
-/** Addresses of seeds that are remembered. */
+/** Seed addresses remembered for rejoining. */
 export const MAX_REJOIN_SEEDS = 256
 
 /** Time between two attempts to find a member that has been missing for `missingForMs`; `count`: of members that try, or are missing. */

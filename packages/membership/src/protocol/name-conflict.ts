@@ -12,9 +12,12 @@ import { type Evidence, isAlivePeer, type PeerIndex } from './members.ts'
 import type { CompleteAlive } from './status-changes.ts'
 import { ACCUSATION_CEILING } from './tuning.ts'
 
-/** Address changes that wait for an answer. Further ones have to be announced again. */
+/** Address changes awaiting verification. Further ones must be announced again. */
 export const MAX_ADDRESS_CHANGES = 1024
-/** Members that get a leave message directly. Gossip may miss some, which would then not accept the member at a new address. */
+/**
+ * Members that are sent a leave message directly. Gossip may miss some, which would then reject the member at a new
+ * address.
+ */
 export const MAX_DIRECT_LEAVE_MESSAGES = 128
 
 /** A name that was announced from another address. */
@@ -124,7 +127,7 @@ function sendLeaveMessages(context: Context, changes: AddressChanges, ...message
 export const warnOfTwoMembers = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
   out.push({ kind: 'name-in-use', name: table.name(peer), address: table.endpoint(peer), claimedBy })
 
-/** Names that are claimed from another address, while it is not known whether their members still live. */
+/** Names claimed from a new address while the current holder's liveness is being checked. */
 export const MAX_NAME_CLAIMS = 256
 
 /** Claims to the names of other members. Only an answer of the member after the claim shows that there are two. */
@@ -155,7 +158,7 @@ export class NameClaims {
 const QUESTIONS = 3
 /** How often the leave message is sent. A member that misses it keeps the old address until it forgets dead members. */
 const LEAVE_MESSAGES = 3
-/** Other restarted members that are told directly. */
+/** Other restarted members that are notified directly. */
 const MAX_RESTARTED_MEMBERS = 1024
 
 /** Gets the address of another living member with the local member's name; `undefined` when there is none. */

@@ -4,63 +4,85 @@
  */
 import { given, type Some } from '@hearsay/runtime'
 
-/** Switches for corrections of memberlist's behaviour. */
+/** Switches for hearsay's corrections to memberlist's behaviour. */
 export interface Policy {
-  /** Tells a member that is alive, but suspect, dead or left here, what it has to refute. Only now and then for each name. */
+  /**
+   * When a running member is recorded here as suspect, dead or left, sends it the accusation so that it can refute it.
+   * Rate-limited per name.
+   */
   readonly echoAccusations: boolean
-  /** Ignores messages with incarnations near the end of the range, so that an attacker cannot use up the incarnations. */
+  /**
+   * Ignores messages with incarnations near the maximum, so that an attacker cannot exhaust a member's incarnations.
+   */
   readonly incarnationCeiling: boolean
-  /** Answers a ping at the address that it names only if the sender or a known member has that address. */
+  /** Sends an ack to the reply address in a ping only if that address belongs to the sender or a known member. */
   readonly verifyReplyAddress: boolean
   /**
-   * Remembers the highest incarnation of all messages about a member, also of those that changed nothing, and for a while after its
-   * record was removed: an outdated alive message never brings a member back.
+   * Remembers the highest incarnation seen for a member, including in ignored messages and for a while after its record
+   * is removed, so that a stale alive message never resurrects it.
    */
   readonly evidenceMemory: boolean
-  /** Sends nacks early enough to be counted, and waits for nacks that may still arrive. */
+  /** Sends nacks early enough to be counted, and waits for nacks that may still be in flight. */
   readonly earlyNacks: boolean
-  /** Reads everything that has arrived before a missing answer counts, and ignores probes during which this process was busy. */
+  /**
+   * Drains received packets before treating an ack as missing, and ignores probes during which the event loop was
+   * blocked.
+   */
   readonly lagAwareness: boolean
-  /** Members that start together do their periodic work at different times, and the end of a pass costs no probe. */
+  /**
+   * Randomizes the phase of periodic work, so that members started together are not synchronized. Also avoids skipping
+   * a probe at the end of a pass over the member list.
+   */
   readonly trueStagger: boolean
-  /** Asks at the old address before a name moves to another one, and after a restart at the previous address. */
+  /**
+   * Checks the old address before a name moves to a new one. After a restart, checks the member's own previous address.
+   */
   readonly provenTakeover: boolean
-  /** A member with incompatible versions does not stop push/pulls between other members. */
+  /** Prevents one member with incompatible versions from blocking push/pulls between other members. */
   readonly lenientVersions: boolean
-  /** Sends the leave message directly to up to 128 members, since gossip may miss some; on a stream to those that do not acknowledge it. */
+  /**
+   * Sends the leave message directly to up to 128 members, since gossip may miss some. Falls back to a stream for those
+   * that do not acknowledge it.
+   */
   readonly directGoodbye: boolean
-  /** Checks after a join whether the other side accepted this member. */
+  /** Verifies after a join that the peer accepted this member. */
   readonly confirmedJoin: boolean
-  /** What a member says about itself comes first in its packets, and goes with pings until each member was pinged once. */
+  /**
+   * Puts a member's updates about itself first in its packets, and piggybacks them on pings until every member has been
+   * pinged once.
+   */
   readonly ownNewsFirst: boolean
   /**
-   * Probes a suspect again before it is declared dead, and adds to an ack what the sender of the ping should know: a refutation, or
-   * that this member has left.
+   * Probes a suspect once more before declaring it dead. Also piggybacks a refutation or this member's leave message on
+   * acks.
    */
   readonly hearings: boolean
   /**
-   * Gossips the first change after a quiet time within 5 ms instead of in the next regular round. The number of rounds stays the same. In a
-   * cluster of up to nine, members get gossip in turns, and each broadcast is sent to all of them.
+   * Gossips the first change after an idle period within 5 ms instead of in the next regular round. The number of
+   * rounds is unchanged. In clusters of up to nine members, targets are chosen round-robin and every broadcast is sent
+   * to all of them.
    */
   readonly promptGossip: boolean
-  /** Repeats push/pulls soon after one that found new members, until two find none. */
+  /** Repeats push/pulls at short intervals after one discovers new members, until two discover none. */
   readonly catchUp: boolean
   /**
-   * Members agree by the wall clock on who probes whom, so that each is probed once in every interval. With random targets it can take
-   * five intervals until a failed member is probed.
+   * Derives a shared probe schedule from the wall clock, so that every member is probed once per interval. With random
+   * targets, a failed member can go unprobed for five intervals.
    */
   readonly probeRota: boolean
-  /** Keeps streams open with other hearsay members, as the application asks for. */
+  /** Allows persistent streams to other hearsay members when the application requests them. */
   readonly peerConnections?: boolean
-  /** Sends several packets to a member in one round of gossip when more broadcasts wait than fit into one. */
+  /** Sends a member several packets in one gossip round when the queued broadcasts do not fit in one. */
   readonly gossipBursts?: boolean
-  /** Pings, requests to relays, and answers have a checksum, as other packets do. */
+  /** Adds a checksum to pings, indirect ping requests and their replies, as for other packets. */
   readonly checkedProbes?: boolean
-  /** Gossip to a dead member only says that it is dead, since a member of another cluster may have its address by now. */
+  /**
+   * Sends a dead member only its own dead message, since a member of another cluster may have taken over its address.
+   */
   readonly guardedGossip?: boolean
 }
 
-/** The default. */
+/** The default policy: all corrections are enabled. */
 export const improved: Policy = {
   echoAccusations: true,
   incarnationCeiling: true,
@@ -84,7 +106,7 @@ export const improved: Policy = {
   guardedGossip: true,
 }
 
-/** As memberlist v0.7.0: every switch is off. */
+/** Behaves like memberlist v0.7.0: all corrections are disabled. */
 export const faithful: Policy = {
   ...improved,
   ...Object.fromEntries(Object.keys(improved).map((name) => [name, false])),

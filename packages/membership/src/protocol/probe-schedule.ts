@@ -3,7 +3,10 @@ import type { Context } from './context.ts'
 import { mixed } from './member-index.ts'
 import { isLive, isLivePeer, NO_PEER, type PeerIndex, type PeerTable } from './members.ts'
 
-/** Members that wait to be probed early, and that may be added between two regular probes. Further ones are ignored. */
+/**
+ * Members queued for an early probe, and the number that may be added between two regular probes. Further ones are
+ * ignored.
+ */
 export const MAX_URGENT_PROBES = 16
 
 /** A member to be probed. */
@@ -96,7 +99,7 @@ export class ProbeTargets {
   }
 }
 
-/** With at most this many others, a round has one interval for each of them. */
+/** Peer count up to which a probe round has one interval per peer. */
 export const MAX_WHOLE_ROUND = 64
 /** Intervals of a round with more others. Short rounds limit the effect of tables that differ. */
 const ROUND_INTERVALS = 16

@@ -200,7 +200,7 @@ export class PushPulls {
     const held = this.#held.take(ask)
     if (!held) return
     if (accept) return this.#merge(held, now)
-    this.#refuse(held, 'merge-refused', `the members at ${held.from} were refused by this application`)
+    this.#refuse(held, 'merge-refused', `this application rejected the members at ${held.from}`)
   }
 
   #take(exchange: number, now: number): Exchange | undefined {
@@ -249,7 +249,7 @@ export class PushPulls {
     } else if (asks) reason = disagreement(kindsOf(table.news(nodes), nodes), this.#aliveVersions()).reason
     if (reason !== undefined) return this.#refuse(merge, 'versions-disagree', reason)
     if (!asks) return this.#merge(merge, now)
-    if (!this.#held.ask(merge)) merge.onEnd?.({ ok: false, reason: 'too many members wait to be admitted' })
+    if (!this.#held.ask(merge)) merge.onEnd?.({ ok: false, reason: 'too many members are awaiting admission' })
   }
 
   #refuse({ from, onEnd }: HeldMerge, cause: string, reason: string): void {

@@ -9,7 +9,7 @@ import { isLive, type PeerIndex } from './members.ts'
 const LONGER_MS = 1
 /** How much longer than the record a tombstone is kept. */
 const TOMBSTONE_FACTOR = 10
-/** Tombstones that are kept; then the oldest is dropped. */
+/** Tombstones of removed members. Above the limit, the oldest is evicted. */
 export const MAX_TOMBSTONES = 65_536
 
 /** What is remembered of a member after its record was removed, so that an outdated alive message does not bring it back. */

@@ -3,61 +3,70 @@ import type { OptionProblems, ProblemFields } from '@hearsay/runtime'
 import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
 import type { Policy } from './policy.ts'
 
-/** Settings of the protocol. Times are in milliseconds. */
+/** Protocol settings. Times are in milliseconds. */
 export interface Tuning {
   /** Failure detector. */
   readonly probe: {
-    /** Time between probes; 0 turns probing off. */
+    /** Time between probes. 0 disables probing. */
     readonly intervalMs: number
-    /** How long the answer to a ping may take. Must be below `intervalMs`. */
+    /** Timeout for the ack of a ping. Must be below `intervalMs`. */
     readonly timeoutMs: number
-    /** Members that are asked to ping the target when it did not answer directly. */
+    /** Number of members asked to ping the target indirectly when a direct ping times out. */
     readonly indirectChecks: number
-    /** Whether to ping the target over a stream as well. */
+    /** Whether to also ping the target over a stream when a direct ping times out. */
     readonly streamFallback: boolean
-    /** The local health score stays below this. At least 1. */
+    /** Exclusive upper bound of the local health score. At least 1. */
     readonly awarenessMaxMultiplier: number
   }
-  /** Timeouts of suspicions. */
+  /** Suspicion timeouts. */
   readonly suspicion: {
-    /** Once enough others confirm it, a suspicion lasts this × `probe.intervalMs` × the decimal logarithm of the number of members, at least 1. */
+    /**
+     * Scales the minimum suspicion timeout, which applies once enough members confirm the suspicion: `multiplier` ×
+     * `probe.intervalMs` × max(1, log10(member count)).
+     */
     readonly multiplier: number
-    /** Without confirmation it lasts so many times as long. */
+    /** The timeout of an unconfirmed suspicion, as a multiple of the minimum timeout. */
     readonly maxTimeoutMultiplier: number
   }
   /** Gossip. */
   readonly gossip: {
-    /** Time between rounds; 0: broadcasts go only with probes and their answers. */
+    /** Time between gossip rounds. With 0, broadcasts are only piggybacked on probes and their acks. */
     readonly intervalMs: number
-    /** Targets of each round. */
+    /** Number of members to gossip to in each round. */
     readonly nodes: number
-    /** How long dead members get gossip, and records of dead and left members are kept. */
+    /** How long dead members still receive gossip, and how long records of dead and left members are kept. */
     readonly toTheDeadMs: number
-    /** Each broadcast is sent this × the digits of the number of members. */
+    /** Each broadcast is transmitted `retransmitMultiplier` × ceil(log10(member count + 1)) times. */
     readonly retransmitMultiplier: number
-    /** Share of each packet for payloads of the application while membership messages also wait. 0 to 1. */
+    /** Fraction of each packet, 0 to 1, reserved for application payloads while membership messages are also queued. */
     readonly userShare: number
   }
-  /** Periodic push/pulls. */
+  /** Periodic push/pulls (anti-entropy). */
   readonly pushPull: {
-    /** Time between them in small clusters; 0 turns them off. Joins exchange states anyway. */
+    /** Time between push/pulls in small clusters. 0 disables them; joins still exchange state. */
     readonly intervalMs: number
-    /** Partners each time. */
+    /** Number of members to push/pull with in each interval. */
     readonly nodes: number
   }
-  /** Finding members again after a partition or a restart. memberlist does not do that, which corresponds to an interval of 0. */
+  /**
+   * Reconnection to members after a partition or restart. memberlist has no such mechanism, which corresponds to an
+   * interval of 0.
+   */
   readonly rejoin: {
     /**
-     * Time between attempts to contact a dead member, or a seed that no live member is; 0 turns them off. A seed is tried every two
-     * seconds at first, and less often in a large cluster.
+     * Time between attempts to contact a dead member, or a seed that is not a live member. 0 disables the attempts. A
+     * seed is retried every two seconds at first, and less often in a large cluster.
      */
     readonly intervalMs: number
-    /** How long dead members are remembered for that. */
+    /** How long dead members are remembered for rejoin attempts. */
     readonly forgetAfterMs: number
   }
-  /** For connecting, and for each step of reading and writing a stream. */
+  /** Timeout for connecting, and for each read or write step on a stream. */
   readonly streamTimeoutMs: number
-  /** How long after its failure a member may come back with another address; 0: only when its record is removed. */
+  /**
+   * Time after a member's failure before its name can be reclaimed from another address. With 0, only after its record
+   * is removed.
+   */
   readonly deadNodeReclaimMs: number
 }
 
@@ -160,13 +169,13 @@ export function tuningWarnings({ probe }: Tuning, { earlyNacks }: Pick<Policy, '
   if (intervalMs === 0) return found
   if (intervalMs < SHORT_INTERVAL_MS)
     found.push([
-      `tuning.probe.intervalMs is ${intervalMs} milliseconds: a second is 1000`,
+      `tuning.probe.intervalMs is only ${intervalMs} milliseconds: for one second, use 1000`,
       'HEARSAY_PROBE_INTERVAL_SHORT',
     ])
   if (!earlyNacks && 2.2 * timeoutMs > intervalMs)
     found.push([
-      `tuning.probe.timeoutMs (${timeoutMs}) is more than intervalMs (${intervalMs}) / 2.2: nacks of relays arrive after ` +
-        'the verdict, so that each failed probe counts against this member',
+      `tuning.probe.timeoutMs (${timeoutMs}) is more than intervalMs (${intervalMs}) / 2.2: nacks from relays arrive after ` +
+        "the probe ends, so every failed probe worsens this member's health score",
       'HEARSAY_PROBE_TIMEOUT_LONG',
     ])
   return found
@@ -174,43 +183,48 @@ export function tuningWarnings({ probe }: Tuning, { earlyNacks }: Pick<Policy, '
 
 type Warning = readonly [message: string, code: ProblemFields['code']]
 
-/** Longest name of a member, in bytes. */
+/** Maximum length of a member name, in bytes. */
 export const MAX_NAME_BYTES = 255
-/** Longest metadata, in bytes. */
+/** Maximum size of a member's metadata, in bytes. */
 export const MAX_META_BYTES = 512
-/** Smallest packet budget of a transport, in bytes: a member's announcement has to fit. */
+/** Minimum packet budget of a transport, in bytes. A member's alive message must fit in one packet. */
 export const MIN_PACKET_BUDGET_BYTES = 512
 /** Largest `packetSizeBytes`: the largest payload of a UDP datagram over IPv4. */
 export const MAX_PACKET_SIZE_BYTES = 65_507
-/** Longest payload that the application can add to an ack, in bytes. It may also take at most half a packet. */
+/** Maximum size of the application payload in an ack, in bytes. It is also limited to half a packet. */
 export const MAX_PING_PAYLOAD_BYTES = 512
-/** Notifications that may wait for listeners and hooks. If there are more, the oldest is delivered at once. */
+/** Notifications queued for listeners and hooks. Above the limit, the oldest is delivered immediately. */
 export const MAX_WAITING_NOTICES = 4096
-/** Bytes of messages that may wait for listeners and hooks. */
+/** Total size of the messages queued for listeners and hooks. */
 export const MAX_WAITING_NOTICE_BYTES = 64 * 1024 * 1024
-/** Seeds that are remembered for rejoining. The oldest is forgotten first. */
+/** Seeds remembered for rejoining. The oldest is evicted first. */
 export const MAX_REMEMBERED_SEEDS = 256
-/** Addresses of all remembered seeds together. */
+/** Total addresses of all remembered seeds. */
 export const MAX_SEED_ADDRESSES = 256
-/** Members that can be known at once. Messages about further names are ignored. */
+/** Size of the member table. Messages about further members are ignored. */
 export const MAX_MEMBERS = 65_536
-/** Entries of a push/pull that is received. A Go peer may know more dead members than this one keeps. */
+/** Entries in a received push/pull. A Go peer may know more dead members than this one keeps. */
 export const MAX_RECEIVED_STATES = 131_072
-/** Pings on behalf of other members at once. */
+/** Indirect pings in flight on behalf of other members. */
 export const MAX_RELAYS = 256
-/** Push/pulls that are answered at once. With one more, the one with the least progress is closed, if its peer has had its time. */
+/**
+ * Concurrent inbound push/pulls. Above the limit, the one with the least progress is closed once its grace period has
+ * passed.
+ */
 export const MAX_INBOUND_PUSH_PULLS = 127
 /** How long a peer may take to send, or to read, before its push/pull may have to make room for another. */
 export const PUSH_PULL_GRACE_MS = 250
-/** Memory for all unfinished requests on streams together, in bytes. With more, the largest is closed. */
+/**
+ * Total bytes buffered for incomplete stream requests. Above the limit, the stream with the largest request is closed.
+ */
 export const MAX_UNFINISHED_REQUEST_BYTES = 256 * 1024 * 1024
-/** Addresses that one join contacts at once. */
+/** Addresses that one join contacts concurrently. */
 export const JOIN_CONCURRENCY = 8
-/** Addresses that one join contacts before it looks the names up again. */
+/** Addresses that one join contacts before resolving the seeds again. */
 export const MAX_JOIN_BATCH = 100
-/** Broadcasts in the queue, for each class other than control. */
+/** Broadcasts queued in each class other than `control`. */
 export const MAX_QUEUED_ITEMS = 16_384
-/** Bytes in the queue, for each class other than control. */
+/** Bytes queued in each class other than `control`. */
 export const MAX_QUEUED_BYTES = 32 * 1024 * 1024
 /** Suspect and dead messages with this incarnation or a higher one are ignored. */
 export const ACCUSATION_CEILING = 2 ** 32 - 2 ** 16
