@@ -31,7 +31,7 @@ async function reason(seed: string, ...flags: string[]): Promise<string> {
 
 const key = (fill: number) => `-memberlist.encryption-key=${Buffer.alloc(16, fill).toString('base64')}`
 const silent =
-  'SEED closed the connection without an answer; it may have another cluster label, other encryption keys or another transport'
+  'SEED closed the connection without replying; it may use a different cluster label, encryption keys or transport'
 
 describe('a seed that does not fit', () => {
   it.each([
@@ -48,14 +48,14 @@ describe('a seed that does not fit', () => {
       'does not encrypt',
       [],
       [key(1)],
-      'SEED does not encrypt, and this member insists on it; give both the same encryption keys',
+      'SEED does not encrypt, but this member requires encryption; configure the same encryption keys on both',
     ],
-    ['encrypts', [key(1)], [], 'SEED encrypts, and this member has no key; give it the same encryption keys'],
+    ['encrypts', [key(1)], [], 'SEED encrypts, but this member has no key; configure the same encryption keys on both'],
     [
       'has another key',
       [key(1)],
       [key(2)],
-      'SEED encrypts with a key that this member does not have; give both the same encryption keys',
+      'SEED encrypts with a key that this member does not have; configure the same encryption keys on both',
     ],
   ])('because it %s, is logged with the setting to check', async (_, theirs, ours, told) => {
     const { memberlist } = await start(...theirs)
@@ -69,7 +69,7 @@ describe('a seed that does not fit', () => {
     const told = await reason(`127.0.0.1:${port}`)
     server.close()
     expect(told).toBe(
-      'SEED answered with something that members do not say; another program may listen there; correct the port',
+      'SEED did not reply with the memberlist protocol; another program may be listening there; check the port',
     )
   })
 

@@ -10,7 +10,7 @@ const warnings = () => {
   const nothing = (): void => {}
   const warn = (message: string, fields?: unknown) => void lines.push({ message, fields })
   const logger: Logger = { debug: nothing, info: nothing, warn, error: warn }
-  return { logger, names: () => lines.filter(({ message }) => message.includes('one name')), lines }
+  return { logger, names: () => lines.filter(({ message }) => message.includes('the same name')), lines }
 }
 const inUse = (holder: string, own: string) => expect.stringMatching(`name api is in use .* ${holder}, .* ${own} `)
 

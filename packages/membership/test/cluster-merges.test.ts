@@ -10,7 +10,7 @@ function worldWithLog() {
   const start = async (name: string, seeds: readonly Memberlist[] = []) => {
     const log = (level: string) => (text: string, fields?: { readonly members?: string }) => {
       if (text.includes('cluster')) lines.push(`${name} ${level} ${fields?.members}`)
-      expect(text).toMatch(/^(?!.*cluster)|become one .* -memberlist\.cluster-label/)
+      expect(text).toMatch(/^(?!.*cluster)|merged with .* -memberlist\.cluster-label/)
     }
     const logger = { debug: () => {}, info: log('info'), warn: log('warn'), error: log('error') }
     const member = world.member(name, network, {

@@ -167,7 +167,10 @@ describe('the merge hook', () => {
     const startedAt = world.now
     const { joinedCount, seeds } = await world.finish(made.b.join([made.a.address]))
     expect(joinedCount).toBe(0)
-    expect(seeds[0]).toMatchObject({ ok: false, reason: expect.stringContaining('refused by this application') })
+    expect(seeds[0]).toMatchObject({
+      ok: false,
+      reason: expect.stringContaining('this application rejected the members'),
+    })
     expect(world.now - startedAt).toBeLessThanOrEqual(brisk.streamTimeoutMs + 100)
     expect(names(made.b)).toEqual(['b'])
     expect(made.b.metrics()).toMatchObject({

@@ -187,7 +187,7 @@ describe('a state', () => {
     expect(joinedCount).toBe(0)
     expect(JSON.stringify(seeds)).toMatch(/at most 20971520/)
     expect(drops(c)['own-state-too-large']).toBe(1)
-    expect(warnings).toEqual([expect.stringMatching(/own state is larger/)])
+    expect(warnings).toEqual([expect.stringMatching(/local state exceeds the size/)])
   })
 })
 
@@ -208,7 +208,7 @@ describe('a stranger', () => {
       ours: encrypted(old),
       theirs: encrypted(fresh),
       reason: 'decrypt-failed',
-      says: /another encryption key/,
+      says: /different encryption key/,
     },
     {
       name: 'who does not encrypt',

@@ -42,7 +42,7 @@ it('warns once of a member that is found dead again and again', async () => {
     await world.until(() => a.member('b')?.status === 'alive')
     const warnings = lines.filter(([level, , fields]) => level === 'warn' && (fields as { name: string }).name === 'b')
     expect(warnings.map(([, message]) => message)).toEqual(
-      round < 3 ? [] : [expect.stringMatching(/again and again.*address that it advertises/)],
+      round < 3 ? [] : [expect.stringMatching(/flapping.*advertised address/)],
     )
   }
 })
@@ -53,7 +53,7 @@ it('warns once a minute of two members with one name', async () => {
   for (let round = 0; round < 3; round++) await world.finish(other.join([one.address]))
   const told = (address: string, claimedBy: string) => [
     'warn',
-    expect.stringContaining('one name'),
+    expect.stringContaining('the same name'),
     { name: 'vm', address, claimedBy, code: 'HEARSAY_NAME_IN_USE' },
   ]
   expect(lines).toHaveLength(2)

@@ -55,7 +55,5 @@ it('says that it has to be restarted when the network came later than the proces
   const remote = await start('remote', '10.0.0.9:7946')
   addresses = ['127.0.0.1', '10.0.0.5']
   const { seeds } = await world.finish(early.join([remote.address]))
-  expect(seeds).toMatchObject([
-    { reason: expect.stringMatching(/had no network when it started; restart this process/) },
-  ])
+  expect(seeds).toMatchObject([{ reason: expect.stringMatching(/had no network at startup; restart this process/) }])
 })

@@ -117,7 +117,7 @@ it('says that the machine has lost its address', async () => {
   await world.pass(60_000)
   expect([lost.problems(), warnings]).toEqual([[], []])
   addresses = ['10.0.0.6']
-  const message = expect.stringMatching(/no longer has the address 10\.0\.0\.5, .*has 10\.0\.0\.6\).*restart/)
+  const message = expect.stringMatching(/no longer has the advertised address 10\.0\.0\.5 .*has 10\.0\.0\.6\).*restart/)
   expect(lost.problems()).toEqual([{ code: 'HEARSAY_ADDRESS_GONE', message }])
 })
 
@@ -131,7 +131,7 @@ it('says that others do not accept it, though they answer', async () => {
   for (const each of [seed, fellow, refused]) await world.finish(each.start())
   for (const each of [fellow, refused]) await world.finish(each.join([seed.address]))
   await world.until(() => refused.problems().length > 0)
-  const message = expect.stringMatching(/do not take it.*allowed-cidr\) may leave out 10\.0\.0\.33:7946/)
+  const message = expect.stringMatching(/do not admit it.*allowed-cidr\) may exclude 10\.0\.0\.33:7946/)
   expect(refused.problems()).toEqual([{ code: 'HEARSAY_MEMBER_NOT_ACCEPTED', message }])
   expect([seed.problems(), fellow.problems()]).toEqual([[], []])
 })

@@ -77,7 +77,7 @@ describe('the check of versions', () => {
           const expected = plain(remote, local)
           expect([...found.offenders]).toEqual(expected)
           expect(found.reason === undefined).toBe(expected.length === 0)
-          if (expected[0]) expect(found.reason).toContain(`member ${expected[0].name} speaks protocol `)
+          if (expected[0]) expect(found.reason).toContain(`member ${expected[0].name} uses protocol `)
           if (expected.length === 0) agreed++
           else if (expected.length < remote.length) partly++
         },
@@ -109,10 +109,10 @@ describe('the check of versions', () => {
   it('names the versions of the first incompatible member, zeros if it has none', () => {
     const here = [peer(of(1, 5, 3, 2, 6, 4))]
     expect(disagreement([node('ok', of(1, 5, 3, 2, 6, 4)), node('new', of(7, 9, 8, 2, 6, 4))], here).reason).toContain(
-      'member new speaks protocol 8 and delegate protocol 4',
+      'member new uses protocol 8 and delegate protocol 4',
     )
     expect(disagreement([node('none', null)], []).reason).toContain(
-      'member none speaks protocol 0 and delegate protocol 0',
+      'member none uses protocol 0 and delegate protocol 0',
     )
   })
 
@@ -195,14 +195,16 @@ describe('memberlist’s check of versions', () => {
     // … but what they speak has to lie in it.
     const far = of(1, 5, 9, 0, 9, 5)
     for (const state of [StateNumber.alive, StateNumber.suspect, StateNumber.dead, StateNumber.left])
-      expect(strictDisagreement([node('far', far, state)], [alive])).toContain('member far speaks protocol 9')
-    expect(strictDisagreement([], [alive, { isAlive: false, versions: far }])).toContain('outside of 1 to 5')
+      expect(strictDisagreement([node('far', far, state)], [alive])).toContain('member far uses protocol 9')
+    expect(strictDisagreement([], [alive, { isAlive: false, versions: far }])).toContain(
+      'outside the supported range 1 to 5',
+    )
   })
 
   it('treats an entry without versions as one that speaks version 0', () => {
     expect(strictDisagreement([node('old', null)], [])).toBeUndefined()
     expect(strictDisagreement([node('old', null)], [{ isAlive: true, versions: of(1, 5, 2, 0, 9, 5) }])).toContain(
-      'member old speaks protocol 0',
+      'member old uses protocol 0',
     )
   })
 })

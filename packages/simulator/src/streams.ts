@@ -148,7 +148,10 @@ export class Exchange {
     if (this.#over) return
     const { exchange, expectReply, to } = this.#effect
     if (expectReply && message === undefined)
-      return this.#fail(true, `${to} closed the stream without an answer; it may use another cluster label or version`)
+      return this.#fail(
+        true,
+        `${to} closed the stream without replying; it may use a different cluster label or version`,
+      )
     this.end()
     this.#tell('answered')
     const { turn } = this.#initiator
