@@ -1,0 +1,62 @@
+// Runs the README's server as two processes, with the commands of the README, on loopback.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { createNode } from '@hearsay/node'
+import { build } from 'esbuild'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { bundling } from './bundling.ts'
+
+const root = join(import.meta.dirname, '..', '..')
+const { freePort }: { freePort(): Promise<number> } = await import(
+  pathToFileURL(join(root, 'scripts', 'free-port.mjs')).href
+)
+const patiently = { timeout: 60_000, interval: 50 }
+
+it('the server invalidates the cache of another replica, and leaves on SIGTERM', async () => {
+  let page = readFileSync(join(root, 'README.md'), 'utf8')
+  // Other programs may use the ports of the page.
+  const ports = new Map<string, number>()
+  for (const port of ['3000', '3001', '7946', '7947']) ports.set(port, await freePort())
+  page = page.replace(/\b(300[01]|794[67])\b/g, (port) => String(ports.get(port)))
+
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-quick-start-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [, contents = ''] = /^```js\n\/\/ server\.mjs\n([\s\S]*?)^```$/m.exec(page)!
+  await build({
+    ...bundling,
+    stdin: { contents, resolveDir: import.meta.dirname },
+    outfile: join(folder, 'server.mjs'),
+  })
+
+  const commands = Array.from(page.matchAll(/^(.+) node server\.mjs &$/gm), ([, variables]) => variables!)
+  const call = async (port: string, method = 'GET'): Promise<string> =>
+    (await fetch(`http://127.0.0.1:${ports.get(port)}/users/1`, { method })).text()
+  const start = async (variables: string, port: string): Promise<ChildProcess> => {
+    const env = Object.fromEntries(variables.split(' ').map((variable) => variable.split('=')))
+    const child = spawn(process.execPath, ['server.mjs'], { cwd: folder, env, stdio: ['ignore', 'ignore', 'inherit'] })
+    onTestFinished(() => void child.kill('SIGKILL'))
+    await vi.waitFor(() => call(port), patiently)
+    return child
+  }
+  await start(commands[0]!, '3000')
+  const second = await start(commands[1]!, '3001')
+
+  const cached = await call('3001')
+  expect(cached).toContain('/users/1 was rendered at')
+  expect(await call('3001')).toBe(cached)
+  await call('3000', 'DELETE')
+  await expect.poll(() => call('3001'), patiently).not.toBe(cached)
+
+  const witness = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [`127.0.0.1:${ports.get('7947')}`] })
+  onTestFinished(() => witness.close())
+  await witness.announce()
+  const left: string[] = []
+  witness.on('member', ({ type, member }) => type === 'leave' && left.push(member.address))
+  second.kill('SIGTERM')
+  expect(await once(second, 'exit')).toEqual([0, null])
+  await expect.poll(() => left, patiently).toEqual([`127.0.0.1:${ports.get('7947')}`])
+}, 250_000)
