@@ -23,6 +23,11 @@ const oldKey = Uint8Array.from({ length: 16 }, (_, index) => 3 * index + 1)
 const newKey = Uint8Array.from({ length: 32 }, (_, index) => 5 * index + 2)
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 const MANY = 3000
+/**
+ * A Go member drops the messages of a burst that overflow its queue of 1,024, and then gets them only from a push/pull. It starts one every 30 s,
+ * and may pick a peer that lacks them too.
+ */
+const repair = { timeoutMs: 4 * 30_000 }
 
 type Ours = readonly [released: NodeProcess, today: NodeProcess, today: NodeProcess]
 
@@ -149,7 +154,7 @@ describe("a cluster of Go members, one node of the last release and two of today
     for (const go of [go1, go2]) expect(go.complaints()).toEqual([])
     expect(doubts(ours.all)).toEqual([])
     await manyChanges(ours.all)
-    for (const go of [go1, go2]) await waitFor('Go has all', async () => (await countIn(go, 'many')) === MANY)
+    for (const go of [go1, go2]) await waitFor('Go has all', async () => (await countIn(go, 'many')) === MANY, repair)
   })
 
   it('in which members are replaced by others of their name and address, and what was known of them is forgotten', async () => {
