@@ -8,7 +8,12 @@ export interface GoPartitions {
   readonly owners: Readonly<Record<string, unknown>>
 }
 
+/** What dskit logs when stopping its lifecycler cancels a heartbeat in flight. */
+const CANCELLED_HEARTBEAT = /context canceled|failed to write to the KV store, sleeping.*failed to CAS/
+
 export class StorePeer extends GoPeer {
+  #complaintsBeforeLeave = Number.POSITIVE_INFINITY
+
   static async start(flags: readonly string[]): Promise<StorePeer> {
     const peer = new StorePeer(GoPeer.spawn('dskit-peer', ['stores', ...flags]))
     await peer.ready()
@@ -21,7 +26,12 @@ export class StorePeer extends GoPeer {
   }
 
   leave(): Promise<void> {
+    this.#complaintsBeforeLeave = super.complaints().length
     return this.ask('leave')
+  }
+
+  override complaints(): string[] {
+    return super.complaints().filter((line, at) => at < this.#complaintsBeforeLeave || !CANCELLED_HEARTBEAT.test(line))
   }
 
   /** Reads a ring from the configured store, or from one store of `multi`. */
