@@ -56,7 +56,7 @@ it('two types of value for one key', async () => {
   const { kv } = await start({ transport })
   await kv.update('key', orSet, (set) => set.add('a'))
   const written = kv.update('key', lastWriterMap, (map) => map.set('a', 1))
-  await expect(written).rejects.toThrow('use one type for a key')
+  await expect(written).rejects.toThrow('Use one value type per key')
 })
 
 it('text or data as gossip', async () => {

@@ -1,9 +1,11 @@
 /** Changes that wait for the gossip queue while it is full. */
 import type { KvBroadcastEnd, QueuedBroadcast } from './delegate.ts'
 
-/** The most changes that wait; then the oldest are dropped. Other members get them by push/pull. */
+/**
+ * Maximum number of changes waiting for the gossip queue. Beyond it the oldest are dropped; push/pull delivers them.
+ */
 export const MAX_WAITING_CHANGES = 262_144
-/** Their bytes. */
+/** Maximum total size of the changes waiting for the gossip queue. */
 export const MAX_WAITING_CHANGE_BYTES = 32 * 1024 * 1024
 /** Of so many changes in a row the last one is the oldest, the others are the newest. */
 const TURNS = 8

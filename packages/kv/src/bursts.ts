@@ -11,7 +11,7 @@ export const BURST_AFTER_MS = 500
 const NEXT_EXCHANGE_MS = 50
 /** With a smaller share of new changes in the state, merging all of it takes longer than gossip. */
 const MIN_SHARE_OF_STATE = 1 / 20
-/** Then none for so long for each byte that was sent: two seconds for a megabyte, which takes half a second to merge. */
+/** Pause after a burst of full-state exchanges, per byte sent: 2 s per MiB, which takes about 0.5 s to merge. */
 const PAUSE_MS_PER_BYTE = 2000 / 1024 / 1024
 
 /** What {@link Bursts} needs of its store. */

@@ -8,12 +8,14 @@ import { demandName, type KvChange, type WatchOptions } from './events.ts'
 import type { KvStore } from './kv-store.ts'
 import { invalidOptions } from './options.ts'
 
-/** The methods of a {@link KvStore} that read, write and watch. {@link prefixed} and {@link MultiClient} have them, too. */
+/**
+ * The read, write and watch methods of {@link KvStore}, also implemented by {@link prefixed} and {@link MultiClient}.
+ */
 export type KvClient = Pick<KvStore, 'get' | 'keys' | 'update' | 'cas' | 'mergeIn' | 'delete' | 'watch'>
 
 /**
- * Puts a prefix before every key of a store, and removes it from what the store returns. Members with different prefixes have different keys
- * in one cluster.
+ * Wraps a store so that `prefix` is added to every key passed in and stripped from every key returned. Different
+ * prefixes give separate namespaces in one cluster.
  */
 export function prefixed(client: KvClient, prefix: string): KvClient {
   // What is no key gets no prefix, so that the store refuses it.
@@ -50,27 +52,27 @@ function renamed<State>(
   }
 }
 
-/** The time limit for mirroring one write. */
+/** Default timeout for mirroring one write. */
 export const DEFAULT_MIRROR_TIMEOUT_MS = 2000
 
 /** Options of a {@link MultiClient}. */
 export interface MultiClientOptions {
-  /** Two or more, by name. */
+  /** At least two stores, by name. */
   readonly stores: Readonly<Record<string, KvClient>>
-  /** The name of the store that is read, watched and written. */
+  /** The name of the store that serves reads, watches and writes. */
   readonly primary: string
-  /** Also write into the other stores what was written into the primary one. Default false. */
+  /** Mirror writes from the primary store to the other stores. Default false. */
   readonly mirror?: boolean | undefined
-  /** How long a write to another store may take. Default {@link DEFAULT_MIRROR_TIMEOUT_MS}; 0: no limit. */
+  /** Timeout for a mirrored write; 0 disables it. Default {@link DEFAULT_MIRROR_TIMEOUT_MS}. */
   readonly mirrorTimeoutMs?: number | undefined
   /**
-   * Gets a warning for each write that could not be mirrored, and for a store that does not exist. Default: they become warnings of the process.
-   * `false`: silence.
+   * Receives warnings about failed mirror writes and unknown store names. `false` disables them. Default: process
+   * warnings.
    */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
-/** Counters of a {@link MultiClient}: dskit's `multikv_…`. */
+/** Counters of a {@link MultiClient}, equivalent to dskit's `multikv_…` metrics. */
 export interface MultiClientMetrics {
   readonly primary: string
   readonly isMirroring: boolean
@@ -79,8 +81,8 @@ export interface MultiClientMetrics {
 }
 
 /**
- * Several stores behind one client, to move from one to another at run time. `delete` is not mirrored, as in dskit: keys that are deleted during
- * the move stay in the other stores.
+ * One client for several stores, used to migrate between them at run time. As in dskit, `delete` is not mirrored, so
+ * keys deleted during the migration remain in the other stores.
  */
 export class MultiClient implements KvClient {
   readonly #options: MultiClientOptions
@@ -91,11 +93,11 @@ export class MultiClient implements KvClient {
   #mirrorWrites = 0
   #mirrorWriteErrors = 0
 
-  /** Throws OPTION_INVALID with everything that is wrong. */
+  /** Throws OPTION_INVALID, listing every invalid option. */
   constructor(options: MultiClientOptions) {
     const names = Object.keys(options.stores)
     const problems = new OptionProblems()
-    problems.require(names.length >= 2, 'stores', 'must be two or more')
+    problems.require(names.length >= 2, 'stores', 'must contain at least two stores')
     problems.choice(options.primary, 'primary', names)
     problems.number(options.mirrorTimeoutMs ?? 0, 'mirrorTimeoutMs', 0)
     if (options.logger !== undefined) problems.logger(options.logger, 'logger', 'warn')
@@ -107,8 +109,8 @@ export class MultiClient implements KvClient {
   }
 
   /**
-   * Switches to another primary store, or switches mirroring. Watches continue in the new store; other calls end where they began. A store that
-   * does not exist is logged, and changes nothing.
+   * Switches the primary store, or turns mirroring on or off. Watches move to the new store; calls in flight complete
+   * on the old one. An unknown store name is logged and ignored.
    */
   configure({
     primary,
@@ -120,7 +122,7 @@ export class MultiClient implements KvClient {
     if (mirror !== undefined) this.#mirror = mirror
     if (primary === undefined || primary === '' || primary === this.#primary) return
     if (!Object.hasOwn(this.#options.stores, primary)) {
-      this.#logger.warn('there is no such store to switch to', {
+      this.#logger.warn('cannot switch the primary store: no store has this name', {
         primary,
         stores: Object.keys(this.#options.stores).join(' '),
         code: 'HEARSAY_STORE_UNKNOWN',
@@ -226,7 +228,7 @@ export class MultiClient implements KvClient {
       // The other store had the value already.
       if (error instanceof KvError && error.code === 'CAS_NO_CHANGE') return
       this.#mirrorWriteErrors++
-      this.#logger.warn('a write could not be mirrored', {
+      this.#logger.warn('failed to mirror a write', {
         store,
         error: messageOf(error),
         code: 'HEARSAY_MIRROR_WRITE_FAILED',

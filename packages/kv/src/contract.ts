@@ -4,8 +4,9 @@ import type { UnixMs } from './system.ts'
 export type { UnixMs } from './system.ts'
 
 /**
- * The result of a merge. `change` has only what differs from before; it is `undefined` when nothing does. When everything in the incoming
- * state is new, `change` should be the same object: the store then forwards the bytes that it received.
+ * The result of a merge. `change` is the delta from the previous state, or `undefined` if nothing changed. If the whole
+ * incoming state is new, return that same object as `change`, so that the store can forward the received bytes without
+ * encoding them again.
  */
 export interface Merged<State> {
   readonly state: State
@@ -19,20 +20,23 @@ export interface Trimmed<State> {
   readonly remainingCount: number
 }
 
-/** An entry whose time is too far in the future to be believed. */
+/** An entry whose timestamp is implausibly far in the future. */
 export interface ImplausibleEntry {
   readonly name: string
-  /** The member whose clock it was, if the value has that. */
+  /** The member whose clock produced the timestamp, if the value records it. */
   readonly writer: string
   /** Unix milliseconds. */
   readonly timestampMs: number
 }
 
-/** The removal of a part of a value, as the deletion log keeps it. Two of one part are joined by taking the greater of each number. */
+/**
+ * A deletion log record for one part of a value. Two records for the same part merge by taking the maximum of each
+ * number.
+ */
 export interface Removal {
-  /** Names what was removed, within its key. The log keeps only a hash of it. */
+  /** Identifies the removed part within its key. The log stores only a hash of it. */
   readonly part: string
-  /** How much was removed, as a whole number of at least 0: usually the time of the last write that is gone. */
+  /** The extent of the removal, a non-negative integer. Usually the timestamp of the last removed write. */
   readonly upTo: number
   /** When it was removed, in Unix milliseconds. */
   readonly atMs: number
@@ -42,102 +46,119 @@ export interface Removal {
 export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
 
 /**
- * A mergeable value type. States are immutable: no method changes its arguments.
+ * A mergeable value type (a state-based CRDT). States are immutable: no method may modify its arguments.
  *
- * `@hearsay/kv/laws` checks that merging is idempotent, commutative and associative, and that merging a change into the old state gives
- * the new state.
+ * `@hearsay/kv/laws` checks that merging is idempotent, commutative and associative, and that merging a change into the
+ * old state gives the new state.
  */
 export interface ValueType<State, Json = unknown> {
-  /** Unique in a cluster, and never changed: it is sent with every value. */
+  /** Identifies the type on the wire. It must be unique in the cluster and must never change. */
   readonly codecId: string
   /**
-   * The part of a state that was written later than a time; the same object if that is all of it. Edits that are not stamped yet are later;
-   * what is implausible (see {@link implausible}) is not. With this method a deletion removes what was written up to its time, and a deleted
-   * key can be written again at once. Without it a deletion wins over every write until the key is purged, as in dskit.
+   * Returns the part of `state` written after `time`, or the same object if that is all of it. Unstamped edits count as
+   * later; {@link implausible} entries do not.
+   *
+   * If a type has this method, a deletion removes only earlier writes, and the key can be written again immediately.
+   * Otherwise a deletion overrides every write until the key is purged, as in dskit.
    */
   writtenAfter?(state: State, time: UnixMs, wallNow: UnixMs): State
   /**
-   * For a type without {@link writtenAfter}: writing to a deleted key fails with KEY_DELETED until it is purged. Otherwise the write is
-   * merged, and purged with the key.
+   * For a type without {@link writtenAfter}: reject writes to a deleted key with KEY_DELETED until the key is purged.
+   * By default such a write is merged and then purged with the key.
    */
   readonly refusesDeletedKeys?: true
   empty(): State
   encode(state: State): Uint8Array
   /**
-   * Does the work of {@link encode} in steps of about a millisecond, after which `encode` of the same state is fast. With it a large value does
-   * not hold up the exchange of states.
+   * Does the work of {@link encode} in steps of about 1 ms, so that a later `encode` of the same state is fast. This
+   * keeps a large value from delaying a state exchange.
    */
   encodeInSteps?(state: State): Iterator<unknown>
   /**
-   * A number below 2^48 for a state, in steps of about a millisecond: the same for equal states on every member, in whatever order their parts
-   * arrived. `hash` gives such a number for some bytes; sums are modulo 2^48. Stores compare it to find out where they differ. Default: the hash
-   * of {@link encode}.
+   * Computes a digest below 2^48 for anti-entropy, in steps of about 1 ms. Equal states must have equal digests on
+   * every member, regardless of the order in which their parts arrived. `hash` returns such a number for a byte array;
+   * add hashes modulo 2^48. Default: the hash of the result of {@link encode}.
    */
   digestInSteps?(state: State, hash: (bytes: Uint8Array) => number): Iterator<unknown, number>
   /**
-   * Throws on bytes that are not such a value; the store counts and drops them. `bytes` is lent: copy what is kept. `known` is the stored
-   * state of the key: the result may share objects with it, but must be the same without it.
+   * Decodes a state. Throws on invalid input, which the store counts and drops. `bytes` is valid only during the call:
+   * copy what you keep. `known` is the key's stored state. The result may share objects with it, but must not depend on
+   * it.
    */
   decode(bytes: Uint8Array, known?: State): State
   /**
-   * Does the same as {@link decode} in steps of well below a millisecond, and yields between them. With it the store does other work while
-   * a large value is decoded.
+   * Incremental {@link decode} that yields after steps of well under 1 ms, so that decoding a large value does not
+   * block the event loop.
    */
   decodeInSteps?(bytes: Uint8Array, known?: State): Iterator<unknown, State>
   /**
-   * Decodes a value in parts, each in about a millisecond. Merged one after the other they are the same as {@link decode}. With it the store
-   * also does other work while a large value is merged. It is not used beside {@link decodeInSteps}.
+   * Decodes a value as a sequence of partial states, about 1 ms each, which merge to the result of {@link decode}. This
+   * also keeps the merge of a large value from blocking the event loop. Ignored if the type has {@link decodeInSteps}.
    */
   decodeInParts?(bytes: Uint8Array): Iterator<State, unknown>
   /**
-   * Joins two states. `writer` is the unique name of this store when `incoming` is a local edit, which has to be stamped with it and with the
-   * time.
+   * Merges two states. If `incoming` is a local edit, `writer` is this store's unique name, and the edit must be
+   * stamped with that name and the current time.
    */
   merge(state: State, incoming: State, wallNow: UnixMs, writer?: string): Merged<State>
   /**
-   * A local edit that replaces the state: what `state` has and `next` lacks becomes a tombstone with the current time.
+   * Replaces the state with a local edit. Entries in `state` but not in `next` become tombstones with the current time.
    */
   replace(state: State, next: State, wallNow: UnixMs, writer?: string): Merged<State>
   /**
-   * Why a state is too large for {@link decode}; `undefined` if it is not. The store refuses such a state, which nobody could read. It is
-   * called with each change, so it must be fast.
+   * Returns the reason why a state is too large for {@link decode}, or `undefined` if it fits. The store rejects such a
+   * state because no member could read it. Called on every change, so it must be fast.
    */
   tooLarge?(state: State): string | undefined
-  /** Names of the entries in a state. A queued broadcast is replaced by a newer one that has at least its names. */
+  /**
+   * Returns the names of the entries in a state. A queued broadcast is superseded by a newer one that includes all of
+   * its names.
+   */
   names(state: State): readonly string[]
-  /** Whether there are no {@link names}, for types that can tell without a list of all. */
+  /** Whether {@link names} would be empty. Implement it if the type can tell without listing them. */
   isEmpty?(state: State): boolean
-  /** Drops tombstones that are older than `olderThan`; all of them when it is `undefined`. */
+  /** Drops tombstones older than `olderThan`, or all tombstones if it is `undefined`. */
   dropTombstones(state: State, olderThan: UnixMs | undefined): Trimmed<State>
   /**
-   * What `incoming` removes when it is merged into `before`, for the deletion log. With this method, {@link tombstonesFor} and
-   * {@link writtenAfter}, removed parts do not come back with a member that was away for longer than tombstones are kept.
+   * Returns the removals caused by merging `incoming` into `before`, for the deletion log. Together with
+   * {@link tombstonesFor} and {@link writtenAfter}, this keeps a member that was offline for longer than the tombstone
+   * retention from resurrecting removed parts.
    */
   removals?(incoming: State, before: State): Iterable<Removal>
-  /** The change that removes the visible parts of a state that the deletion log covers; `undefined`: there are none. */
+  /**
+   * Returns a change that removes the visible parts recorded as deleted in the log, or `undefined` if there are none.
+   */
   tombstonesFor?(state: State, find: FindRemoval, wallNow: UnixMs): State | undefined
   /**
-   * Parts change without becoming later for {@link writtenAfter}, as counts do. The deletion of a key then logs the {@link removals} of its parts,
-   * too, so that {@link tombstonesFor} can keep what was added to them elsewhere.
+   * Set if parts can change without appearing newer to {@link writtenAfter}, as counts do. Deleting a key then also
+   * logs the {@link removals} of its parts, so that {@link tombstonesFor} can preserve concurrent additions.
    */
   readonly changesInPlace?: true
-  /** When the first entry of a state expires, or earlier; `undefined`: none does. Needs {@link expire}. */
+  /**
+   * Returns a time no later than the state's first expiry, or `undefined` if nothing expires. Requires {@link expire}.
+   */
   nextExpiry?(state: State): UnixMs | undefined
-  /** Turns what has expired by `wallNow` into tombstones. Every member does the same, so the change is not sent. */
+  /**
+   * Turns entries that have expired by `wallNow` into tombstones. Every member does this itself, so the change is not
+   * replicated.
+   */
   expire?(state: State, wallNow: UnixMs): Merged<State>
   /**
-   * The entries whose time is too far in the future to be believed. A type that has this method lets them lose against all others. The store
-   * counts those that peers send.
+   * Returns the entries whose timestamps are implausibly far in the future. A type with this method must let them lose
+   * every conflict. The store counts those received from peers.
    */
   implausible?(state: State, wallNow: UnixMs): readonly ImplausibleEntry[]
-  /** The state without its {@link implausible} entries. With this method they are not taken from peers, and not passed on. */
+  /**
+   * Returns the state without its {@link implausible} entries. With this method, the store neither accepts them from
+   * peers nor forwards them.
+   */
   withoutImplausible?(state: State, wallNow: UnixMs): State
-  /** The JSON form, for people and for the HTTP API. */
+  /** Returns the JSON form, used for display and by the HTTP API. */
   toJson(state: State): Json
   /** The inverse of {@link toJson}. Throws an error whose message has the path of the first problem. */
   fromJson(json: unknown): State
 }
 
-/** A value type of any state. */
+/** A value type with any state type. */
 // biome-ignore lint/suspicious/noExplicitAny: a registry holds types of every state
 export type AnyValueType = ValueType<any, any>

@@ -5,50 +5,53 @@ import type { Counters } from './metrics.ts'
 import type { KvBroadcast } from './replication/inputs-effects.ts'
 import { type Disarm, type KvSystem, randomBelow } from './system.ts'
 
-/** How a change left the gossip queue. */
+/** Why a change left the gossip queue. */
 export type KvBroadcastEnd = 'transmitted' | 'superseded' | 'pruned' | 'stopped'
 
 /** A change for the gossip queue. */
 export interface QueuedBroadcast extends KvBroadcast {
-  /** To be called when it leaves the queue. */
+  /** Must be called when the change leaves the queue. */
   readonly onFinished: (end: KvBroadcastEnd) => void
 }
 
-/** Connections to the stores of other members that stay open. Messages to one member stay in order. */
+/** Persistent connections to other members' stores. Messages to the same member are delivered in order. */
 export interface KvPeers {
-  /** Names of the live members that may be reachable so. The store selects those that it keeps connections to. */
+  /** Names of the live members that may accept such connections. The store selects its peers from them. */
   names(): readonly string[]
   /**
-   * Connects if necessary, and resolves when that member's store has taken the bytes (its `onPeerMessage` has returned). Rejects when that is
-   * not certain, and with the `code` `NOT_SUPPORTED` when the member speaks only memberlist's protocol.
+   * Sends `payload`, connecting first if necessary. Resolves once the receiver's `onPeerMessage` has returned. Rejects
+   * if delivery is uncertain, or with the code `NOT_SUPPORTED` if the member supports only the memberlist protocol.
    */
   send(member: string, payload: Uint8Array): Promise<void>
-  /** A live member could not be reached for 30 seconds. Called again after each further attempt. */
+  /** Called when a live member has been unreachable for 30 seconds, and again after each further attempt. */
   onUnreachable?(member: string, reason: string): void
 }
 
-/** What membership offers a store. */
+/** The services that the membership layer provides to a store. */
 export interface KvHost {
   /** The name of the local member. Without it the store does not relay changes, and sends its own to at most 64 members directly. */
   readonly name?: string | undefined
   /** Queues a change for gossip. */
   broadcast(item: QueuedBroadcast): void
-  /** Number of members that are alive or suspect, this one included. */
+  /** Number of alive or suspect members, including the local one. */
   memberCount(): number
   /** Names of the other members that are alive or suspect. */
   memberNames?(): readonly string[]
   /**
-   * The incarnation of a member, which changes when it restarts. A process of memberlist that restarts before its failure is noticed
-   * may keep it. Without this method a member counts as one process forever.
+   * Returns a member's incarnation, which changes when it restarts. A memberlist process may keep its incarnation if it
+   * restarts before its failure is detected. Without this method, the store cannot detect restarts.
    */
   incarnationOf?(member: string): number | undefined
-  /** Exchanges full states with a member soon, unless it is gone. */
+  /** Schedules a full-state exchange with a member, unless it has left or failed. */
   exchangeWith?(member: string): void
-  /** Exchanges full states with this many peers soon. It is called when a type is declared late. */
+  /** Schedules full-state exchanges with `peerCount` peers. Called when a type is declared after startup. */
   requestPushPull?(peerCount: number): void
-  /** Sends a pair to one member in a packet, if it fits. It is the first fallback when the connection to that member does not work. */
+  /**
+   * Sends a key-value pair to one member as a packet, if it fits. This is the first fallback when the connection to
+   * that member fails.
+   */
   sendPacket?(member: string, payload: Uint8Array): void
-  /** Without it everything goes by gossip and push/pull. */
+  /** Direct connections. Without them, the store replicates only by gossip and push/pull. */
   readonly peers?: KvPeers | undefined
 }
 
@@ -56,30 +59,33 @@ export interface KvHost {
 export interface KvSource {
   readonly from: string
   readonly channel: 'packet' | 'stream'
-  /** The member that sent it, where that is certain. */
+  /** The sending member, if known for certain. */
   readonly member?: string | undefined
 }
 
-/** What a store offers membership: the delegate of memberlist. */
+/** The store's memberlist delegate, which the membership layer calls. */
 export interface KvDelegate {
   attach(host: KvHost): void
-  /** Takes one broadcast of a peer. `payload` is lent for the call. */
+  /** Handles a broadcast from a peer. `payload` is valid only during the call. */
   onMessage(payload: Uint8Array, source: KvSource): void
   /** The local state for a push/pull. */
   localState(join: boolean): Uint8Array
-  /** Takes the state of a peer. `state` is lent for the call. */
+  /** Merges a peer's full state. `state` is valid only during the call. */
   mergeRemoteState(state: Uint8Array, join: boolean, source: KvSource): void
-  /** Takes what the store of a member has sent over a connection (`KvHost.peers`). `payload` is lent for the call. */
+  /** Handles a message received over a direct connection (`KvHost.peers`). `payload` is valid only during the call. */
   onPeerMessage?(payload: Uint8Array, member: string): void
-  /** The names that `KvHost.peers` has have changed. */
+  /** Notifies the store that the result of `KvHost.peers.names()` has changed. */
   peersChanged?(): void
-  /** Whether a member is kept up to date over a connection, so that periodic push/pulls with it need not carry the store's state. */
+  /** Whether a member is replicated to directly, so that periodic push/pulls with it can omit the store's state. */
   keepsUp?(member: string): boolean
-  /** Whether the store has only an old snapshot so far, so that a join should ask each seed for its state: some may have no more than that. */
+  /**
+   * Whether the store holds only a stale snapshot so far. A join should then fetch the state of every seed, because
+   * some seeds may be equally stale.
+   */
   needsState?(): boolean
 }
 
-/** Members that get the full state when gossip is too slow. In a small cluster these are all; in a large one they pass it on. */
+/** Maximum number of members sent the full state when gossip is too slow. In a larger cluster, they forward it. */
 export const MAX_STATE_RECEIVERS = 8
 
 /** At most {@link MAX_STATE_RECEIVERS} of the members, beginning with a random one. */

@@ -14,40 +14,52 @@ import { OrSet, orSet } from './values/or-set.ts'
 import { Register, register } from './values/register.ts'
 import { checkingEdits } from './values/unused-edits.ts'
 
-/** Attempts of `cas`, as in dskit. */
+/** Default number of attempts for `cas`, as in dskit. */
 export const DEFAULT_CAS_ATTEMPTS = 10
 
-/** Attempts of `update`. Each concurrent edit of the same key may make the others try again. */
+/** Default number of attempts for `update`. Each concurrent edit of a key can force the others to retry. */
 export const DEFAULT_UPDATE_ATTEMPTS = 100
 
-/** The wait after an attempt that changed nothing. Timestamps of rings are seconds, so a second write within one may change nothing. */
+/**
+ * Default delay before retrying an attempt that changed nothing. Ring timestamps have one-second resolution, so a
+ * second write within the same second may have no effect.
+ */
 export const DEFAULT_NO_CHANGE_RETRY_MS = 1000
 
-/** Options of a compare-and-set. */
+/** Options of a compare-and-swap. */
 export interface CasOptions {
-  /** Attempts in all; 1: no retry. Default {@link DEFAULT_CAS_ATTEMPTS}, for `update` {@link DEFAULT_UPDATE_ATTEMPTS}. */
+  /**
+   * Maximum number of attempts; 1 disables retries. Default {@link DEFAULT_CAS_ATTEMPTS}, or
+   * {@link DEFAULT_UPDATE_ATTEMPTS} for `update`.
+   */
   readonly attempts?: number | undefined
-  /** Write only over exactly this version; 0: only if the key does not exist. Otherwise PRECONDITION_FAILED, without a retry. */
+  /**
+   * Write only if this version is stored, where 0 means that the key must not exist. A mismatch fails with
+   * PRECONDITION_FAILED and is not retried.
+   */
   readonly expectVersion?: number | undefined
-  /** Wait this long after an attempt that changed nothing, then try again. Default 1000 ms. */
+  /** Delay before retrying an attempt that changed nothing. Default 1000 ms. */
   readonly noChangeRetryMs?: number | undefined
-  /** Ends waits and prevents further attempts; the promise rejects with its reason. */
+  /** Aborts waits and further attempts. The promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
 }
 
 /** The result of an edit. */
 export interface UpdateResult {
-  /** False: the store had all of it already, or the function left the value as it is. */
+  /** Whether the stored value changed. False if the edit contained nothing new. */
   readonly changed: boolean
-  /** The stored version; 0 if there is no such key. */
+  /** The stored version, or 0 if the key does not exist. */
   readonly version: number
   /** Attempts made. */
   readonly attempts: number
-  /** Only what differs from before, for `whenPropagated`; `undefined` when nothing does. */
+  /** The delta, which can be passed to `whenPropagated`. `undefined` if nothing changed. */
   readonly change: unknown
 }
 
-/** Returns the new value for the current one, or `undefined` or `null` to leave it. It may be called several times. */
+/**
+ * Computes the new value from the current one, or returns `undefined` or `null` to skip the write. May be called more
+ * than once.
+ */
 export type Decide<State> = (current: State | undefined) => State | undefined | null | Promise<State | undefined | null>
 
 /** What edits need of their store. */
@@ -80,8 +92,8 @@ export class Edits {
   ): Promise<UpdateResult> {
     const demand = (state: State | undefined | null): State => {
       if (state !== undefined && state !== null) return state
-      const rule = 'values are immutable, so the function has to return the new one'
-      throw new KvError('VALUE_INVALID', `${quote(key)}: the function returned nothing; ${rule}`)
+      const rule = 'values are immutable, so it must return the new value'
+      throw new KvError('VALUE_INVALID', `${quote(key)}: the update function returned nothing; ${rule}`)
     }
     const decide: Decide<State> = (current) => {
       const next = this.#call(key, type, fn, current ?? type.empty())
@@ -93,7 +105,7 @@ export class Edits {
 
   async cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions): Promise<UpdateResult> {
     const fail = (cause: unknown): never => {
-      throw new KvError('CAS_FAILED', `${quote(key)}: the function that returns the new value threw`, { cause })
+      throw new KvError('CAS_FAILED', `${quote(key)}: the update function threw an error`, { cause })
     }
     const decide: Decide<State> = (current) => {
       try {
@@ -188,8 +200,8 @@ export class Edits {
         return resultOf(settled, codecId, attempt)
     }
     throw last === 'unchanged'
-      ? new KvError('CAS_NO_CHANGE', `${quote(key)}: the new value changes nothing, after ${attempts} attempt(s)`)
-      : new KvError('CAS_EXHAUSTED', `${quote(key)}: another writer was faster in each of ${attempts} attempt(s)`)
+      ? new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)
+      : new KvError('CAS_EXHAUSTED', `${quote(key)}: all ${attempts} attempt(s) conflicted with a concurrent write`)
   }
 
   /** The entry of a key. Throws PRECONDITION_FAILED when another version is expected, and STOPPED when the store is closed. */
@@ -198,7 +210,7 @@ export class Edits {
     const entry = this.#store.machine.entry(key)
     const version = entry === undefined || entry.isGone ? 0 : entry.version
     if (expectVersion === undefined || version === expectVersion) return entry
-    const versions = `version ${version} is stored, ${expectVersion} was expected`
+    const versions = `expected version ${expectVersion}, but the stored version is ${version}`
     throw new KvError('PRECONDITION_FAILED', `${quote(key)}: ${versions}`)
   }
 
@@ -240,7 +252,7 @@ export function demandType(key: string, entry: Entry | undefined, type: AnyValue
   if (entry.type.codecId !== type.codecId)
     throw new KvError(
       'CODEC_MISMATCH',
-      `${quote(key)}: holds a ${entry.type.codecId}, not a ${type.codecId}; use one type for a key`,
+      `${quote(key)}: the stored value has type ${entry.type.codecId}, not ${type.codecId}. Use one value type per key.`,
     )
   demandCompatibleType(entry.type, type)
 }
@@ -263,7 +275,8 @@ function demandStateClass(key: string, type: AnyValueType | undefined, state: un
 /** Throws KEY_DELETED when a write would be purged with its key, and the type refuses that. */
 function demandLasting(key: string, entry: Entry | undefined): void {
   if (!entry?.deleted || !entry.type.refusesDeletedKeys) return
-  const reason = 'was deleted, and what is written now would be purged with it; to empty a value, remove its entries'
+  const reason =
+    'was deleted, and a write now would be purged with it. To empty a value, remove its entries instead of deleting the key.'
   throw new KvError('KEY_DELETED', `${quote(key)} ${reason}`)
 }
 
@@ -282,19 +295,22 @@ export const storedKey = (key: string): string => (typeof key === 'string' ? asR
 function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unknown): KvError {
   switch (outcome) {
     case 'empty-key':
-      return new KvError('KEY_EMPTY', 'a key is a string of at least one character')
+      return new KvError('KEY_EMPTY', 'the key must be a non-empty string')
     case 'unknown-codec':
       return new KvError(
         'CODEC_UNKNOWN',
-        `${quote(key)}: the value type ${quote(codecId)} was not declared; add it to the option \`values\` of each member, or call \`kv.declare\``,
+        `${quote(key)}: the value type ${quote(codecId)} was not declared. Add it to the \`values\` option on every member, or call \`kv.declare\`.`,
       )
     case 'type-mismatch':
-      return new KvError('CODEC_MISMATCH', `${quote(key)}: holds a value of another type than ${codecId}`)
+      return new KvError(
+        'CODEC_MISMATCH',
+        `${quote(key)}: the stored value does not have type ${codecId}. Use one value type per key.`,
+      )
     case 'store-full':
       return new KvError('STORE_FULL', `${quote(key)}: the store is full: ${messageOf(cause)}`, { cause })
     default: {
       const reason = cause instanceof Error ? `: ${cause.message}` : ''
-      return new KvError('VALUE_INVALID', `${quote(key)}: not a value of ${codecId}${reason}`, { cause })
+      return new KvError('VALUE_INVALID', `${quote(key)}: invalid ${codecId} value${reason}`, { cause })
     }
   }
 }

@@ -1,78 +1,79 @@
 import { brandError } from '@hearsay/runtime/internal'
 import type { Propagation } from './propagation.ts'
 
-/** The codes of {@link KvError}. They do not change, so programs can branch on them. */
+/** The codes of {@link KvError}. They are stable, so programs can branch on them. */
 export type KvErrorCode =
-  /** A key is not a string with at least one character. Fix: correct the key. */
+  /** The key is empty or not a string. Fix: pass a non-empty string. */
   | 'KEY_EMPTY'
-  /** Not thrown by this version, which replaces half a surrogate pair in a key by U+FFFD. Fix: nothing to do. */
+  /** No longer thrown: a lone surrogate in a key is replaced with U+FFFD. Fix: no action is needed. */
   | 'KEY_INVALID'
-  /** Nothing is stored under the key. Fix: check the key, and whether this member has joined. */
+  /** The key does not exist. Fix: check the key, and check that this member has joined the cluster. */
   | 'KEY_UNKNOWN'
   /**
-   * The key was deleted a short time ago, and its type accepts no writes until that is forgotten
-   * (`refusesDeletedKeys`). Fix: write later, or under another key.
+   * The key was recently deleted, and its type rejects writes until the key is purged
+   * (`refusesDeletedKeys`). Fix: retry later, or use another key.
    */
   | 'KEY_DELETED'
-  /** The value type was not declared. Fix: add it to the option `values`. */
+  /** The value type was not declared. Fix: add it to the `values` option. */
   | 'CODEC_UNKNOWN'
-  /**
-   * The key holds a value of another type than the one given. Fix: use the type of the stored value, or another key.
-   */
+  /** The stored value has a different type than the one given. Fix: use the stored value's type, or another key. */
   | 'CODEC_MISMATCH'
   /**
-   * A value or its type is from another version of hearsay in the same process, and the two cannot be mixed. Fix: install one version of all
-   * `@hearsay` packages; `npm ls` shows who brings the other one.
+   * A value or value type comes from an incompatible version of hearsay loaded in the same process. Fix: install the
+   * same version of all `@hearsay` packages; `npm ls` shows which dependency requires the other one.
    */
   | 'COPY_INCOMPATIBLE'
   /** A value cannot be merged, encoded or decoded; see `cause`. Fix: correct the value. */
   | 'VALUE_INVALID'
-  /** The stored version is not the expected one. Fix: read the value again, and decide again. */
+  /** The stored version differs from `expectVersion`. Fix: read the value again and retry. */
   | 'PRECONDITION_FAILED'
-  /** Another writer was faster in each attempt. Fix: try again later, or use a type whose writes merge. */
+  /** Every attempt conflicted with a concurrent write. Fix: retry later, or use a type whose writes merge. */
   | 'CAS_EXHAUSTED'
-  /** The new value changes nothing. Fix: nothing to do. */
+  /** The write would not change the stored value. Fix: no action is needed. */
   | 'CAS_NO_CHANGE'
-  /** The function that returns the new value threw; see `cause`. Fix: correct the function. */
+  /** The update function threw an error; see `cause`. Fix: correct the function. */
   | 'CAS_FAILED'
-  /** The bytes are not a snapshot of a store. Fix: restore another snapshot. Other members have the values, too. */
+  /**
+   * The snapshot is corrupt, or is not a store snapshot. Fix: restore another snapshot, or let the other members
+   * replicate the values.
+   */
   | 'SNAPSHOT_DAMAGED'
   /**
-   * The store has its maximum number of keys, or of bytes; the message says which. Fix: write short-lived data with
+   * The store has reached its key limit or its size limit; the message says which. Fix: write short-lived data with
    * `ttlMs`, delete keys, or keep large values elsewhere.
    */
   | 'STORE_FULL'
   /**
-   * The wait for propagation ended early. `reached` says who has the change, which still travels. Fix: wait longer,
-   * or for fewer members.
+   * The wait for propagation was aborted. The change keeps replicating, and `reached` lists the members that have
+   * it. Fix: wait longer, or for fewer members.
    */
   | 'NOT_PROPAGATED'
   /**
-   * The store is not used by a membership that knows the members. Fix: give `store.delegate()` to a `Memberlist`, or
-   * use `createNode`.
+   * The store is not attached to a membership layer that lists the members. Fix: pass `store.delegate()` to a
+   * `Memberlist`, or use `createNode`.
    */
   | 'NO_HOST'
-  /** The store was closed. Fix: nothing to do. */
+  /** The store was closed. Fix: no action is needed. */
   | 'STOPPED'
-  /** An option is out of range. Fix: see the message. */
+  /** An option is invalid. Fix: correct the option named in the message. */
   | 'OPTION_INVALID'
 
 export interface KvErrorOptions extends ErrorOptions {
   readonly reached?: Propagation | undefined
 }
 
-/** Local misuse, or a write that could not be done. Never thrown because of bytes from the network. */
+/** An invalid call or a failed write. Data received from the network never causes this error. */
 export class KvError extends Error {
   static {
     brandError(KvError, 'KvError')
   }
 
-  /** Stable reason, for programs. */
+  /** A stable code that identifies the error. */
   readonly code: KvErrorCode
-  /** Of NOT_PROPAGATED: how far it got. */
+  /** For NOT_PROPAGATED: which members have confirmed the change. */
   readonly reached: Propagation | undefined
 
-  /** `message` is for people; `options.cause` keeps what lay beneath. */
+  /** `message` is human-readable, and `options.cause` is the underlying error. */
   constructor(code: KvErrorCode, message: string, options: KvErrorOptions = {}) {
     super(message, options)
     this.name = 'KvError'

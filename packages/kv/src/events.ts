@@ -13,38 +13,41 @@ import type { UnknownDeletions } from './replication/stale-data.ts'
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from './system.ts'
 
 /**
- * Keys whose changes may wait for a slow prefix watcher by default: as many as a store holds. With dskit's 128, a reader without any delay misses
- * most of what one full state brings.
+ * Default number of keys with pending changes buffered for a prefix watcher. It equals the store's default key limit:
+ * with dskit's 128, even a fast reader would miss most changes from one full state.
  */
 export const DEFAULT_WATCH_PREFIX_BUFFER_SIZE = 262_144
 
-/** A change as watchers and listeners get it. */
+/** A change as delivered to watchers and listeners. */
 export interface KvChange<State = unknown> {
   readonly key: string
   readonly codecId: string
-  /** The newest value when the change is read, without tombstones. */
+  /** The latest value at the time of delivery, without tombstones. */
   readonly value: State
-  /** Only what differs from the last change that was read. Removed entries are in it as tombstones. */
+  /** The delta since the last delivered change. Removed entries appear as tombstones. */
   readonly change: State
   readonly version: number
-  /** The key was deleted: `change` has tombstones of what was in it. A value of a dskit type can be read until the purge. */
+  /**
+   * Whether the key was deleted. If so, `change` holds tombstones for its entries. Values of dskit types stay readable
+   * until the key is purged.
+   */
   readonly deleted: boolean
   /** The origin of the newest change. */
   readonly origin: ChangeOrigin
 }
 
-/** Whether a change was made here, was received, is due to an expiry, or was in a restored snapshot. */
+/** The cause of a change: a local edit, a peer, an expiry or a restored snapshot. */
 export type ChangeOrigin = 'local' | 'remote' | 'expiry' | 'snapshot'
 
-/** How to watch. */
+/** Options of `KvStore.watch`. */
 export interface WatchOptions {
   /** Ends the watch. */
   readonly signal?: AbortSignal | undefined
-  /** Watch all keys that begin with the name. Default: when the name is empty or ends in a slash. */
+  /** Watch every key that starts with the name. Default: true if the name is empty or ends in a slash. */
   readonly prefix?: boolean | undefined
 }
 
-/** A pair from a peer that was not taken. */
+/** A key-value pair from a peer that the store rejected. */
 export interface KvRejection {
   readonly key: string
   readonly codecId: string
@@ -53,40 +56,43 @@ export interface KvRejection {
   readonly cause: unknown
 }
 
-/** Entries of a peer whose times are too far in the future to be believed. */
+/** Entries from a peer whose timestamps are implausibly far in the future. */
 export interface KvImplausible {
   readonly key: string
   readonly codecId: string
   readonly entries: readonly ImplausibleEntry[]
 }
 
-/** A value type that threw when a value expired or was read for a watcher. */
+/** An error thrown by a value type while expiring a value or reading it for a watcher. */
 export interface KvTypeFailure {
   readonly key: string
   readonly codecId: string
   readonly cause: unknown
 }
 
-/** What a store emits. */
+/** The events that a store emits. */
 export interface KvStoreEvents {
   /** Every change of every key. */
   change: [change: KvChange]
-  /** A pair of a peer was not taken. */
+  /** A key-value pair from a peer was rejected. */
   rejected: [rejection: KvRejection]
-  /** A peer sent entries from the far future. Emitted each time they arrive. */
+  /** A peer sent entries with timestamps far in the future. Emitted each time they arrive. */
   implausible: [found: KvImplausible]
-  /** A key that was deleted, emptied or has expired was removed from memory. Watchers are not told again. */
+  /** A deleted, emptied or expired key was removed from memory. Watchers are not notified again. */
   purged: [key: string]
-  /** A value type threw. The value stays as it is. */
+  /** A value type threw an error. The value is unchanged. */
   'type-failed': [failure: KvTypeFailure]
-  /** A listener threw, or its promise was rejected. Without a listener for this event, and without the option `logger`, it becomes an uncaught exception. */
+  /**
+   * A listener threw or returned a rejected promise. If this event has no listener and the `logger` option is not set,
+   * the error becomes an uncaught exception.
+   */
   fault: [error: unknown]
 }
 
 /** Throws KEY_EMPTY for a name to watch that is no string, as plain JavaScript may give it. */
 export function demandName(name: unknown): void {
   if (typeof name !== 'string')
-    throw new KvError('KEY_EMPTY', `a key or a prefix to watch must be a string, not ${name}`)
+    throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${name}`)
 }
 
 /** The watchers and listeners of a store. */
@@ -312,9 +318,10 @@ export function joinChanges(older: ChangeNote, newer: ChangeNote, wallNow: UnixM
 
 /** What to do about a value that was not taken, where that is known. */
 const rejectionAdvice: Partial<Record<KvOutcome, string>> = {
-  'unknown-codec': 'declare its type here as well, with the option `values` or with `kv.declare`',
-  'type-mismatch': 'the key has another type here; use one type for each key, and delete this one to begin again',
-  'store-full': 'this store is full; delete keys, or keep less in it',
+  'unknown-codec': 'declare its type on this member too, with the `values` option or `kv.declare`',
+  'type-mismatch':
+    'the key has a different type on this member. Use one value type per key, and delete this key to start over',
+  'store-full': 'the store is full. Delete keys or store less data',
 }
 
 /** Logs the problems of a store: one line a minute for each reason and codec. */
@@ -341,7 +348,7 @@ export function logStoreProblems(
     const error = cause === undefined ? {} : { error: messageOf(cause) }
     const fields = { reason, key, codec, channel, ...error, code: 'HEARSAY_VALUE_REFUSED' } as const
     const advice = rejectionAdvice[reason]
-    log.warn(`${reason} ${codec}`, `a value of a peer was not taken${advice ? `: ${advice}` : ''}`, fields)
+    log.warn(`${reason} ${codec}`, `rejected a value from a peer${advice ? `: ${advice}` : ''}`, fields)
   })
   store.on('implausible', ({ key, codecId, entries }) => {
     const [first] = entries
@@ -350,12 +357,12 @@ export function logStoreProblems(
     const time = Number.isFinite(new Date(timestampMs).getTime()) ? new Date(timestampMs).toISOString() : timestampMs
     log.warn(
       `implausible ${codecId}`,
-      'a value of a peer is dated in the far future, and not taken: set the clock that is wrong, of the writer or of this machine',
+      "rejected a value from a peer: its timestamp is far in the future. Check the writer's clock and this machine's clock",
       { key, entry, writer, time, entries: entries.length, code: 'HEARSAY_VALUE_FROM_FUTURE' },
     )
   })
   store.on('type-failed', ({ key, codecId: codec, cause }) => {
-    log.warn(`type-failed ${codec}`, 'a type of value threw; the value stays as it is', {
+    log.warn(`type-failed ${codec}`, 'a value type threw an error; the value is unchanged', {
       key,
       codec,
       error: stackOf(cause),
@@ -370,18 +377,18 @@ export function logUnusedEdits(logger: Pick<ProblemLogger, 'warn'>, clock: { now
   return (key) =>
     log.warn(
       'unused edit',
-      'an update discarded the result of set, add, delete or clear, so that edit was not written: values are immutable, so return the result',
+      'an update discarded the result of set, add, delete or clear, so that edit was not written. Values are immutable: return the result',
       { key, code: 'HEARSAY_EDIT_DISCARDED' },
     )
 }
 
 const unknownDeletionMessages: Readonly<Record<UnknownDeletions, string>> = {
   'log-overflow':
-    'the deletion log is full, so a member that has been away since before `logBeginsAt` can bring deleted data back: empty its dataDir and restart it before it rejoins, and use ttlMs for short-lived data',
+    'the deletion log is full, so a member that has been offline since before `logBeginsAt` can resurrect deleted data. Empty its dataDir and restart it before it rejoins, and use ttlMs for short-lived data',
   'snapshot-older-than-log':
-    'the saved store is older than the deletion log of the cluster, so data that was deleted before `logBeginsAt` may be back: delete it again',
+    "the saved store is older than the cluster's deletion log, so data deleted before `logBeginsAt` may have reappeared. Delete it again",
   'member-without-log':
-    'the saved store is old, and a member runs a release without a deletion log, so data that was deleted meanwhile may be back: delete it again, and upgrade all members',
+    'the saved store is stale and a member runs a release without a deletion log, so data deleted since the save may have reappeared. Delete it again, and upgrade all members',
 }
 
 /** Logs that deleted data may return. */
@@ -401,7 +408,7 @@ export function logFaults(
 ): void {
   const log = new ThrottledLogger(clock, logger)
   store.on('fault', (error) =>
-    log.warn(`fault ${messageOf(error)}`, 'a listener of the store threw', {
+    log.warn(`fault ${messageOf(error)}`, 'a store listener threw an error', {
       error: stackOf(error),
       code: 'HEARSAY_STORE_LISTENER_FAILED',
     }),

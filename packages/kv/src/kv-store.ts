@@ -46,8 +46,8 @@ const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
   entry && { ...entryInfo(entry), type: entry.type, state: entry.state }
 
 /**
- * A key-value store of mergeable values that are replicated by gossip. Reads are local; writes are merged and sent to the other members.
- * Give its {@link delegate} to a memberlist. Errors are of class KvError.
+ * An eventually consistent key-value store of CRDTs, replicated by gossip. Reads are local; writes are merged locally
+ * and sent to the other members. Pass its {@link delegate} to a memberlist. Errors are instances of KvError.
  */
 export class KvStore {
   static {
@@ -74,10 +74,10 @@ export class KvStore {
   readonly #driver: Driver<KvInput, KvEffect>
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
   #isQuiesced = false
-  /** The last messages that were sent and received, if the option `messageHistoryBytes` is set. */
+  /** Recently sent and received messages, if the `messageHistoryBytes` option is set. */
   readonly history: MessageHistory
 
-  /** Throws OPTION_INVALID with everything that is wrong. */
+  /** Throws OPTION_INVALID, listing every invalid option. */
   constructor(options: KvStoreOptions = {}) {
     checkStoreOptions(options)
     const system = options.system ?? nodeSystem
@@ -141,26 +141,28 @@ export class KvStore {
   }
 
   /**
-   * Declares a value type. Of several with one codec id the first stands. Pairs that came before were dropped, so the host is asked for
-   * push/pulls with two peers. Throws OPTION_INVALID for what is not a value type, and COPY_INCOMPATIBLE for one of another version.
+   * Registers a value type. If several types share a codec id, the first one wins. Values of this type that arrived
+   * earlier were dropped, so the store requests a push/pull with two peers. Throws OPTION_INVALID if `type` is not a
+   * value type, and COPY_INCOMPATIBLE if it comes from an incompatible version of hearsay.
    */
   declare(type: AnyValueType): void {
     this.closing.throwIfAborted()
     const problems = valueTypeProblems(type)
-    if (problems.length > 0) throw new KvError('OPTION_INVALID', `not a value type: ${problems.join(', ')}`)
+    if (problems.length > 0) throw new KvError('OPTION_INVALID', `invalid value type: ${problems.join(', ')}`)
     demandCompatibleType(this.#machine.type(type.codecId), type)
     const effects = this.#driver.handle({ kind: 'declare', type })
     if (effects.length > 0) this.#sent.host?.requestPushPull?.(DECLARE_PUSH_PULL_PEERS)
   }
 
-  /** The declared type of a codec id. */
+  /** Returns the declared type with this codec id. */
   type(codecId: string): AnyValueType | undefined {
     return this.#machine.type(codecId)
   }
 
   /**
-   * The value of a key without tombstones; `undefined` when the key is unknown, deleted or has expired as a whole. Values of dskit's types, such as rings, can be
-   * read until the deleted key is purged. With a type, throws CODEC_MISMATCH when the value has another.
+   * Returns the value of a key without tombstones, or `undefined` if the key is unknown, deleted or fully expired.
+   * Values of dskit types, such as rings, stay readable until the deleted key is purged. If a type is given and the
+   * value has a different one, throws CODEC_MISMATCH.
    */
   get(key: string): unknown
   get<State>(key: string, type: ValueType<State>): State | undefined
@@ -170,17 +172,20 @@ export class KvStore {
     return entry?.isGone ? undefined : entry?.visible
   }
 
-  /** Everything about a key; `undefined` when it is unknown or has expired as a whole. */
+  /** Returns a key's state and metadata, or `undefined` if the key is unknown or fully expired. */
   entry(key: string): KvEntry | undefined {
     return describeEntry(this.#read(storedKey(key)))
   }
 
-  /** Keys that begin with `prefix`. Deleted ones are included until they are purged; those whose entries have all expired or been removed are not. */
+  /**
+   * Returns the keys that start with `prefix`. Includes deleted keys until they are purged, but not keys whose entries
+   * have all expired or been removed.
+   */
   keys(prefix = ''): string[] {
     return this.#listed(prefix).map((entry) => entry.key)
   }
 
-  /** Every key of {@link keys}, without its value. */
+  /** Returns the metadata of every key in {@link keys}, without values. */
   entries(): KvEntryInfo[] {
     return this.#listed('').map(entryInfo)
   }
@@ -202,7 +207,7 @@ export class KvStore {
     return listed
   }
 
-  /** Values of peers whose types are not declared here. */
+  /** Returns values received from peers whose types are not declared on this member. */
   undeclared(): readonly UndeclaredPair[] {
     return [...this.#machine.undeclared.byKey.values()]
   }
@@ -213,9 +218,11 @@ export class KvStore {
   }
 
   /**
-   * Changes a value. `fn` gets the current one, or the empty one of the type, and returns the new one. What is missing from that becomes a
-   * tombstone. `fn` is called again when the value was written in the meantime, up to `attempts` times. What `fn` throws is thrown. A
-   * deleted key can be written again at once, except for values of dskit's types: they are purged with the key.
+   * Updates a value. `fn` receives the current value, or the type's empty value, and returns the new one. Entries
+   * missing from the result become tombstones. If the value changes in the meantime, `fn` is called again, up to
+   * `attempts` times. Errors from `fn` are rethrown.
+   *
+   * A deleted key can be written again immediately, except with dskit types, where the write is purged with the key.
    */
   update<State>(
     key: string,
@@ -230,9 +237,13 @@ export class KvStore {
   }
 
   /**
-   * The compare-and-set of dskit. In contrast to {@link update}, `fn` gets `undefined` for an unknown key, and may return `undefined` to
-   * leave the value; when nothing changes it is called again after a second, and finally fails with CAS_NO_CHANGE; what `fn` throws fails
-   * with CAS_FAILED. With `expectVersion` another version fails with PRECONDITION_FAILED.
+   * Compare-and-swap with dskit's semantics. It differs from {@link update} as follows:
+   *
+   * - `fn` receives `undefined` for an unknown key, and may return `undefined` to skip the write.
+   * - A write that changes nothing is retried after one second, and eventually fails with CAS_NO_CHANGE.
+   * - An error from `fn` is wrapped in CAS_FAILED.
+   *
+   * With `expectVersion`, a version mismatch fails with PRECONDITION_FAILED.
    */
   cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions = {}): Promise<UpdateResult> {
     return this.#edit('CAS', () => {
@@ -241,14 +252,14 @@ export class KvStore {
     })
   }
 
-  /** Merges a value into the stored one. It removes nothing. */
+  /** Merges `state` into the stored value. Entries missing from `state` are kept. */
   mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
     return this.#edit('CAS', () => this.#edits.mergeIn(storedKey(key), type, state))
   }
 
   /**
-   * Deletes a key: everything that was written to it until now, by the clocks of the writers. Later writes stay. Does nothing when the key is
-   * unknown or deleted.
+   * Deletes everything written to a key so far, according to the writers' clocks. Later writes are kept. Does nothing
+   * if the key is unknown or already deleted.
    */
   delete(key: string): Promise<UpdateResult> {
     return this.#edit('Delete', () => this.#edits.delete(storedKey(key)))
@@ -261,8 +272,8 @@ export class KvStore {
   }
 
   /**
-   * Changes of a key, or of all keys with a prefix, from this call on. A slow reader gets one change for each key, with the newest value. Ends
-   * with its signal and with the store.
+   * Yields subsequent changes to a key, or to all keys with a prefix. For a slow reader, changes are coalesced into one
+   * per key, with the latest value. Ends when the signal aborts or the store closes.
    */
   watch<State = unknown>(name: string, options: WatchOptions = {}): AsyncIterableIterator<KvChange<State>> {
     this.closing.throwIfAborted()
@@ -274,7 +285,7 @@ export class KvStore {
     return changes as AsyncIterableIterator<KvChange<State>>
   }
 
-  /** Adds a listener. When one throws, the others are called all the same; see `fault`. */
+  /** Adds a listener. A listener that throws does not prevent the others from running; see the `fault` event. */
   on<Name extends keyof KvStoreEvents>(name: Name, listener: (...args: KvStoreEvents[Name]) => void): this {
     this.#subscribers.on(name, listener)
     return this
@@ -286,7 +297,7 @@ export class KvStore {
     return this
   }
 
-  /** The interface for membership: `memberlist.use(store.delegate())`. */
+  /** Returns the delegate for the membership layer: `memberlist.use(store.delegate())`. */
   delegate(): Required<KvDelegate> {
     const propagations = this.#propagations
     return {
@@ -315,10 +326,12 @@ export class KvStore {
   }
 
   /**
-   * Resolves when a share of the other members is proven to have the current value of a key, or a newer one; without other members at once.
-   * A member has proven it by its own state, or by forwarding the change; those that have not are asked for an exchange of states. Members
-   * that join or leave in the meantime are taken into account. Rejects with NOT_PROPAGATED, which has what was `reached`, when the signal
-   * aborts or the store is closed; with NO_HOST; with KEY_UNKNOWN. A program that does not await it goes on.
+   * Resolves when a fraction of the other members have confirmed the key's current value or a newer one, or immediately
+   * if there are no other members. A member confirms by sending its own state or by forwarding the change; the others
+   * are asked for a state exchange. Members that join or leave during the wait are taken into account.
+   *
+   * Rejects with NO_HOST, with KEY_UNKNOWN, or with NOT_PROPAGATED (see its `reached`) if the signal aborts or the
+   * store closes. Not awaiting the promise does not cause an unhandled rejection.
    */
   whenPropagated(key: string, options: PropagationOptions = {}): Promise<Propagation> {
     return droppable(this.#whenPropagated(storedKey(key), options))
@@ -328,15 +341,16 @@ export class KvStore {
     this.closing.throwIfAborted()
     checkCallOptions(options, callChecks.whenPropagated)
     const entry = this.#machine.entry(key)
-    if (entry === undefined) throw new KvError('KEY_UNKNOWN', `${JSON.stringify(key)}: no such key is stored`)
+    if (entry === undefined) throw new KvError('KEY_UNKNOWN', `${JSON.stringify(key)}: no such key`)
     const { type, deleted, deletedAt } = entry
     const state = entry.isGone ? entry.state : (options.change ?? entry.state)
     return this.#propagations.wait({ key, type, state, deleted, deletedAt: deletedAt || undefined }, options)
   }
 
   /**
-   * Everything that is stored, for {@link restore} in the next process. It also has what was restored here and could not be merged, because
-   * its type is not declared or cannot read it. A value whose type cannot encode it is left out, and emitted as `type-failed`.
+   * Serializes the store for {@link restore} in a later process. Includes restored values that could not be merged
+   * because their type is undeclared or failed to decode them. A value that fails to encode is omitted and reported as
+   * a `type-failed` event.
    */
   snapshot(): Uint8Array {
     const pairs = this.#machine.pairs((key, cause) => {
@@ -348,57 +362,63 @@ export class KvStore {
   }
 
   /**
-   * Takes a snapshot of an earlier process; throws SNAPSHOT_DAMAGED. Registers, maps, sets and counters are merged at once, and the deletion
-   * log of the other members removes what was deleted since. The log does not cover other types, such as rings. If the snapshot is older than
-   * tombstones are kept, those are only {@link hints}: they are merged when no peer has sent the key within `hintGraceMs`, or when it is written here.
+   * Restores a snapshot from an earlier process. Throws SNAPSHOT_DAMAGED if it is corrupt.
+   *
+   * Registers, maps, sets and counters are merged immediately, and the other members' deletion log removes whatever has
+   * been deleted since. The log does not cover other types, such as rings. If the snapshot is older than the tombstone
+   * retention, those values become {@link hints}, which are merged only if no peer sends the key within `hintGraceMs`,
+   * or when the key is written locally.
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
     this.#driver.handle({ kind: 'restore', ...decodeSnapshot(snapshot) })
   }
 
-  /** Keys of an old snapshot that are not merged yet. */
+  /** Returns the keys from a stale snapshot that have not been merged yet. */
   hints(): readonly KvHint[] {
     const wallNow = this.#system.wallNow()
     return this.#machine.hints.map((pair) => hintOf(pair, this.#machine.type(pair.codecId), wallNow - pair.savedAtMs))
   }
 
-  /** Merges all hints now, because there are no peers that could know better. */
+  /** Merges all hints now. Call it when there are no peers that could have newer data. */
   useHints(): void {
     this.closing.throwIfAborted()
     this.#driver.handle({ kind: 'use-hints', key: undefined })
   }
 
   /**
-   * Call it when each seed has been tried. Until then, full states leave out the registers, maps, sets and counters of an old snapshot, unless
-   * a peer has sent its own or `hintGraceMs` has passed.
+   * Call this after every seed has been tried. Until then, outgoing full states omit the registers, maps, sets and
+   * counters of a stale snapshot, unless a peer has sent its own state or `hintGraceMs` has elapsed.
    */
   finishJoin(): void {
     this.#machine.staleData.release()
   }
 
-  /** Grows with each change of what is stored. */
+  /** A number that increases with every change to the store. */
   get revision(): number {
     return this.#machine.revision
   }
 
-  /** Resolves when everything that was received so far is merged, for example after a join, whatever arrives in the meantime. */
+  /**
+   * Resolves when everything received before this call has been merged, for example after a join. Does not wait for
+   * later arrivals.
+   */
   idle(): Promise<void> {
     return this.#receiver.idle()
   }
 
-  /** Resolves when every local change is sent, or the signal aborts. True: all are sent. */
+  /** Resolves to true when every local change has been sent, or to false if the signal aborts first. */
   async flushed(signal?: AbortSignal): Promise<boolean> {
     const isMailed = (await this.#peers?.flushed(signal)) ?? true
     return (await this.#sent.flushed(signal)) && isMailed
   }
 
-  /** Sends all that is stored to up to eight of these members. Resolves when they have it, or the signal aborts. */
+  /** Sends the full state to up to eight of these members. Resolves when they have received it or the signal aborts. */
   sendTo(members: readonly string[], signal: AbortSignal): Promise<void> {
     return this.#sent.exchange(members, signal, this.#system)
   }
 
-  /** Sends nothing from now on, for the time between leaving the cluster and closing. Local edits are still possible. */
+  /** Stops all outgoing replication, for the time between leaving the cluster and closing. Local edits still work. */
   quiesce(): void {
     this.#isQuiesced = true
     this.#driver.handle({ kind: 'stop' })
@@ -426,12 +446,14 @@ export class KvStore {
     }
   }
 
-  /** Aborts when the store is closed. */
+  /** A signal that aborts when the store is closed. */
   get closing(): AbortSignal {
     return this.#closing.signal
   }
 
-  /** Ends watches and waits, drops what waits to be merged, and refuses further writes. What is stored can still be read. */
+  /**
+   * Ends watches and pending waits, discards unmerged input and rejects further writes. Stored values remain readable.
+   */
   close(): void {
     if (this.closing.aborted) return
     this.quiesce()

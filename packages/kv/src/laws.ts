@@ -3,28 +3,28 @@ import assert from 'node:assert/strict'
 import type { Merged, ValueType } from './contract.ts'
 import { asUnixMs, type UnixMs } from './system.ts'
 
-/** The functions of vitest, of Node, or of any similar test library. */
+/** The test functions of Vitest, `node:test` or a similar library. */
 export interface TestLibrary {
   readonly describe: (title: string, body: () => void) => unknown
   readonly it: (title: string, body: () => void) => unknown
 }
 
-/** Returns random numbers from 0 up to, but not including, 1. */
+/** Returns a random number in [0, 1). */
 export type Random = () => number
 
 export interface LawOptions<State> extends TestLibrary {
   /**
-   * Returns any state that could exist at `wallNow`, with tombstones, and without later times. Different states should often have the same
-   * entries and times, or the laws are hardly tested.
+   * Returns a random state that could exist at `wallNow`, including tombstones but no later timestamps. States should
+   * often share entries and timestamps, or the tests will exercise few conflicts.
    */
   readonly arbitraryState: (random: Random, wallNow: UnixMs) => State
   /** Number of cases for each law. Default 200. */
   readonly runs?: number | undefined
   /** Seed of the random numbers. Default 1. */
   readonly seed?: number | undefined
-  /** Laws that the type is known to break, each with the reason, which becomes part of the title. */
+  /** Laws that the type is known to violate, each with a reason that is shown in the test title. */
   readonly except?: { readonly [law in Law]?: string | undefined } | undefined
-  /** What is compared of two states. Default: their JSON form, in any order of properties. */
+  /** Maps a state to the value used for comparisons. Default: its JSON form, ignoring property order. */
   readonly view?: ((state: State) => unknown) | undefined
 }
 
@@ -75,7 +75,7 @@ const laws: { readonly [law in Law]: LawCheck } = {
     assert.equal(type.merge(a, a).change, undefined, 'merging a state with itself reports a change')
     const once = type.merge(a, b).state
     const twice = type.merge(once, b)
-    assert.equal(twice.change, undefined, 'merging the same news twice reports a change')
+    assert.equal(twice.change, undefined, 'merging the same state twice reports a change')
     type.same(twice.state, once)
   },
 
@@ -95,10 +95,14 @@ const laws: { readonly [law in Law]: LawCheck } = {
   'change is minimal'(type, a, b) {
     const { state, change } = type.merge(a, b)
     if (change === undefined) return
-    assert.ok(type.names(change).length > 0, 'a change without names')
+    assert.ok(type.names(change).length > 0, 'the change has no names')
     const known = new Set([...type.names(state), ...type.names(a)])
-    for (const name of type.names(change)) assert.ok(known.has(name), `${name} is in the change only`)
-    assert.equal(type.merge(state, change).change, undefined, 'a change is news to the state it came from')
+    for (const name of type.names(change)) assert.ok(known.has(name), `${name} is in the change but not in the state`)
+    assert.equal(
+      type.merge(state, change).change,
+      undefined,
+      'merging a change into the state that contains it reports a change',
+    )
   },
 
   'codec round trip'(type, a, b) {
@@ -137,12 +141,17 @@ const laws: { readonly [law in Law]: LawCheck } = {
     const allowed = new Set(type.names(wanted))
     for (const name of type.names(type.visible(replaced))) assert.ok(allowed.has(name), `${name} was not removed`)
     const after = type.visible(type.merge(replaced, a).state)
-    for (const name of type.names(after)) assert.ok(allowed.has(name), `${name} is back after an older state came`)
+    for (const name of type.names(after))
+      assert.ok(allowed.has(name), `${name} reappeared after merging an older state`)
   },
 
   'replace by itself changes nothing'(type, a) {
-    assert.equal(type.replace(a, a).change, undefined, 'by the state itself')
-    assert.equal(type.replace(a, type.visible(a)).change, undefined, 'by what readers see of it')
+    assert.equal(type.replace(a, a).change, undefined, 'replacing a state with itself reports a change')
+    assert.equal(
+      type.replace(a, type.visible(a)).change,
+      undefined,
+      'replacing a state with its visible part reports a change',
+    )
   },
 
   'tombstones drop once'(type, a) {
@@ -150,9 +159,9 @@ const laws: { readonly [law in Law]: LawCheck } = {
       const once = type.type.dropTombstones(a, limit)
       const twice = type.type.dropTombstones(once.state, limit)
       assert.equal(twice.removedCount, 0, 'tombstones were dropped twice')
-      assert.equal(twice.state, once.state, 'another object although nothing was dropped')
+      assert.equal(twice.state, once.state, 'returned a new object although nothing was dropped')
       assert.equal(twice.remainingCount, once.remainingCount)
-      if (once.removedCount === 0) assert.equal(once.state, a, 'another object although nothing was dropped')
+      if (once.removedCount === 0) assert.equal(once.state, a, 'returned a new object although nothing was dropped')
       if (limit === undefined) assert.equal(once.remainingCount, 0, 'tombstones remain')
     }
   },
@@ -161,12 +170,16 @@ const laws: { readonly [law in Law]: LawCheck } = {
   'deletions go with merges'(type, a, b) {
     const { writtenAfter } = type.type
     if (writtenAfter === undefined) return
-    assert.equal(type.names(writtenAfter(a, WALL_NOW, WALL_NOW)).length, 0, 'something is later than now')
+    assert.equal(
+      type.names(writtenAfter(a, WALL_NOW, WALL_NOW)).length,
+      0,
+      'writtenAfter returned entries later than the current time',
+    )
     for (const ageMs of [0, 1, 10, 100, 1000, 10_000]) {
       const left = (state: unknown): unknown => writtenAfter(state, asUnixMs(WALL_NOW - ageMs), WALL_NOW)
       const younger = left(a)
       type.same(left(type.merge(a, b).state), type.merge(younger, left(b)).state)
-      assert.equal(left(younger), younger, 'another object although nothing was older')
+      assert.equal(left(younger), younger, 'returned a new object although no entry was older')
     }
   },
 
@@ -178,7 +191,7 @@ const laws: { readonly [law in Law]: LawCheck } = {
     type.visible(a)
     type.names(a)
     type.type.encode(a)
-    assert.deepEqual([type.view(a), type.view(b), type.view(type.type.empty())], before, 'an argument was altered')
+    assert.deepEqual([type.view(a), type.view(b), type.view(type.type.empty())], before, 'an argument was mutated')
   },
 }
 
@@ -204,8 +217,12 @@ class Subject<State> {
   /** The same, also in what the view does not show: merging one into the other changes nothing. */
   equivalent(actual: State, expected: State): void {
     this.same(actual, expected)
-    assert.equal(this.merge(actual, expected).change, undefined, 'something of the original was lost')
-    assert.equal(this.merge(expected, actual).change, undefined, 'something was made up')
+    assert.equal(this.merge(actual, expected).change, undefined, 'part of the original state was lost')
+    assert.equal(
+      this.merge(expected, actual).change,
+      undefined,
+      'the result contains data that the original state does not',
+    )
   }
 
   /** As a store has it: a first value is merged into the empty one. */
@@ -235,7 +252,7 @@ class Subject<State> {
     assert.deepEqual(
       this.#view(this.merge(before, change).state),
       this.#view(state),
-      `the change of ${method} does not lead to its state`,
+      `merging the change from ${method} does not produce its resulting state`,
     )
   }
 }

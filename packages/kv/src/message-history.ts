@@ -6,21 +6,24 @@ import type { Entry } from './replication/entries.ts'
 import type { KvBroadcast, KvEffect, PairChannel } from './replication/inputs-effects.ts'
 import type { UnixMs } from './system.ts'
 
-/** A pair that was sent or received. */
+/** A key-value pair that was sent or received. */
 export interface KvMessage {
   /** Sent and received messages share one counter. */
   readonly id: number
   readonly at: UnixMs
   readonly sizeBytes: number
   readonly pair: KvPair
-  /** Received: the version after the merge, 0 when nothing changed. Sent: the version of the change. */
+  /**
+   * For a received message, the version after the merge, or 0 if nothing changed. For a sent one, the version of the
+   * change.
+   */
   readonly version: number
-  /** Names of the parts in a change; none for a pair of a full state. */
+  /** Names of the changed parts. Empty for a pair from a full state. */
   readonly names: readonly string[]
   readonly channel: PairChannel
 }
 
-/** Messages of both directions, oldest first. */
+/** Sent and received messages, oldest first. */
 export interface KvMessages {
   readonly sent: readonly KvMessage[]
   readonly received: readonly KvMessage[]
@@ -31,9 +34,9 @@ interface KeptMessages {
   bytes: number
 }
 
-/** Keeps messages up to a number of bytes for each direction. The oldest are dropped first. */
+/** A history of messages, with a byte limit per direction. The oldest are dropped first. */
 export class MessageHistory {
-  /** 0: nothing is kept. */
+  /** The byte limit per direction; 0 disables the history. */
   readonly maxBytes: number
   readonly isOn: boolean
   readonly #sent: KeptMessages = { messages: [], bytes: 0 }
@@ -54,13 +57,13 @@ export class MessageHistory {
     if (pair) this.#keep(this.#sent, pair, { at, version, names, channel: 'broadcast' })
   }
 
-  /** Every pair of a full state that was made for a peer. */
+  /** Records every pair of a full state sent to a peer. */
   sentState(entries: Iterable<Entry>, at: UnixMs): void {
     for (const { pair, version } of entries)
       this.#keep(this.#sent, decodePair(pair)!, { at, version, names: [], channel: 'full-state' })
   }
 
-  /** A pair that was merged, with the effects of that. */
+  /** Records a received pair and the effects of merging it. */
   received({ pair, channel }: Pick<QueuedPair, 'pair' | 'channel'>, effects: readonly KvEffect[], at: UnixMs): void {
     const item = effects.find((effect) => effect.kind === 'broadcast')?.item
     // A forwarded change has the flags that the key has now.

@@ -5,31 +5,34 @@ import type { KvEffect, KvOutcome, PairChannel } from './replication/inputs-effe
 /** Number of received pairs by outcome. */
 export type OutcomeCounts = { readonly [outcome in KvOutcome]?: number }
 
-/** Counters since the store was created, and current gauges. The names are those of dskit, without its prefix. */
+/** Counters since the store was created, and current gauges. The names follow dskit's metrics, without the prefix. */
 export interface KvMetrics {
-  /** Broadcasts of peers. */
+  /** Broadcasts received from peers. */
   readonly receivedBroadcasts: number
   readonly receivedBroadcastsBytes: number
-  /** Not a pair, without a key, or of an unknown codec. */
+  /** Received broadcasts that were malformed, had no key or used an unknown codec. */
   readonly receivedBroadcastsInvalid: number
-  /** There was no room for another pair of the key. */
+  /** Received broadcasts dropped because the key's queue was full. */
   readonly receivedBroadcastsDropped: number
-  /** Full states that peers sent. */
+  /** Full states received from peers. */
   readonly statePushes: number
   readonly statePushesBytes: number
-  /** Full states with a pair that cannot be decoded, or that came while too many others were read. Pairs before the fault were merged. */
+  /**
+   * Received full states that had an undecodable pair, or arrived while too many others were being read. Pairs before
+   * the error were merged.
+   */
   readonly statePushesMalformed: number
-  /** Pairs of received states that had no key, or for which there was no room. */
+  /** Pairs in received full states that were skipped because they had no key or the queue was full. */
   readonly statePairsSkipped: number
-  /** Full states that were made for peers. */
+  /** Full states encoded for peers. */
   readonly statePulls: number
   readonly statePullsBytes: number
-  /** Results of received broadcasts and of the pairs of full states. A large value counts with each part that was merged. */
+  /** Outcomes of received broadcasts and of pairs in full states. A large value counts once per merged part. */
   readonly broadcastOutcomes: OutcomeCounts
   readonly statePairOutcomes: OutcomeCounts
-  /** Results of the pairs of restored snapshots. */
+  /** Outcomes of pairs in restored snapshots. */
   readonly snapshotOutcomes: OutcomeCounts
-  /** Entries from the far future, counted each time a peer sends them. */
+  /** Entries with timestamps far in the future, counted each time a peer sends them. */
   readonly implausibleEntries: number
   /** Changes that were queued for gossip, by class. */
   readonly broadcasts: { readonly local: number; readonly relayed: number }
@@ -46,9 +49,9 @@ export interface KvMetrics {
   readonly keysPurged: number
   /** Tombstones inside values, by key. */
   readonly valueTombstones: ReadonlyMap<string, KeyTombstones>
-  /** Bytes of values of undeclared types. */
+  /** Total size in bytes of values with undeclared types. */
   readonly foreignBytes: number
-  /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
+  /** Changes dropped because a prefix watcher's buffer was full, by prefix. */
   readonly watchPrefixDroppedNotifications: ReadonlyMap<string, number>
   readonly pendingKeyNotifications: number
   readonly watchers: number
@@ -58,27 +61,30 @@ export interface KvMetrics {
   readonly typeErrors: number
   /** Durations of edits. */
   readonly requests: readonly KvRequestTimes[]
-  /** What went to and came from other stores over connections, confirmed or not. */
+  /** Messages sent to other stores over direct connections, whether or not they were acknowledged. */
   readonly peerMessagesSent: number
   readonly peerMessagesSentBytes: number
   readonly peerMessagesReceived: number
   readonly peerMessagesReceivedBytes: number
-  /** Received ones that could not be read. */
+  /** Direct messages received that could not be decoded. */
   readonly peerMessagesInvalid: number
-  /** Received ones for which there was no room. */
+  /** Direct messages received that were dropped because the queue was full. */
   readonly peerMessagesDropped: number
-  /** How often the changes for a slow member were forgotten, to be found by a comparison. */
+  /** Number of times the changes queued for a slow member were discarded and left to anti-entropy. */
   readonly peerChangesForgotten: number
   /** How often a peer did not acknowledge or relay changes in time, so that they were rerouted or gossiped. */
   readonly peerTimeouts: number
-  /** Comparisons with other stores that began here, and keys that differed in them. */
+  /** Anti-entropy comparisons started by this store. */
   readonly comparisons: number
   readonly comparedDifferences: number
-  /** Whole values that were sent because of a comparison. */
+  /** Whole values sent by anti-entropy. */
   readonly repairedPairs: number
-  /** Keys on which this store and the last one that asked cannot agree, for example since a value type is missing. */
+  /**
+   * Keys on which this store cannot converge with the last peer that compared with it, for example because a value type
+   * is missing.
+   */
   readonly disagreements: number
-  /** Pairs that wait to be merged. */
+  /** Pairs waiting to be merged. */
   readonly inboxPairs: number
   readonly inboxBytes: number
 }
@@ -156,12 +162,12 @@ export class Counters {
 
 const outcomeCounts = (counts: ReadonlyMap<KvOutcome, number>): OutcomeCounts => Object.fromEntries(counts)
 
-/** Upper bounds in seconds: the default ones of Prometheus. */
+/** Histogram bucket upper bounds in seconds: the Prometheus defaults. */
 export const DEFAULT_BUCKETS_S: readonly number[] = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 
 export interface HistogramCounts {
   readonly bucketsS: readonly number[]
-  /** For each of {@link bucketsS} the number of durations up to it. */
+  /** Cumulative count of durations for each bound in {@link bucketsS}. */
   readonly buckets: readonly number[]
   readonly count: number
   readonly sumSeconds: number
@@ -190,10 +196,10 @@ export class Histogram {
   }
 }
 
-/** The measured operations, by dskit's names. Reads are not measured: they are from memory. */
+/** The timed operations, under dskit's names. Reads come from memory and are not timed. */
 export type KvRequest = 'CAS' | 'Delete'
 
-/** Durations of an operation, including the waits between attempts and the function of the caller. */
+/** Durations of an operation, including retry delays and the time spent in the caller's function. */
 export interface KvRequestTimes extends HistogramCounts {
   readonly operation: KvRequest
   /** 200, or 500 when the operation failed. */

@@ -16,52 +16,63 @@ import type { KvSystem } from './system.ts'
 /** Options of the store's state machine. Times are in milliseconds. */
 export interface KvMachineOptions {
   /**
-   * Age at which tombstones inside rings and other values of dskit are dropped; 0 keeps them. When it is above its default, it is also the
-   * minimum for tombstones inside registers, maps, sets and counters. Default 5 minutes.
+   * Tombstone retention for rings and other dskit values; 0 keeps tombstones forever. If set above its default, it is
+   * also the minimum retention for registers, maps, sets and counters. Default 5 minutes.
    */
   readonly leftIngestersTimeoutMs?: number | undefined
   /**
-   * Age at which deleted keys, and tombstones inside registers, maps, sets and counters, are purged; 0: never. It must be well above the
-   * push/pull interval. Default 5 minutes.
+   * Retention for deleted keys and for tombstones in registers, maps, sets and counters; 0 keeps them forever. It must
+   * be well above the push/pull interval. Default 5 minutes.
    */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
-  /** Collect changes for this long before watchers get them. Default 0: they get them at once. */
+  /** Interval over which changes are batched before watchers are notified; 0 notifies immediately. Default 0. */
   readonly notifyIntervalMs?: number | undefined
-  /** The most keys that are stored; pairs of further keys are dropped and counted. Default 262,144. */
+  /** Maximum number of keys. Values received for additional keys are dropped and counted. Default 262,144. */
   readonly maxKeys?: number | undefined
   /**
-   * The most bytes of all values together, encoded, that are sent to a new member. An edit that would exceed it is refused. Default 64 MiB,
-   * which is what members accept; they accept 20 MiB where streams are encrypted.
+   * Maximum encoded size of the full state sent to a new member. An edit that would exceed it is rejected. Members
+   * accept 64 MiB, or 20 MiB if streams are encrypted. Default 64 MiB.
    */
   readonly maxStateBytes?: number | undefined
-  /** How long peers have to send a ring, or another value that the deletion log does not cover, before an old snapshot of it is used. Default 60 s. */
+  /**
+   * How long to wait for a peer's copy of a ring, or of another value not covered by the deletion log, before using the
+   * copy from a stale snapshot. Default 60 s.
+   */
   readonly hintGraceMs?: number | undefined
-  /** The name of the writer in local edits. No other store may have it, nor this one after a restart. Default: random. */
+  /** The writer name stamped on local edits. It must be unique across stores and across restarts. Default: random. */
   readonly writer?: string | undefined
-  /** Which codecs may leave this node, by gossip or in full state. Default: all. */
+  /** Decides which codecs this node may send, by gossip or in a full state. Default: all. */
   readonly maySend?: ((codecId: string) => boolean) | undefined
 }
 
 /** Options of a store. */
 export interface KvStoreOptions extends KvMachineOptions {
-  /** Value types to declare, besides `register`, `lastWriterMap`, `orSet` and `counter`. */
+  /** Value types to declare in addition to `register`, `lastWriterMap`, `orSet` and `counter`. */
   readonly types?: readonly AnyValueType[] | undefined
-  /** Broadcasts of one key that may wait to be merged; further ones are dropped and counted. Default 1024. */
+  /**
+   * Maximum number of broadcasts per key waiting to be merged. Additional ones are dropped and counted. Default 1024.
+   */
   readonly inboxPairsPerKey?: number | undefined
-  /** Keys whose changes may wait for one prefix watcher; those of further ones are dropped and counted. Default 262 144. */
+  /**
+   * Maximum number of keys with pending changes per prefix watcher. Changes to additional keys are dropped and counted.
+   * Default 262,144.
+   */
   readonly watchPrefixBufferSize?: number | undefined
-  /** Merge for this long, in milliseconds, before other input is handled; up to ten times as long while other work fills the event loop. Default 4. */
+  /**
+   * Milliseconds spent merging before yielding to the event loop. The slice grows up to tenfold while the event loop is
+   * busy with other work. Default 4.
+   */
   readonly mergeSliceMs?: number | undefined
-  /** Bytes of sent messages, and as many of received ones, that are kept in `history`. Default 0: none. */
+  /** Bytes of messages kept in `history` for each direction; 0 disables the history. Default 0. */
   readonly messageHistoryBytes?: number | undefined
   /**
-   * Bytes of changes that are in the gossip queue at the same time: some times what a packet holds. Further ones wait here, and the newest go
-   * first, so that a change is not delayed by thousands of older ones. Default: all are in the queue.
+   * Maximum bytes of changes in the gossip queue, typically a few packets' worth. The rest wait in a backlog that is
+   * sent newest first, so that thousands of old changes do not delay a new one. Default: no limit.
    */
   readonly maxGossipedBytes?: number | undefined
   /**
-   * Gets warnings of what peers send and the store refuses, and of listeners that throw, which is an uncaught exception otherwise. Default:
-   * warnings become warnings of the process, unless `system` is given. `false`: silence.
+   * Receives warnings about data rejected from peers, and about listener errors, which are otherwise uncaught
+   * exceptions. `false` disables warnings. Default: process warnings, unless `system` is given.
    */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /** Clocks and timers. Default: Node's. */

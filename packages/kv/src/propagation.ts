@@ -16,36 +16,45 @@ import type { Disarm, KvSystem, UnixMs } from './system.ts'
 export const PROOF_ROUND_MS = 250
 /** Rounds before members are asked: forwarded changes prove it without extra traffic. */
 const ROUNDS_BEFORE_ASKING = 2
-/** Rounds until a member is asked again, at most: 8 s. There are twice as many after each answer that proves nothing. */
+/**
+ * Maximum backoff, in rounds (8 s), before asking a member again. The backoff doubles after each reply that does not
+ * confirm the value.
+ */
 const MAX_PAUSE_ROUNDS = 32
-/** Members that are asked over connections in one round, for one wait. */
+/** Maximum number of members asked over direct connections per round, for each propagation wait. */
 const MAX_ASKED_PEERS = 64
-/** Rounds without another exchange while an answer is awaited, and then for as long again: 2 s. Large states take long. */
+/**
+ * Maximum number of rounds (2 s) to wait for one state exchange before starting another. Large states take time to
+ * transfer.
+ */
 const MAX_ANSWER_ROUNDS = 8
 
-/** How to wait for propagation. */
+/** Options of `KvStore.whenPropagated`. */
 export interface PropagationOptions {
   /**
-   * The share of the other members that must have proven to have the value, above 0 up to 1. Default 1. Members that do not know the codec
-   * of the value, as dskit does not know those of this package, count, and can never prove it.
+   * The fraction of the other members that must confirm the value, in (0, 1]. Members that do not know the value's
+   * codec count toward the total but can never confirm it; dskit members know none of this package's codecs. Default 1.
    */
   readonly fraction?: number | undefined
-  /** Wait for this part of the value only: the `change` of an update. Default: the whole value that is stored now. */
+  /** Wait only for this delta: the `change` returned by an update. Default: the whole current value. */
   readonly change?: unknown | undefined
-  /** Exchange states with members that have not proven it. Default true; with false only regular traffic counts. */
+  /**
+   * Exchange state with members that have not confirmed the value. If false, only regular traffic counts. Default true.
+   */
   readonly exchange?: boolean | undefined
-  /** Ends the wait: rejects with NOT_PROPAGATED, which has what was reached. */
+  /** Aborts the wait. The promise rejects with NOT_PROPAGATED, whose `reached` reports the progress. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** How far a value has spread. */
+/** How far a value has propagated. */
 export interface Propagation {
   /**
-   * Members that have proven to have the value or a newer one. Of a deleted key, also those that do not have the key: a member that never
-   * had it may still receive it from one that does not know of the deletion, and then the deletion, too.
+   * Members confirmed to have the value or a newer one. For a deleted key, this includes members that do not have the
+   * key. Such a member may still receive the key from a peer that missed the deletion, and later receives the deletion
+   * too.
    */
   readonly proven: readonly string[]
-  /** The other members that are alive or suspect. */
+  /** The remaining alive or suspect members. */
   readonly unproven: readonly string[]
 }
 
@@ -135,9 +144,12 @@ export class Propagations {
   /** Resolves when enough members have proven to have the value; without other members at once. */
   async wait(wanted: Wanted, { fraction = 1, exchange = true, signal }: PropagationOptions): Promise<Propagation> {
     if (!(fraction > 0 && fraction <= 1))
-      throw new KvError('OPTION_INVALID', `fraction: must be a number above 0, up to 1, not ${fraction}`)
+      throw new KvError('OPTION_INVALID', `fraction: must be greater than 0 and at most 1, not ${fraction}`)
     if (this.host?.memberNames === undefined)
-      throw new KvError('NO_HOST', 'the store is not used by a membership that knows the members')
+      throw new KvError(
+        'NO_HOST',
+        'the store is not attached to a membership layer that lists the members. Pass store.delegate() to a Memberlist, or use createNode.',
+      )
     return new Promise((resolve, reject) => {
       const end = (): void => {
         this.#waits.delete(wait)
@@ -161,7 +173,11 @@ export class Propagations {
           const { proven, unproven } = reached
           const counts = `${proven.length} of ${proven.length + unproven.length} members`
           reject(
-            new KvError('NOT_PROPAGATED', `${JSON.stringify(wanted.key)}: proven by ${counts}`, { cause, reached }),
+            new KvError(
+              'NOT_PROPAGATED',
+              `${JSON.stringify(wanted.key)}: propagation was confirmed by only ${counts}`,
+              { cause, reached },
+            ),
           )
         },
       }

@@ -13,21 +13,24 @@ import type { ChangeSource, Content, PairChannel } from './replication/inputs-ef
 import type { Reading } from './replication/reading.ts'
 import type { KvSystem } from './system.ts'
 
-/** How long pairs are merged before input and output is handled. A peer waits 2 s for the answer to a direct probe. */
+/**
+ * Default time spent merging before yielding to I/O. For comparison, a peer waits 2 s for a direct probe's
+ * acknowledgement.
+ */
 export const DEFAULT_MERGE_SLICE_MS = 4
 
 /** While there is a backlog, a slice lasts this share of the time that other work took since the last one. */
 const BACKLOG_SHARE = 0.25
-/** A slice lasts at most this many times its usual length. */
+/** Maximum factor by which a merge slice grows while the event loop is busy. */
 const MAX_SLICE_STRETCH = 10
 
-/** Bytes of full states that are being read: three of the largest size that is received. */
+/** Maximum total size of the full states being read at once: three states of the maximum size. */
 export const MAX_STATE_BYTES = 192 * 1024 * 1024
 
-/** Pairs of a full state that are read at a time, in well below a millisecond. */
+/** Number of pairs read from a full state per step, which takes well under 1 ms. */
 const PAIRS_PER_STEP = 256
 
-/** Changes that are remembered, so that they are not merged again. */
+/** Maximum number of recent changes remembered in order to skip duplicates. */
 const MAX_RECENT_CHANGES = 4096
 
 /** What the receiver needs of its store. */
@@ -107,7 +110,7 @@ export class Receiver {
     const pair = decodePair(message)
     if (pair === undefined || pair.key === '') {
       this.#counters.receivedBroadcastsInvalid++
-      if (pair === undefined) this.#reject('broadcast', 'malformed', 'it is not a key-value pair')
+      if (pair === undefined) this.#reject('broadcast', 'malformed', 'the message is not a key-value pair')
       else this.#reject('broadcast', 'empty-key', undefined, pair.codecId)
     } else if (
       !this.#queue({ pair, channel: 'broadcast', source: 'unrouted', member, message, arrivals: this.#arrivals })
@@ -122,7 +125,11 @@ export class Receiver {
     const sizeBytes = state.length
     if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) {
       this.#counters.statePushesMalformed++
-      return this.#reject('full-state', 'malformed', `too many states are being read to take one of ${sizeBytes} bytes`)
+      return this.#reject(
+        'full-state',
+        'malformed',
+        `dropped a full state of ${sizeBytes} bytes: too many others are being read`,
+      )
     }
     const keys = new Set<string>()
     const arrivals = this.#arrivals
@@ -349,10 +356,10 @@ function readPairs({ reader, onPair, onEnd }: IncomingState): boolean {
   return false
 }
 
-/** Broadcasts of one key that may wait by default: dskit's `processed-messages-queue-size`. */
+/** Default number of broadcasts per key that may wait to be merged: dskit's `processed-messages-queue-size`. */
 export const DEFAULT_INBOX_PAIRS_PER_KEY = 1024
 
-/** Bytes of pairs that may wait, over all keys: four states of the largest size that is received. */
+/** Maximum total size of the pairs waiting to be merged, across all keys: four full states of the maximum size. */
 export const MAX_INBOX_BYTES = 256 * 1024 * 1024
 
 /** Counted for each waiting pair besides its bytes, so that there is a bound for tiny pairs, too. */

@@ -1,35 +1,37 @@
 /** Clocks and timers, and the times that they show. */
 import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, unlessAborted } from '@hearsay/runtime'
 
-/** Wall-clock time: milliseconds since 1970-01-01 UTC. Monotonic time has another type, so that the two are not mixed up. */
+/**
+ * Wall-clock time in milliseconds since the Unix epoch. The type is branded to prevent mixing it with monotonic time.
+ */
 export type UnixMs = number & { readonly '~clock': 'unix' }
 
 /** Marks a number as wall-clock milliseconds. */
 export const asUnixMs = (value: number): UnixMs => value as UnixMs
 
 /**
- * How far ahead of the local clock a time is believed. A value with a later time is refused, so that one wrong clock cannot
- * make it win until that time has come.
+ * Maximum accepted clock skew. A timestamp further ahead of the local clock is rejected, so that a value from one wrong
+ * clock cannot win every conflict until that time.
  */
 export const MAX_CLOCK_SKEW_MS = MAX_CLOCK_DIFFERENCE_MS
 
 /** Whether a time is at most {@link MAX_CLOCK_SKEW_MS} ahead. */
 export const isPlausible = (timestampMs: number, wallNow: UnixMs): boolean => timestampMs <= wallNow + MAX_CLOCK_SKEW_MS
 
-/** Cancels a timer. Harmless when it has fired. */
+/** Cancels a timer. Does nothing if the timer has already fired. */
 export type Disarm = () => void
 
-/** The clocks and timers that a store uses. A simulator provides others. */
+/** The clocks and timers that a store uses. A simulator can substitute its own. */
 export interface KvSystem {
   /** Monotonic milliseconds, with fractions. */
   now(): number
   /** Wall-clock milliseconds. */
   wallNow(): UnixMs
-  /** Calls back after `delayMs`, perhaps a little early. With `hold` the timer keeps the process alive. */
+  /** Calls `run` after `delayMs`, possibly slightly early. With `hold`, the timer keeps the process alive. */
   arm(delayMs: number, run: () => void, hold?: boolean): Disarm
-  /** Calls back after the input and output that is ready now. */
+  /** Calls `run` after pending I/O has been handled. */
   afterIo(run: () => void): void
-  /** From 0 to below 1. Default: chance. */
+  /** Returns a random number in [0, 1). Default: `Math.random`. */
   random?(): number
 }
 

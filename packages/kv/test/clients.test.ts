@@ -156,7 +156,7 @@ describe('two stores behind one client', () => {
     expect(await set(client, 'k', 'a')).toMatchObject({ changed: true })
     expect(names(consul, 'k')).toEqual(['a'])
     expect(client.metrics()).toMatchObject({ mirrorWrites: 1, mirrorWriteErrors: 1 })
-    expect(lines).toEqual(['a write could not be mirrored'])
+    expect(lines).toEqual(['failed to mirror a write'])
   })
 
   it('mirror nothing when the primary store refuses, and ignore a switch to an unknown store', async () => {
@@ -166,7 +166,7 @@ describe('two stores behind one client', () => {
     client.configure({ primary: 'etcd' })
     client.configure({ primary: '' })
     expect(client.metrics().primary).toBe('consul')
-    expect(lines).toEqual(['there is no such store to switch to'])
+    expect(lines).toEqual(['cannot switch the primary store: no store has this name'])
   })
 
   it('cannot be created with invalid options, and the error has every problem', () => {

@@ -123,7 +123,7 @@ describe('a fixed window', () => {
   })
 
   it('is refused together with ttlMs, and without a length', () => {
-    expect(() => counter.empty().add(1, { windowMs, ttlMs: 5 })).toThrow('exclude each other')
+    expect(() => counter.empty().add(1, { windowMs, ttlMs: 5 })).toThrow('mutually exclusive')
     expect(() => counter.empty().add(1, { windowMs: 0 })).toThrow('windowMs: must be at least 1 millisecond')
     expect(() => counter.fromJson({ add: 1, windowMs, ttlMs: 5 })).toThrow('$.windowMs')
   })

@@ -58,7 +58,7 @@ describe('a counter', () => {
   it('has the new value before it is written, and refuses what is not a whole number', () => {
     expect(counter.empty().add(3).value).toBe(3)
     for (const wrong of [0.5, Number.NaN, 2 ** 53])
-      expect(() => counter.empty().add(wrong)).toThrowError(/whole numbers/)
+      expect(() => counter.empty().add(wrong)).toThrowError(/must be an integer/)
     const full = write(counter.empty(), (c) => c.add(Number.MAX_SAFE_INTEGER), 'a', 0)
     expect(() => counter.replace(full, full.add(1), at(1), 'a')).toThrowError(/2\^53/)
   })
@@ -139,7 +139,7 @@ describe('malformed counters', () => {
   })
 
   it.each([
-    [{}, '$: neither counts nor add'],
+    [{}, '$: must have counts or add'],
     [{ add: 0.5 }, '$.add'],
     [{ counts: [] }, '$.counts'],
     [{ counts: { a: { epochMs: 1, added: -1 } } }, '$.counts["a"].added'],

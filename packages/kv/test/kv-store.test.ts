@@ -106,7 +106,7 @@ describe('a received pair', () => {
     await peer.system.settle()
     expect(peer.store.keys()).toEqual(['one', 'two'])
     expect(rejected.map(({ outcome, cause }) => [outcome, String(cause)])).toEqual([
-      ['malformed', expect.stringMatching(/byte \d+ of \d+: a pair of \d+ bytes where \d+ are left/)],
+      ['malformed', expect.stringMatching(/byte \d+ of \d+: truncated pair: expected \d+ bytes, but \d+ remain/)],
       ['empty-key', 'undefined'],
     ])
     expect(peer.store.metrics()).toMatchObject({

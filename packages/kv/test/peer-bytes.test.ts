@@ -42,7 +42,7 @@ describe('a message between stores', () => {
     const withBound = (length: number) => encodeBatch(pairs, { ...header, range: { from: 'x'.repeat(length), to: '' } })
     expect(decodeStoreMessage(withBound(MAX_RANGE_BOUND_BYTES))?.kind).toBe('pairs')
     expect(() => decodeStoreMessage(withBound(MAX_RANGE_BOUND_BYTES + 1))).toThrow('range bound')
-    expect(() => decodeStoreMessage(Uint8Array.of(1, 4, 0, 0, 0, 0, 0, 1, 0, 1, 0))).toThrow('1 bounds')
+    expect(() => decodeStoreMessage(Uint8Array.of(1, 4, 0, 0, 0, 0, 0, 1, 0, 1, 0))).toThrow('2 bounds, not 1')
   })
 
   it('without values has a bound', () => {

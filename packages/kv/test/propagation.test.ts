@@ -183,7 +183,7 @@ describe('whenPropagated', () => {
     await system.settle()
     for (const { error } of [wait, silent]) {
       expect(error).toMatchObject({ code: 'NOT_PROPAGATED', reached: { proven: [], unproven: ['m1', 'm2', 'm3'] } })
-      expect(error?.message).toBe('"k": proven by 0 of 3 members')
+      expect(error?.message).toBe('"k": propagation was confirmed by only 0 of 3 members')
       expect(error?.cause).toMatchObject({ message: 'enough' })
     }
     await system.advance(10_000)

@@ -37,11 +37,11 @@ describe('the log of a store', () => {
     const code = 'HEARSAY_VALUE_REFUSED'
     expect(lines).toEqual([
       [
-        'a value of a peer was not taken: declare its type here as well, with the option `values` or with `kv.declare`',
+        'rejected a value from a peer: declare its type on this member too, with the `values` option or `kv.declare`',
         { reason: 'unknown-codec', key: 'k', codec: 'replicaDesc', channel: 'full-state', code },
       ],
       [
-        'a value of a peer was not taken',
+        'rejected a value from a peer',
         expect.objectContaining({ reason: 'decode-failed', codec: 'hearsay.register', error: expect.any(String) }),
       ],
     ])
@@ -55,7 +55,7 @@ describe('the log of a store', () => {
     await hear(written('wrong', Date.UTC(2100, 0, 1)))
     expect(lines).toEqual([
       [
-        expect.stringContaining('far future'),
+        expect.stringContaining('far in the future'),
         expect.objectContaining({ entry: 'value', writer: 'wrong', time: '2100-01-01T00:00:00.000Z', entries: 1 }),
       ],
     ])
@@ -76,7 +76,7 @@ describe('the log of a store', () => {
     await store.mergeIn('k', broken, broken.empty().add('x'))
     expect(lines).toEqual([
       [
-        'a type of value threw; the value stays as it is',
+        'a value type threw an error; the value is unchanged',
         expect.objectContaining({
           key: 'k',
           codec: 'broken',

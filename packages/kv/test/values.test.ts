@@ -217,7 +217,7 @@ describe('a value from JSON', () => {
   it.each(types)('is refused by %s when a number in it is too large, with its path', (_, read, path) => {
     const deep = (text: string) => JSON.parse(`{"deep":[0,${text}]}`)
     for (const text of ['1e999', '-1e999'])
-      expect(() => read(deep(text))).toThrow(`${path}.deep[1]: a number that is too large; write it as a string`)
+      expect(() => read(deep(text))).toThrow(`${path}.deep[1]: the number is too large; write it as a string`)
     for (const text of ['9007199254740991', '1152921504606846976', '1e300', '0.1', '-0.5e-7'])
       expect(() => read(deep(text))).not.toThrow()
   })

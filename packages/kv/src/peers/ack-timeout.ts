@@ -6,7 +6,10 @@
 /** It is below the interval of gossip, so that the fallback starts within the first gossip round. */
 export const MIN_ACK_TIMEOUT_MS = 75
 export const MAX_ACK_TIMEOUT_MS = 2000
-/** A batch gets one more millisecond for so many bytes, since gossip could not carry it faster than that. */
+/**
+ * Gossip throughput assumed for acknowledgement timeouts. A batch's timeout grows by 1 ms per this many bytes, because
+ * gossip could not deliver it faster.
+ */
 const GOSSIP_BYTES_PER_MS = 50
 /** The timeout is this multiple of the slowest recent round trip. */
 const HEADROOM = 2

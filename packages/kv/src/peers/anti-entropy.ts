@@ -29,23 +29,32 @@ export const COMPARE_INTERVAL_MS = 30_000
 const FIRST_GAP_MS = 1000
 /** A comparison that has not come to its end by then is over. */
 const ROUND_TIMEOUT_MS = 60_000
-/** New members with which a store is compared, one after the other. A comparison that finds a difference leads to further ones. */
+/**
+ * Maximum number of new members queued for an anti-entropy comparison. A comparison that finds a difference triggers
+ * more.
+ */
 const MAX_NEW_MEMBERS = 2
-/** Messages that wait for an answer. */
+/** Maximum number of anti-entropy messages waiting for a reply. */
 const MAX_QUESTIONS = 4096
-/** Keys that are compared in one round. The next one continues. */
+/** Maximum number of keys compared in one round. The next round continues with the rest. */
 export const MAX_COMPARED_KEYS = 16_384
-/** Bytes of values in one message, unless a single one is larger. */
+/** Maximum bytes of values in one anti-entropy message, unless a single value is larger. */
 const MAX_MESSAGE_BYTES = 64 * 1024
 /** A value that has changed within this time may differ only because a change is on its way. */
 const SETTLED_AFTER_MS = 2000
 /** A comparison that waits for that comes so often at most. */
 const SETTLE_EVERY_MS = 10_000
-/** After so many comparisons it is sent all the same: some values change all the time. */
+/**
+ * Maximum number of comparisons for which the repair of a recently changed key is postponed. Some values never stop
+ * changing.
+ */
 const MAX_POSTPONED = 5
-/** How often two stores send each other a key that differs in the same way. Then they do not agree, for example since a type is missing. */
+/**
+ * Maximum number of repairs of a key that keeps differing in the same way. After that it counts as a disagreement,
+ * caused for example by a missing type.
+ */
 const MAX_ATTEMPTS = 3
-/** Disagreements that are remembered. */
+/** Maximum number of disagreements remembered. */
 export const MAX_DISAGREEMENTS = 65_536
 /** After this time each is tried once more. */
 const RETRY_DISAGREEMENT_MS = 3_600_000

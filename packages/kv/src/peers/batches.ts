@@ -4,7 +4,7 @@ import { NEVER } from '../replication/entries.ts'
 import type { ChangedPart } from '../replication/inputs-effects.ts'
 import type { UnixMs } from '../system.ts'
 
-/** Bytes of changes in one batch, unless a single one is larger. */
+/** Maximum bytes of changes in one batch, unless a single change is larger. */
 export const MAX_BATCH_BYTES = 64 * 1024
 
 /** An encoded pair. With `part` it can be merged with others of its key. */

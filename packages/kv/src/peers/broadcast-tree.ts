@@ -7,9 +7,9 @@ import { encodeBatch, type ReceiptMessage } from './messages.ts'
 import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
 import type { PeerLinks } from './peer-links.ts'
 
-/** Members that get a batch one by one, in a range without a relay. Gossip covers the others. */
+/** Maximum number of members sent a batch individually in a range without a relay. Gossip covers the rest. */
 export const MAX_LEAVES = 64
-/** How often one member hands a range to another relay. Gossip covers it after that. */
+/** Maximum number of times a member reassigns a range to another relay. After that, gossip covers the range. */
 export const MAX_REROUTES = 3
 /** A batch of this size stays in flight until it is merged, which applies backpressure to the sender. */
 const LARGE_BATCH_BYTES = 16 * 1024

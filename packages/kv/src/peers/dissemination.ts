@@ -12,11 +12,12 @@ import { MAX_PAIR_BYTES, type PairsMessage, type ReceiptMessage } from './messag
 import type { PeerLinks } from './peer-links.ts'
 import { RecentChanges } from './recent-changes.ts'
 
-/** Pause between two batches, for each peer that gets them: under load, many small messages cost more than a short wait. */
+/** Delay between batches, per receiving peer. Under load, many small messages cost more than a short wait. */
 const PACE_MS_PER_PEER = 1
 /**
- * A batch of up to so many pairs is hedged: after a timeout it is gossiped at once, and sent to the late member as packets. Larger batches mean
- * heavy load, where most timeouts are spurious and an epidemic for each of them would cause more.
+ * Maximum number of pairs in a hedged batch, which after a timeout is gossiped immediately and sent to the late member
+ * as packets. Larger batches indicate heavy load, where most timeouts are spurious and gossiping each batch would cause
+ * more.
  */
 export const MAX_HEDGED_PAIRS = 8
 /** A larger batch is gossiped if the link is still stalled after this time. */

@@ -19,15 +19,15 @@ const Kind = {
   'log-records': 9,
 } as const
 
-/** The largest pair that goes over a connection. Stores with a larger one also exchange full states. */
+/** Maximum size of a pair sent over a direct connection. Stores that hold a larger one also exchange full states. */
 export const MAX_PAIR_BYTES = 16 * 1024 * 1024
-/** The longest message without values. */
+/** Maximum size of a direct message that carries no values. */
 export const MAX_QUESTION_BYTES = 1024 * 1024
-/** The most members to which one member passes on changes for another. */
+/** Maximum number of members to which one member forwards changes on behalf of another. */
 export const MAX_PASSED_TO = 256
-/** The longest bound of a range of member names. A name has at most 255 bytes. */
+/** Maximum length of a bound in a range of member names. A name has at most 255 bytes. */
 export const MAX_RANGE_BOUND_BYTES = 512
-/** The most value types that are compared. */
+/** Maximum number of value types in one comparison. */
 export const MAX_COMPARED_TYPES = 256
 
 /** Changes, or whole values. */
@@ -202,7 +202,8 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
 export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefined {
   const reader = new ByteReader(payload)
   const kind = reader.u8()
-  if (kind !== Kind.pairs && payload.length > MAX_QUESTION_BYTES) reader.fail('malformed', `${payload.length} bytes`)
+  if (kind !== Kind.pairs && payload.length > MAX_QUESTION_BYTES)
+    reader.fail('malformed', `the message is too large: ${payload.length} bytes`)
   switch (kind) {
     case Kind.pairs:
       return readPairs(reader)
@@ -240,8 +241,8 @@ function readPairs(reader: ByteReader): PairsMessage {
   const receipt = reader.u32()
   const count = reader.u16()
   const hasRange = (flags & RANGE) !== 0
-  if (hasRange && count !== 2) reader.fail('malformed', `a range with ${count} bounds`)
-  if (count > MAX_PASSED_TO) reader.fail('malformed', `to be passed on to ${count} members`)
+  if (hasRange && count !== 2) reader.fail('malformed', `a range must have 2 bounds, not ${count}`)
+  if (count > MAX_PASSED_TO) reader.fail('malformed', `too many forwarding targets: ${count}`)
   const range = hasRange ? { from: readBound(reader), to: readBound(reader) } : undefined
   const passTo = hasRange ? [] : Array.from({ length: count }, () => reader.text(reader.u16()))
   const [isWhole, isRouted] = [(flags & WHOLE) !== 0, (flags & ROUTED) !== 0]
@@ -251,7 +252,7 @@ function readPairs(reader: ByteReader): PairsMessage {
 function readBound(reader: ByteReader): string {
   const length = reader.u16() - 1
   if (length < 0 || length > MAX_RANGE_BOUND_BYTES || reader.u8() !== 0)
-    reader.fail('malformed', `a range bound of ${length} bytes`)
+    reader.fail('malformed', `invalid range bound of ${length} bytes`)
   return reader.text(length)
 }
 

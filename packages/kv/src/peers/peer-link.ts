@@ -6,9 +6,14 @@ import { Fifo } from '@hearsay/runtime'
 import type { AckTimeout } from './ack-timeout.ts'
 import type { ReceiptMessage } from './messages.ts'
 
-/** Bytes in flight to one member. A batch is in flight until it is acknowledged and, if it asks for a receipt, merged. */
+/**
+ * Maximum bytes in flight to one member. A batch is in flight until it is acknowledged and, if it asks for a receipt,
+ * merged.
+ */
 export const MAX_IN_FLIGHT_BYTES = 512 * 1024
-/** Bytes of batches that wait for one member. Further ones are dropped, and anti-entropy repairs the member. */
+/**
+ * Maximum bytes of batches queued for one member. Additional batches are dropped, and anti-entropy repairs the member.
+ */
 export const MAX_QUEUED_BYTES = 4 * 1024 * 1024
 /** Memory of a queued batch besides its payload. */
 const DELIVERY_OVERHEAD_BYTES = 256

@@ -5,7 +5,7 @@ import type { KvBroadcast } from '../replication/inputs-effects.ts'
 
 /** How long a change is kept: longer than the timeouts of a broadcast, and than an epidemic needs to reach a member. */
 const RETENTION_MS = 5000
-/** Bytes of changes that are kept. The oldest are forgotten first. */
+/** Maximum total size of the recent changes kept. The oldest are discarded first. */
 export const MAX_RECENT_BYTES = 4 * 1024 * 1024
 /** Memory of a kept change besides its payload. */
 const CHANGE_OVERHEAD_BYTES = 512

@@ -4,7 +4,7 @@ import type { KvOutcome } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
-/** The most bytes of a full state by default: what other members accept. */
+/** Default limit on the size of an outgoing full state: the most that other members accept. */
 export const MAX_SENT_STATE_BYTES = 64 * 1024 * 1024
 
 /** The length before each pair. */
@@ -113,7 +113,7 @@ export class Capacity {
       if (this.makeRoom(entry, addedBytes)) return undefined
       const { maxBytes } = this.#stateSize
       const cause = new Error(
-        `all values together may have ${maxBytes} bytes, which is what other members accept. ${FEWER_BYTES}`,
+        `the total size of all values is limited to ${maxBytes} bytes, the most that other members accept. ${FEWER_BYTES}`,
       )
       return { outcome: 'store-full', cause }
     } catch (cause) {
@@ -129,7 +129,7 @@ export class Capacity {
     if (!isFull || this.#evict(entry.key) || this.#entries.hasReserveFor(entry)) return undefined
     return {
       outcome: 'store-full',
-      cause: new Error(`it has ${this.#maxKeys} keys, which is the maximum. ${FEWER_KEYS}`),
+      cause: new Error(`the limit of ${this.#maxKeys} keys has been reached. ${FEWER_KEYS}`),
     }
   }
 

@@ -163,7 +163,7 @@ export const valueBytes = ({ value }: KvPair): Uint8Array => (value.length === 0
 /** The big-endian length before each pair. */
 const LENGTH_BYTES = 4
 
-/** The most pairs of a full state that are read: four times as many as a store holds by default. */
+/** Maximum number of pairs read from a full state: four times the default key limit. */
 export const MAX_STATE_PAIRS = 1_048_576
 
 /** What could be read of a full state. Pairs before a fault are good. */
@@ -225,13 +225,13 @@ export class FullStateReader implements Pick<DecodedFullState, 'skippedCount' | 
     while (this.fault === undefined && this.#offset < this.#state.length) {
       if (this.#count >= this.#maxPairs) return this.#stop(`more than ${this.#maxPairs} pairs`)
       const rest = this.#state.length - this.#offset - LENGTH_BYTES
-      if (rest < 0) return this.#stop('trailing bytes that are too few for a length')
+      if (rest < 0) return this.#stop('truncated length prefix')
       const length = this.#view.getUint32(this.#offset)
-      if (length > rest) return this.#stop(`a pair of ${length} bytes where ${rest} are left`)
+      if (length > rest) return this.#stop(`truncated pair: expected ${length} bytes, but ${rest} remain`)
       const start = this.#offset + LENGTH_BYTES
       this.message = this.#state.subarray(start, start + length)
       const pair = decodePair(this.message)
-      if (pair === undefined) return this.#stop('a pair that cannot be parsed')
+      if (pair === undefined) return this.#stop('malformed pair')
       this.#offset = start + length
       this.#count++
       if (pair.key !== '') return pair
@@ -281,17 +281,17 @@ export function encodeSnapshot(pairs: readonly Uint8Array[], takenAt: UnixMs): U
 
 /** Decodes a snapshot, or throws SNAPSHOT_DAMAGED with the reason. */
 export function decodeSnapshot(bytes: Uint8Array): Snapshot {
-  if (bytes.length < HEADER_BYTES + CHECKSUM_BYTES) throw damaged(`${bytes.length} bytes are too few`)
+  if (bytes.length < HEADER_BYTES + CHECKSUM_BYTES) throw damaged(`it is too short (${bytes.length} bytes)`)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (view.getUint32(0) !== MAGIC) throw damaged('it does not begin with HSKV')
-  if (view.getUint8(4) !== VERSION) throw damaged(`its layout has version ${view.getUint8(4)}, not ${VERSION}`)
+  if (view.getUint8(4) !== VERSION) throw damaged(`its format version is ${view.getUint8(4)}, not ${VERSION}`)
   const length = view.getUint32(13)
-  if (bytes.length !== HEADER_BYTES + length + CHECKSUM_BYTES) throw damaged('its length is wrong')
+  if (bytes.length !== HEADER_BYTES + length + CHECKSUM_BYTES) throw damaged('length mismatch')
   const end = HEADER_BYTES + length
-  if (crc32(bytes.subarray(0, end)) !== view.getUint32(end)) throw damaged('its checksum is wrong')
+  if (crc32(bytes.subarray(0, end)) !== view.getUint32(end)) throw damaged('checksum mismatch')
   const { pairs, fault } = decodeFullState(bytes.subarray(HEADER_BYTES, end))
   if (fault !== undefined) throw damaged(fault.detail)
   return { takenAt: asUnixMs(Number(view.getBigUint64(5))), pairs }
 }
 
-const damaged = (how: string): KvError => new KvError('SNAPSHOT_DAMAGED', `not a snapshot of a store: ${how}`)
+const damaged = (how: string): KvError => new KvError('SNAPSHOT_DAMAGED', `invalid store snapshot: ${how}`)

@@ -14,7 +14,7 @@ import type { Removal } from '../contract.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
 import { BUCKETS, type BucketSums, digestOf, placeOf } from './digests.ts'
 
-/** Records in the deletion log, of 26 bytes each. When there are more, the oldest eighth is forgotten. */
+/** Maximum number of records in the deletion log, at 26 bytes each. On overflow, the oldest eighth is discarded. */
 export const MAX_LOGGED_DELETIONS = 262_144
 
 const TIME_BYTES = 6

@@ -61,7 +61,7 @@ function* computeDigest(entry: Entry): Generator<void, number> {
 /** The sums of all buckets of one value type. */
 export type BucketSums = Float64Array
 
-/** Entries that are looked at in one step, in about a millisecond if they are new. */
+/** Number of entries digested per step, which takes about 1 ms if they are new. */
 const ENTRIES_PER_STEP = 256
 
 /** Adds up the digests of all entries in steps. `codecIds`: those that count, also if there is no value of them. */

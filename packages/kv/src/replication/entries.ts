@@ -158,22 +158,22 @@ function hasOnlyTombstones(type: AnyValueType, state: unknown): boolean {
 const isEmpty = (type: AnyValueType, state: unknown): boolean =>
   type.isEmpty ? type.isEmpty(state) : type.names(state).length === 0
 
-/** A key without its value, for lists. Times are Unix milliseconds. */
+/** A key's metadata, without its value. Times are Unix milliseconds. */
 export interface KvEntryInfo {
   readonly key: string
   readonly codecId: string
-  /** Counted by this store: compare it only with other versions of the same store. */
+  /** A local version number. It is not comparable with versions from other stores. */
   readonly version: number
   /** Size of the encoded value in bytes; 0 if its type cannot encode it. */
   readonly sizeBytes: number
   readonly deleted: boolean
-  /** When it was deleted; `undefined` if it was not. */
+  /** When the key was deleted, or `undefined` if it is not deleted. */
   readonly deletedAt: UnixMs | undefined
-  /** When this store last changed it. */
+  /** When the key last changed in this store. */
   readonly updatedAt: UnixMs
 }
 
-/** Everything about a key. `state` has the tombstones that `get` leaves out. */
+/** A key's metadata and state. Unlike the result of `get`, `state` includes tombstones. */
 export interface KvEntry extends KvEntryInfo {
   readonly type: AnyValueType
   readonly state: unknown
@@ -191,11 +191,11 @@ export function entryInfo(entry: Entry): KvEntryInfo {
   return { ...facts, sizeBytes, deletedAt: deleted ? deletedAt : undefined }
 }
 
-/** Tombstones of one key. */
+/** Tombstone counts for one key. */
 export interface KeyTombstones {
-  /** In the value, as of the last merge that changed something. */
+  /** Tombstones in the value after the last merge that changed it. */
   readonly remainingCount: number
-  /** Dropped since the key was created. */
+  /** Tombstones dropped since the key was created. */
   readonly removedTotal: number
 }
 
@@ -220,7 +220,7 @@ const LEAST_WAIT_MS = 1
 /** The longest wait for a sweep. Expiry is by the wall clock and timers are not, so a jump of the clock is noticed within this time. */
 const CLOCK_CHECK_MS = 1000
 
-/** Keys that are swept in one turn of the event loop, which takes a few milliseconds. */
+/** Maximum number of keys swept per event-loop turn, which takes a few milliseconds. */
 const MAX_SWEPT_KEYS = 512
 
 /** Tombstones that a faster clock has dated outlast their sweep. The wait for the next one doubles, beginning with this. */

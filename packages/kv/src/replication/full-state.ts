@@ -9,7 +9,7 @@ import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 /** Called with a key that cannot be encoded. */
 type OnSkipped = (key: string, cause: unknown) => void
 
-/** Entries that are looked at in one step of {@link FullStates.encodeInSteps}. */
+/** Number of entries processed per step of {@link FullStates.encodeInSteps}. */
 const ENTRIES_PER_STEP = 1024
 
 export class FullStates {

@@ -79,17 +79,20 @@ export interface KvDeadline {
   readonly reason: KvDeadlineReason
 }
 
-/** A change for the gossip queue, in the shape of a broadcast of `@hearsay/membership`. */
+/** A change for the gossip queue, in the broadcast format of `@hearsay/membership`. */
 export interface KvBroadcast {
   readonly key: string
-  /** Names of the parts in the change. In the queue it replaces an older change that has no others. */
+  /** Names of the changed parts. The change supersedes a queued one whose names are all among these. */
   readonly names: readonly string[]
   readonly version: number
-  /** `local`: a local edit. `relayed`: a change of a peer, or a deletion. */
+  /** `local` for a local edit; `relayed` for a peer's change or a deletion. */
   readonly class: 'local' | 'relayed'
-  /** The encoded pair, with only the change in it. */
+  /** The encoded pair, containing only the delta. */
   readonly payload: Uint8Array
-  /** What can be merged with a later change of the key before both are sent; `undefined` for deletions, and for types of dskit. */
+  /**
+   * The unencoded change, for coalescing with a later change to the same key. `undefined` for deletions and dskit
+   * types.
+   */
   readonly part?: ChangedPart | undefined
 }
 
@@ -101,13 +104,13 @@ export interface ChangedPart {
 
 /** The result of a received pair or of a local edit. */
 export type KvOutcome =
-  /** Something was new. */
+  /** The stored value changed. */
   | 'stored'
-  /** A visible part became a tombstone that is too old to be kept or sent. */
+  /** A visible part was removed by a tombstone that is too old to keep or forward. */
   | 'shrunk'
-  /** Nothing was new. */
+  /** The stored value did not change. */
   | 'unchanged'
-  /** The bytes are no pair, or a length is wrong. The rest of a full state is lost with it. */
+  /** The pair or its length prefix is malformed. The rest of a full state is discarded with it. */
   | 'malformed'
   | 'empty-key'
   /** The type was not declared. */
@@ -116,7 +119,7 @@ export type KvOutcome =
   | 'decode-failed'
   /** The key holds a value of another type. */
   | 'type-mismatch'
-  /** A local edit is dated too far in the future. */
+  /** A local edit has a timestamp too far in the future. */
   | 'implausible'
   /** The type threw while merging. */
   | 'merge-failed'
@@ -124,7 +127,7 @@ export type KvOutcome =
   | 'encode-failed'
   /** The stored version is not the expected one. */
   | 'version-mismatch'
-  /** The store holds its maximum of keys. */
+  /** The store has reached its key limit or size limit. */
   | 'store-full'
 
 /** Everything that the machine asks for or reports, in the order in which a driver must handle it. */

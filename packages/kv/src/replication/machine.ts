@@ -41,10 +41,10 @@ import {
   UndeclaredPairs,
 } from './unmerged-pairs.ts'
 
-/** Keys that a store holds by default. An HA tracker has tens of thousands. */
+/** Default key limit of a store. For comparison, Mimir's HA tracker uses tens of thousands of keys. */
 export const DEFAULT_MAX_KEYS = 262_144
 
-/** How long a deleted key is kept before it is purged. dskit's 30 s are shorter than the push/pull interval of a large cluster. */
+/** Default retention for a deleted key. dskit's 30 s is shorter than the push/pull interval of a large cluster. */
 export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 
 /** In this order the deadlines are handled that are due at the same time. */
@@ -406,7 +406,7 @@ export class KvMachine {
   #mergeLog(log: Uint8Array, channel: PairChannel, wallNow: UnixMs): void {
     const places = this.staleData.log.merge(log, wallNow)
     if (places === undefined) {
-      const cause = new Error(`a deletion log cannot have ${log.length} bytes`)
+      const cause = new Error(`invalid deletion log length: ${log.length} bytes`)
       this.#effects.push({ kind: 'received', key: '', codecId: '', channel, outcome: 'malformed', cause })
     } else if (places.size > 0) {
       const keys = [...this.#entries.byKey.keys()].filter((key) => places.has(placeOf(key)))
@@ -611,5 +611,5 @@ export class KvMachine {
 function futureProblem({ name, timestampMs }: ImplausibleEntry): string {
   const date = new Date(timestampMs)
   const time = Number.isNaN(date.getTime()) ? `${timestampMs} ms after 1970` : date.toISOString()
-  return `${JSON.stringify(name)} is dated ${time}, more than an hour ahead of the clock`
+  return `${JSON.stringify(name)} has the timestamp ${time}, more than an hour ahead of the local clock`
 }

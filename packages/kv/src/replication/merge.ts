@@ -10,7 +10,7 @@ import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 import { Entry, hasVisible, NEVER, type TombstoneCount } from './entries.ts'
 
-/** How long tombstones inside values are kept: Mimir's `left-ingesters-timeout`. */
+/** Default retention for tombstones inside values: Mimir's `left-ingesters-timeout`. */
 export const DEFAULT_TOMBSTONE_TIMEOUT_MS = 5 * 60_000
 
 /** What is merged into a key. */
@@ -209,9 +209,9 @@ const asDeleted = (merged: Merge, deletedAt: UnixMs): Merge => ({
   entry: new Entry({ ...merged.entry, deleted: true, deletedAt }),
 })
 
-/** Deletions of unknown keys that are remembered; the oldest are forgotten first. */
+/** Maximum number of deletions remembered for unknown keys. The oldest are discarded first. */
 const MAX_DELETIONS = 65_536
-/** The longest key of which a deletion is remembered, in characters. */
+/** Maximum length, in characters, of an unknown key whose deletion is remembered. */
 const MAX_DELETED_KEY_LENGTH = 1024
 
 /**

@@ -3,7 +3,7 @@
 /** The keys of the store that hold published state begin with it. */
 export const PUBLISHED_PREFIX = 'hearsay/published/'
 
-/** Keys that rings may have in a full store. Published state may have as many. */
+/** Number of keys reserved for rings in a full store. Published state has a separate reserve of the same size. */
 export const MAX_RESERVED_KEYS = 4096
 
 /** The share of `maxStateBytes` that rings may have in a full store. Published state may have as much. */

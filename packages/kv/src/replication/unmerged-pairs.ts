@@ -3,13 +3,13 @@ import type { AnyValueType } from '../contract.ts'
 import type { UnixMs } from '../system.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 
-/** Bytes of values of undeclared types that are kept in all. */
+/** Maximum total size of the stored values with undeclared types. */
 export const MAX_UNDECLARED_BYTES = 1024 * 1024
 
 /** Counted for each pair besides its bytes, so that there is a bound for tiny pairs, too. */
 const PAIR_OVERHEAD_BYTES = 128
 
-/** A value of a type that was not declared. It is only there to be looked at, and is not sent to others. */
+/** A value of an undeclared type. It is kept for inspection only and is never replicated. */
 export interface UndeclaredPair {
   readonly key: string
   readonly codecId: string
@@ -53,14 +53,14 @@ export class UndeclaredPairs {
 const sizeOf = ({ key, codecId, value }: Pick<KvPair, 'key' | 'codecId' | 'value'>): number =>
   2 * (key.length + codecId.length) + value.length + PAIR_OVERHEAD_BYTES
 
-/** How long peers have to send a key before an old snapshot of it is used: two push/pull intervals of dskit. */
+/** Default time to wait for a peer's copy of a key before using a stale snapshot: two dskit push/pull intervals. */
 export const DEFAULT_HINT_GRACE_MS = 60_000
 
-/** A key of an old snapshot that is not used yet. */
+/** A key from a stale snapshot that has not been merged yet. */
 export interface KvHint {
   readonly key: string
   readonly codecId: string
-  /** The value without tombstones; `undefined` when the key was deleted, or the value cannot be read. */
+  /** The value without tombstones, or `undefined` if the key was deleted or cannot be decoded. */
   readonly value: unknown
   /** Age of the snapshot in milliseconds. */
   readonly ageMs: number

@@ -31,7 +31,9 @@ const NONE = Number.POSITIVE_INFINITY
 
 const emptyNode: TreeNode = { items: [], earliestExpiryMs: NONE, oldestTombstoneMs: NONE }
 
-/** Iterates in the order in which names were added first, to this version or to one that shares its index. */
+/**
+ * An immutable map. Iterates in the order in which names were first added to this version or one that shares its index.
+ */
 export class ChunkedMap<V extends object> {
   readonly size: number
   readonly #index: NameIndex
@@ -53,12 +55,12 @@ export class ChunkedMap<V extends object> {
     return new ChunkedMap<V>(0, { slots: new Map(), names: [] }, emptyNode, 0, 0)
   }
 
-  /** The minimum of the entries; `Infinity` if none has one. */
+  /** The earliest expiry among the entries, or `Infinity` if none expires. */
   get earliestExpiryMs(): number {
     return this.#root.earliestExpiryMs
   }
 
-  /** The minimum of the entries; `Infinity` if none has one. */
+  /** The time of the oldest tombstone among the entries, or `Infinity` if there is none. */
   get oldestTombstoneMs(): number {
     return this.#root.oldestTombstoneMs
   }
@@ -85,7 +87,7 @@ export class ChunkedMap<V extends object> {
     return this.#select(({ oldestTombstoneMs = NONE }) => oldestTombstoneMs < time)
   }
 
-  /** The entries that another version does not have, or has with another value. Subtrees that both share are skipped. */
+  /** Yields the entries that are missing or different in `other`. Shared subtrees are skipped. */
   *entriesUnlike(other: ChunkedMap<V>): IterableIterator<[string, V]> {
     // A map from another copy of this package has other private members.
     if (!(#index in other) || this.#index !== other.#index) {
@@ -107,17 +109,20 @@ export class ChunkedMap<V extends object> {
     yield* found
   }
 
-  /** What `join` makes of the entries of each chunk. A chunk keeps it, so that another version only does it for what has changed. */
+  /**
+   * Applies `join` to the entries of each chunk. Results are cached per chunk, so later versions recompute only changed
+   * chunks.
+   */
   joined(join: (entries: readonly (readonly [string, V])[]) => Uint8Array): Uint8Array[] {
     return this.#shift > 0 ? [...this.joinedInSteps(join)] : [join(this.#entriesOf(this.#root, 0))]
   }
 
-  /** The same as {@link joined}, chunk by chunk. */
+  /** Incremental {@link joined}, one chunk per step. */
   joinedInSteps(join: (entries: readonly (readonly [string, V])[]) => Uint8Array): Generator<Uint8Array> {
     return this.ofChunks(joinedChunks, join)
   }
 
-  /** What `compute` makes of the entries of each chunk, unless it is in `known`. */
+  /** Applies `compute` to the entries of each chunk whose result is not already in `known`. */
   *ofChunks<Result>(
     known: WeakMap<object, Result>,
     compute: (entries: readonly (readonly [string, V])[]) => Result,
@@ -134,7 +139,10 @@ export class ChunkedMap<V extends object> {
     }
   }
 
-  /** A version with these entries set, or removed where `undefined`. The same object when there are none. */
+  /**
+   * Returns a map with these entries set, or removed where the value is `undefined`. Returns this map if there are no
+   * changes.
+   */
   with(changes: Iterable<readonly [string, V | undefined]>): ChunkedMap<V> {
     let { size } = this
     let index = this.#index

@@ -7,10 +7,10 @@ import { callChecks, checkCallOptions } from '../options.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
 import type { PlainValue } from './msgpack.ts'
 
-/** The last time that a Date can have. Later ones are not accepted. */
+/** Maximum accepted timestamp: the latest time that a `Date` can represent. */
 export const MAX_TIMESTAMP_MS = 8.64e15
 
-/** The longest name of a writer, in characters. */
+/** Maximum length of a writer name, in characters. */
 export const MAX_WRITER_LENGTH = 512
 
 /** Longer writer names are shortened. It leaves room for the prefix of the lines that record a `clear` of a counter. */
@@ -29,7 +29,7 @@ export const isWriter = (name: unknown): name is string =>
 
 /** Options for writing a part of a value. */
 export interface WriteOptions {
-  /** It disappears everywhere after this time, unless it is written again. Default: it stays. */
+  /** Time to live. The entry expires on every member after this time unless it is written again. Default: no expiry. */
   readonly ttlMs?: number | undefined
 }
 
@@ -76,7 +76,7 @@ export function encodeNumbers(writer: string, numbers: readonly number[]): reado
 export function decodeNumbers(row: PlainValue | undefined, maxCount: number): [writer: string, numbers: PlainValue[]] {
   const [writer, ...numbers] = Array.isArray(row) ? (row as readonly PlainValue[]) : []
   if (typeof writer !== 'string' || writer.length > MAX_WRITER_LENGTH || numbers.length > maxCount)
-    throw new KvError('VALUE_INVALID', 'malformed numbers of a writer')
+    throw new KvError('VALUE_INVALID', 'malformed per-writer data')
   return [writer, numbers]
 }
 
@@ -86,7 +86,7 @@ export const withoutZeros = <Numbers extends object>(numbers: Numbers): Partial<
 
 /** An object in JSON. Throws VALUE_INVALID with the path of what is none. */
 export function jsonObject(json: unknown, path: string): { readonly [name: string]: unknown } {
-  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw malformedJson(path, 'not an object')
+  if (typeof json !== 'object' || json === null || Array.isArray(json)) throw malformedJson(path, 'must be an object')
   return json as { readonly [name: string]: unknown }
 }
 

@@ -29,7 +29,7 @@ import { editResult } from './unused-edits.ts'
 interface PendingCount {
   readonly added: number
   readonly subtracted: number
-  /** How long the count lives after it; `undefined`: as long as before. */
+  /** Time to live of the count after this edit. `undefined` keeps the current expiry. */
   readonly ttlMs: number | undefined
   /** The count lives at least until the current window of this length ends. */
   readonly windowMs?: number | undefined
@@ -38,8 +38,8 @@ interface PendingCount {
 /** Options of {@link Counter.add}. */
 export interface CounterAddOptions extends WriteOptions {
   /**
-   * Counts in fixed windows of this length: the counter returns to 0 at each multiple of it in Unix time, on all members together.
-   * Not together with `ttlMs`, which each `add` extends.
+   * Count in fixed windows of this length: the counter resets to 0 on every member at each multiple of it in Unix time.
+   * Cannot be combined with `ttlMs`, which every `add` extends.
    */
   readonly windowMs?: number | undefined
 }
@@ -77,18 +77,21 @@ const isAmount = (value: unknown): value is number => Number.isSafeInteger(value
 
 function sum(a: number, b: number): number {
   if (isAmount(a + b)) return a + b
-  throw new KvError('VALUE_INVALID', 'a counter cannot count beyond 2^53 − 1')
+  throw new KvError('VALUE_INVALID', 'counter overflow: the limit is 2^53 − 1')
 }
 
 const noCounts: Counts = new Map()
 
-/** A number that every store adds to and subtracts from, without losing anything. Immutable: `add` returns another counter. */
+/**
+ * A distributed counter that every store can increment and decrement without lost updates. Immutable: `add` returns a
+ * new counter.
+ */
 export class Counter {
   static {
     brandValue(Counter, 'Counter')
   }
 
-  /** What each writer has counted, also what was reset. */
+  /** The per-writer counts, including those that were reset. */
   readonly counts: Counts
   /** Edits that the store has not stamped yet. */
   readonly pending: PendingCount | undefined
@@ -104,17 +107,17 @@ export class Counter {
   }
 
   /**
-   * Adds a whole number, which may be negative. With a time to live, what this store has counted expires that long after the last time it
-   * counted; with `windowMs`, when the current window ends. Throws VALUE_INVALID.
+   * Returns a counter with an integer added, which may be negative. With `ttlMs`, this store's contribution expires
+   * that long after its last `add`; with `windowMs`, it expires at the end of the current window. Throws VALUE_INVALID.
    */
   add(amount: number, options: CounterAddOptions = {}): Counter {
     checkCallOptions(options, callChecks.add)
     const ttlMs = durationOf(options.ttlMs, 'ttlMs')
     const windowMs = durationOf(options.windowMs, 'windowMs')
-    if (ttlMs && windowMs) throw new KvError('VALUE_INVALID', 'ttlMs and windowMs exclude each other: give one of them')
+    if (ttlMs && windowMs) throw new KvError('VALUE_INVALID', 'ttlMs and windowMs are mutually exclusive: set only one')
     const step = numberOf(amount)
     if (!Number.isSafeInteger(step))
-      throw new KvError('VALUE_INVALID', `a counter counts whole numbers up to 2^53 − 1, not ${shown(amount)}`)
+      throw new KvError('VALUE_INVALID', `a counter amount must be an integer within ±(2^53 − 1), not ${shown(amount)}`)
     if (step === 0 && !ttlMs && !windowMs) return this
     const { pending } = this
     const next = new Counter(this.counts, {
@@ -126,7 +129,7 @@ export class Counter {
     return editResult(this, next)
   }
 
-  /** This counter at 0. It removes the counts that this store knows: what others add concurrently stays. */
+  /** Returns this counter reset to 0. Only counts known to this store are removed, so concurrent additions survive. */
   clear(): Counter {
     return this.counts.size === 0 && !this.pending ? this : editResult(this, new Counter())
   }
@@ -138,10 +141,10 @@ type CountJson = Partial<Omit<Count, 'isExpired'>>
 export interface CounterJson {
   readonly value?: number
   readonly counts?: { readonly [writer: string]: CountJson }
-  /** Of an edit: the number to add, and how long what this store has counted lives. */
+  /** For an edit: the amount to add. */
   readonly add?: number
   readonly ttlMs?: number
-  /** Of an edit, in place of `ttlMs`: the length of a fixed window. */
+  /** For an edit, instead of `ttlMs`: the length of a fixed window. */
   readonly windowMs?: number
 }
 
@@ -232,18 +235,18 @@ function decode(bytes: Uint8Array): Counter {
       return [writer, countOf({ epochMs, added, subtracted, resetAtMs, expiresAtMs }, 'a count')]
     }),
   )
-  if (counts.size < rows.length) throw new KvError('VALUE_INVALID', 'a counter with a writer twice')
+  if (counts.size < rows.length) throw new KvError('VALUE_INVALID', 'the counter has a duplicate writer')
   return counts.size === 0 ? empty : new Counter(counts)
 }
 
 /** Checks the numbers of a count. Throws VALUE_INVALID with the path. */
 function countOf(numbers: { readonly [name in keyof CountJson]?: unknown }, path: string): Count {
   const { epochMs, added = 0, subtracted = 0, resetAtMs = 0, expiresAtMs = 0 } = numbers
-  if (!isTimestamp(epochMs)) throw malformedJson(`${path}.epochMs`, 'not a time')
-  if (!isAmount(added)) throw malformedJson(`${path}.added`, 'not a whole number of at least 0')
-  if (!isAmount(subtracted)) throw malformedJson(`${path}.subtracted`, 'not a whole number of at least 0')
-  if (resetAtMs !== 0 && !isTimestamp(resetAtMs)) throw malformedJson(`${path}.resetAtMs`, 'not a time')
-  if (expiresAtMs !== 0 && !isTimestamp(expiresAtMs)) throw malformedJson(`${path}.expiresAtMs`, 'not a time')
+  if (!isTimestamp(epochMs)) throw malformedJson(`${path}.epochMs`, 'must be a timestamp')
+  if (!isAmount(added)) throw malformedJson(`${path}.added`, 'must be a non-negative integer')
+  if (!isAmount(subtracted)) throw malformedJson(`${path}.subtracted`, 'must be a non-negative integer')
+  if (resetAtMs !== 0 && !isTimestamp(resetAtMs)) throw malformedJson(`${path}.resetAtMs`, 'must be a timestamp')
+  if (expiresAtMs !== 0 && !isTimestamp(expiresAtMs)) throw malformedJson(`${path}.expiresAtMs`, 'must be a timestamp')
   return {
     epochMs,
     added,
@@ -256,22 +259,25 @@ function countOf(numbers: { readonly [name in keyof CountJson]?: unknown }, path
 
 function fromJson(json: unknown): Counter {
   const { counts, add, ttlMs, windowMs } = jsonObject(json, '$')
-  if (counts === undefined && add === undefined) throw malformedJson('$', 'neither counts nor add')
-  if (add !== undefined && !Number.isSafeInteger(numberOf(add))) throw malformedJson('$.add', 'not a whole number')
+  if (counts === undefined && add === undefined) throw malformedJson('$', 'must have counts or add')
+  if (add !== undefined && !Number.isSafeInteger(numberOf(add))) throw malformedJson('$.add', 'must be an integer')
   if (ttlMs !== undefined && !(add !== undefined && isTimestamp(ttlMs)))
-    throw malformedJson('$.ttlMs', 'not a number of milliseconds, or without add')
+    throw malformedJson('$.ttlMs', 'must be a number of milliseconds, and requires add')
   if (windowMs !== undefined && !(add !== undefined && ttlMs === undefined && isTimestamp(windowMs)))
-    throw malformedJson('$.windowMs', 'not a number of milliseconds, without add, or with ttlMs')
+    throw malformedJson(
+      '$.windowMs',
+      'must be a number of milliseconds, requires add, and cannot be combined with ttlMs',
+    )
   const entries = Object.entries(jsonObject(counts ?? {}, '$.counts')).map(([writer, count]): [string, Count] => {
     const path = `$.counts[${JSON.stringify(writer)}]`
-    if (!isWriter(writer)) throw malformedJson(path, 'not the name of a writer')
+    if (!isWriter(writer)) throw malformedJson(path, 'invalid writer name')
     return [writer, countOf(jsonObject(count, path), path)]
   })
   const state = entries.length === 0 ? empty : new Counter(new Map(entries))
   return add === undefined ? state : state.add(add as number, { ttlMs, windowMs } as CounterAddOptions)
 }
 
-/** The most MessagePack items of one line: its list, the writer and five numbers. */
+/** Maximum number of MessagePack items per writer in a counter: the array, the writer name and five numbers. */
 const ITEMS_PER_LINE = 7
 
 const type: ValueType<Counter, CounterJson> = {
@@ -284,7 +290,7 @@ const type: ValueType<Counter, CounterJson> = {
   names: ({ counts }) => [...counts.keys()],
   tooLarge: ({ counts }) =>
     counts.size * ITEMS_PER_LINE >= MAX_VALUE_ITEMS
-      ? `a counter with ${counts.size} writers cannot be read by other members: delete the key, and count with ttlMs or windowMs`
+      ? `the counter has too many writers (${counts.size}) for other members to decode. Delete the key, and count with ttlMs or windowMs.`
       : undefined,
   dropTombstones,
   removals: (incoming, before) => removalsOf(incoming.counts, before.counts),
@@ -311,8 +317,10 @@ const type: ValueType<Counter, CounterJson> = {
 }
 
 /**
- * The value type of a number that every store counts up and down: a PN-counter (Shapiro and others, 2011). Codec id `hearsay.counter`. Each
- * store counts under its own name, which no other store and no later process may have, or counts are lost. The value has a line for each store
- * that ever counted; with a time to live the lines of former stores disappear.
+ * The value type for distributed counters: a PN-counter CRDT (Shapiro et al., 2011). Codec id `hearsay.counter`.
+ *
+ * Each store counts under its own writer name, which must be unique across stores and restarts, or counts are lost. The
+ * value keeps one entry for every store that has ever counted. Use a time to live so that the entries of former stores
+ * expire.
  */
 export const counter = callable<ValueType<Counter, CounterJson>, () => ValueType<Counter, CounterJson>>(type)

@@ -1,16 +1,16 @@
 /** The lines of a counter, and how two of one writer are merged. */
 import type { UnixMs } from '../system.ts'
 
-/** What one writer has counted. Only the writer itself raises it, so two of one writer are merged by taking the greater of each number. */
+/** One writer's count. Only that writer increases it, so two versions merge by taking the maximum of each number. */
 export interface Count {
   /** When this count began. It replaces an earlier count of the same writer. */
   readonly epochMs: number
-  /** Everything that was added since then. */
+  /** The total added since `epochMs`. */
   readonly added: number
   readonly subtracted: number
-  /** When it expires unless the writer counts again; 0: never. */
+  /** When the count expires unless the writer adds to it again, or 0 for never. */
   readonly expiresAtMs: number
-  /** When it was reset; 0: it was not. */
+  /** When the count was reset, or 0 if it never was. */
   readonly resetAtMs: number
   /** Whether it had expired when it was merged. This is not encoded. */
   readonly isExpired: boolean
@@ -18,7 +18,7 @@ export interface Count {
 
 export const isLive = ({ resetAtMs, isExpired }: Count): boolean => resetAtMs === 0 && !isExpired
 
-/** By the name of the writer. */
+/** Counts by writer name. */
 export type Counts = ReadonlyMap<string, Count>
 
 export function checkExpiry(count: Count, wallNow: UnixMs): Count {

@@ -18,23 +18,26 @@ const storedName = (name: string): string => (typeof name === 'string' ? wellFor
 const withEntry = <T>(map: LastWriterMap<T>, name: string, written: Written<T> | undefined): LastWriterMap<T> =>
   editResult(map, withParts<Written<T>, LastWriterMap<T>>(map, [[storedName(name), written]]))
 
-/** Named values; of each the last writer wins. Immutable: `set` and `delete` return another map, which shares the rest. */
+/**
+ * A map in which the last write to each entry wins. Immutable: `set` and `delete` return a new map that shares the
+ * unchanged entries.
+ */
 export class LastWriterMap<T> extends PartMap<Written<T>> {
   static {
     brandValue(LastWriterMap, 'LastWriterMap')
   }
 
-  /** Every name with its value, time and writer, tombstones included. */
+  /** Every entry with its value, timestamp and writer, including tombstones. */
   get written(): ChunkedMap<Written<T>> {
     return this.parts
   }
 
-  /** The value of a name, frozen; `undefined` if there is none. */
+  /** Returns the frozen value of an entry, or `undefined` if there is none. */
   get(name: string): T | undefined {
     return this.parts.get(storedName(name))?.value
   }
 
-  /** Whether a name has a value. */
+  /** Whether the map has an entry with this name. */
   has(name: string): boolean {
     return this.parts.get(storedName(name))?.isVisible ?? false
   }
@@ -49,7 +52,10 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
     return this.entries()
   }
 
-  /** This map with another value, plain data only. The same object when it has that value, which does not expire. Throws VALUE_INVALID. */
+  /**
+   * Returns a map with the entry set to `value`, which must be plain data. Returns this map if the entry already has
+   * that value and does not expire. Throws VALUE_INVALID.
+   */
   set(name: string, value: T, options: WriteOptions = {}): LastWriterMap<T> {
     if (typeof name !== 'string')
       throw new KvError(
@@ -60,7 +66,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
     return this.parts.get(storedName(name))?.isSameAs(next) ? this : withEntry(this, name, next)
   }
 
-  /** This map without a name. */
+  /** Returns a map without this entry. */
   delete(name: string): LastWriterMap<T> {
     return this.has(name) ? withEntry(this, name, undefined) : this
   }
@@ -86,8 +92,8 @@ function decode(bytes: Uint8Array): Any {
   const misnamed: [string, Part][] = []
   for (const row of rows) {
     const [name, ...fields] = Array.isArray(row) ? row : []
-    if (name === undefined) throw new KvError('VALUE_INVALID', 'a last-writer map entry without a name')
-    if (entries.has(name)) throw new KvError('VALUE_INVALID', 'a last-writer map with a name twice')
+    if (name === undefined) throw new KvError('VALUE_INVALID', 'a last-writer map entry has no name')
+    if (entries.has(name)) throw new KvError('VALUE_INVALID', 'the last-writer map has a duplicate name')
     if (typeof name === 'string') entries.set(name, Written.decode(fields))
     else misnamed.push([JSON.stringify(toJsonValue(name)), Written.decode(fields)])
   }
@@ -138,7 +144,8 @@ const type: LastWriterMapType<PlainValue> = {
 }
 
 /**
- * The value type of named values, of each of which the last writer wins, as in {@link register}. Codec id `hearsay.lastWriterMap`. Use it as it
- * is, or call it for a type of your own: `lastWriterMap<Flag>()`. Values are plain data (see `encodeValue`).
+ * The value type for maps in which each entry is a last-writer-wins {@link register}. Codec id `hearsay.lastWriterMap`.
+ * Use it directly, or call it to set the entry type: `lastWriterMap<Flag>()`. Values must be plain data (see
+ * `encodeValue`).
  */
 export const lastWriterMap = callable<LastWriterMapType<PlainValue>, <T>() => LastWriterMapType<T>>(type)

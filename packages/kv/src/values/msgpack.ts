@@ -7,9 +7,11 @@ export { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS, type PlainValue } from '@hearsay/enco
 export const invalidValue: InvalidData = (message) => new KvError('VALUE_INVALID', message)
 
 /**
- * Encodes plain data as standard MessagePack. The only extension is the timestamp; whole numbers beyond 32 bits are 64-bit integers, since
- * other languages do not accept floats for them. Throws VALUE_INVALID, with the path, for what is not plain data: functions, symbols,
- * instances of classes, `undefined` outside of a property, integers beyond 64 bits, nesting beyond 64. Half a surrogate pair becomes U+FFFD.
+ * Encodes plain data as standard MessagePack, using no extension except timestamps. Integers beyond 32 bits are encoded
+ * as 64-bit integers, because other languages do not accept floats for them. Lone surrogates become U+FFFD.
+ *
+ * Throws VALUE_INVALID, with the path, for anything that is not plain data: functions, symbols, class instances,
+ * `undefined` outside a property, integers beyond 64 bits, or nesting deeper than 64 levels.
  */
 export function encodeValue(value: PlainValue): Uint8Array {
   return encodeValueAt(value, '$')
@@ -21,8 +23,8 @@ export function encodeValueAt(value: PlainValue, path: string): Uint8Array {
 }
 
 /**
- * Decodes one MessagePack value. The result does not refer to `bytes`. Throws VALUE_INVALID for everything but exactly one plain value, so it
- * is safe with bytes from any source.
+ * Decodes one MessagePack value. The result does not reference `bytes`. Safe for untrusted input: throws VALUE_INVALID
+ * unless the input is exactly one plain value.
  */
 export function decodeValue(bytes: Uint8Array): PlainValue {
   return decodeData(bytes, invalidValue)
@@ -38,7 +40,7 @@ export function encodeJsonAt(value: unknown, path: string): Uint8Array {
 
 function demandFinite(value: unknown, path: string): void {
   if (typeof value === 'number' && !Number.isFinite(value))
-    throw new KvError('VALUE_INVALID', `${path}: a number that is too large; write it as a string`)
+    throw new KvError('VALUE_INVALID', `${path}: the number is too large; write it as a string`)
   if (Array.isArray(value)) for (const [index, item] of value.entries()) demandFinite(item, `${path}[${index}]`)
   else if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array))
     for (const [name, item] of Object.entries(value)) demandFinite(item, `${path}.${name}`)

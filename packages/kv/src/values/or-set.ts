@@ -286,8 +286,8 @@ const withElement = <T>(set: OrSet<T>, name: string, element: Element | undefine
   editResult(set, withParts<Element, OrSet<T>>(set, [[name, element]]))
 
 /**
- * A set in which an addition wins over a removal by a member that did not know of it: an observed-remove set (Shapiro and others, 2011).
- * Immutable: `add` and `delete` return another set, which shares the rest.
+ * An observed-remove set (Shapiro et al., 2011), in which an addition wins over a concurrent removal. Immutable: `add`
+ * and `delete` return a new set that shares the unchanged elements.
  */
 export class OrSet<T> extends PartMap<Element> {
   static {
@@ -304,7 +304,7 @@ export class OrSet<T> extends PartMap<Element> {
     return this.parts.get(nameOf(value))?.isVisible ?? false
   }
 
-  /** The values, frozen, in the order in which this store got them. */
+  /** Yields the frozen values in the order in which this store received them. */
   *values(): IterableIterator<T> {
     for (const [, element] of this.parts.entries()) if (element.isVisible) yield element.value as T
   }
@@ -315,8 +315,8 @@ export class OrSet<T> extends PartMap<Element> {
   }
 
   /**
-   * This set with a value, plain data only. Adding a value that is there already is a change, too: it survives a removal by a member that did
-   * not know of the second addition. Use {@link has} to avoid that. Throws VALUE_INVALID.
+   * Returns a set with `value` added, which must be plain data. Adding an existing value is still a change, because the
+   * new addition survives a concurrent removal. Check {@link has} first to avoid that. Throws VALUE_INVALID.
    */
   add(value: T, options: WriteOptions = {}): OrSet<T> {
     const ttlMs = lifetimeOf(options)
@@ -327,20 +327,23 @@ export class OrSet<T> extends PartMap<Element> {
     return withElement(this, name, new Element(before?.bytes ?? bytes, before?.additions, pending))
   }
 
-  /** This set without a value. */
+  /** Returns a set without `value`. */
   delete(value: T): OrSet<T> {
     const name = nameOf(value)
     return this.parts.get(name)?.isVisible ? withElement(this, name, undefined) : this
   }
 }
 
-/** The JSON form of an {@link OrSet}: elements by name, which is the value itself if that is a string. One without `additions` is an edit. */
+/**
+ * The JSON form of an {@link OrSet}: elements by name. A string element is its own name. An element without `additions`
+ * is an edit.
+ */
 export interface OrSetJson {
   readonly elements: {
     readonly [name: string]: {
       readonly value?: unknown
       readonly additions?: { readonly [writer: string]: Partial<AdditionTimes> }
-      /** Of an edit: how long the element lives. */
+      /** For an edit: the element's time to live. */
       readonly ttlMs?: number
     }
   }
@@ -381,7 +384,7 @@ function decodeAddition(row: PlainValue | undefined): [writer: string, Addition]
   const [writer, times] = decodeNumbers(row, 4)
   const [addedAtMs = 0, removedUpToMs = 0, buriedAtMs = 0, expiresAtMs = 0] = times as readonly number[]
   if (!times.every((time) => time === 0 || isTimestamp(time)) || addedAtMs === 0 || !removedUpToMs !== !buriedAtMs)
-    throw new KvError('VALUE_INVALID', 'an addition to a set with malformed times')
+    throw new KvError('VALUE_INVALID', 'a set addition has malformed timestamps')
   return [writer, { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs }]
 }
 
@@ -391,13 +394,14 @@ function decode(bytes: Uint8Array): Any {
   const elements = new Map<string, Element>()
   for (const row of rows as readonly PlainValue[]) {
     const [value, ...fields] = Array.isArray(row) ? (row as readonly PlainValue[]) : []
-    if (!(value instanceof Uint8Array)) throw new KvError('VALUE_INVALID', 'an element of a set without a value')
+    if (!(value instanceof Uint8Array)) throw new KvError('VALUE_INVALID', 'a set element has no value')
     const additions = new Map(fields.map(decodeAddition))
     if (fields.length === 0 || additions.size < fields.length)
-      throw new KvError('VALUE_INVALID', 'an element of a set without a writer, or with one twice')
+      throw new KvError('VALUE_INVALID', 'a set element has no writer, or a duplicate writer')
     const identity = identify(value)
     for (const { variant } of elements.get(identity.name)?.additions.values() ?? [])
-      if (variant?.name === identity.variant?.name) throw new KvError('VALUE_INVALID', 'a set with an element twice')
+      if (variant?.name === identity.variant?.name)
+        throw new KvError('VALUE_INVALID', 'the set has a duplicate element')
     addRow(elements, identity, additions)
   }
   return withParts<Element, Any>(empty, [...elements])
@@ -419,9 +423,10 @@ function additionFromJson(json: unknown, path: string): Addition {
   const { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs } = { ...noAddition, ...jsonObject(json, path) }
   const addition = { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs }
   for (const [name, time] of Object.entries(addition))
-    if (time !== 0 && !isTimestamp(time)) throw malformedJson(`${path}.${name}`, 'not a time')
+    if (time !== 0 && !isTimestamp(time)) throw malformedJson(`${path}.${name}`, 'must be a timestamp')
   if (addedAtMs === 0) throw malformedJson(`${path}.addedAtMs`, 'missing')
-  if (!removedUpToMs !== !buriedAtMs) throw malformedJson(`${path}.buriedAtMs`, 'goes with removedUpToMs')
+  if (!removedUpToMs !== !buriedAtMs)
+    throw malformedJson(`${path}.buriedAtMs`, 'must be given together with removedUpToMs')
   return addition
 }
 
@@ -430,15 +435,15 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
   const { value = name, additions, ttlMs } = jsonObject(json, path)
   const identity = identify(encodeJsonAt(value, `${path}.value`))
   if (additions === undefined) {
-    if (ttlMs !== undefined && !isTimestamp(ttlMs)) throw malformedJson(`${path}.ttlMs`, 'not a number of milliseconds')
+    if (ttlMs !== undefined && !isTimestamp(ttlMs))
+      throw malformedJson(`${path}.ttlMs`, 'must be a number of milliseconds')
     return addRow(elements, identity, new Map(), { ttlMs, variant: identity.variant })
   }
   const byWriter = Object.entries(jsonObject(additions, `${path}.additions`)).map(
     ([writer, each]) => [writer, additionFromJson(each, `${path}.additions[${JSON.stringify(writer)}]`)] as const,
   )
   if (byWriter.length === 0) throw malformedJson(`${path}.additions`, 'empty')
-  if (!byWriter.every(([writer]) => isWriter(writer)))
-    throw malformedJson(`${path}.additions`, 'not the name of a writer')
+  if (!byWriter.every(([writer]) => isWriter(writer))) throw malformedJson(`${path}.additions`, 'invalid writer name')
   addRow(elements, identity, new Map(byWriter))
 }
 
@@ -494,7 +499,8 @@ const type: OrSetType<PlainValue> = {
 }
 
 /**
- * The value type of a set in which additions win: an element stays until all of its additions were seen and removed. Codec id `hearsay.orSet`.
- * Use it as it is, or call it for a type of your own: `orSet<Peer>()`. Elements are plain data (see `encodeValue`).
+ * The value type for add-wins sets: an element remains until all of its additions have been observed and removed. Codec
+ * id `hearsay.orSet`. Use it directly, or call it to set the element type: `orSet<Peer>()`. Elements must be plain data
+ * (see `encodeValue`).
  */
 export const orSet = callable<OrSetType<PlainValue>, <T>() => OrSetType<T>>(type)

@@ -65,7 +65,7 @@ export class PartMap<P extends Part<P>> implements Totals {
   readonly latestWriteMs: number
   readonly itemCount: number
 
-  /** Use `empty()` of the type, and the methods that return another value. */
+  /** Do not call this directly. Start from the value type's `empty()` and use the editing methods. */
   constructor(parts: ChunkedMap<P> = ChunkedMap.empty(), totals: Totals = noTotals) {
     this.parts = parts
     this.size = totals.size
@@ -75,7 +75,7 @@ export class PartMap<P extends Part<P>> implements Totals {
     this.itemCount = totals.itemCount
   }
 
-  /** `Infinity` without tombstones. */
+  /** The time of the oldest tombstone, or `Infinity` if there is none. */
   get oldestTombstoneMs(): number {
     return this.parts.oldestTombstoneMs
   }
@@ -85,7 +85,7 @@ export class PartMap<P extends Part<P>> implements Totals {
     return ChunkedMap.empty<P>().with(this.parts.withTombstonesBefore(Number.POSITIVE_INFINITY))
   }
 
-  /** `Infinity` when nothing expires. */
+  /** The earliest expiry, or `Infinity` if nothing expires. */
   get earliestExpiryMs(): number {
     return this.parts.earliestExpiryMs
   }
@@ -157,7 +157,7 @@ function withoutTombstones<P extends Part<P>>({ parts }: PartMap<P>, olderThan: 
   return parts.withTombstonesBefore(olderThan).map(([name, part]) => [name, part.withoutTombstones(olderThan)])
 }
 
-/** Entries that are decoded at a time, which takes about a millisecond. */
+/** Number of entries decoded per step, which takes about 1 ms. */
 const ENTRIES_PER_STEP = 512
 
 /** The methods of a value type whose states are maps of parts, encoded as one list of the items of all parts. */
@@ -264,7 +264,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     // One more for the list of all parts.
     tooLarge: ({ itemCount, parts }: State) =>
       itemCount + 1 > MAX_VALUE_ITEMS
-        ? `${parts.size} entries, removed ones included, are encoded as ${itemCount + 1} items, and at most ${MAX_VALUE_ITEMS} can be read: use several keys`
+        ? `the value is too large: ${parts.size} entries, including tombstones, encode to ${itemCount + 1} items, and the limit is ${MAX_VALUE_ITEMS}. Split it across several keys.`
         : undefined,
     isEmpty: ({ parts }: State) => parts.size === 0,
     names: ({ parts }: State) => Array.from(parts.entries(), ([name]) => name),

@@ -11,13 +11,16 @@ import { Written, type WrittenJson } from './written.ts'
 /** The name of the only part of a register. */
 const NAME = 'value'
 
-/** One value, of which the last writer wins. Immutable: `set` and `clear` return another register. */
+/** A last-writer-wins register. Immutable: `set` and `clear` return a new register. */
 export class Register<T> {
   static {
     brandValue(Register, 'Register')
   }
 
-  /** The value with its time and writer; a tombstone if it was cleared; `undefined` if it was never set. */
+  /**
+   * The value with its timestamp and writer. A tombstone if the register was cleared, or `undefined` if it was never
+   * set.
+   */
   readonly written: Written<T> | undefined
 
   /** Use `register.empty()` and {@link set}. */
@@ -25,18 +28,21 @@ export class Register<T> {
     this.written = written
   }
 
-  /** The value, frozen; `undefined` if there is none. */
+  /** The frozen value, or `undefined` if there is none. */
   get value(): T | undefined {
     return this.written?.value
   }
 
-  /** This register with another value, plain data only. The same object when it has that value, which does not expire. Throws VALUE_INVALID. */
+  /**
+   * Returns a register set to `value`, which must be plain data. Returns this register if it already has that value and
+   * does not expire. Throws VALUE_INVALID.
+   */
   set(value: T, options: WriteOptions = {}): Register<T> {
     const next = Written.edit(value, options)
     return this.written?.isSameAs(next) ? this : editResult(this, new Register(next))
   }
 
-  /** This register without a value. */
+  /** Returns a register without a value. */
   clear(): Register<T> {
     return this.written === undefined ? this : editResult(this, new Register<T>())
   }
@@ -56,7 +62,7 @@ const empty: Any = new Register()
 function demandRegister(state: unknown): void {
   const written = Object(state) === state && 'written' in (state as object) ? (state as Any).written : null
   if (written !== undefined && Object(written).timestampMs === undefined)
-    throw new KvError('VALUE_INVALID', 'not a register, such as register.set(value) returns')
+    throw new KvError('VALUE_INVALID', 'expected a register, such as the result of register.set(value)')
 }
 
 const changed = (state: Any, written: Written<PlainValue> | undefined, incoming = state): Merged<Any> => {
@@ -122,8 +128,8 @@ const type: RegisterType<PlainValue> = {
 }
 
 /**
- * The value type of one value, of which the last writer wins: by the wall clocks of the writers, in milliseconds. Of equal times a removal wins,
- * then the greater bytes, then the greater writer. Codec id `hearsay.register`. Use it as it is, or call it for a type of your own:
- * `register<Settings>()`. Values are plain data (see `encodeValue`).
+ * The value type for last-writer-wins registers, ordered by the writers' wall clocks in milliseconds. On a tie, a
+ * removal wins, then the greater encoded value, then the greater writer name. Codec id `hearsay.register`. Use it
+ * directly, or call it to set the value's type: `register<Settings>()`. Values must be plain data (see `encodeValue`).
  */
 export const register = callable<RegisterType<PlainValue>, <T>() => RegisterType<T>>(type)

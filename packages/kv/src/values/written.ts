@@ -30,18 +30,21 @@ import type { Part } from './part-map.ts'
 /** The time of an edit until the store stamps it. */
 const UNSTAMPED = asUnixMs(0)
 
-/** Immutable. The value is forwarded as the bytes that were received, and decoded only when it is read. */
+/** An immutable value with its timestamp and writer. It is forwarded as received and decoded only when read. */
 export class Written<T> implements Part<Written<T>> {
   static {
     brandValue(Written, 'Written')
   }
 
-  /** Wall clock of the writer; 0 until the store has stamped it. */
+  /** The writer's wall-clock time, or 0 until the store stamps the edit. */
   readonly timestampMs: UnixMs
   readonly writer: string
-  /** The encoded value; `undefined` is a tombstone. */
+  /** The encoded value, or `undefined` for a tombstone. */
   readonly bytes: Uint8Array | undefined
-  /** When it becomes a tombstone; `undefined`: never. Until the store has stamped it: how many milliseconds it lives. */
+  /**
+   * When the value expires, or `undefined` for never. Until the store stamps the edit, this is the time to live in
+   * milliseconds.
+   */
   readonly expiresAtMs: UnixMs | undefined
   #value: { readonly value: T } | undefined
 
@@ -52,12 +55,12 @@ export class Written<T> implements Part<Written<T>> {
     this.expiresAtMs = expiresAtMs
   }
 
-  /** An edit, which the store stamps. Throws VALUE_INVALID for what cannot be encoded. */
+  /** Creates an edit for the store to stamp. Throws VALUE_INVALID if the value cannot be encoded. */
   static edit<T>(value: T, options: WriteOptions): Written<T> {
     return new Written<T>(UNSTAMPED, '', encodeValue(value as PlainValue), lifetimeOf(options))
   }
 
-  /** The value, frozen; `undefined` for a tombstone. The same object each time. */
+  /** The frozen value, or `undefined` for a tombstone. Always the same object. */
   get value(): T | undefined {
     if (this.bytes === undefined) return undefined
     this.#value ??= { value: freeze(decodeValue(this.bytes)) as T }
@@ -73,7 +76,7 @@ export class Written<T> implements Part<Written<T>> {
     return this.expiresAtMs ?? this.timestampMs
   }
 
-  /** Whether a store has given it its time. */
+  /** Whether a store has assigned the timestamp. */
   get isStamped(): boolean {
     return this.timestampMs !== UNSTAMPED
   }
@@ -104,12 +107,15 @@ export class Written<T> implements Part<Written<T>> {
     return this.timestampMs
   }
 
-  /** In a map: a list of the name and what {@link encode} returns. */
+  /** Number of MessagePack items as a map entry: an array of the name and the result of {@link encode}. */
   get itemCount(): number {
     return this.expiresAtMs === undefined ? 5 : 6
   }
 
-  /** Whether writing `next` instead changes nothing that readers see. Something that expires is renewed by writing it again. */
+  /**
+   * Whether writing `next` would make no visible change. Rewriting a value that expires is a change, because it renews
+   * the expiry.
+   */
   isSameAs(next: Written<T>): boolean {
     if (this.bytes === undefined || next.bytes === undefined) return false
     if (this.expiresAtMs !== undefined || next.expiresAtMs !== undefined) return false
@@ -135,8 +141,8 @@ export class Written<T> implements Part<Written<T>> {
   }
 
   /**
-   * The tombstone of the same write once it has expired. It is the same on every member, so it need not be sent; a later write of a member
-   * that did not know this one still wins.
+   * Returns the tombstone for this write if it has expired. Every member derives the same tombstone, so it need not be
+   * replicated. A later concurrent write still wins.
    */
   expiryAt(wallNow: UnixMs): Written<T> | undefined {
     const { timestampMs, writer, bytes, expiresAtMs } = this
@@ -154,14 +160,14 @@ export class Written<T> implements Part<Written<T>> {
     return isLater ? this : undefined
   }
 
-  /** `[timestamp, writer, bytes of the value or nil]`, and the time of its expiry if it has one. */
+  /** Returns `[timestamp, writer, value bytes or nil]`, followed by the expiry time if there is one. */
   encode(): readonly PlainValue[] {
     if (!this.isStamped) throw new KvError('VALUE_INVALID', 'an edit cannot be encoded before the store has stamped it')
     const fields = [this.timestampMs, this.writer, this.bytes ?? null]
     return this.expiresAtMs === undefined ? fields : [...fields, this.expiresAtMs]
   }
 
-  /** Throws VALUE_INVALID for anything that {@link encode} does not return, also when the value in it cannot be decoded. */
+  /** The inverse of {@link encode}. Throws VALUE_INVALID if the fields are malformed or the value cannot be decoded. */
   static decode<T>(fields: readonly (PlainValue | undefined)[]): Written<T> {
     const [timestampMs, writer, bytes, expiresAtMs] = fields
     const isValid =
@@ -170,7 +176,7 @@ export class Written<T> implements Part<Written<T>> {
       typeof writer === 'string' &&
       writer.length <= MAX_WRITER_LENGTH &&
       (bytes === null || bytes instanceof Uint8Array)
-    if (!isValid) throw new KvError('VALUE_INVALID', 'malformed value with a time and a writer')
+    if (!isValid) throw new KvError('VALUE_INVALID', 'malformed timestamped value')
     // Checked here, so that a damaged value is neither stored nor forwarded. It is decoded when it is first read.
     if (bytes) scanMsgpack(bytes, invalidValue)
     return new Written<T>(asUnixMs(timestampMs), writer, bytes ?? undefined, expiresAtMs as UnixMs | undefined)
@@ -182,27 +188,30 @@ export class Written<T> implements Part<Written<T>> {
     return this.isTombstone ? { deleted: true, ...times } : { value: toJsonValue(this.value as PlainValue), ...times }
   }
 
-  /** Without `timestampMs` it is an edit. Throws VALUE_INVALID with the path. */
+  /**
+   * Parses the JSON form, which is an edit if it has no `timestampMs`. Throws VALUE_INVALID with the path of the
+   * problem.
+   */
   static fromJson<T>(json: unknown, path: string): Written<T> {
     const { value, deleted, timestampMs, writer = '', expiresAtMs, ttlMs } = jsonObject(json, path)
     const demand = (holds: boolean, name: string, problem: string): void => {
       if (!holds) throw malformedJson(path + name, problem)
     }
     const isEdit = timestampMs === undefined
-    demand(deleted === undefined || deleted === true, '.deleted', 'not true')
-    demand(!deleted || value === undefined, '', 'both deleted and a value')
+    demand(deleted === undefined || deleted === true, '.deleted', 'must be true if present')
+    demand(!deleted || value === undefined, '', 'cannot have both deleted and value')
     demand(deleted === true || value !== undefined, '.value', 'missing')
-    demand(isWriter(writer), '.writer', 'not a name')
-    demand(isEdit || isTimestamp(timestampMs), '.timestampMs', 'not a time')
+    demand(isWriter(writer), '.writer', 'invalid writer name')
+    demand(isEdit || isTimestamp(timestampMs), '.timestampMs', 'must be a timestamp')
     demand(
       expiresAtMs === undefined || (!isEdit && isTimestamp(expiresAtMs)),
       '.expiresAtMs',
-      'not a time, or without timestampMs; an edit has ttlMs',
+      'must be a timestamp, and requires timestampMs; use ttlMs for an edit',
     )
     demand(
       ttlMs === undefined || (isEdit && isTimestamp(ttlMs)),
       '.ttlMs',
-      'not a number of milliseconds, or with timestampMs, which an edit does not have',
+      'must be a number of milliseconds, and cannot be combined with timestampMs',
     )
     const bytes = deleted ? undefined : encodeJsonAt(value, `${path}.value`)
     const expiry = (expiresAtMs ?? ttlMs) as UnixMs | undefined
@@ -210,14 +219,14 @@ export class Written<T> implements Part<Written<T>> {
   }
 }
 
-/** The JSON form of a value with its time and writer. */
+/** The JSON form of a value with its timestamp and writer. */
 export interface WrittenJson {
   readonly value?: unknown
   readonly deleted?: true
   readonly timestampMs?: number
   readonly writer?: string
   readonly expiresAtMs?: number
-  /** Of an edit, which has no `timestampMs`: how long it is to live. */
+  /** For an edit, which has no `timestampMs`: the time to live. */
   readonly ttlMs?: number
 }
 
