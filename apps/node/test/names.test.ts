@@ -99,7 +99,7 @@ it('two members whose instances share an id in a ring both warn', async () => {
   const b = await start({ name: 'b', transport: at(2).transport, join: [a.address], logger: two.logger })
   const ring = { instanceId: 'localhost', heartbeatPeriodMs: 500 }
   for (const node of [a, b]) await node.ring('workers', { ...ring, address: node.address }).join({ tokens: 4 })
-  const shared = ({ lines }: typeof one) => lines.filter(({ message }) => message.includes('has the id of this one'))
+  const shared = ({ lines }: typeof one) => lines.filter(({ message }) => message.includes('uses the same id'))
   await soon(() => {
     expect(shared(one)).toMatchObject([{ fields: { instance: 'localhost', otherAddress: b.address } }])
     expect(shared(two)).toMatchObject([{ fields: { instance: 'localhost', otherAddress: a.address } }])

@@ -57,7 +57,7 @@ describe('with a data directory, instances', () => {
     writeFileSync(tokensFile, '{"tokens":[1,2],"instance":"b"}')
     await expect(node.ring('workers', { tokensFile }).join()).rejects.toMatchObject({
       code: 'JOIN_FAILED',
-      message: expect.stringMatching(/^a: .*tokens of "b", not of "a"/),
+      message: expect.stringMatching(/^a: .*tokens file belongs to "b", not "a"/),
     })
     expect(node.ring('workers').isJoined).toBe(false)
     expect(readFileSync(tokensFile, 'utf8')).toBe('{"tokens":[1,2],"instance":"b"}')

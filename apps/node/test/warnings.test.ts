@@ -56,6 +56,6 @@ it('an owner of a partition uses the logger of its node', async () => {
   const owner = node.partitionRing('partitions').own({ partition: 1, instanceId: 'a', pollEveryMs: 1 })
   await owner.joined
   vi.spyOn(node.kv, 'update').mockRejectedValue(new Error('out of order'))
-  await soon(() => expect(logged).toContain('a partition could not be reconciled'))
+  await soon(() => expect(logged).toContain('failed to reconcile a partition'))
   owner.close()
 })

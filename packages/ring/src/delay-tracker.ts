@@ -86,7 +86,7 @@ export class DelayTracker {
     while (!signal.aborted) {
       await this.#publish().catch((error: unknown) => {
         if (!signal.aborted)
-          this.#logger?.warn('a beacon could not be published', {
+          this.#logger?.warn('failed to publish a propagation beacon', {
             error: String(error),
             code: 'HEARSAY_BEACON_UNPUBLISHED',
           })
@@ -134,7 +134,7 @@ export class DelayTracker {
     this.#node.delays.observe(delayMs / 1000)
     const { logLongerThanMs } = this.#options
     if (logLongerThanMs > 0 && delayMs >= logLongerThanMs)
-      this.#logger?.warn('a beacon took long to get here', {
+      this.#logger?.warn('a propagation beacon arrived late', {
         publishedBy,
         delayMs,
         code: 'HEARSAY_BEACON_LATE',

@@ -1,50 +1,50 @@
 import { areIncompatible, brandError, type ErrorFactory, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
 
-/** What {@link RingError.code} may say. Stable: programs may branch on it. */
+/** The codes of {@link RingError}. They are stable, so programs can branch on them. */
 export type RingErrorCode =
-  /** No instance has tokens. Fix: join the ring with an instance, and compare the key of the ring. */
+  /** No instance in the ring has tokens. Fix: join the ring with at least one instance, and check the ring's key. */
   | 'EMPTY_RING'
-  /**
-   * There are fewer healthy replicas than a quorum needs. Fix: start more instances, or look why some are unhealthy.
-   */
+  /** Too few replicas are healthy to form a quorum. Fix: start more instances, or find out why some are unhealthy. */
   | 'NOT_ENOUGH_REPLICAS'
   /**
-   * The replication factor of the call is above that of the ring, with a strategy that cannot expand. Fix: use the
-   * factor of the ring.
+   * The requested replication factor exceeds the ring's, and the replication strategy does not support that. Fix: use
+   * the ring's replication factor.
    */
   | 'REPLICATION_FACTOR_UNSUPPORTED'
-  /** No instance has this id. Fix: take an id from the ring. */
+  /** No instance has this id. Fix: use the id of an instance in the ring. */
   | 'INSTANCE_UNKNOWN'
-  /** A healthy instance cannot be removed: its next heartbeat would bring it back. Fix: stop its process first. */
+  /**
+   * A healthy instance cannot be removed, because its next heartbeat would add it again. Fix: stop its process first.
+   */
   | 'INSTANCE_HEALTHY'
-  /** This instance has joined the ring already. Fix: call `leave` before the next `join`. */
+  /** This instance has already joined the ring. Fix: call `leave` before joining again. */
   | 'ALREADY_JOINED'
   /** This instance has not joined the ring. Fix: call `join` first. */
   | 'NOT_JOINED'
-  /** The store refused the entry of this instance in every attempt; `cause` is the last failure. Fix: see `cause`. */
+  /** Every attempt to write this instance's entry to the store failed. Fix: see `cause`, which is the last failure. */
   | 'JOIN_FAILED'
   /**
-   * The store refused the removal of the entry, which others ignore after the heartbeat timeout; see `cause`. Fix:
-   * none is needed.
+   * The entry could not be removed from the store; see `cause`. Fix: no action is needed, because other instances
+   * ignore the entry after the heartbeat timeout.
    */
   | 'LEAVE_FAILED'
   /**
-   * An ingester cannot change from the one state to the other; the message names both. Fix: go through the states in
-   * between.
+   * The classic lifecycler does not allow this state transition; the message names both states. Fix: go through the
+   * intermediate states.
    */
   | 'STATE_CHANGE_REFUSED'
-  /** A wait timed out; the message says for what. Fix: wait longer. */
+  /** A wait timed out; the message names the condition. Fix: increase the timeout. */
   | 'WAIT_TIMED_OUT'
-  /** The ring was closed. Fix: nothing to do. */
+  /** The ring was closed. Fix: no action is needed. */
   | 'CLOSED'
-  /** Options are wrong; the message names each. Fix: correct them. */
+  /** One or more options are invalid. Fix: correct the options named in the message. */
   | 'OPTION_INVALID'
   /**
-   * A ring is from another version of hearsay in the same process, and the two cannot be mixed. Fix: install one version of all
-   * `@hearsay` packages; `npm ls` shows who brings the other one.
+   * A ring comes from an incompatible version of hearsay loaded in the same process. Fix: install the same version of
+   * all `@hearsay` packages; `npm ls` shows which dependency requires the other one.
    */
   | 'COPY_INCOMPATIBLE'
-  /** The JSON of a ring is invalid. The message begins with the path of the first problem. Fix: correct the JSON. */
+  /** A ring's JSON form is invalid. The message starts with the path of the first problem. Fix: correct the JSON. */
   | 'JSON_INVALID'
   /**
    * Spread-minimizing tokens need an instance id that ends in `-<number>`, and a configured zone. Fix: correct the id
@@ -52,34 +52,31 @@ export type RingErrorCode =
    */
   | 'TOKENS_IMPOSSIBLE'
   /**
-   * A tokens file cannot be read; the message says where the problem is. Fix: remove the file. The instance takes new
-   * tokens.
+   * A tokens file is corrupt; the message says where. Fix: delete the file, and the instance will generate new tokens.
    */
   | 'TOKENS_FILE_DAMAGED'
-  /** A tokens file is of another instance; the message names both. Fix: give each instance its own file. */
+  /** A tokens file belongs to another instance; the message names both. Fix: give each instance its own file. */
   | 'TOKENS_FILE_FOREIGN'
-  /**
-   * The result of the call is no longer needed. It is the reason of the aborted signal of that call. Fix: nothing to do.
-   */
+  /** The abort reason for a call whose result is no longer needed. Fix: no action is needed. */
   | 'RESULT_NOT_NEEDED'
-  /** The health check of a server timed out. Fix: check the server. */
+  /** A server's health check timed out. Fix: check the server. */
   | 'HEALTH_TIMEOUT'
-  /** No partition is Active. Fix: activate one, or look why none is. */
+  /** No partition is Active. Fix: activate one, or find out why none is active. */
   | 'NO_ACTIVE_PARTITION'
-  /** There is no such partition. Fix: take a number from the ring. */
+  /** The partition does not exist. Fix: use the id of a partition in the ring. */
   | 'PARTITION_UNKNOWN'
-  /** A partition cannot change from its state to the one that was asked for. Fix: go through the states in between. */
+  /** The partition state transition is not allowed. Fix: go through the intermediate states. */
   | 'PARTITION_STATE_REFUSED'
-  /** The state of the partition is locked. Fix: unlock it first. */
+  /** The partition's state is locked. Fix: unlock it first. */
   | 'PARTITION_LOCKED'
 
-/** Wrong use of this package, or a lookup without a result. Never thrown because of bytes from the network. */
+/** An invalid call or a failed ring operation. Data received from the network never causes this error. */
 export class RingError extends Error {
   static {
     brandError(RingError, 'RingError')
   }
 
-  /** Stable reason, for programs. */
+  /** A stable code that identifies the error. */
   readonly code: RingErrorCode
 
   constructor(code: RingErrorCode, message: string, options?: ErrorOptions) {

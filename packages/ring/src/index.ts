@@ -3,7 +3,7 @@
 /** Former names. */
 export * from './deprecated.ts'
 export { RingError, type RingErrorCode } from './errors.ts'
-/** The value in the store. */
+/** The ring as a value in the store. */
 export {
   InstanceDesc,
   type InstanceFields,
@@ -43,7 +43,7 @@ export type {
   LifecyclerMetrics,
   ShutdownStep,
 } from './lifecycler/registration.ts'
-/** A ring at one moment. */
+/** Snapshots of a ring. */
 export {
   type KeyRange,
   type MovedRange,

@@ -11,7 +11,7 @@ import { readMapEntry, recordCodec } from './protobuf-record.ts'
  * codec id `replicaDesc`. There are tens of thousands of them.
  */
 
-/** The longest value that is read, in bytes before compression: a name and a few numbers. */
+/** Maximum uncompressed size of an HA tracker value to decode. It holds only a name and a few numbers. */
 export const MAX_REPLICA_BYTES = 64 * 1024
 
 const replicaRecord = recordCodec({
@@ -22,9 +22,9 @@ const replicaRecord = recordCodec({
   electedChanges: [5, 'int64'],
 })
 
-/** Immutable. Times are Unix milliseconds; 0: not set. */
+/** The Prometheus replica elected by Mimir's HA tracker. Immutable. Times are Unix milliseconds, or 0 if unset. */
 export interface ReplicaDesc {
-  /** The elected replica; empty: none. */
+  /** The elected replica, or empty if there is none. */
   readonly replica: string
   /** When its last samples arrived. */
   readonly receivedAt: Int64
@@ -34,11 +34,11 @@ export interface ReplicaDesc {
   readonly electedAt: Int64
   /** How often the elected replica changed. */
   readonly electedChanges: Int64
-  /** Fields that this version does not know, as they came: written back. */
+  /** Encoded fields unknown to this version, preserved when the value is written back. */
   readonly unknown: Uint8Array
 }
 
-/** The JSON form. Whole numbers beyond 2^53 are decimal strings. */
+/** The JSON form of a {@link ReplicaDesc}. Integers beyond 2^53 are decimal strings. */
 export interface ReplicaDescJson {
   readonly replica: string
   readonly received_at: number | string
@@ -77,8 +77,8 @@ const mergeReplicas = (state: ReplicaDesc, incoming: ReplicaDesc): Merged<Replic
   winsElection(incoming, state) ? { state: incoming, change: incoming } : { state, change: undefined }
 
 /**
- * The elected replicas as values of the gossip store. As in dskit an edit has to raise a time, and what it leaves out is not removed.
- * There are no tombstones, only `deletedAt`.
+ * The value type for HA tracker elections. As in dskit, an edit must increase a timestamp, and omitted fields are not
+ * removed. Deletion uses `deletedAt` rather than tombstones.
  */
 export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
   codecId: 'replicaDesc',
@@ -123,7 +123,7 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
 
 /** The key of the beacons, without any prefix. */
 export const DELAY_TRACKER_KEY = 'memberlist-propagation-delay-tracker'
-/** The longest value that is read, in bytes before compression. */
+/** Maximum uncompressed size of a propagation delay tracker value to decode. */
 export const MAX_BEACONS_BYTES = 4 * 1024 * 1024
 
 const beaconRecord = recordCodec({ publishedAt: [1, 'int64'], deletedAt: [2, 'int64'], publishedBy: [3, 'text'] })
@@ -131,17 +131,17 @@ const beaconRecord = recordCodec({ publishedAt: [1, 'int64'], deletedAt: [2, 'in
 /** One beacon. Times are Unix milliseconds. */
 export interface Beacon {
   readonly publishedAt: Int64
-  /** 0: not deleted. */
+  /** When the beacon was deleted, or 0 if it was not. */
   readonly deletedAt: Int64
   readonly publishedBy: string
-  /** Fields that this version does not know, as they came: written back. */
+  /** Encoded fields unknown to this version, preserved when the beacon is written back. */
   readonly unknown: Uint8Array
 }
 
 /** Beacons by their ids, unsigned 64-bit numbers in decimal. Immutable. */
 export type Beacons = ReadonlyMap<string, Beacon>
 
-/** The JSON form. */
+/** The JSON form of {@link Beacons}. */
 export interface BeaconsJson {
   readonly beacons: {
     readonly [id: string]: {
@@ -155,7 +155,7 @@ export interface BeaconsJson {
 const BEACONS = 1
 const none: Beacons = new Map()
 
-/** A beacon of now. */
+/** Creates a beacon. */
 export const beacon = (publishedAt: UnixMs, publishedBy: string): Beacon => ({
   ...beaconRecord.empty,
   publishedAt: Math.floor(publishedAt),
@@ -216,7 +216,8 @@ function decode(bytes: Uint8Array): Beacons {
     }
     const { key, value } = readMapEntry(fields.message(), (entry) => entry.uint64(), 0n)
     const found = beaconRecord.decode(value)
-    if (found.publishedAt < 0 || found.deletedAt < 0) throw new DecodeError('malformed', 0, 'a beacon from before 1970')
+    if (found.publishedAt < 0 || found.deletedAt < 0)
+      throw new DecodeError('malformed', 0, 'the beacon has a timestamp before 1970')
     beacons.set(String(key), found)
   }
   return beacons.size === 0 ? none : beacons
@@ -237,7 +238,7 @@ const toJson = (state: Beacons): BeaconsJson => ({
 
 function fromJson(json: unknown): Beacons {
   const beacons = mapOf(object(json, '$').beacons, '$.beacons', (id, value, path) => {
-    if (!/^\d{1,20}$/.test(id) || BigInt(id) >= 2n ** 64n) fail(path, 'the id of a beacon is a number of 64 bits')
+    if (!/^\d{1,20}$/.test(id) || BigInt(id) >= 2n ** 64n) fail(path, 'a beacon id must be an unsigned 64-bit integer')
     const fields = object(value, path)
     const found: Beacon = {
       ...beaconRecord.empty,
@@ -250,7 +251,7 @@ function fromJson(json: unknown): Beacons {
   return beacons.size === 0 ? none : beacons
 }
 
-/** Beacons as values of the gossip store. */
+/** The value type for the beacons that dskit uses to measure propagation delay. */
 export const propagationDelayTracker: ValueType<Beacons, BeaconsJson> = {
   codecId: 'propagationDelayTracker',
   empty: () => none,
@@ -267,7 +268,7 @@ export const propagationDelayTracker: ValueType<Beacons, BeaconsJson> = {
   fromJson,
 }
 
-/** Ids of the value codecs that programs built on dskit know; they log an error for any other. */
+/** The codec ids that dskit-based programs support. They log an error for any other id. */
 export const dskitCodecIds: readonly string[] = [
   'ringDesc',
   'partitionRingDesc',

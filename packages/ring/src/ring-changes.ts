@@ -10,15 +10,15 @@ import { nodeSystem, type RingSystem } from './system.ts'
 
 /** What changes in a ring between two moments, and the stream of such changes. */
 
-/** Knows of dead instances before their heartbeats time out, as a cluster's membership does. */
+/** Detects dead instances before their heartbeats time out, typically from cluster membership. */
 export interface DeathWatch {
-  /** Grows whenever {@link isDead} may answer differently than before. */
+  /** Increases whenever the result of {@link isDead} may have changed. */
   readonly version: number
   /** Whether the process behind an instance is known to be dead. */
   isDead(instance: InstanceView): boolean
-  /** Calls back whenever `version` has grown; returns a function that stops that. */
+  /** Calls `onChange` whenever `version` increases. Returns a function that unsubscribes. */
   watch(onChange: () => void): () => void
-  /** Ties instances to the members that run them. The rings of a node have it. */
+  /** Links instances to the members that run them. Set for a node's rings. */
   readonly marks?: MemberMarks | undefined
 }
 
@@ -48,13 +48,13 @@ export class DeadInstances {
   }
 }
 
-/** A ring at one moment, and the same ring without dead instances. */
+/** A snapshot of a ring, with and without its dead instances. */
 export interface RingMoment {
   readonly view: RingView
   readonly alive: RingView
 }
 
-/** What is different in a ring, heartbeats aside. */
+/** The difference between two snapshots of a ring, ignoring routine heartbeats. */
 export class RingChange {
   /** The ring now. */
   readonly view: RingView
@@ -62,7 +62,10 @@ export class RingChange {
   readonly joined: readonly string[]
   /** Ids of removed instances, in byte order. */
   readonly left: readonly string[]
-  /** Ids of instances whose heartbeats stopped or came back, or whose address, zone, state, read-only flag or tokens changed. */
+  /**
+   * Ids of instances whose heartbeats stopped or resumed, or whose address, zone, state, read-only flag or tokens
+   * changed.
+   */
   readonly changed: readonly string[]
   readonly #alive: readonly [before: readonly InstanceView[], now: readonly InstanceView[]]
   readonly #self: string
@@ -79,7 +82,7 @@ export class RingChange {
   }
 
   /**
-   * Every range of keys that has a new owner, in order, with the old and the new one. Worked out when first asked for, in time
+   * Every key range whose owner changed, in order, with its previous and new owner. Computed on first access, in time
    * proportional to the number of tokens.
    */
   get moved(): readonly MovedRange[] {
@@ -87,12 +90,12 @@ export class RingChange {
     return this.#moved
   }
 
-  /** The keys that this instance owns now and did not own before. `from` has the state of their work. */
+  /** The key ranges that this instance has gained. `from` is the previous owner, which holds their state. */
   get gained(): readonly MovedRange[] {
     return this.moved.filter(({ to }) => to === this.#self)
   }
 
-  /** The keys that this instance owned before and does not own now. */
+  /** The key ranges that this instance has lost. */
   get lost(): readonly MovedRange[] {
     return this.moved.filter(({ from }) => from === this.#self)
   }
@@ -107,7 +110,7 @@ export class RingChange {
     return this.moveOf(key)?.from === this.#self
   }
 
-  /** The range of {@link moved} that has a key, with its old and new owner; `undefined` if the key has not moved. */
+  /** Returns the range in {@link moved} that contains a key, or `undefined` if the key has not moved. */
   moveOf(key: string | number): MovedRange | undefined {
     const token = tokenOf(key)
     const { moved } = this
@@ -210,23 +213,23 @@ export interface ViewSource {
   view(): RingView
 }
 
-/** How long to wait. Times in milliseconds. */
+/** Options for waiting on a ring. Times are in milliseconds. */
 export interface RingWaitOptions {
   /** Rejects with WAIT_TIMED_OUT after this time. Default: no limit. */
   readonly timeoutMs?: number | undefined
-  /** Rejects with its reason. */
+  /** Aborts the wait. The promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Clock and timers. Default: those of Node. */
+  /** Clock and timers. Default: those of Node.js. */
   readonly system?: Pick<RingSystem, 'now' | 'arm'> | undefined
 }
 
-/** What has to stay the same, and for how long. */
+/** Options of {@link whenStable}. */
 export interface StabilityOptions extends RingWaitOptions {
-  /** Milliseconds. */
+  /** How long the ring must remain unchanged, in milliseconds. */
   readonly minStableMs: number
-  /** Only instances that serve this count. Default: all with a recent heartbeat. */
+  /** Consider only instances that serve this operation. Default: all instances with a recent heartbeat. */
   readonly operation?: Operation | undefined
-  /** Whether a new state of an instance is a change; a heartbeat never is. Default true. */
+  /** Whether an instance's state transition counts as a change. Heartbeats never do. Default true. */
   readonly mindsStates?: boolean | undefined
 }
 
@@ -244,8 +247,9 @@ export function whenInState(
 }
 
 /**
- * Resolves when a ring has not changed for a while. A process that waits for this before it loads the data of its keys does not load
- * them again for each instance that starts at the same time. Throws {@link RingError} WAIT_TIMED_OUT, or the signal's reason.
+ * Resolves when a ring has been unchanged for `minStableMs`. Await it before loading the data for this instance's keys,
+ * to avoid reloading for every instance that starts at the same time. Rejects with {@link RingError} WAIT_TIMED_OUT or
+ * the signal's reason.
  */
 export function whenStable(ring: ViewSource, options: StabilityOptions): Promise<void> {
   const { minStableMs, operation = operations.reporting, mindsStates = true, system = nodeSystem } = options
@@ -260,7 +264,7 @@ export function whenStable(ring: ViewSource, options: StabilityOptions): Promise
     before = now
     return system.now() - since >= minStableMs
   }
-  return until(isStable, `the ring stays the same for ${minStableMs} ms`, options)
+  return until(isStable, `the ring has been stable for ${minStableMs} ms`, options)
 }
 
 async function until(
@@ -290,15 +294,15 @@ const pause = (ms: number, system: Pick<RingSystem, 'arm'>, signal: AbortSignal 
     }
   })
 
-/** When an instance counts as ready. */
+/** Options of {@link Readiness}. */
 export interface ReadinessOptions {
   /** How long everything must have been healthy, in milliseconds. Default 15,000. */
   readonly minReadyMs?: number | undefined
-  /** Whether every instance of the ring must be ACTIVE with a recent heartbeat, not only ours. Default true. */
+  /** Whether every instance in the ring, not only this one, must be ACTIVE with a recent heartbeat. Default true. */
   readonly checksRingHealth?: boolean | undefined
 }
 
-/** Whether an orchestrator may continue with the next process. An instance that was ready once stays ready. */
+/** A readiness check that tells an orchestrator when a rollout may continue. Once ready, an instance stays ready. */
 export class Readiness {
   readonly #options: ReadinessOptions
   #healthySince: number | undefined
@@ -308,7 +312,9 @@ export class Readiness {
     this.#options = options
   }
 
-  /** Why the instance `id` is not ready, in a sentence; `undefined` when it is. `now` is monotonic milliseconds. */
+  /**
+   * Returns the reason why instance `id` is not ready, or `undefined` if it is ready. `now` is monotonic milliseconds.
+   */
   whyNot(view: RingView, id: string, now: number): string | undefined {
     if (this.#isReady) return undefined
     const { minReadyMs = 15_000, checksRingHealth = true } = this.#options

@@ -23,28 +23,32 @@ import type { DeathWatch } from './ring-changes.ts'
 import type { RingSystem } from './system.ts'
 import type { TokenGenerator, TokenStore } from './tokens.ts'
 
-/** What a ring needs of the store that holds it; the store of `@hearsay/kv` has it. */
+/** The store interface that a ring requires. `KvStore` from `@hearsay/kv` implements it. */
 export interface RingStore {
-  /** The value of a key, with or without tombstones; `undefined` when there is none. The same object until it changes. */
+  /**
+   * Returns a key's value, with or without tombstones, or `undefined` if there is none. Returns the same object until
+   * the value changes.
+   */
   get<State>(key: string, type: ValueType<State>): State | undefined
   /**
-   * Replaces the value of a key by the result of `fn`, which is given the value, or the type's empty one, and may be called several
-   * times. A rejected update is tried again, unless the `code` of its error is STOPPED: the store was closed.
+   * Replaces a key's value with the result of `fn`, which receives the current value or the type's empty value, and may
+   * be called more than once. The ring retries a rejected update unless the error's `code` is STOPPED, which means that
+   * the store was closed.
    */
   update<State>(
     key: string,
     type: ValueType<State>,
     fn: (state: State) => State,
   ): Promise<{ readonly changed: boolean }>
-  /** Something for each change of the key from this call on; ends with the signal. */
+  /** Yields an arbitrary value for each subsequent change to the key. Ends when the signal aborts. */
   watch(key: string, options: { readonly signal: AbortSignal }): AsyncIterable<unknown>
-  /** Makes a type of value known to the store. */
+  /** Registers a value type with the store. */
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */
   ringKeys?(): readonly string[]
 }
 
-/** Receives warnings. Any logger of the usual shape will do. */
+/** Receives warnings. Any logger with a compatible `warn` method works. */
 export interface RingLogger {
   warn(message: string, fields?: object): void
 }
@@ -58,45 +62,48 @@ export const ringLoggerOf = ({
   readonly logger?: RingLogger | false | undefined
 }): Pick<ProblemLogger, 'warn'> => loggerOf<'warn'>(logger)
 
-/** Names and places an instance. */
+/** The identity and location of an instance. */
 export interface RingInstanceOptions {
-  /** Its name in the ring; unique there. */
+  /** The instance id, which must be unique in the ring. */
   readonly id: string
   /** `host:port` that peers connect to. */
   readonly address: string
-  /** Where it runs: replicas are in different zones. Default: none. */
+  /** The availability zone. A zone-aware ring places replicas in different zones. Default: none. */
   readonly zone?: string | undefined
   /** Application component id to version. Default: none. */
   readonly versions?: ReadonlyMap<bigint, bigint> | undefined
 }
 
-/** Options of a ring. Times in milliseconds. */
+/** Options of a ring. Times are in milliseconds. */
 export interface RingOptions extends RingViewOptions {
-  /** The store's key, such as `collectors/ring`. */
+  /** The ring's key in the store, such as `collectors/ring`. */
   readonly key: string
-  /** Holds the ring. */
+  /** The store that holds the ring. */
   readonly store: RingStore
   /** This instance. Nothing is registered before `Ring.join`. */
   readonly instance: RingInstanceOptions
-  /** Between our heartbeats, at most the heartbeat timeout. Default: a quarter of the heartbeat timeout, and no more than 15,000. */
+  /**
+   * Interval between this instance's heartbeats. Must not exceed the heartbeat timeout. Default: a quarter of the
+   * heartbeat timeout, and no more than 15,000.
+   */
   readonly heartbeatPeriodMs?: number | undefined
   /**
-   * While we have joined: remove other instances whose last heartbeat is longer ago than this, unless all others are silent. Default:
-   * never.
+   * While joined, remove other instances whose last heartbeat is older than this, unless all other instances are
+   * silent. Default: never.
    */
   readonly autoForgetAfterMs?: number | undefined
-  /** Saves our tokens over restarts, so that we keep our keys. Default: every start takes new ones. */
+  /** Persists this instance's tokens, so that it keeps its keys across restarts. Default: new tokens on every start. */
   readonly tokenStore?: TokenStore | undefined
   /**
-   * Knows of dead instances before their heartbeats time out: `owner`, `owns` and `changes` pass those over. `replicas` does not, as
-   * dskit's clients cannot. Default: none.
+   * Detects dead instances before their heartbeats time out, so that `owner`, `owns` and `changes` skip them.
+   * `replicas` does not skip them, in order to match dskit's clients. Default: none.
    */
   readonly deaths?: DeathWatch | undefined
-  /** Sends what {@link Ring.request} is given. The rings of a node have it. Default: requests are refused. */
+  /** The transport for {@link Ring.request}. Set for a node's rings. Default: requests are rejected. */
   readonly ask?: AskInstance | undefined
-  /** Default: warnings become warnings of the process, unless `system` is given. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
   readonly logger?: RingLogger | false | undefined
-  /** Clocks, timers and random numbers. Default: those of Node. */
+  /** Clocks, timers and random numbers. Default: those of Node.js. */
   readonly system?: RingSystem | undefined
 }
 
@@ -117,7 +124,7 @@ const ringChecks: Checks<RingOptions> = {
 
 /** dskit's default. */
 const HEARTBEAT_PERIOD_MS = 15_000
-/** Heartbeats that fit the timeout when it is shorter than usual: some may get lost. */
+/** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
 const HEARTBEATS_PER_TIMEOUT = 4
 
 /** Our heartbeat period in milliseconds. */
@@ -143,7 +150,7 @@ export function checkRingOptions(options: RingOptions): void {
   problems.require(
     periodMs > 0 && periodMs <= heartbeatTimeoutMs,
     'heartbeatPeriodMs',
-    `must be above 0 and at most the heartbeat timeout of ${heartbeatTimeoutMs} ms, not ${periodMs}`,
+    `must be greater than 0 and at most the heartbeat timeout of ${heartbeatTimeoutMs} ms, not ${periodMs}`,
   )
   aboveZero(problems, autoForgetAfterMs, 'autoForgetAfterMs')
   throwIfAny(
@@ -152,40 +159,49 @@ export function checkRingOptions(options: RingOptions): void {
   )
 }
 
-/** How to join a ring. Times in milliseconds. */
+/** Options of `Ring.join`. Times are in milliseconds. */
 export interface JoinOptions {
   /**
-   * Tokens to hold: an instance with twice as many gets twice as many keys, and more of them spread the keys more evenly. 0: in the
-   * ring, but without keys. Default 128.
+   * Number of tokens to hold. An instance's share of the keys is proportional to it, and more tokens spread the keys
+   * more evenly. With 0, the instance is in the ring but owns no keys. Default 128.
    */
   readonly tokens?: number | undefined
-  /** The state to register with. Default ACTIVE: keys come at once. With JOINING they come with `setState('ACTIVE')`. */
+  /**
+   * The state to register with. An ACTIVE instance receives keys immediately; a JOINING one receives them after
+   * `setState('ACTIVE')`. Default ACTIVE.
+   */
   readonly state?: 'ACTIVE' | 'JOINING' | 'PENDING' | undefined
-  /** Resolve only after no other instance took any of the tokens for so long. Default 0. */
+  /** How long the tokens must remain free of conflicts before the join resolves. Default 0. */
   readonly observePeriodMs?: number | undefined
   /** Cancels the join while it is pending, which then rejects with NOT_JOINED. */
   readonly signal?: AbortSignal | undefined
-  /** Makes the tokens. Default: random ones. Only `classic` waits for the instance that `waitsFor` names. */
+  /**
+   * Generates the tokens. Only the `classic` lifecycler waits for the instance returned by `waitsFor`. Default: random
+   * tokens.
+   */
   readonly generator?: TokenGenerator | undefined
   /**
-   * Runs first when the instance leaves, while it still owns its keys: finish work, start nothing new. `signal` aborts when there is no
-   * more time.
+   * Runs first when the instance leaves, while it still owns its keys. Use it to finish work in flight and stop
+   * accepting new work. `signal` aborts when time runs out.
    */
   readonly onDrain?: ((signal: AbortSignal) => Promise<void> | void) | undefined
-  /** Runs when other instances own the keys and our entry is LEAVING: hand the data over. */
+  /** Runs once the entry is LEAVING and other instances own the keys. Use it to hand over data. */
   readonly onLeaving?: ((signal: AbortSignal) => Promise<void> | void) | undefined
-  /** Runs after that if `onLeaving` is missing or failed: save the data, as dskit's ingesters flush. Default: nothing. */
+  /**
+   * Runs next if `onLeaving` is missing or has failed. Use it to persist data, like a dskit ingester's flush. Default:
+   * none.
+   */
   readonly onFlush?: ((signal: AbortSignal) => Promise<void> | void) | undefined
-  /** After that the entry stays, LEAVING, for so long. Default 0. */
+  /** How long the entry remains LEAVING after the hooks have run. Default 0. */
   readonly finalSleepMs?: number | undefined
-  /** Leave the entry in the ring, LEAVING, for the next start to take over. Default false. */
+  /** Keep the entry in the ring as LEAVING, for the next start to take over. Default false. */
   readonly keepOnLeave?: boolean | undefined
   /**
-   * `classic`: as dskit's ingesters, first PENDING without tokens, then JOINING while the tokens are observed, then ACTIVE.
-   * Default `basic`: with tokens and state at once.
+   * `basic` registers the tokens and state in one step. `classic` follows dskit's ingesters: PENDING without tokens,
+   * JOINING while the tokens are observed, then ACTIVE. Default `basic`.
    */
   readonly lifecycler?: 'basic' | 'classic' | undefined
-  /** With `classic`: stay PENDING for so long. Default 0. */
+  /** With `classic`, how long the instance stays PENDING. Default 0. */
   readonly joinAfterMs?: number | undefined
 }
 
@@ -206,12 +222,15 @@ const joinChecks: Checks<JoinOptions> = {
 export const checkJoinOptions = (options: JoinOptions, instanceId: string): void =>
   assertOptions(options, joinChecks, invalidOptions(` (instance ${instanceId})`))
 
-/** How to leave. */
+/** Options of `Ring.leave`. */
 export interface LeaveOptions {
-  /** When it aborts, hooks are not waited for any longer. */
+  /** Stops waiting for the shutdown hooks when it aborts. */
   readonly signal?: AbortSignal | undefined
-  /** Whether our entry stays, LEAVING, for the next start to take over. Default: `keepOnLeave` of the join. */
+  /**
+   * Keep the entry in the ring as LEAVING, for the next start to take over. Default: the `keepOnLeave` option of the
+   * join.
+   */
   readonly keepEntry?: boolean | undefined
-  /** Also delete the saved tokens, so that the next start takes new ones. Default false. */
+  /** Also delete the saved tokens, so that the next start generates new ones. Default false. */
   readonly forgetTokens?: boolean | undefined
 }

@@ -33,41 +33,41 @@ import {
 } from './ring-options.ts'
 import { type Disarm, nodeSystem, type RingSystem } from './system.ts'
 
-/** How to look replicas up. */
+/** Options of {@link Ring.replicas}. */
 export interface ReplicaOptions {
-  /** What the lookup is for. Default `write`. */
+  /** The operation to look up replicas for. Default `write`. */
   readonly op?: OperationName | Operation | undefined
-  /** Replicas for this lookup; the strategy has to support more than the ring's own. */
+  /** Replication factor for this lookup. A value above the ring's requires a strategy that supports it. */
   readonly replicationFactor?: number | undefined
-  /** Read the ring as processes with these options do. Default: with our own. */
+  /** Read the ring as a process with these options would. Default: this ring's options. */
   readonly reading?: Reading | undefined
 }
 
 /** Options of another reader of the same ring. */
 export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zoneAwareness' | 'heartbeatTimeoutMs'> {
   /**
-   * An instance whose process membership has found dead counts at once as one without a recent heartbeat. Default false: heartbeats alone
-   * decide, as for dskit's clients.
+   * Treat an instance as unhealthy as soon as membership declares its process dead. Otherwise only heartbeats are used,
+   * as in dskit's clients. Default false.
    */
   readonly followsMembership?: boolean | undefined
 }
 
 /** The owner of a key. */
 export interface KeyOwner {
-  /** The first healthy ACTIVE instance in ring order from the key: it does the work. */
+  /** The first healthy ACTIVE instance in ring order from the key. */
   readonly instance: InstanceView
-  /** Whether that is this instance. */
+  /** Whether the owner is this instance. */
   readonly isLocal: boolean
-  /** The owner and the instances after it, as many as the replication factor, or all there are. */
+  /** The owner and its successors, up to the replication factor. */
   readonly replicas: readonly InstanceView[]
 }
 
 /**
- * A hash ring in a gossip store. Reading needs no registration; {@link join} registers this instance. String keys are always hashed with
- * 32-bit FNV-1a over UTF-8.
+ * A consistent hash ring kept in a store. Lookups need no registration; {@link join} registers this instance. String
+ * keys are always hashed with 32-bit FNV-1a over UTF-8.
  */
 export class Ring {
-  /** The store's key. */
+  /** The ring's key in the store. */
   readonly key: string
   /** This instance. */
   readonly instance: RingInstanceOptions
@@ -82,7 +82,7 @@ export class Ring {
   #leaves = 0
   #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
 
-  /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
+  /** Throws {@link RingError} OPTION_INVALID, listing every invalid option. */
   constructor(options: RingOptions) {
     checkRingOptions(options)
     this.#options = options
@@ -95,7 +95,7 @@ export class Ring {
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
     if (heartbeatTimeoutMs < 1000)
       ringLoggerOf(options).warn(
-        'the heartbeat timeout is below one second, in which heartbeats are counted: give it in milliseconds',
+        'the heartbeat timeout is below one second, the resolution of heartbeat timestamps. Specify it in milliseconds',
         {
           ring: options.key,
           heartbeatTimeoutMs,
@@ -104,15 +104,15 @@ export class Ring {
       )
   }
 
-  /** Whether our entry is in the ring, or will be soon. */
+  /** Whether this instance has joined the ring or is joining it. */
   get isJoined(): boolean {
     return this.#registration !== undefined && !this.#registration.isLeaving
   }
 
   /**
-   * Registers this instance and keeps it registered; if it is leaving, after that. Resolves when the ring has the entry in its final
-   * state. Throws {@link RingError}: ALREADY_JOINED; OPTION_INVALID; JOIN_FAILED when the store never took it; NOT_JOINED when
-   * {@link leave} was called first; CLOSED.
+   * Registers this instance and sends heartbeats, after waiting for any leave in progress. Resolves when the entry is
+   * in the ring in its final state. Rejects with {@link RingError} ALREADY_JOINED, OPTION_INVALID or CLOSED, with
+   * JOIN_FAILED if every write failed, or with NOT_JOINED if {@link leave} is called first.
    */
   async join(options: JoinOptions = {}): Promise<void> {
     checkJoinOptions(options, this.instance.id)
@@ -121,7 +121,7 @@ export class Ring {
     if (this.#registration?.isLeaving) await this.#registration.leave({}).catch(() => {})
     this.#demandOpen()
     if (this.#registration !== undefined)
-      throw new RingError('ALREADY_JOINED', `${this.instance.id} has joined ${this.key} already`)
+      throw new RingError('ALREADY_JOINED', `${this.instance.id} has already joined ${this.key}`)
     if (signal?.aborted || this.#leaves > leaves)
       throw new RingError('NOT_JOINED', `the join of ${this.instance.id} to ${this.key} was cancelled`)
     const registration = new Registration(this.#options, options)
@@ -131,9 +131,9 @@ export class Ring {
   }
 
   /**
-   * Removes this instance from the ring, if it has joined. First `onDrain` of {@link JoinOptions} runs, while we still own our keys; then
-   * other instances own them and `onLeaving` runs. Throws {@link RingError} LEAVE_FAILED when the store never took the removal, CLOSED
-   * when the ring was closed first.
+   * Removes this instance from the ring, if it has joined. The `onDrain` hook of {@link JoinOptions} runs while the
+   * instance still owns its keys, and `onLeaving` runs after they have moved. Rejects with {@link RingError}
+   * LEAVE_FAILED if the removal could not be written, or CLOSED if the ring is closed first.
    */
   async leave(options: LeaveOptions = {}): Promise<void> {
     this.#leaves++
@@ -141,30 +141,29 @@ export class Ring {
   }
 
   /**
-   * Changes the state of our entry, for instance to ACTIVE when an instance that joined as JOINING has loaded its data. Resolves when the
-   * ring has it. Throws {@link RingError}: NOT_JOINED; STATE_CHANGE_REFUSED for an ingester (see `lifecycler` of {@link JoinOptions}).
+   * Changes this instance's state, for example from JOINING to ACTIVE after it has loaded its data. Resolves when the
+   * change is in the ring. Rejects with {@link RingError} NOT_JOINED, or STATE_CHANGE_REFUSED if the `classic`
+   * lifecycler does not allow the transition.
    */
   async setState(state: 'ACTIVE' | 'JOINING' | 'PENDING' | 'LEAVING'): Promise<void> {
     const number = stateNumber(state)
     if (number === undefined || number === InstanceState.LEFT)
-      throw new RingError(
-        'OPTION_INVALID',
-        `state: not a state of an instance: ${state} (instance ${this.instance.id})`,
-      )
+      throw new RingError('OPTION_INVALID', `state: invalid instance state: ${state} (instance ${this.instance.id})`)
     await this.#request({ kind: 'set-state', state: number })
   }
 
   /**
-   * A read-only instance gets no new data: shuffle shards pass it over, except for readers that look back. Resolves when the ring has the
-   * flag. Throws {@link RingError} NOT_JOINED.
+   * Sets the read-only flag. A read-only instance receives no new data: shuffle shards skip it, except in lookups with
+   * `since`. Resolves when the change is in the ring. Rejects with {@link RingError} NOT_JOINED.
    */
   async setReadOnly(readOnly: boolean): Promise<void> {
     await this.#request({ kind: 'set-read-only', readOnly })
   }
 
   /**
-   * Takes over the tokens, and so the keys, of an instance that is LEAVING and has handed its data to us. Resolves when the ring has it.
-   * Throws {@link RingError}: NOT_JOINED; INSTANCE_UNKNOWN; INSTANCE_HEALTHY when it is not LEAVING.
+   * Takes over the tokens, and therefore the keys, of a LEAVING instance that has handed its data to this one. Resolves
+   * when the change is in the ring. Rejects with {@link RingError} NOT_JOINED or INSTANCE_UNKNOWN, or INSTANCE_HEALTHY
+   * if that instance is not LEAVING.
    */
   async claimTokens(from: string): Promise<void> {
     this.#demandRegistration()
@@ -172,7 +171,7 @@ export class Ring {
     await this.#request({ kind: 'claim-tokens', from })
   }
 
-  /** Counters of our lifecycler; `undefined` when we have not joined. */
+  /** Returns the lifecycler's counters, or `undefined` if this instance has not joined. */
   lifecyclerMetrics(): LifecyclerMetrics | undefined {
     return this.#registration?.metrics
   }
@@ -182,12 +181,15 @@ export class Ring {
     return this.lifecyclerMetrics()
   }
 
-  /** The hooks that ran when we left, and how long each took; empty before. */
+  /** Returns the shutdown hooks that have run, with their durations. Empty until the instance leaves. */
   shutdown(): readonly ShutdownStep[] {
     return this.#last?.shutdown ?? []
   }
 
-  /** The ring as it is now, for any number of lookups that have to agree. `reading`: as another reader sees it. */
+  /**
+   * Returns a snapshot of the ring, for a series of lookups that must be consistent. Pass `reading` to see the ring
+   * with another reader's options.
+   */
   view(reading?: Reading): RingView {
     const ring = this.#options.store.get(this.key, ringDesc) ?? RingDesc.empty
     const wallNow = this.#system.wallNow()
@@ -205,9 +207,9 @@ export class Ring {
   }
 
   /**
-   * Removes an instance that will not come back; a running one returns with its next heartbeat. Throws {@link RingError}:
-   * INSTANCE_UNKNOWN; INSTANCE_HEALTHY when its heartbeat is recent and its process not known to be dead, unless `evenIfHealthy`. Rejects
-   * with the store's error as well.
+   * Removes an instance that is permanently gone. A running instance reappears with its next heartbeat. Rejects with
+   * the store's error or with {@link RingError} INSTANCE_UNKNOWN. Unless `evenIfHealthy` is set, also rejects with
+   * INSTANCE_HEALTHY if the instance has a recent heartbeat and is not known to be dead.
    */
   async forget(
     id: string,
@@ -225,31 +227,35 @@ export class Ring {
     return this.view().instances
   }
 
-  /** The instances that get work: ACTIVE, with a recent heartbeat, not known to be dead. In byte order of the ids. */
+  /**
+   * Returns the instances that can own keys, in byte order of their ids: ACTIVE, with a recent heartbeat, and not known
+   * to be dead.
+   */
   working(): readonly InstanceView[] {
     return this.#alive().instances.filter((instance) => instance.serves(takesWork))
   }
 
   /**
-   * The owner of a key, which does its work. An instance that is not ACTIVE, or whose heartbeat is too old, is passed over in favour of
-   * the next one. `undefined` when there is none.
+   * Returns a key's owner, or `undefined` if there is none. Instances that are not ACTIVE or have no recent heartbeat
+   * are skipped.
    */
   owner(key: string | number, options: { readonly replicationFactor?: number | undefined } = {}): KeyOwner | undefined {
     return keyOwner(this.#alive(), this.instance.id, key, options.replicationFactor)
   }
 
   /**
-   * Whether this instance is the {@link owner} of a key. Each process goes by the gossip that it has received: while the network is
-   * split, two instances may both own a key.
+   * Whether this instance is the {@link owner} of a key. Ownership is eventually consistent: during a network
+   * partition, two instances may both own a key.
    */
   owns(key: string | number): boolean {
     return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
   }
 
   /**
-   * Asks the {@link owner} of a key, here or elsewhere, and resolves with the answer of its handler of this name. When the request did not reach
-   * it, the ring is asked again; with `repeatable`, also when that is not certain. Rejects with the error of the last attempt, or with
-   * {@link RingError} EMPTY_RING.
+   * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. If
+   * the request was not delivered, the owner is looked up again and the request is retried. With `repeatable`, it is
+   * also retried when delivery is uncertain. Rejects with the last attempt's error, or with {@link RingError}
+   * EMPTY_RING.
    */
   request<Answer = unknown>(
     key: string | number,
@@ -259,7 +265,9 @@ export class Ring {
   ): Promise<Answer> {
     const { ask } = this.#options
     if (!ask)
-      return Promise.reject(new RingError('OPTION_INVALID', 'ask: needed for requests; the rings of a node have it'))
+      return Promise.reject(
+        new RingError('OPTION_INVALID', 'ask: this option is required for requests. Rings created by a node have it.'),
+      )
     const owner = (): InstanceView | undefined => {
       this.#demandOpen()
       return this.#alive().preferred(key, 1)[0]
@@ -273,8 +281,8 @@ export class Ring {
   }
 
   /**
-   * The replicas of a key with a quorum, exactly as dskit finds them. Throws {@link RingError}: EMPTY_RING, NOT_ENOUGH_REPLICAS,
-   * REPLICATION_FACTOR_UNSUPPORTED.
+   * Returns a key's replicas and quorum, exactly as dskit computes them. Throws {@link RingError} EMPTY_RING,
+   * NOT_ENOUGH_REPLICAS or REPLICATION_FACTOR_UNSUPPORTED.
    */
   replicas(key: string | number, options: ReplicaOptions = {}): ReplicationSet {
     const { op = 'write', replicationFactor, reading } = options
@@ -282,14 +290,15 @@ export class Ring {
   }
 
   /**
-   * The shuffle shard of a tenant: `size` instances, the same for every caller, so that a tenant that breaks its instances breaks them for
-   * few others. As of now; cheap enough for every key. With `since`, Unix milliseconds, also the instances that were in the shard since
-   * then, to read what was written to them.
+   * Returns a tenant's current shuffle shard: `size` instances, the same for every caller, so that a tenant that
+   * overloads its instances affects few other tenants. Cheap enough to call for every key. With `since` (Unix
+   * milliseconds), also includes instances that have been in the shard since then, in order to read data written to
+   * them.
    */
   shard(tenant: string, size: number, options: { readonly since?: number | undefined } = {}): TenantShard {
     if (typeof tenant !== 'string') throw new RingError('OPTION_INVALID', `tenant: must be a string, not ${tenant}`)
     if (!Number.isInteger(size) || size < 0)
-      throw new RingError('OPTION_INVALID', `size: must be a whole number from 0 on, not ${size}`)
+      throw new RingError('OPTION_INVALID', `size: must be a non-negative integer, not ${size}`)
     const view = this.view().shard(tenant, size, { since: options.since as UnixMs | undefined })
     return new TenantShard({ view, alive: this.#dead.leftOut(view) }, this.instance.id)
   }
@@ -300,8 +309,8 @@ export class Ring {
   }
 
   /**
-   * Changes from this call on: instances that join, leave or lose their heartbeat, and the keys that move with that. Several changes may
-   * come as one. Ends with the signal and when the ring is closed.
+   * Yields subsequent changes: instances that join, leave or stop sending heartbeats, and the keys that move as a
+   * result. Changes may be coalesced. Ends when the signal aborts or the ring closes.
    */
   changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<RingChange> {
     this.#demandOpen()
@@ -335,7 +344,7 @@ export class Ring {
     return stream.reader()
   }
 
-  /** Stops heartbeats and rejects pending calls, without leaving: the entry will time out. */
+  /** Stops heartbeats and rejects pending calls without leaving the ring. The entry will time out. */
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return
     this.#closing.abort()
@@ -395,36 +404,36 @@ function keyOwner(
   return instance && { instance, isLocal: instance.id === self, replicas }
 }
 
-/** The instances that work for one tenant, at one moment. */
+/** A snapshot of one tenant's shuffle shard. */
 export class TenantShard {
-  /** For further questions, such as replicas with a quorum. */
+  /** The shard as a ring view, for other lookups such as replicas with a quorum. */
   readonly view: RingView
   readonly #alive: RingView
   readonly #self: string
 
-  /** `self` is the instance that asks. */
+  /** `self` is the id of the local instance. */
   constructor({ view, alive }: RingMoment, self: string) {
     this.view = view
     this.#alive = alive
     this.#self = self
   }
 
-  /** In byte order of their ids. */
+  /** The shard's instances, in byte order of their ids. */
   get instances(): readonly InstanceView[] {
     return this.view.instances
   }
 
-  /** Whether this instance works for the tenant. */
+  /** Whether this instance is in the shard. */
   get isOurs(): boolean {
     return this.view.instance(this.#self) !== undefined
   }
 
-  /** The owner of a key of the tenant; see `Ring.owner`. */
+  /** Returns a key's owner within the shard; see `Ring.owner`. */
   owner(key: string | number): KeyOwner | undefined {
     return keyOwner(this.#alive, this.#self, key)
   }
 
-  /** Whether this instance owns a key of the tenant. */
+  /** Whether this instance owns a key within the shard. */
   owns(key: string | number): boolean {
     return this.#alive.preferred(key, 1)[0]?.id === this.#self
   }

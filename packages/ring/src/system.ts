@@ -1,18 +1,18 @@
 import type { UnixMs } from '@hearsay/kv/contract'
 import { nodeClock } from '@hearsay/runtime'
 
-/** Stops what was armed; harmless when it ran already. */
+/** Cancels a timer. Does nothing if the timer has already fired. */
 export type Disarm = () => void
 
-/** All that a ring wants of its surroundings. A simulator gives another. */
+/** The clocks, timers and random numbers that a ring uses. A simulator can substitute its own. */
 export interface RingSystem {
   /** Monotonic milliseconds, with fractions. */
   now(): number
   /** Wall-clock milliseconds. */
   wallNow(): UnixMs
-  /** Runs something after `delayMs`, perhaps a little early. `hold`: somebody waits for it, so the process must not end before. */
+  /** Calls `run` after `delayMs`, possibly slightly early. With `hold`, the timer keeps the process alive. */
   arm(delayMs: number, run: () => void, hold?: boolean): Disarm
-  /** From 0 to below 1, evenly: tokens are made of it. */
+  /** Returns a uniformly distributed number in [0, 1), used to generate tokens. */
   random(): number
 }
 

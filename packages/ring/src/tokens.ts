@@ -7,11 +7,14 @@ import { fail, object, show, tokens as tokensOf } from './instances/json.ts'
 import type { RingDesc } from './instances/ring-desc.ts'
 import { distance, RING_SIZE } from './lookup/key-ranges.ts'
 
-/** Makes tokens for an instance. */
+/** Generates tokens for an instance. */
 export interface TokenGenerator {
-  /** At most `count` distinct tokens, none of `taken`, ascending. */
+  /** Returns at most `count` distinct tokens that are not in `taken`, sorted ascending. */
   generate(count: number, taken: TakenTokens): Uint32Array
-  /** The instance that should have tokens before ours joins; `undefined`: none. A lifecycler waits for it, but not forever. */
+  /**
+   * Returns the instance that should have tokens before this one joins, if any. A lifecycler waits for it for a limited
+   * time.
+   */
   waitsFor?(ring: RingDesc): string | undefined
 }
 
@@ -20,7 +23,10 @@ export interface TakenTokens {
   has(token: number): boolean
 }
 
-/** Random tokens. `random` returns numbers from 0 to below 1 with at least 32 bits, all equally likely. */
+/**
+ * Generates random tokens. `random` must return uniformly distributed numbers in [0, 1) with at least 32 bits of
+ * precision.
+ */
 export function randomTokens(random: () => number): TokenGenerator {
   return {
     generate(count, taken) {
@@ -69,9 +75,12 @@ function push(heap: Float64Array, length: number, number: number): void {
 
 /** Tokens of each instance. */
 export const SPREAD_TOKENS = 512
-/** The most zones of a ring with such tokens. Those of one zone are equal modulo this, so that zones never have the same token. */
+/**
+ * Maximum number of zones with spread-minimizing tokens. A zone's tokens are congruent modulo this number, so zones
+ * never share a token.
+ */
 export const MAX_SPREAD_ZONES = 8
-/** The most instances of a zone with such tokens: as many as a ring may have. */
+/** Maximum number of instances per zone with spread-minimizing tokens. It equals the instance limit of a ring. */
 export const MAX_SPREAD_INSTANCES = 131_072
 
 /** Where the ring wraps: the last multiple of the number of zones. */
@@ -95,7 +104,10 @@ export class SpreadTable {
   /** The 512 tokens of an instance, ascending. Throws {@link RingError} TOKENS_IMPOSSIBLE beyond {@link MAX_SPREAD_INSTANCES}. */
   tokensOf(instance: number): Uint32Array {
     if (!(Number.isInteger(instance) && instance >= 0 && instance < MAX_SPREAD_INSTANCES))
-      throw new RingError('TOKENS_IMPOSSIBLE', `only for instances 0 to ${MAX_SPREAD_INSTANCES - 1}, not ${instance}`)
+      throw new RingError(
+        'TOKENS_IMPOSSIBLE',
+        `spread-minimizing tokens require an instance number from 0 to ${MAX_SPREAD_INSTANCES - 1}, not ${instance}`,
+      )
     while (this.#gaps.length <= instance) this.#addInstance()
     const gaps = this.#gaps[instance]!
     return tokenList(Uint32Array.from(gaps, (gap) => (gap % PLACES) * MAX_SPREAD_ZONES + this.#zone))
@@ -128,7 +140,7 @@ export class SpreadTable {
       const share = Math.floor((target - got) / (SPREAD_TOKENS - at))
       const step = share - (share % MAX_SPREAD_ZONES)
       if (donorCount === 0)
-        throw new RingError('TOKENS_IMPOSSIBLE', `instance ${instance}: there is no gap of more than ${step} keys`)
+        throw new RingError('TOKENS_IMPOSSIBLE', `instance ${instance}: no token range is larger than ${step} keys`)
       const donor = donors[0]!
       const donated = this.#gaps[donor % MAX_SPREAD_INSTANCES]!
       const gap = donated[0]!
@@ -166,7 +178,10 @@ export function placeToken(from: number, to: number, step: number): number {
     from % MAX_SPREAD_ZONES === to % MAX_SPREAD_ZONES &&
     distance(from, to) > step
   if (!isPossible)
-    throw new RingError('TOKENS_IMPOSSIBLE', `no token takes ${step} keys from the gap between ${from} and ${to}`)
+    throw new RingError(
+      'TOKENS_IMPOSSIBLE',
+      `cannot place a token that takes ${step} keys from the range between ${from} and ${to}`,
+    )
   const room = (TOP - from) >>> 0
   return room < step ? step - room : (from + step) >>> 0
 }
@@ -177,21 +192,26 @@ const packGap = (length: number, token: number): number => (length / MAX_SPREAD_
 const table = new SpreadTable(0)
 
 /**
- * The 512 tokens of a partition, ascending, which follow from its id, as in dskit. Those of all lower ids are worked out first, once in a process.
- * Throws `RingError` TOKENS_IMPOSSIBLE for ids that are too large. Shared: never write into it.
+ * Returns a partition's 512 tokens, sorted ascending and derived from its id as in dskit. The tokens of all lower ids
+ * are computed first, once per process. Throws `RingError` TOKENS_IMPOSSIBLE if the id is too large. The array is
+ * shared: do not modify it.
  */
 export const partitionTokens = (id: number): Uint32Array => table.tokensOf(id)
 
 /** Options of spread-minimizing tokens. */
 export interface SpreadMinimizingOptions {
-  /** Instances join in the order of their numbers, so that keys are spread evenly at any time, not only in the end. Default false. */
+  /**
+   * Join instances in numeric order, so that keys are spread evenly during a rollout as well as after it. Default
+   * false.
+   */
   readonly joinInOrder?: boolean | undefined
 }
 
 /**
- * dskit's spread-minimizing tokens for one instance. They follow from the number after the last dash of its id, and from the position of its zone
- * among `zones`, 1 to 8. Of the 512 tokens the smallest that are not taken, at most `count`. Throws {@link RingError} TOKENS_IMPOSSIBLE when id or
- * zone do not fit.
+ * Creates dskit's spread-minimizing token generator for one instance. Its 512 tokens are derived from the number after
+ * the last dash in the instance id and from the position of its zone in `zones`, which must have 1 to 8 entries. The
+ * generator returns the smallest `count` tokens that are not taken. Throws {@link RingError} TOKENS_IMPOSSIBLE if the
+ * id or zone is invalid.
  */
 export function spreadMinimizingTokens(
   instanceId: string,
@@ -200,14 +220,14 @@ export function spreadMinimizingTokens(
   { joinInOrder = false }: SpreadMinimizingOptions = {},
 ): TokenGenerator {
   if (zones.length < 1 || zones.length > MAX_SPREAD_ZONES)
-    throw new RingError('TOKENS_IMPOSSIBLE', `zones: must be 1 to ${MAX_SPREAD_ZONES}, not ${zones.length}`)
+    throw new RingError('TOKENS_IMPOSSIBLE', `zones: must have 1 to ${MAX_SPREAD_ZONES} entries, not ${zones.length}`)
   const zoneIndex = [...zones].sort(compareText).indexOf(zone)
-  if (zoneIndex < 0) throw new RingError('TOKENS_IMPOSSIBLE', `zone ${show(zone)} is not among the zones`)
+  if (zoneIndex < 0) throw new RingError('TOKENS_IMPOSSIBLE', `zone ${show(zone)} is not one of the configured zones`)
   const index = instanceIndexOf(instanceId)
   if (index >= MAX_SPREAD_INSTANCES)
     throw new RingError(
       'TOKENS_IMPOSSIBLE',
-      `${show(instanceId)}: tokens are made for numbers below ${MAX_SPREAD_INSTANCES}`,
+      `${show(instanceId)}: the instance number must be below ${MAX_SPREAD_INSTANCES}`,
     )
   const predecessor = `${instanceId.replace(/\d+$/, '')}${index - 1}`
   let all: Uint32Array | undefined
@@ -233,15 +253,15 @@ export function instanceIndexOf(instanceId: string): number {
   return index
 }
 
-/** The longest tokens file that is read: a million tokens fit. */
+/** Maximum size of a tokens file to read, enough for a million tokens. */
 export const MAX_TOKENS_FILE_BYTES: number = 16 * 1024 * 1024
 
-/** Saves the tokens of an instance over restarts. */
+/** Persists an instance's tokens across restarts. */
 export interface TokenStore {
-  /** The saved tokens, ascending; `undefined` when there are none, or they cannot be read. */
+  /** Returns the saved tokens sorted ascending, or `undefined` if there are none or they cannot be read. */
   load(): Promise<Uint32Array | undefined>
   save(tokens: Uint32Array): Promise<void>
-  /** Deletes them: the next start takes new ones. */
+  /** Deletes the saved tokens, so that the next start generates new ones. */
   remove(): Promise<void>
 }
 
@@ -267,6 +287,6 @@ export function parseTokensFile(instanceId: string, text: string): Uint32Array {
     throw new RingError('TOKENS_FILE_DAMAGED', `the tokens of ${show(instanceId)} cannot be read: ${why}`, { cause })
   }
   if (instance !== undefined && instance !== instanceId)
-    throw new RingError('TOKENS_FILE_FOREIGN', `these are the tokens of ${show(instance)}, not of ${show(instanceId)}`)
+    throw new RingError('TOKENS_FILE_FOREIGN', `the tokens file belongs to ${show(instance)}, not ${show(instanceId)}`)
   return tokens
 }

@@ -372,8 +372,10 @@ describe('an entry with very many tokens', () => {
       expect(bytes.length).toBeLessThan(tokens.length / 20)
       return bytes
     }
-    expect(() => decodeRing(pair(6, (entry) => entry.text(1, 'a')))).toThrow(/entry of 2000004 bytes/)
-    expect(() => partitionRingDesc.decode(pair(1, (entry) => entry.int(1, 1)))).toThrow(/entry of 2000004 bytes/)
+    expect(() => decodeRing(pair(6, (entry) => entry.text(1, 'a')))).toThrow(/entry is too large: 2000004 bytes/)
+    expect(() => partitionRingDesc.decode(pair(1, (entry) => entry.int(1, 1)))).toThrow(
+      /entry is too large: 2000004 bytes/,
+    )
   })
 })
 

@@ -92,7 +92,10 @@ describe('InstanceDesc', () => {
   it('refuses tokens beyond 32 bits, and names the instance', () => {
     for (const token of [-1, 0.5, 2 ** 32, Number.NaN])
       expect(() => new InstanceDesc({ id: 'ingester-1', tokens: [1, token] })).toThrow(
-        expect.objectContaining({ code: 'OPTION_INVALID', message: expect.stringMatching(/^ingester-1: .*32 bits/) }),
+        expect.objectContaining({
+          code: 'OPTION_INVALID',
+          message: expect.stringMatching(/^ingester-1: .*32-bit integer/),
+        }),
       )
     expect(new InstanceDesc({ tokens: [2 ** 32 - 1, 0, 0] }).tokens).toEqual(Uint32Array.of(0, 2 ** 32 - 1))
   })

@@ -28,7 +28,7 @@ describe('a file of tokens', () => {
     ['{"tokens":[1,2', 'JSON'],
     ['[1,2]', '$: not an object'],
     ['{}', '$.tokens: missing'],
-    ['{"tokens":[1,4294967296]}', '$.tokens[1]: not a whole number from 0 to 4294967295: 4294967296'],
+    ['{"tokens":[1,4294967296]}', '$.tokens[1]: not an integer from 0 to 4294967295: 4294967296'],
     ['{"tokens":[-1]}', '$.tokens[0]'],
     ['{"tokens":["7"]}', '$.tokens[0]'],
   ])('is refused as %j, with the instance and the place', (text, place) => {
@@ -41,6 +41,6 @@ describe('a file of tokens', () => {
   it('is refused for another instance, with both names', () => {
     const { code, message } = refusal(formatTokensFile('ingester-2', Uint32Array.of(7)))
     expect(code).toBe('TOKENS_FILE_FOREIGN')
-    expect(message).toBe('these are the tokens of "ingester-2", not of "ingester-1"')
+    expect(message).toBe('the tokens file belongs to "ingester-2", not "ingester-1"')
   })
 })

@@ -212,7 +212,7 @@ class Week {
 }
 
 const wrongClock = /clock|ahead|future/
-const takenName = /name|has the id of this one/
+const takenName = /name|uses the same id/
 
 /** Runs the week with the given `hearsayd`. Each day is reported as soon as it is over. */
 export async function week(script: string, tell: (day: Day) => void): Promise<readonly Day[]> {

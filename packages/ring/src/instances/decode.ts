@@ -22,7 +22,7 @@ import {
 } from './instance-desc.ts'
 import { RingDesc } from './ring-desc.ts'
 
-/** The longest ring, in bytes before compression, that is read: 20,000 instances of 512 tokens make 50 MB. */
+/** Maximum uncompressed size of a ring to decode. 20,000 instances with 512 tokens each take 50 MB. */
 export const MAX_RING_BYTES = 64 * 1024 * 1024
 
 /** Room for an instance with 3,000 tokens. */
@@ -66,7 +66,7 @@ function readSome(reader: RingReader): boolean {
   return true
 }
 
-/** The most instances of a ring that is read. */
+/** Maximum number of instances in a ring to decode. */
 export const MAX_RING_INSTANCES = 131_072
 
 /** Bytes of a ring for each token, to estimate how many tokens there are. Nearly all tokens have five bytes. */
@@ -113,7 +113,7 @@ class RingReader {
         continue
       }
       if (this.#entries.length === MAX_RING_INSTANCES)
-        throw new DecodeError('too-large', 0, `a ring of more than ${MAX_RING_INSTANCES} instances`)
+        throw new DecodeError('too-large', 0, `the ring has more than ${MAX_RING_INSTANCES} instances`)
       this.#readPair(fields.content(), fields.offset)
       return true
     }
@@ -264,14 +264,15 @@ function joined(word: number, last: number): number {
 }
 
 /**
- * The longest entry of an instance, or of a partition, that is read: 65,536 tokens fit. A compressed ring may expand to many times its size, and
- * sorting millions of tokens takes seconds.
+ * Maximum size of one instance or partition entry to decode, enough for 65,536 tokens. A compressed ring can expand to
+ * many times its size, and sorting millions of tokens takes seconds.
  */
 const MAX_ENTRY_BYTES: number = 512 * 1024
 
 /** Throws `DecodeError` ('too-large') for an entry above {@link MAX_ENTRY_BYTES}. */
 export function demandEntrySize(size: number): void {
-  if (size > MAX_ENTRY_BYTES) throw new DecodeError('too-large', 0, `an entry of ${size} bytes`)
+  if (size > MAX_ENTRY_BYTES)
+    throw new DecodeError('too-large', 0, `the entry is too large: ${size} bytes, and the limit is ${MAX_ENTRY_BYTES}`)
 }
 
 // Addresses and zones: the same strings come again and again.

@@ -11,29 +11,29 @@ export type Int64 = number | bigint
 export interface InstanceFields {
   /** `host:port` that peers connect to. */
   readonly addr: string
-  /** Last heartbeat: the version of the whole entry. */
+  /** Time of the last heartbeat, which also serves as the version of the whole entry. */
   readonly timestamp: Int64
-  /** A number of `InstanceState`; unknown ones are kept. */
+  /** An `InstanceState` value. Unknown values are preserved. */
   readonly state: number
-  /** Ascending, without duplicates; none when the state is LEFT. Shared between entries: never write into it. */
+  /** Sorted ascending, without duplicates. Empty when the state is LEFT. Shared between entries: do not modify it. */
   readonly tokens: Uint32Array
-  /** May be empty. */
+  /** The availability zone. May be empty. */
   readonly zone: string
-  /** When the instance first registered; 0 is unknown. */
+  /** When the instance first registered, or 0 if unknown. */
   readonly registeredTimestamp: Int64
-  /** The same as the entry's name; empty from old writers. */
+  /** The same as the entry's name. Older writers leave it empty. */
   readonly id: string
-  /** Last change of the read-only flag; 0 is never. */
+  /** When the read-only flag last changed, or 0 if it never has. */
   readonly readOnlyUpdatedTimestamp: Int64
-  /** Takes no new data; only shuffle sharding looks at it. */
+  /** Whether the instance accepts no new data. Only shuffle sharding uses this flag. */
   readonly readOnly: boolean
   /** Application component id to version, both unsigned 64-bit. */
   readonly versions: ReadonlyMap<bigint, bigint>
-  /** Fields that this version does not know, as they came: written back. */
+  /** Encoded fields unknown to this version, preserved when the entry is written back. */
   readonly unknown: Uint8Array
 }
 
-/** The fields of a new entry; missing ones are empty or zero. Tokens may be in any order and repeat. */
+/** The fields of a new entry. Omitted fields are empty or zero. Tokens may be unsorted and contain duplicates. */
 export type InstanceInit = {
   readonly [K in Exclude<keyof InstanceFields, 'tokens'>]?: InstanceFields[K] | undefined
 } & {
@@ -44,7 +44,7 @@ const noTokens = new Uint32Array(0)
 const noVersions: ReadonlyMap<bigint, bigint> = new Map()
 const noBytes = new Uint8Array(0)
 
-/** One instance's entry in a ring. Immutable. Its tokens ascend without duplicates; a LEFT entry has none. */
+/** An instance's immutable entry in a ring. Its tokens are sorted and unique; a LEFT entry has none. */
 export class InstanceDesc implements InstanceFields {
   static {
     brandValue(InstanceDesc, 'InstanceDesc')
@@ -53,7 +53,7 @@ export class InstanceDesc implements InstanceFields {
   readonly addr: string
   readonly timestamp: Int64
   readonly state: number
-  /** Only {@link shareTokens} and the codec replace the list, by one with the same tokens. */
+  /** The sorted tokens. Only {@link shareTokens} and the codec replace this array, and only with an equal one. */
   tokens: Uint32Array
   readonly zone: string
   readonly registeredTimestamp: Int64
@@ -62,14 +62,17 @@ export class InstanceDesc implements InstanceFields {
   readonly readOnly: boolean
   readonly versions: ReadonlyMap<bigint, bigint>
   readonly unknown: Uint8Array
-  /** The canonical encoding, once it is known. Only the codec sets it. */
+  /** The cached canonical encoding. Only the codec sets it. */
   encoded: Uint8Array | undefined
-  /** The bytes in which the entry was received, perhaps with another date; only if each field was there once, in order. Only the codec sets it. */
+  /**
+   * The bytes in which the entry was received, possibly with a different timestamp. Set by the codec, and only if each
+   * field appeared once and in order.
+   */
   received: ReceivedEntry | undefined
 
   /**
-   * Tokens that are the same list as `ascending` are not checked. Throws {@link RingError} OPTION_INVALID for a token beyond 32 bits,
-   * `RangeError` for a date beyond 64.
+   * Token validation is skipped if `init.tokens` is the same array as `ascending`. Throws {@link RingError}
+   * OPTION_INVALID for a token outside 32 bits, and `RangeError` for a timestamp outside 64 bits.
    */
   constructor(init: InstanceInit = {}, ascending?: Uint32Array, timestamp: Int64 = init.timestamp ?? 0) {
     const tokens = init.tokens ?? noTokens
@@ -93,12 +96,12 @@ export class InstanceDesc implements InstanceFields {
     this.received = undefined
   }
 
-  /** This entry with other values in some fields. */
+  /** Returns a copy of this entry with the given fields changed. */
   with(changes: InstanceInit): InstanceDesc {
     return new InstanceDesc({ ...this.fields(), ...changes }, this.tokens)
   }
 
-  /** The next heartbeat, which was received in the same bytes but for the date. */
+  /** Returns the entry for a later heartbeat whose bytes differ only in the timestamp. */
   withDate(timestamp: Int64): InstanceDesc {
     if (timestamp === this.timestamp) return this
     const entry = new InstanceDesc(this, this.tokens, timestamp)
@@ -106,7 +109,9 @@ export class InstanceDesc implements InstanceFields {
     return entry
   }
 
-  /** Uses the list of an earlier entry, if both have the same tokens: comparing the lists themselves is then enough for readers. */
+  /**
+   * Reuses an earlier entry's token array if the tokens are equal, so that readers can compare the arrays by identity.
+   */
   shareTokens(before: InstanceDesc): void {
     if (before.tokens !== this.tokens && this.#hasTokensOf(before)) this.tokens = before.tokens
   }
@@ -138,12 +143,15 @@ export class InstanceDesc implements InstanceFields {
     }
   }
 
-  /** Whether the instance was removed. Tombstones are gossiped so that older entries cannot bring it back. */
+  /** Whether the instance was removed. Tombstones are gossiped so that older entries cannot resurrect it. */
   get isTombstone(): boolean {
     return this.state === InstanceState.LEFT
   }
 
-  /** Whether every store would reject the entry: a missing one counts as dated 0, and only a later date or a removal replaces it. */
+  /**
+   * Whether every store would reject the entry. A missing entry counts as having timestamp 0, and only a later
+   * timestamp or a removal replaces it.
+   */
   get isVoid(): boolean {
     return this.timestamp < 0 || (this.timestamp === 0 && !this.isTombstone)
   }
@@ -165,7 +173,10 @@ export function tokenList(tokens: Uint32Array | readonly number[], instance = ''
   const list = tokens instanceof Uint32Array ? tokens : Uint32Array.from(tokens)
   if (list !== tokens && list.some((token, index) => token !== tokens[index])) {
     const wrong = tokens.find((token, index) => token !== list[index])
-    throw new RingError('OPTION_INVALID', `${instance || 'an instance'}: not a token of 32 bits: ${wrong}`)
+    throw new RingError(
+      'OPTION_INVALID',
+      `${instance || 'an instance'}: a token must be an unsigned 32-bit integer, not ${wrong}`,
+    )
   }
   if (isStrictlyAscending(list)) return list
   const sorted = list.slice().sort()
@@ -187,17 +198,17 @@ function isStrictlyAscending(list: Uint32Array): boolean {
 /** Equal values have one form, so that `===` compares them. */
 function int64(value: Int64): Int64 {
   if (typeof value === 'number') {
-    if (!Number.isSafeInteger(value)) throw new RangeError(`not a whole number within 2^53: ${value}`)
+    if (!Number.isSafeInteger(value)) throw new RangeError(`not a safe integer: ${value}`)
     return value === 0 ? 0 : value
   }
-  if (BigInt.asIntN(64, value) !== value) throw new RangeError(`beyond 64 bits: ${value}`)
+  if (BigInt.asIntN(64, value) !== value) throw new RangeError(`out of range for a 64-bit integer: ${value}`)
   return asInt64(value)
 }
 
 /** A number where it is exact. */
 export const asInt64 = (value: bigint): Int64 => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
 
-/** The states of an instance, with their numbers on the wire. LEFT is a tombstone, which readers never see. */
+/** Instance states and their wire values. LEFT marks a tombstone, which readers never see. */
 export const InstanceState = {
   ACTIVE: 0,
   LEAVING: 1,
@@ -211,12 +222,12 @@ export type InstanceStateName = keyof typeof InstanceState
 
 const names = Object.fromEntries(Object.entries(InstanceState).map(([name, number]) => [number, name]))
 
-/** The name of a state; the decimal number of one that this version does not know. */
+/** Returns a state's name, or its decimal number if this version does not know it. */
 export function stateName(state: number): string {
   return names[state] ?? String(state)
 }
 
-/** The number of a state by its name; `undefined` for any other string. */
+/** Returns the wire value for a state name, or `undefined` for an unknown name. */
 export function stateNumber(name: string): number | undefined {
   return Object.hasOwn(InstanceState, name) ? InstanceState[name as InstanceStateName] : undefined
 }

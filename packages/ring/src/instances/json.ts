@@ -4,7 +4,7 @@ import { RingError } from '../errors.ts'
 import { asInt64, InstanceDesc, InstanceState, type Int64, stateName, stateNumber } from './instance-desc.ts'
 import { RingDesc } from './ring-desc.ts'
 
-/** One instance. Whole numbers beyond 2^53 are decimal strings. */
+/** The JSON form of an instance. Integers beyond 2^53 are decimal strings. */
 export interface InstanceJson {
   readonly addr: string
   /** Unix seconds. */
@@ -73,7 +73,7 @@ function instanceFromJson(json: unknown, path: string): InstanceDesc {
     versions: versionsFromJson(fields.versions, `${path}.versions`),
   })
   // Every store would reject it.
-  if (entry.isVoid) fail(`${path}.timestamp`, 'must be above 0')
+  if (entry.isVoid) fail(`${path}.timestamp`, 'must be greater than 0')
   return entry
 }
 
@@ -81,9 +81,7 @@ function stateFromJson(json: unknown, path: string): number {
   if (json === undefined) return InstanceState.ACTIVE
   if (typeof json === 'number' && (json | 0) === json) return json
   const number = typeof json === 'string' ? stateNumber(json) : undefined
-  return (
-    number ?? fail(path, `not a state: ${show(json)}; one of ${Object.keys(InstanceState).join(', ')}, or a number`)
-  )
+  return number ?? fail(path, `must be one of ${Object.keys(InstanceState).join(', ')}, or a number, not ${show(json)}`)
 }
 
 function versionsToJson(versions: ReadonlyMap<bigint, bigint>): Record<string, number | string> {
@@ -104,7 +102,7 @@ export function tokens(json: unknown, path: string): Uint32Array {
   return Uint32Array.from(json, (token: unknown, index) =>
     typeof token === 'number' && Number.isInteger(token) && token >= 0 && token < 2 ** 32
       ? token
-      : fail(`${path}[${index}]`, `not a whole number from 0 to 4294967295: ${show(token)}`),
+      : fail(`${path}[${index}]`, `not an integer from 0 to 4294967295: ${show(token)}`),
   )
 }
 
@@ -116,19 +114,19 @@ export function int64ToJson(value: Int64): number | string {
 /** A number from 0 on; 0 when missing. */
 export function timestamp(json: unknown, path: string): Int64 {
   const value = json === undefined ? 0n : wholeNumber(json, path)
-  if (value < 0n) fail(path, `negative: ${show(json)}`)
-  return value < 2n ** 63n ? asInt64(value) : fail(path, `beyond 64 bits: ${show(json)}`)
+  if (value < 0n) fail(path, `must not be negative: ${show(json)}`)
+  return value < 2n ** 63n ? asInt64(value) : fail(path, `out of range for a 64-bit integer: ${show(json)}`)
 }
 
 function unsigned64(json: unknown, path: string): bigint {
   const value = wholeNumber(json, path)
-  return value >= 0n && value < 2n ** 64n ? value : fail(path, `not within 0 to 2^64 - 1: ${show(json)}`)
+  return value >= 0n && value < 2n ** 64n ? value : fail(path, `not an integer from 0 to 2^64 - 1: ${show(json)}`)
 }
 
 function wholeNumber(json: unknown, path: string): bigint {
   if (typeof json === 'number' && Number.isSafeInteger(json)) return BigInt(json)
   if (typeof json === 'string' && /^-?\d{1,20}$/.test(json)) return BigInt(json)
-  return fail(path, `not a whole number: ${show(json)}`)
+  return fail(path, `not an integer: ${show(json)}`)
 }
 
 /** Empty when missing. */
@@ -137,14 +135,14 @@ export function text(json: unknown, path: string): string {
   if (typeof json !== 'string') fail(path, `not a string: ${show(json)}`)
   // Texts of Go peers may be any bytes. They are decoded to strings that encode to the same bytes, with surrogates in them.
   if (/\p{Surrogate}/u.test(json) && decodeText(encodeText(json)) !== json)
-    fail(path, `half of a surrogate pair: ${show(json)}`)
+    fail(path, `contains a lone surrogate: ${show(json)}`)
   return json
 }
 
 /** False when missing. */
 export function boolean(json: unknown, path: string): boolean {
   if (json === undefined) return false
-  return typeof json === 'boolean' ? json : fail(path, `not true or false: ${show(json)}`)
+  return typeof json === 'boolean' ? json : fail(path, `not a boolean: ${show(json)}`)
 }
 
 export function object(json: unknown, path: string): { readonly [name: string]: unknown } {
@@ -183,7 +181,5 @@ export function fail(path: string, problem: string): never {
 /** 0 when missing. */
 export function int32(json: unknown, path: string): number {
   if (json === undefined) return 0
-  return typeof json === 'number' && (json | 0) === json
-    ? json
-    : fail(path, `not a whole number of 32 bits: ${show(json)}`)
+  return typeof json === 'number' && (json | 0) === json ? json : fail(path, `not a 32-bit integer: ${show(json)}`)
 }

@@ -13,7 +13,10 @@ import { type InstanceDesc, InstanceState, type Int64 } from './instance-desc.ts
 import { type RingDescJson, ringFromJson, ringToJson } from './json.ts'
 import { RingDesc } from './ring-desc.ts'
 
-/** Hash rings as values of the gossip store, codec id `ringDesc`: what Mimir, Loki and Tempo keep under `collectors/ring`. */
+/**
+ * The value type for hash rings, with codec id `ringDesc`. Mimir, Loki and Tempo store such a value under
+ * `collectors/ring`.
+ */
 export const ringDesc: ValueType<RingDesc, RingDescJson> = {
   codecId: 'ringDesc',
   empty: () => RingDesc.empty,
@@ -96,7 +99,10 @@ function applied(state: RingDesc, changes: readonly (readonly [string, InstanceD
   return { state: state.with(changes), change: RingDesc.of(changes) }
 }
 
-/** How far ahead of our clock a timestamp may be. An entry further ahead is not taken from others, and serves nothing. */
+/**
+ * Maximum accepted clock skew. An entry with a timestamp further ahead of the local clock is not accepted from peers
+ * and serves no operation.
+ */
 export const MAX_SKEW_MS = MAX_CLOCK_DIFFERENCE_MS
 
 /** Whether a timestamp, in Unix seconds, is at most {@link MAX_SKEW_MS} ahead of our clock. */

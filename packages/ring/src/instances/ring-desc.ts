@@ -142,25 +142,28 @@ class NameIndex {
   }
 }
 
-/** An entry to set, or to remove if it is `undefined`. */
+/** An entry to set, or to remove if `entry` is `undefined`. */
 export type RingEdit = readonly [name: string, entry: InstanceDesc | undefined]
 
-/** A ring as the store holds it: entries by name, with tombstones. Immutable. It never holds an entry that stores reject (`InstanceDesc.isVoid`). */
+/**
+ * An immutable ring as stored: entries by name, including tombstones. It never contains an entry that stores reject
+ * (`InstanceDesc.isVoid`).
+ */
 export class RingDesc implements Census {
   static {
     brandValue(RingDesc, 'RingDesc')
   }
 
-  /** The ring with nothing in it. */
+  /** The empty ring. */
   static readonly empty = new RingDesc(new NameIndex([]), [])
 
   /** Number of entries, tombstones included. */
   readonly size: number
   /** Number of tombstones. */
   readonly tombstoneCount: number
-  /** When the oldest tombstone is dated, in Unix seconds; `Infinity` when there are none. */
+  /** Timestamp of the oldest tombstone in Unix seconds, or `Infinity` if there is none. */
   readonly oldestTombstone: number
-  /** Whether the bytes that it was read from have further entries, which stores reject. Set by the decoder. */
+  /** Whether the decoded bytes contained additional entries that stores reject. Set by the decoder. */
   isAbridged = false
   readonly #index: NameIndex
   readonly #chunks: readonly Chunk[]
@@ -173,12 +176,15 @@ export class RingDesc implements Census {
     this.oldestTombstone = census.oldestTombstone
   }
 
-  /** A ring of one instance, as a heartbeat is. */
+  /** Creates a ring with a single instance, such as the delta for a heartbeat. */
   static single(name: string, entry: InstanceDesc): RingDesc {
     return entry.isVoid ? RingDesc.empty : new RingDesc(new NameIndex([name]), [new Chunk([entry])])
   }
 
-  /** A ring of these entries; of a repeated name the last one. If it has mostly the names of `like`, both share their index, and merge fast. */
+  /**
+   * Creates a ring from entries. If a name is repeated, the last entry wins. If most names match those of `like`, the
+   * two rings share an index and merge faster.
+   */
   static of(entries: Iterable<readonly [string, InstanceDesc]>, like: RingDesc = RingDesc.empty): RingDesc {
     const names: string[] = []
     const columns: InstanceDesc[] = []
@@ -189,7 +195,7 @@ export class RingDesc implements Census {
     return RingDesc.ofColumns(names, columns, like)
   }
 
-  /** The same from a list of names and one of their entries. */
+  /** Like {@link of}, but takes parallel arrays of names and entries. */
   static ofColumns(
     names: readonly string[],
     entries: readonly InstanceDesc[],
@@ -208,7 +214,7 @@ export class RingDesc implements Census {
     )
   }
 
-  /** The entry of a name, which may be a tombstone. */
+  /** Returns the entry with this name, which may be a tombstone. */
   get(name: string): InstanceDesc | undefined {
     const slot = this.#index.slotOf(name)
     return slot < 0 ? undefined : this.#at(slot)
@@ -227,12 +233,15 @@ export class RingDesc implements Census {
     return this.entries()
   }
 
-  /** Calls `visit` for each of {@link entries}, in a fraction of the time. */
+  /** Calls `visit` for each entry. Much faster than iterating over {@link entries}. */
   forEach(visit: (name: string, entry: InstanceDesc) => void): void {
     this.forEachUnlike(RingDesc.empty, visit)
   }
 
-  /** Calls `visit` for each entry that is another object in `other`, with that, in byte order of the names. Shared chunks are skipped. */
+  /**
+   * Calls `visit` with both versions of each entry that is a different object in `other`, in byte order of the names.
+   * Shared chunks are skipped.
+   */
   forEachUnlike(
     other: RingDesc,
     visit: (name: string, entry: InstanceDesc, others: InstanceDesc | undefined) => void,
@@ -275,7 +284,7 @@ export class RingDesc implements Census {
     return Array.from(this.entries(), ([name]) => name)
   }
 
-  /** The ring after these edits, in order; the same object when they change nothing. */
+  /** Returns a ring with these edits applied in order, or this ring if they change nothing. */
   with(changes: Iterable<RingEdit>): RingDesc {
     const renewed = Array.isArray(changes) && changes.length === 1 && this.#renewed(changes[0][0], changes[0][1])
     if (renewed) return renewed
@@ -298,7 +307,7 @@ export class RingDesc implements Census {
     return added === undefined || added.size === 0 ? ring : ring.#withNames(added)
   }
 
-  /** Without tombstones dated before `limitMs`; the same object when there are none. */
+  /** Returns a ring without the tombstones older than `limitMs`, or this ring if there are none. */
   withoutTombstones(limitMs: number): RingDesc {
     if (this.oldestTombstone * 1000 >= limitMs) return this
     return this.#with(this.#chunks.map((chunk) => chunk.withoutTombstones(limitMs)))

@@ -17,13 +17,13 @@ import {
 } from './lifecycler.ts'
 import { type LifecyclerDelegate, someTokens } from './own-entry.ts'
 
-/** Options of a classic lifecycler. Times in milliseconds. */
+/** Options of a {@link ClassicLifecycler}. Times are in milliseconds. */
 export interface ClassicLifecyclerOptions extends Omit<BasicLifecyclerOptions, 'delegate'> {
-  /** Adds delegates. Default: none. */
+  /** Wraps the built-in delegate with additional ones. Default: none. */
   readonly wrap?: ((next: LifecyclerDelegate) => LifecyclerDelegate) | undefined
-  /** Tokens of the last run: with enough of them it is ACTIVE at once. Default none. */
+  /** Tokens saved by the previous run. If there are enough, the instance becomes ACTIVE immediately. Default none. */
   readonly savedTokens?: Uint32Array | undefined
-  /** How long it stays PENDING before it takes its tokens. Default 0. */
+  /** How long the instance stays PENDING before it takes its tokens. Default 0. */
   readonly joinAfterMs?: number | undefined
 }
 
@@ -47,7 +47,10 @@ type Stage =
   /** PENDING, until it may take its tokens. */
   | { readonly name: 'pending'; readonly checkAt: number; readonly joinBy: number }
 
-/** See the file's comment. */
+/**
+ * The lifecycler of dskit's ingesters, as a state machine without I/O. The instance is PENDING without tokens, JOINING
+ * while its tokens are observed, then ACTIVE, and LEAVING before its entry is removed.
+ */
 export class ClassicLifecycler implements Lifecycler {
   readonly #options: ClassicLifecyclerOptions
   readonly #basic: BasicLifecycler
@@ -67,7 +70,7 @@ export class ClassicLifecycler implements Lifecycler {
     return this.#basic.phase
   }
 
-  /** Throws {@link RingError} STATE_CHANGE_REFUSED for a change of state that an ingester cannot make. */
+  /** Handles one input. Throws {@link RingError} STATE_CHANGE_REFUSED for a transition that ingesters do not allow. */
   handle(input: LifecyclerInput, now: number, wallNow: UnixMs): readonly LifecyclerEffect[] {
     if (input.kind === 'set-state' && !allowedChanges[this.#basic.state]?.includes(input.state)) {
       const change = `${stateName(this.#basic.state)} -> ${stateName(input.state)}`

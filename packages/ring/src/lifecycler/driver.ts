@@ -115,7 +115,7 @@ const isEdit = <Ring>(effect: { readonly kind: string }): effect is EditEffect<R
 const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown } | undefined)?.code
 
 const storeClosed = (key: string, cause: unknown): RingError =>
-  new RingError('CLOSED', `the store of the ring ${key} was closed`, { cause })
+  new RingError('CLOSED', `the store that holds ring ${key} was closed`, { cause })
 
 /** Errors of a store whose key can never hold the ring. */
 const finalCodes: readonly unknown[] = ['CODEC_MISMATCH', 'COPY_INCOMPATIBLE', 'KEY_EMPTY', 'KEY_INVALID']

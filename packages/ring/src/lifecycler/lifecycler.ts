@@ -8,55 +8,57 @@ import type { InstanceDesc } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { type LifecyclerDelegate, OwnEntry, type OwnEntryOptions, type Repair, type WrittenEntry } from './own-entry.ts'
 
-/** What a lifecycler is told. */
+/** An input to a lifecycler. */
 export type LifecyclerInput =
-  /** Once, first: register. */
+  /** Registers the instance. Must be the first input, and is sent only once. */
   | { readonly kind: 'start' }
-  /** A deadline has come. `ring` is what the store holds now. */
+  /** A deadline was reached. `ring` is the currently stored ring. */
   | { readonly kind: 'deadline'; readonly ring: RingDesc }
-  /** The edit was made, or changed nothing. `ring` is what the store holds now. */
+  /** The edit was applied or changed nothing. `ring` is the currently stored ring. */
   | { readonly kind: 'edited'; readonly ring: RingDesc }
-  /** The store refused the edit; `isFinal`: and always will. */
+  /** The store rejected the edit. `isFinal` means that retrying cannot succeed. */
   | { readonly kind: 'edit-failed'; readonly cause: unknown; readonly isFinal: boolean }
-  /** The wall clock has jumped: to readers the last heartbeat looks too old, or comes from the future. */
+  /** The wall clock jumped, so readers see the last heartbeat as too old or as in the future. */
   | { readonly kind: 'clock-jumped' }
-  /** Change to this state, a number of `InstanceState`. */
+  /** Changes to this `InstanceState` value. */
   | { readonly kind: 'set-state'; readonly state: number }
-  /** Whether new data shall go to other instances; only shuffle shards look at it. */
+  /** Sets whether new data should go to other instances. Only shuffle sharding uses this flag. */
   | { readonly kind: 'set-read-only'; readonly readOnly: boolean }
-  /** Take the tokens of an instance that is LEAVING, in addition to our own. */
+  /** Adds the tokens of a LEAVING instance to this instance's own. */
   | { readonly kind: 'claim-tokens'; readonly from: string }
-  /** Show that we are leaving, then leave. `keepEntry` overrides `keepOnLeave`. */
+  /** Announces the departure, then leaves. `keepEntry` overrides `keepOnLeave`. */
   | { readonly kind: 'leave'; readonly keepEntry?: boolean }
-  /** The answer to `leaving`: the data was handed over. */
+  /** The reply to the `leaving` effect: the data has been handed over. */
   | { readonly kind: 'handed-over' }
 
-/** What a lifecycler asks for, or reports. */
+/** An action that a lifecycler requests, or an event that it reports. */
 export type LifecyclerEffect =
-  /** Change the ring in the store by this function, which may be called several times; answer `edited` or `edit-failed`. */
+  /**
+   * Apply this function to the stored ring, then reply with `edited` or `edit-failed`. It may be called more than once.
+   */
   | { readonly kind: 'edit'; readonly edit: (ring: RingDesc) => RingDesc }
-  /** The ring has the instance, in its final state, and no other instance took its tokens. */
+  /** The instance is in the ring in its final state, and its tokens have no conflicts. */
   | { readonly kind: 'joined' }
-  /** The store holds this version of our entry. Its tokens are to be saved. */
+  /** This version of the instance's entry was stored. Persist its tokens. */
   | { readonly kind: 'written'; readonly entry: InstanceDesc }
-  /** The ring shows that we are leaving. Answer `handed-over`; heartbeats go on until then. */
+  /** The ring shows the instance as leaving. Reply with `handed-over`; heartbeats continue until then. */
   | { readonly kind: 'leaving' }
-  /** The entry is removed, or stays as LEAVING. The last effect. */
+  /** The entry was removed, or remains as LEAVING. This is the final effect. */
   | { readonly kind: 'left' }
-  /** It could not join, or not leave. The last effect. */
+  /** Joining or leaving failed. This is the final effect. */
   | { readonly kind: 'failed'; readonly during: 'join' | 'leave'; readonly cause: unknown }
-  /** The store refused a heartbeat; the next one will be tried. */
+  /** The store rejected a heartbeat. The next one is sent as scheduled. */
   | { readonly kind: 'heartbeat-failed'; readonly cause: unknown }
-  /** Tokens went to another instance, or to none. */
+  /** The instance lost tokens, usually to another instance. */
   | { readonly kind: 'tokens-lost'; readonly count: number }
-  /** The tokens of `from` are ours now, or it was not LEAVING and keeps them. */
+  /** The result of `claim-tokens`. The claim is denied if `from` was not LEAVING. */
   | { readonly kind: 'claimed'; readonly from: string; readonly isGranted: boolean }
-  /** Another instance, at this address, writes the entry with our id. */
+  /** Another instance, at this address, is writing an entry with the same id. */
   | { readonly kind: 'id-in-use'; readonly address: string }
-  /** Our entry was invalid, and has been written again. */
+  /** The instance's entry was invalid and has been rewritten. */
   | { readonly kind: 'repaired'; readonly what: Repair }
 
-/** The next moment at which a lifecycler wants a `deadline` input. */
+/** When a lifecycler next needs a `deadline` input. */
 export interface LifecyclerDeadline {
   /** Monotonic milliseconds. */
   readonly at: number
@@ -66,29 +68,29 @@ export interface LifecyclerDeadline {
 /** The phases of a lifecycler. */
 export type LifecyclerPhase = 'idle' | 'registering' | 'observing' | 'running' | 'leaving' | 'removing' | 'gone'
 
-/** The lifecycler of an instance. */
+/** A state machine that keeps one instance registered in a ring. */
 export interface Lifecycler {
   readonly phase: LifecyclerPhase
-  /** `now` is monotonic milliseconds, `wallNow` the wall clock. */
+  /** Handles one input. `now` is monotonic time and `wallNow` is wall-clock time, both in milliseconds. */
   handle(input: LifecyclerInput, now: number, wallNow: UnixMs): readonly LifecyclerEffect[]
-  /** When to send a `deadline` input, and why. None while an edit is under way. */
+  /** Returns when to send a `deadline` input, and why. There is no deadline while an edit is in flight. */
   nextDeadline(): LifecyclerDeadline | undefined
 }
 
-/** Attempts to join, and to leave, before giving up: as many as dskit makes. */
+/** Maximum number of attempts to join or to leave, as in dskit. */
 export const MAX_EDIT_ATTEMPTS = 10
 /** Between two attempts: a second later a new date may win. */
 export const RETRY_AFTER_MS = 1000
 
-/** Options of a lifecycler. Times in milliseconds. */
+/** Options of a {@link BasicLifecycler}. Times are in milliseconds. */
 export interface BasicLifecyclerOptions extends OwnEntryOptions {
-  /** What to register, and what else to do with heartbeats. */
+  /** Chooses the state and tokens to register with, and any additional changes per heartbeat. */
   readonly delegate: LifecyclerDelegate
-  /** It has joined only after no other instance took any of the tokens for so long. Default 0. */
+  /** How long the tokens must remain free of conflicts before the join completes. Default 0. */
   readonly observePeriodMs?: number | undefined
-  /** Replace tokens that another instance took. dskit does not. Default true. */
+  /** Replace tokens lost to another instance, which dskit does not do. Default true. */
   readonly replaceLostTokens?: boolean | undefined
-  /** The entry stays for so long after `handed-over`. Default 0. */
+  /** How long the entry remains after `handed-over`. Default 0. */
   readonly finalSleepMs?: number | undefined
   /** Leave the entry in the ring for the next start to take over. Default false. */
   readonly keepOnLeave?: boolean | undefined
@@ -135,12 +137,12 @@ export class BasicLifecycler implements Lifecycler {
     return this.#phase.name
   }
 
-  /** The state of our entry now, or with the next write: a number of `InstanceState`. */
+  /** The entry's `InstanceState` value, including a change that has not been written yet. */
   get state(): number {
     return this.#entry.state
   }
 
-  /** Whether an edit is under way. */
+  /** Whether an edit is in flight. */
   get isEditing(): boolean {
     return this.#isEditing
   }
@@ -188,7 +190,7 @@ export class BasicLifecycler implements Lifecycler {
     return this.#effects
   }
 
-  /** Registers again, with another state and all tokens: the second step of a classic lifecycler. */
+  /** Registers again with a new state and all tokens. This is the classic lifecycler's second step. */
   claim(state: number, observePeriodMs: number, now: number, wallNow: UnixMs): readonly LifecyclerEffect[] {
     this.#begin(now, wallNow)
     this.#register(

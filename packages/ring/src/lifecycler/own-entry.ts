@@ -16,15 +16,15 @@ import { holdsInstead } from '../lookup/topology.ts'
 import type { RingInstanceOptions } from '../ring-options.ts'
 import type { TokenGenerator } from '../tokens.ts'
 
-/** What an entry is made of. */
+/** Options that define an instance's entry. */
 export interface OwnEntryOptions {
   /** The instance to register. */
   readonly instance: RingInstanceOptions
-  /** Tokens to hold. */
+  /** Number of tokens to hold. */
   readonly tokenCount: number
-  /** Makes the tokens. */
+  /** Generates the tokens. */
   readonly generator: TokenGenerator
-  /** In milliseconds; 0: none. */
+  /** Interval between heartbeats in milliseconds; 0 disables them. */
   readonly heartbeatPeriodMs: number
 }
 
@@ -44,7 +44,7 @@ export interface WrittenEntry {
   readonly otherAddress: string | undefined
 }
 
-/** What was invalid in our entry: a registration in the future, or an unknown state. */
+/** What was invalid in the instance's entry: a registration time in the future, or an unknown state. */
 export type Repair = 'registered-timestamp' | 'state'
 
 /** A claim of another instance's tokens; granted if it was LEAVING. */
@@ -233,38 +233,38 @@ const saysTheSame = (a: InstanceDesc, b: InstanceDesc): boolean =>
  * outermost is asked first.
  */
 
-/** A state, a number of `InstanceState`, with tokens. */
+/** An `InstanceState` value and a set of tokens. */
 export interface Place {
   readonly state: number
   readonly tokens: Uint32Array
 }
 
-/** What a delegate can know when its instance registers. */
+/** The context passed to a delegate when its instance registers. */
 export interface Registering {
-  /** Without tombstones. */
+  /** The current ring, without tombstones. */
   readonly ring: RingDesc
-  /** Our entry, without tokens that another instance took; or what an outer delegate says instead. */
+  /** The instance's existing entry, minus tokens lost to other instances. An outer delegate may override it. */
   readonly found: Place | undefined
-  /** Adds as many new tokens as are missing. */
+  /** Adds new tokens until the configured count is reached. */
   readonly fillUp: (tokens: Uint32Array) => Uint32Array
 }
 
-/** Takes part in the steps of a lifecycler. */
+/** Hooks that customize a lifecycler. */
 export interface LifecyclerDelegate {
-  /** What to register with. May be asked several times for one registration. */
+  /** Returns the state and tokens to register with. May be called more than once per registration. */
   register(moment: Registering): Place
-  /** What else a heartbeat changes in the ring. May be asked several times for one. */
+  /** Makes additional changes to the ring with each heartbeat. May be called more than once per heartbeat. */
   readonly heartbeat?: (ring: RingDesc, wallNow: UnixMs) => RingDesc
-  /** The state to show while leaving. Default: the same as before. */
+  /** The state to advertise while leaving. Default: the current state. */
   readonly stoppingState?: number
 }
 
-/** Registers with `state` and the tokens found, and adds missing ones. The innermost delegate. */
+/** The innermost delegate. Registers with `state` and any existing tokens, and generates the missing ones. */
 export const instanceRegister = (state: number): LifecyclerDelegate => ({
   register: ({ found, fillUp }) => ({ state, tokens: fillUp(found?.tokens ?? noTokens) }),
 })
 
-/** Registers with at most `count` tokens, if the last run had more. dskit keeps all. */
+/** A delegate that keeps at most `count` tokens if the previous run had more. dskit keeps them all. */
 export const atMostTokens = (count: number, next: LifecyclerDelegate): LifecyclerDelegate => ({
   ...next,
   register: (moment) => {
@@ -279,13 +279,16 @@ export const someTokens = (tokens: Uint32Array, count: number): Uint32Array =>
     ? tokens
     : Uint32Array.from({ length: count }, (_, index) => tokens[Math.floor((index * tokens.length) / count)]!)
 
-/** Shows LEAVING while leaving. */
+/** A delegate that advertises LEAVING while the instance leaves. */
 export const leaveOnStopping = (next: LifecyclerDelegate): LifecyclerDelegate => ({
   ...next,
   stoppingState: InstanceState.LEAVING,
 })
 
-/** Uses the saved tokens of the last run, with `state`, where the ring has no tokens of ours. Save them at each `written`. */
+/**
+ * A delegate that registers with `state` and the previous run's tokens if the ring has none for this instance. Save the
+ * tokens on each `written` effect.
+ */
 export const tokensPersistency = (saved: Uint32Array, state: number, next: LifecyclerDelegate): LifecyclerDelegate => ({
   ...next,
   register: (moment) => {
@@ -295,11 +298,12 @@ export const tokensPersistency = (saved: Uint32Array, state: number, next: Lifec
 })
 
 /**
- * Removes instances whose last heartbeat is more than `periodMs` ago, with each of our heartbeats. When all but ours, `id`, are silent, we may
- * have been suspended or cut off: then none is removed until we have seen that for half of the period.
+ * A delegate that, on each heartbeat, removes instances whose last heartbeat is older than `periodMs`. If every
+ * instance except this one (`id`) is silent, this process may have been suspended or partitioned, so none is removed
+ * until that has lasted for half of the period.
  *
- * @param witness A second opinion that does not depend on the wall clock. It returns the instances that were silent for more than a time,
- *   and only these are removed. Default: the wall clock alone decides.
+ * @param witness A second check that does not depend on the wall clock. It returns the instances that have been silent
+ * for longer than a given time, and only those are removed. Default: only the wall clock is used.
  */
 export const autoForget = (
   id: string,

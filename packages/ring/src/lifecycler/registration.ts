@@ -36,10 +36,10 @@ import {
 import { SilenceWatch } from './silence-watch.ts'
 import { TokenSaver } from './token-saver.ts'
 
-/** Counted since the instance joined. */
+/** Counters since the instance joined. */
 export interface LifecyclerMetrics {
   readonly lifecycler: 'basic' | 'classic'
-  /** Versions of our entry that the store took. */
+  /** Successful writes of the instance's entry. */
   readonly heartbeats: number
   readonly heartbeatFailures: number
   readonly tokensOwned: number
@@ -47,7 +47,7 @@ export interface LifecyclerMetrics {
   readonly isReadOnly: boolean
 }
 
-/** How long a hook took while the instance left: `onLeaving` is a transfer, `onFlush` a flush. */
+/** The duration of a shutdown hook. `onLeaving` is reported as a transfer, and `onFlush` as a flush. */
 export interface ShutdownStep {
   readonly op: 'transfer' | 'flush'
   readonly status: 'success' | 'fail'
@@ -91,7 +91,7 @@ export class Registration {
     this.#tokenSaver =
       options.tokenStore &&
       new TokenSaver(options.tokenStore, options.system ?? nodeSystem, (error) =>
-        this.#warn('the tokens could not be saved', { error: String(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
+        this.#warn('failed to save the tokens', { error: String(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
       )
     this.#claim = options.deaths?.marks?.claim(options.key, options.instance.id)
     this.joined = this.#joining.promise
@@ -174,7 +174,7 @@ export class Registration {
     const { instance, key } = this.#options
     const hadJoined = this.#joining.isSettled
     this.#isLeaving = true
-    this.#joining.reject(new RingError('NOT_JOINED', `${instance.id} left ${key} before it had joined`))
+    this.#joining.reject(new RingError('NOT_JOINED', `${instance.id} left ${key} before its join completed`))
     if (hadJoined) await this.#run(this.#join.onDrain, 'onDrain failed', 'HEARSAY_DRAIN_HOOK_FAILED')
     this.#driver?.input(keepEntry === undefined ? { kind: 'leave' } : { kind: 'leave', keepEntry })
   }
@@ -249,13 +249,13 @@ export class Registration {
       }
       case 'heartbeat-failed':
         this.#heartbeatFailures++
-        this.#warn('a heartbeat could not be written to the ring', {
+        this.#warn('failed to write a heartbeat to the ring', {
           error: String(effect.cause),
           code: 'HEARSAY_RING_HEARTBEAT_FAILED',
         })
         break
       case 'tokens-lost':
-        this.#warn('another instance took tokens of this one', {
+        this.#warn('this instance lost tokens to another instance', {
           count: effect.count,
           code: 'HEARSAY_RING_TOKENS_TAKEN',
         })
@@ -263,7 +263,7 @@ export class Registration {
       case 'id-in-use':
         this.#warnings.warn(
           'id-in-use',
-          'another instance has the id of this one, so that the ring has one entry for both: give each its own (instanceId, -ring.instance-id)',
+          'another instance uses the same id, so both share one ring entry. Give each a unique id (instanceId, -ring.instance-id)',
           {
             ring: key,
             instance: instance.id,
@@ -274,7 +274,7 @@ export class Registration {
         )
         break
       case 'repaired':
-        this.#warn('the entry of this instance was invalid and has been repaired', {
+        this.#warn("this instance's ring entry was invalid and has been repaired", {
           what: effect.what,
           code: 'HEARSAY_RING_ENTRY_REPAIRED',
         })

@@ -8,11 +8,11 @@ import type { Topology } from './topology.ts'
 export const RING_SIZE = 2 ** 32
 const LAST_KEY = RING_SIZE - 1
 
-/** How much of the key space one instance holds. */
+/** The fraction of the key space that one instance owns. */
 export interface OwnershipShare {
-  /** From 0 to 1: its part of the whole ring. */
+  /** The fraction of the whole ring, from 0 to 1. */
   readonly ring: number
-  /** From 0 to 1: its part of the ring of its zone alone, as dskit's ring page shows it. */
+  /** The fraction within the instance's zone, from 0 to 1, as on dskit's ring page. */
   readonly zone: number
 }
 
@@ -40,7 +40,10 @@ export function ownershipShares(topology: Topology): ReadonlyMap<string, Ownersh
 /** From a token to the next one clockwise; a single token holds the whole ring. */
 export const distance = (from: number, to: number): number => (from < to ? to - from : RING_SIZE - from + to)
 
-/** Ranges of keys, ascending, with gaps between them: the first and the last key of each. One across the top of the ring is two. */
+/**
+ * Sorted, non-adjacent key ranges, stored as pairs of inclusive bounds. A range that wraps around the ring is split in
+ * two.
+ */
 export type TokenRanges = Uint32Array
 
 /** The keys at some of a ring's tokens: each has the keys from the token before it on. `held` are some of `tokens`; both ascend. */
@@ -101,17 +104,17 @@ export function rangesInclude(ranges: TokenRanges, key: number): boolean {
   return at < count && ranges[2 * at]! <= key
 }
 
-/** Keys, hashed, from `start` to `end`, both included. */
+/** A range of key hashes from `start` to `end`, inclusive. */
 export interface KeyRange {
   readonly start: number
   readonly end: number
 }
 
-/** Keys that have a new owner, in the sense of `Ring.owner`. */
+/** A range of keys whose `Ring.owner` has changed. */
 export interface MovedRange extends KeyRange {
-  /** The old owner; `undefined`: none. */
+  /** The previous owner, or `undefined` if there was none. */
   readonly from: string | undefined
-  /** The new owner; `undefined`: none. */
+  /** The new owner, or `undefined` if there is none. */
   readonly to: string | undefined
 }
 

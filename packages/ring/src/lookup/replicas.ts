@@ -5,30 +5,33 @@ import type { TokenIndex } from './token-index.ts'
 import type { Topology } from './topology.ts'
 
 /**
- * What a lookup is for, as a 32-bit mask: bit s (0-15) is set when an instance in state number s can serve, bit 16 + s when such an
- * instance extends the replica set by a replacement.
+ * The purpose of a lookup, as a 32-bit mask. Bit s (0-15) is set if an instance in state s can serve the operation. Bit
+ * 16 + s is set if such an instance extends the replica set by one more instance.
  */
 export type Operation = number
 
 /** dskit's operations, by their names in the HTTP API. */
 export const operations = {
-  /** ACTIVE serves; anything else is replaced by a further instance. */
+  /** ACTIVE instances serve. An instance in any other state extends the replica set. */
   write: 0x001e0001,
-  /** ACTIVE serves; nothing is replaced. For rings with rolling restarts, zone by zone. */
+  /** ACTIVE instances serve, and the replica set is never extended. Suits zone-by-zone rolling restarts. */
   'write-no-extend': 0x00000001,
-  /** ACTIVE, PENDING and LEAVING serve; PENDING, JOINING and LEFT are replaced. */
+  /** ACTIVE, PENDING and LEAVING instances serve. PENDING, JOINING and LEFT instances extend the replica set. */
   read: 0x001c0007,
-  /** Every state serves. */
+  /** Instances in any state serve. */
   reporting: 0x0000ffff,
 } as const satisfies Record<string, Operation>
 
-/** Gives work to ACTIVE instances with a recent heartbeat, and passes all others over. */
+/** The operation for assigning work: it selects ACTIVE instances with a recent heartbeat and skips all others. */
 export const takesWork: Operation = operations['write-no-extend']
 
 /** The name of a predefined operation. */
 export type OperationName = keyof typeof operations
 
-/** An operation from the states that serve, and a rule for which of the states 0 to 4 extend. */
+/**
+ * Creates an operation from the states that can serve it and a predicate for which of the states 0 to 4 extend the
+ * replica set.
+ */
 export function makeOperation(
   healthyStates: readonly number[],
   extendsOn: (state: number) => boolean = () => false,
@@ -74,21 +77,26 @@ export function rolesFor(roster: Roster, operation: Operation): Uint8Array {
 export interface ReplicationSet {
   /** Healthy replicas in ring order from the key. */
   readonly instances: readonly InstanceView[]
-  /** How many of them may fail; 0 where zones are counted. */
+  /** How many of the instances may fail. 0 if failures are counted by zone. */
   readonly maxErrors: number
-  /** Where zones are counted: in how many of them anything may fail; in the others nothing may. `undefined` where instances are counted. */
+  /** How many zones may have failures. `undefined` if failures are counted by instance. */
   readonly maxUnavailableZones?: number
 }
 
-/** How many of a key's replicas have to be healthy. */
+/** Determines how many of a key's replicas must be healthy. */
 export interface ReplicationStrategy {
   /** Whether a lookup may ask for more replicas than the ring's own factor. */
   readonly supportsExpansion: boolean
-  /** The number of healthy ones that is enough, given how many replicas are wanted, and how many instances the search has found. */
+  /**
+   * Returns the number of healthy replicas required, given the replication factor and the number of instances found.
+   */
   needed(replicationFactor: number, candidates: number): number
 }
 
-/** A majority has to be healthy. Instances that extend the set raise it, too: `write-no-extend` avoids that in rolling restarts. */
+/**
+ * Requires a majority of healthy replicas. Instances that extend the replica set also raise the quorum;
+ * `write-no-extend` avoids that during rolling restarts.
+ */
 export const quorumReplication: ReplicationStrategy = {
   supportsExpansion: false,
   needed: (replicationFactor, candidates) => Math.floor(Math.max(replicationFactor, candidates) / 2) + 1,
@@ -112,12 +120,12 @@ export function wholeRingSet(
   { replicationFactor, zoneAwareness }: ViewRules,
 ): ReplicationSet {
   if (topology.held.every(({ length }) => length === 0))
-    throw new RingError('EMPTY_RING', 'no instance of the ring holds a token')
+    throw new RingError('EMPTY_RING', 'no instance in the ring has tokens')
   if (!zoneAwareness) {
     const instances = servingInstances(roster, roles)
     const needed = Math.max(roster.size, replicationFactor) - Math.floor(replicationFactor / 2)
     if (instances.length < needed)
-      throw tooManyUnhealthy(`${needed} of ${roster.size} instances have to serve`, roster, roles)
+      throw tooManyUnhealthy(`${needed} of ${roster.size} instances must be available`, roster, roles)
     return { instances, maxErrors: instances.length - needed }
   }
   const failing = new Set<number>()
@@ -126,7 +134,7 @@ export function wholeRingSet(
   const allowed = Math.floor(Math.min(topology.zones.length, replicationFactor) / 2)
   if (failing.size > allowed)
     throw tooManyUnhealthy(
-      `in all but ${allowed} of ${topology.zones.length} zones every instance has to serve`,
+      `at most ${allowed} of ${topology.zones.length} zones may have unavailable instances`,
       roster,
       roles,
     )
@@ -149,20 +157,23 @@ export function servingInstances(
   return instances
 }
 
-/** Instances that an error message names. */
+/** Maximum number of instances listed in an error message. */
 const MAX_NAMED = 10
 
 function tooManyUnhealthy(rule: string, roster: Roster, roles: Uint8Array): RingError {
   const missing = Array.from(roles.keys()).filter((position) => (roles[position]! & Role.SERVES) === 0)
   const names = missing.slice(0, MAX_NAMED).map((position) => roster.at(position).id)
   const more = missing.length > names.length ? ` and ${missing.length - names.length} more` : ''
-  return new RingError('NOT_ENOUGH_REPLICAS', `${rule}, but these do not: ${names.join(', ')}${more}`)
+  return new RingError('NOT_ENOUGH_REPLICAS', `${rule}, but these are unavailable: ${names.join(', ')}${more}`)
 }
 
-/** Cached plans: there is one for each operation and replication factor. */
+/** Maximum number of cached lookup plans. There is one per operation and replication factor. */
 const MAX_PLANS = 32
 
-/** Up to so many tokens, the results at each are cached: that takes an eighth of the time, and a hundred bytes each. */
+/**
+ * Maximum number of tokens for which lookup results are cached. The cache makes lookups eight times faster and costs
+ * about 100 bytes per token.
+ */
 const MAX_CACHED_TOKENS = 2048
 
 interface KnownPlan<Found> {
@@ -173,7 +184,7 @@ interface KnownPlan<Found> {
   readonly found: (Found | undefined)[] | undefined
 }
 
-/** A part of a ring has a list of its own tokens if these are few, and the part is small. */
+/** Maximum number of tokens for which a small subring builds its own token index. */
 const MAX_OWN_TOKENS = 4096
 const OWN_TOKENS_PART = 1 / 16
 
@@ -209,14 +220,14 @@ export class ReplicaLookup {
   /** See `RingView.get`. */
   replicas(token: number, operation: Operation, asked: number): ReplicationSet {
     const search = this.#ringSearch()
-    if (search === undefined) throw new RingError('EMPTY_RING', 'no instance of the ring holds a token')
+    if (search === undefined) throw new RingError('EMPTY_RING', 'no instance in the ring has tokens')
     const { strategy, replicationFactor: configured } = this.#rules
     // NaN asks for nothing.
     const replicationFactor = Math.max(asked || 0, configured)
     if (replicationFactor > configured && !strategy.supportsExpansion)
       throw new RingError(
         'REPLICATION_FACTOR_UNSUPPORTED',
-        `replication factor ${asked} is above the ring's ${configured}, which its strategy does not support`,
+        `replication factor ${asked} exceeds the ring's factor of ${configured}, which its replication strategy does not support`,
       )
     const known =
       knownPlan(this.#plans, operation, replicationFactor) ?? this.#plan(search, operation, replicationFactor)
@@ -348,7 +359,7 @@ function completePlan(search: ReplicaSearch, { roles, wanted, perGroup }: Wanted
   return { roles, wanted, perGroup, holders, openGroups: openAmong(holders), certainCandidates: 0, firstOfEach }
 }
 
-/** Groups that fit the bits of a number. */
+/** Maximum number of replica groups tracked in a bit mask. */
 const MAX_BITS = 30
 
 /** Whether an instance with this role is not simply taken. */
@@ -382,7 +393,7 @@ function shortPlan(search: ReplicaSearch, request: Wanted): LookupPlan {
 
 const openAmong = (holders: Uint32Array): number => holders.reduce((open, count) => open + Number(count > 0), 0)
 
-/** More than any group has. */
+/** The value that means "no limit" for a replica group. */
 const UNLIMITED = 2 ** 32 - 1
 
 /**

@@ -26,15 +26,18 @@ import { type InstanceCounts, type NamedInstance, type Topology, topologyOf } fr
 
 /** A ring at one moment, for reading: instances, owners, replicas, shards. */
 
-/** What one lookup may ask for. */
+/** Options of one lookup. */
 export interface GetOptions {
-  /** Replicas for this lookup; ignored when below the ring's own factor. */
+  /** Replication factor for this lookup. Ignored if lower than the ring's. */
   readonly replicationFactor?: number | undefined
 }
 
-/** How to read a shuffle shard. */
+/** Options for reading a shuffle shard. */
 export interface ShardOptions {
-  /** Also the instances that were in the shard since this moment, to read what was written to them. Default: only those of now. */
+  /**
+   * Also include instances that have been in the shard since this time, in order to read data written to them. Default:
+   * only current instances.
+   */
   readonly since?: UnixMs | undefined
 }
 
@@ -45,11 +48,12 @@ interface Contents {
 }
 
 /**
- * A ring at one moment, for reading: without tombstones, each token with one holder, heartbeats judged as of `wallNow`. Immutable. Keys
- * are 32-bit numbers, or strings, which are hashed with 32-bit FNV-1a over UTF-8. Indexes are built when they are first needed.
+ * An immutable snapshot of a ring for lookups. It has no tombstones, each token has one owner, and heartbeats are
+ * evaluated as of `wallNow`. Keys are 32-bit numbers, or strings hashed with 32-bit FNV-1a over UTF-8. Indexes are
+ * built lazily.
  */
 export class RingView {
-  /** The moment at which the health of heartbeats was judged. */
+  /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
   readonly #rules: ViewRules
   /** With excluded zones: their claims of tokens count, too. */
@@ -61,7 +65,7 @@ export class RingView {
   #instances: readonly InstanceView[] | undefined
   #hash: string | undefined
 
-  /** `previous`, an earlier view of the same ring with the same options, saves work when little has changed. */
+  /** Pass an earlier view of the same ring with the same options as `previous` to reuse its indexes. */
   constructor(ring: RingDesc | Contents, wallNow: UnixMs, options: ViewOptions = {}, previous?: RingView) {
     this.wallNow = wallNow
     this.#rules = viewRules(options)
@@ -77,12 +81,12 @@ export class RingView {
     this.#lookup = new ReplicaLookup(this.#topology, this.#roster, this.#rules)
   }
 
-  /** Until this moment no heartbeat times out; `Infinity` when none ever will. */
+  /** The time until which no heartbeat times out, or `Infinity` if none ever will. */
   get validUntil(): number {
     return this.#roster.validUntil
   }
 
-  /** In byte order of their ids. */
+  /** The instances, in byte order of their ids. */
   get instances(): readonly InstanceView[] {
     this.#instances ??= Array.from({ length: this.#roster.size }, (_, position) => this.#roster.at(position))
     return this.#instances
@@ -94,7 +98,7 @@ export class RingView {
     return position < 0 ? undefined : this.#roster.at(position)
   }
 
-  /** The zones of all instances, in byte order, with the unnamed one. */
+  /** The zones of all instances in byte order, including the unnamed zone. */
   get zones(): readonly string[] {
     return this.#topology.zones
   }
@@ -104,12 +108,15 @@ export class RingView {
     return this.#topology.tokens.length
   }
 
-  /** How many instances there are, in one zone or in all. */
+  /** Counts the instances in one zone or in the whole ring. */
   counts(zone?: string): InstanceCounts {
     return this.#topology.counts(zone)
   }
 
-  /** The first token after the key, and the instance that holds it, healthy or not. `undefined` when there are no tokens. */
+  /**
+   * Returns the first token after the key and the instance that holds it, regardless of health, or `undefined` if there
+   * are no tokens.
+   */
   owner(key: number | string): { readonly token: number; readonly instance: InstanceView } | undefined {
     const { tokens, owners, index } = this.#topology
     if (tokens.length === 0) return undefined
@@ -118,24 +125,21 @@ export class RingView {
   }
 
   /**
-   * The replicas of a key for an operation. Throws {@link RingError}: EMPTY_RING, NOT_ENOUGH_REPLICAS,
-   * or REPLICATION_FACTOR_UNSUPPORTED when more replicas are asked for than the strategy can give.
+   * Returns a key's replicas for an operation. Throws {@link RingError} EMPTY_RING or NOT_ENOUGH_REPLICAS, or
+   * REPLICATION_FACTOR_UNSUPPORTED if the strategy cannot provide the requested number of replicas.
    */
   get(key: number | string, operation: Operation = operations.write, options?: GetOptions): ReplicationSet {
     return this.#lookup.replicas(tokenOf(key), operation, options?.replicationFactor ?? 0)
   }
 
   /**
-   * The instances for the work of a key, best first: ACTIVE ones with a recent heartbeat in ring order from the key, in different zones
-   * if the ring is zone-aware. The same as {@link get} when all instances are healthy. May be fewer than asked for, or none. Throws
-   * {@link RingError} OPTION_INVALID only.
+   * Returns a key's preference list: ACTIVE instances with a recent heartbeat, in ring order from the key, and in
+   * distinct zones if the ring is zone-aware. Matches {@link get} when all instances are healthy. The list may be
+   * shorter than requested, or empty. Throws only {@link RingError} OPTION_INVALID.
    */
   preferred(key: number | string, replicationFactor: number = this.#rules.replicationFactor): readonly InstanceView[] {
     if (!(Number.isInteger(replicationFactor) && replicationFactor > 0))
-      throw new RingError(
-        'OPTION_INVALID',
-        `replicationFactor: must be a whole number from 1 on, not ${replicationFactor}`,
-      )
+      throw new RingError('OPTION_INVALID', `replicationFactor: must be a positive integer, not ${replicationFactor}`)
     return this.#lookup.preferred(tokenOf(key), replicationFactor)
   }
 
@@ -146,14 +150,14 @@ export class RingView {
   }
 
   /**
-   * The instances to ask about all keys, such as for a query over all data, and how many of them, or of their zones if the ring is
-   * zone-aware, may fail. Throws {@link RingError}: EMPTY_RING; NOT_ENOUGH_REPLICAS when some key might have no majority.
+   * Returns the instances to call for a query over all keys, and how many instances (or zones, if the ring is
+   * zone-aware) may fail. Throws {@link RingError} EMPTY_RING, or NOT_ENOUGH_REPLICAS if some key might lack a quorum.
    */
   replicationSet(operation: Operation): ReplicationSet {
     return wholeRingSet(this.#topology, this.#roster, rolesFor(this.#roster, operation), this.#rules)
   }
 
-  /** The ring of the instances whose state serves an operation; heartbeats do not matter. */
+  /** Returns the subring of instances whose state can serve an operation, regardless of heartbeats. */
   subring(operation: Operation): RingView {
     const positions: number[] = []
     for (let position = 0; position < this.#roster.size; position++)
@@ -161,7 +165,7 @@ export class RingView {
     return this.#part(this.#topology.part(positions))
   }
 
-  /** The ring without these instances; the same view when it has none of them. */
+  /** Returns the ring without these instances, or this view if it contains none of them. */
   without(ids: ReadonlySet<string>): RingView {
     const { names } = this.#topology
     const positions = Array.from(names.keys()).filter((position) => !ids.has(names[position]!))
@@ -169,9 +173,9 @@ export class RingView {
   }
 
   /**
-   * The shuffle shard of a tenant: the same `size` instances for every reader, equally many of each zone if the ring is zone-aware, and
-   * nearly the same ones after an instance joined or left. With a size of 0, all that take new data. Recently used shards are cached
-   * while instances and tokens stay the same.
+   * Returns a tenant's shuffle shard. Every reader gets the same `size` instances, spread evenly across zones if the
+   * ring is zone-aware, and the shard changes little when an instance joins or leaves. A size of 0 selects all writable
+   * instances. Recently used shards are cached until instances or tokens change.
    */
   shard(identifier: string, size: number, { since }: ShardOptions = {}): RingView {
     const sinceS = since === undefined ? undefined : Math.floor(since / 1000)
@@ -187,8 +191,8 @@ export class RingView {
   }
 
   /**
-   * The keys that an instance is a replica of while all instances are healthy. dskit has this only for rings with as many replicas as
-   * zones. Throws {@link RingError} INSTANCE_UNKNOWN.
+   * Returns the key ranges that an instance replicates when all instances are healthy. dskit supports this only if the
+   * replication factor equals the number of zones. Throws {@link RingError} INSTANCE_UNKNOWN.
    */
   tokenRanges(id: string): TokenRanges {
     const position = this.#topology.positionOf(id)
@@ -196,7 +200,7 @@ export class RingView {
     return replicaRanges(this.#topology, position, this.#rules)
   }
 
-  /** How much of the key space each instance holds, by id. */
+  /** Returns the fraction of the key space that each instance owns, by id. */
   ownership(): ReadonlyMap<string, OwnershipShare> {
     return this.#topology.ownership()
   }
@@ -242,7 +246,7 @@ export class RingView {
 export function tokenOf(key: number | string): number {
   if (typeof key === 'string') return fnv1a32(key)
   if (key >>> 0 !== key)
-    throw new RingError('OPTION_INVALID', `key: must be a string or a whole number of 32 bits, not ${key}`)
+    throw new RingError('OPTION_INVALID', `key: must be a string or an unsigned 32-bit integer, not ${key}`)
   return key
 }
 
@@ -252,31 +256,39 @@ const partOf = (roster: Roster, topology: Topology): Contents => ({
   roster: roster.part(topology.places),
 })
 
-/** How a ring is read. All readers must agree on the first two, or they place keys differently. */
+/**
+ * Options for reading a ring. All readers must use the same `replicationFactor` and `zoneAwareness`, or they will place
+ * keys differently.
+ */
 export interface RingViewOptions {
-  /** Replicas of each key, at least 1. Default 3. */
+  /** Number of replicas per key, at least 1. Default 3. */
   readonly replicationFactor?: number | undefined
-  /** Whether replicas are in different zones. Default false. */
+  /** Place a key's replicas in different zones. Default false. */
   readonly zoneAwareness?: boolean | undefined
-  /** An instance whose last heartbeat is longer ago serves nothing. Default 60,000 milliseconds. */
+  /** An instance whose last heartbeat is older than this is unhealthy. Default 60,000 milliseconds. */
   readonly heartbeatTimeoutMs?: number | undefined
   /** Zones whose instances are ignored. Default none. */
   readonly excludedZones?: readonly string[] | undefined
-  /** How many of the replicas have to be healthy. Default {@link quorumReplication}. */
+  /** Determines how many replicas must be healthy. Default {@link quorumReplication}. */
   readonly strategy?: ReplicationStrategy | undefined
 }
 
 export const DEFAULT_HEARTBEAT_TIMEOUT_MS = 60_000
 
-/** How a view is made. */
+/** Options for creating a {@link RingView}. */
 export interface ViewOptions extends RingViewOptions {
-  /** Knows whose process is dead: such an instance counts as one without a recent heartbeat. Default: heartbeats alone decide. */
+  /**
+   * Reports instances whose process is dead, which are treated as having no recent heartbeat. Default: only heartbeats
+   * are used.
+   */
   readonly deaths?: { isDead(instance: InstanceView): boolean } | undefined
-  /** Knows whose member is alive: a wrong clock does not make such an instance unhealthy. Default: heartbeats alone decide. */
+  /**
+   * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
+   */
   readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
 }
 
-/** The options, each with its value. */
+/** The view options with defaults applied. */
 export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'deaths' | 'marks'>
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
@@ -297,31 +309,34 @@ export function viewRules(options: ViewOptions): ViewRules {
 export const aboveZero = must('above 0', (value) => (value as number) > 0)
 export const viewChecks = { replicationFactor: count(1), heartbeatTimeoutMs: aboveZero }
 
-/** One instance of a ring as readers see it, at one moment. */
+/** A snapshot of one instance in a ring. */
 export class InstanceView {
   /** The name of the entry. */
   readonly id: string
   /** `host:port` that peers connect to. */
   readonly address: string
-  /** May be empty. */
+  /** The availability zone. May be empty. */
   readonly zone: string
-  /** `ACTIVE`, `LEAVING`, `PENDING` or `JOINING`; the decimal number of a state that this version does not know. */
+  /** `ACTIVE`, `LEAVING`, `PENDING` or `JOINING`, or the decimal number of a state unknown to this version. */
   readonly state: string
-  /** A number of `InstanceState`. */
+  /** The `InstanceState` value. */
   readonly stateNumber: number
-  /** Ascending, without tokens that another instance holds. Shared: never write into it. */
+  /** Sorted ascending, excluding tokens won by another instance. Shared: do not modify it. */
   readonly tokens: Uint32Array
-  /** Wall-clock milliseconds of the last heartbeat, which has a resolution of a second. */
+  /** Time of the last heartbeat in Unix milliseconds, with one-second resolution. */
   readonly heartbeatAtMs: number
-  /** Wall-clock milliseconds of the first registration; 0 is unknown. */
+  /** Time of the first registration in Unix milliseconds, or 0 if unknown. */
   readonly registeredAtMs: number
-  /** Whether the last heartbeat is recent and not dated in the far future, or only a wrong clock says otherwise. False if `isDead`. */
+  /**
+   * Whether the last heartbeat is recent and not far in the future, or fails that check only because of clock skew.
+   * False if `isDead` is true.
+   */
   readonly isHeartbeatHealthy: boolean
-  /** Whether its process is known to be dead. Only a view that follows membership tells. */
+  /** Whether the instance's process is known to be dead. Always false in a view that does not follow membership. */
   readonly isDead: boolean
-  /** Takes no new data. */
+  /** Whether the instance accepts no new data. */
   readonly isReadOnly: boolean
-  /** Wall-clock milliseconds of the last change of the read-only flag; 0: never. */
+  /** When the read-only flag last changed in Unix milliseconds, or 0 if it never has. */
   readonly readOnlyUpdatedAtMs: number
   /** Application component id to version. */
   readonly versions: ReadonlyMap<bigint, bigint>
@@ -344,12 +359,12 @@ export class InstanceView {
     this.versions = this.#memberMark === undefined ? entry.versions : withMark(entry.versions, undefined)
   }
 
-  /** An opaque number for the hearsay member that runs the instance; `undefined` if its entry does not say. */
+  /** An opaque identifier of the hearsay member that runs the instance, or `undefined` if the entry has none. */
   get memberMark(): number | undefined {
     return this.#memberMark
   }
 
-  /** Whether it can serve an operation: by its state and its heartbeat. */
+  /** Whether the instance's state and heartbeat allow it to serve an operation. */
   serves(operation: Operation): boolean {
     return this.isHeartbeatHealthy && servesIn(operation, this.stateNumber)
   }
@@ -454,7 +469,7 @@ function healthChangesAt({ live, wallNow, timeoutMs, marks }: Moment): number {
 const OFFSET_BASIS = 0x811c9dc5
 const PRIME = 0x01000193
 
-/** 32-bit FNV-1a over UTF-8, by which keys are placed, as in Mimir. A lone surrogate counts as U+FFFD. */
+/** Hashes a key with 32-bit FNV-1a over UTF-8, as Mimir does. A lone surrogate is hashed as U+FFFD. */
 export function fnv1a32(text: string): number {
   let hash = OFFSET_BASIS
   for (let index = 0; index < text.length; index++) {

@@ -117,9 +117,9 @@ class ShardDraw {
   }
 }
 
-/** The most tenants whose shards are cached. */
+/** Maximum number of tenants whose shards are cached. */
 const MAX_TENANTS = 4096
-/** The most shards that are cached for one tenant: of different sizes, and for readers of the past. */
+/** Maximum number of shards cached per tenant, for different sizes and lookback periods. */
 const MAX_SHARDS_EACH = 8
 
 interface CachedShard<Shard> {
@@ -269,19 +269,22 @@ const LAG = 273
 /** For each word the power of the multiplier that leads from the seed to the first of its three numbers. */
 const leaps = leapsToWords()
 
-/** The random numbers of one seed. The first 273 need two words each, which are made for them: Go fills all 607 first, which takes longer than a small shard. */
+/**
+ * Go's seeded random number generator. Go initializes all 607 state words up front, which takes longer than computing a
+ * small shard, so this class computes the two words for each of the first 273 numbers on demand.
+ */
 export class GoRandom {
   readonly #seed: number
   #drawn = 0
   /** All words, from the 274th draw on. */
   #words: Words | undefined
 
-  /** `seed` as {@link reduceSeed} gives it. */
+  /** `seed` must be a result of {@link reduceSeed}. */
   constructor(seed: number) {
     this.#seed = seed
   }
 
-  /** The next number of 32 bits, as Go's `Uint32`. */
+  /** Returns the next 32-bit number, like Go's `Uint32`. */
   uint32(): number {
     const draw = ++this.#drawn
     if (draw > LAG) {
@@ -379,8 +382,8 @@ function leapsToWords(): Uint32Array {
 }
 
 /**
- * The seed of a tenant's shard in a zone, for {@link GoRandom}, as in dskit: the first eight bytes of the MD5 of the identifier and, if the zone has
- * a name, a zero byte and the name.
+ * Returns dskit's {@link GoRandom} seed for a tenant's shard in a zone: the first eight bytes of the MD5 of the
+ * identifier, which is followed by a zero byte and the zone name if the zone has one.
  */
 export function shardSeed(identifier: string, zone = ''): number {
   const digits = hash('md5', encodeText(zone === '' ? identifier : `${identifier}\0${zone}`), 'hex')

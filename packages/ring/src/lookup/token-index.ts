@@ -12,11 +12,16 @@ export interface TokenChange {
   readonly added: Uint32Array
 }
 
-/** The number of buckets, as a power of two: about one for each token, within what a processor's cache holds. */
+/**
+ * Maximum base-2 logarithm of the number of index buckets. There is about one bucket per token, up to what fits in the
+ * CPU cache.
+ */
 const MAX_INDEX_BITS = 20
 const MIN_INDEX_BITS = 12
 
-/** The most tokens of a bucket, which are searched one by one. Tokens of a real ring are spread, so a few share a bucket. */
+/**
+ * Maximum number of tokens in one index bucket, which is searched linearly. In a real ring, few tokens share a bucket.
+ */
 const MAX_ALIKE = 64
 
 /** An index of tokens that ascend, none twice. It keeps the array. */
@@ -224,7 +229,10 @@ const firstNotBelow = (tokens: Uint32Array, token: number, start: number): numbe
 /** Buckets in a block, and so about its tokens, as a power of two: both fit the processor's first cache. */
 const BUCKET_BITS = 12
 const BUCKETS = 1 << BUCKET_BITS
-/** More lists are sorted: each has too few tokens in a block. */
+/**
+ * Maximum number of token lists combined by merging. More lists are sorted instead, because each has too few tokens per
+ * block.
+ */
 export const MAX_MERGED = 2048
 /** With so many tokens in one bucket a block is sorted, as moving each past its neighbours would take too long. */
 const CROWD = 16

@@ -30,7 +30,7 @@ type Columns = Pick<
   'names' | 'zones' | 'zoneOf' | 'held' | 'registeredAtS' | 'isReadOnly' | 'readOnlyChangedAtS'
 >
 
-/** How many instances a ring has. */
+/** Instance counts of a ring. */
 export interface InstanceCounts {
   readonly instances: number
   /** Instances with tokens. */
@@ -304,7 +304,7 @@ export interface FormerOwnership {
   readonly positions: Int32Array
 }
 
-/** When more tokens have changed, sorting all costs no more than moving these. */
+/** Maximum fraction of changed tokens for an incremental index update. Beyond it, a full sort costs no more. */
 const MAX_MOVED = 1 / 8
 
 /**

@@ -12,7 +12,7 @@ export interface MemberEvent {
 type Instance = Pick<InstanceView, 'id' | 'address' | 'heartbeatAtMs' | 'memberMark'>
 type Status = 'alive' | 'suspect' | 'dead'
 
-/** Dead members that are remembered. The heartbeats of the oldest have ended long ago. */
+/** Maximum number of dead members remembered. The heartbeats of the oldest have long since timed out. */
 const MAX_DEAD_MEMBERS = 10_000
 /** What a default name has after the name of the host. */
 const RANDOM_SUFFIX = /-[0-9a-f]{8}$/

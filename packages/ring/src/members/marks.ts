@@ -32,10 +32,10 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
   return next
 }
 
-/** What a ring needs to write and read marks. */
+/** Links ring entries to cluster members through an opaque number, the member's mark. */
 export interface MemberMarks {
   /** Whether the member with this mark is alive and not suspect. */
   isAlive(mark: number): boolean
-  /** Declares that this process runs an instance until `release` is called. `mark` belongs in its entry. */
+  /** Records that this process runs an instance until `release` is called. Store `mark` in the instance's entry. */
   claim(key: string, id: string): { readonly mark: number | undefined; readonly release: () => void }
 }

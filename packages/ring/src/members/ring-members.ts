@@ -68,7 +68,7 @@ export class RingMembers extends DeadMembers implements DeathWatch {
     const member = this.memberOf(instance)
     if (memberlist.member(member)?.status !== 'suspect') return request(member, name, body, time)
     // The connection to a host that has vanished stays open. A request that is written to it could not go to the next owner.
-    return Promise.reject(unreachable(`${member} is suspected to have failed, so the request was not sent`))
+    return Promise.reject(unreachable(`${member} is suspected of having failed, so the request was not sent`))
   }
 
   override close(): void {

@@ -14,9 +14,12 @@ const MEETING_MS = 60_000
 const VERDICT_DELAY_MS = 2000
 /** In a large cluster, news of a few members may be late. Another cluster is at least this share of all. */
 const LEAST_SHARE = 0.25
-/** Failed members that are remembered, to tell a healed partition from another cluster. The oldest is forgotten first. */
+/**
+ * Maximum number of failed members remembered in order to distinguish a healed partition from a merge with another
+ * cluster. The oldest are discarded first.
+ */
 export const MAX_LOST_MEMBERS = 10_000
-/** Instances that the warning names. */
+/** Maximum number of instances listed in the cluster-merge warning. */
 const MAX_NAMED = 5
 
 export interface RingMergesOptions {
@@ -135,9 +138,9 @@ export class RingMerges {
       meeting.isReported = true
       if (this.#returnedAt > meeting.sinceMs - MEETING_MS) return
       this.#options.warnOfMerge(
-        `this cluster has become one with another, of ${meeting.goMemberCount} members, and the rings have the instances of both; if they ` +
-          'do not belong together, stop the members of one, start them with a label of their own (-memberlist.cluster-label), and forget ' +
-          'their instances',
+        `this cluster has merged with another cluster of ${meeting.goMemberCount} members, and the rings contain the instances of both. ` +
+          'If that is unintended, stop the members of one cluster, restart them with their own label (-memberlist.cluster-label), and ' +
+          'forget their instances',
         { instances: [...meeting.instances].join(', ') },
       )
     })

@@ -24,7 +24,8 @@ import {
 } from './partition-ring-desc.ts'
 
 /**
- * Partition rings as values of the gossip store, codec id `partitionRingDesc`: what Mimir and Tempo keep under `ingester-partitions`.
+ * The value type for partition rings, with codec id `partitionRingDesc`. Mimir and Tempo store such a value under
+ * `ingester-partitions`.
  */
 export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJson> = {
   codecId: 'partitionRingDesc',

@@ -19,55 +19,69 @@ import {
   removePartition,
 } from './partition-ring-desc.ts'
 
-/** Options of a partition's lifecycler. Times in milliseconds. */
+/** Options of a {@link PartitionLifecycler}. Times are in milliseconds. */
 export interface PartitionLifecyclerOptions {
-  /** The number of the partition. */
+  /** The partition id. */
   readonly partition: number
-  /** The instance that owns it. */
+  /** The id of the instance that owns the partition. */
   readonly instanceId: string
-  /** Whether the instance owns several: each then has an entry `<instance id>/<partition id>`. Default false. */
+  /**
+   * Whether the instance owns several partitions, each with an owner entry `<instance id>/<partition id>`. Default
+   * false.
+   */
   readonly ownsSeveral?: boolean | undefined
-  /** Create the partition if it is missing; else wait for it. Default true. */
+  /** Create the partition if it is missing, instead of waiting for it. Default true. */
   readonly createPartition?: boolean | undefined
-  /** A Pending partition becomes Active once it has so many owners. Default 1. */
+  /** Number of owners required for a Pending partition to become Active. Default 1. */
   readonly minOwners?: number | undefined
-  /** Only those count that have owned it for longer than this. Default 10,000. */
+  /** An owner counts toward `minOwners` only after it has been registered for longer than this. Default 10,000. */
   readonly minOwnerAgeMs?: number | undefined
-  /** Remove other partitions that were Inactive for longer and have no owners. Default 0: never. */
+  /**
+   * Remove other partitions that have no owners and have been Inactive for longer than this; 0 disables removal.
+   * Default 0.
+   */
   readonly deleteInactiveAfterMs?: number | undefined
-  /** Between two checks of the ring. Default 5000. */
+  /** Interval between checks of the ring. Default 5000. */
   readonly pollEveryMs?: number | undefined
-  /** Remove the owner from the ring when leaving. Default false: it comes back soon. */
+  /**
+   * Remove the owner from the ring when leaving. Otherwise it stays, on the assumption that it will restart soon.
+   * Default false.
+   */
   readonly removeOwnerOnLeave?: boolean | undefined
 }
 
-/** What it is told; `ring` is what the store holds now. */
+/** An input to a {@link PartitionLifecycler}. `ring` is the currently stored ring. */
 export type PartitionLifecyclerInput =
   | { readonly kind: 'start' | 'leave' }
   | { readonly kind: 'deadline' | 'edited'; readonly ring: PartitionRingDesc }
   | { readonly kind: 'edit-failed'; readonly cause: unknown; readonly isFinal: boolean }
 
-/** What it asks for, or reports. */
+/** An action that a {@link PartitionLifecycler} requests, or an event that it reports. */
 export type PartitionLifecyclerEffect =
-  /** Change the ring by this function, which may be called several times; answer `edited` or `edit-failed`. */
+  /**
+   * Apply this function to the stored ring, then reply with `edited` or `edit-failed`. It may be called more than once.
+   */
   | { readonly kind: 'edit'; readonly edit: (ring: PartitionRingDesc) => PartitionRingDesc }
   /** The instance owns the partition. */
   | { readonly kind: 'joined' }
-  /** The last effect. */
+  /** The instance has left. This is the final effect. */
   | { readonly kind: 'left' }
-  /** It could not join, or not leave. The last effect. */
+  /** Joining or leaving failed. This is the final effect. */
   | { readonly kind: 'failed'; readonly during: 'join' | 'leave'; readonly cause: unknown }
-  /** Our partition and the abandoned ones were checked. */
+  /** The owned partition and any abandoned partitions were checked. */
   | { readonly kind: 'reconciled' }
-  /** Our partition is gone, or the store refused the edit, which is `all`. The next check follows. */
+  /** The owned partition is missing, or the store rejected the edit (`all`). The next check runs as scheduled. */
   | { readonly kind: 'reconcile-failed'; readonly what: 'owned-partition' | 'all'; readonly cause: unknown }
 
 type Phase = 'idle' | 'waiting' | 'joining' | 'running' | 'removing' | 'gone'
 
-/** See the file's comment. */
+/**
+ * A state machine without I/O that registers an instance as a partition's owner. It creates the partition if it is
+ * missing, activates it once it has enough owners, and removes abandoned partitions.
+ */
 export class PartitionLifecycler {
   readonly #options: PartitionLifecyclerOptions
-  /** The name of our entry among the owners. */
+  /** The name of this instance's owner entry. */
   readonly ownerName: string
   #phase: Phase = 'idle'
   /** To join, or to leave. */
@@ -85,7 +99,7 @@ export class PartitionLifecycler {
     this.ownerName = options.ownsSeveral ? ownerName(options.instanceId, options.partition) : options.instanceId
   }
 
-  /** `now` is monotonic milliseconds, `wallNow` the wall clock. */
+  /** Handles one input. `now` is monotonic time and `wallNow` is wall-clock time, both in milliseconds. */
   handle(input: PartitionLifecyclerInput, now: number, wallNow: UnixMs): readonly PartitionLifecyclerEffect[] {
     this.#now = now
     this.#wallNow = wallNow
@@ -118,7 +132,7 @@ export class PartitionLifecycler {
     return this.#effects
   }
 
-  /** When to send a `deadline` input. None while an edit is under way. */
+  /** Returns when to send a `deadline` input. There is no deadline while an edit is in flight. */
   nextDeadline(): { readonly at: number } | undefined {
     return this.#isEditing || this.#at === undefined ? undefined : { at: this.#at }
   }

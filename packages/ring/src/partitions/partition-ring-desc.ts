@@ -12,7 +12,7 @@ import { partitionTokens } from '../tokens.ts'
 
 /** A partition ring as the store holds it, and the changes that operators and lifecyclers make to it. */
 
-/** The states of a partition, with their numbers on the wire. Deleted is a tombstone. */
+/** Partition states and their wire values. Deleted marks a tombstone. */
 export const PartitionState = {
   Unknown: 0,
   Pending: 1,
@@ -21,17 +21,17 @@ export const PartitionState = {
   Deleted: 4,
 } as const
 
-/** The states of an owner, with their numbers on the wire. Deleted is a tombstone. */
+/** Owner states and their wire values. Deleted marks a tombstone. */
 export const OwnerState = {
   Unknown: 0,
   Active: 1,
   Deleted: 2,
 } as const
 
-/** dskit's name of a partition's state, `PartitionActive`; the decimal number of a state that this version does not know. */
+/** Returns dskit's name for a partition state, such as `PartitionActive`, or the decimal number of an unknown state. */
 export const partitionStateName = (state: number): string => nameOf('Partition', PartitionState, state)
 
-/** dskit's name of an owner's state, `OwnerActive`. */
+/** Returns dskit's name for an owner state, such as `OwnerActive`. */
 export const ownerStateName = (state: number): string => nameOf('Owner', OwnerState, state)
 
 /** The number of a partition's state by its name, with or without dskit's prefix; `undefined` for any other name. */
@@ -55,36 +55,36 @@ function numberOf(prefix: string, states: States, name: string): number | undefi
 /** One partition. Immutable. Timestamps are Unix seconds. State and lock are merged independently of each other. */
 export interface PartitionDesc {
   readonly id: number
-  /** Ascending; they follow from the id, as in dskit. Never write into it. */
+  /** Sorted ascending, and derived from the id as in dskit. Do not modify the array. */
   readonly tokens: Uint32Array
-  /** A number of `PartitionState`; unknown ones are kept. */
+  /** A `PartitionState` value. Unknown values are preserved. */
   readonly state: number
   /** When the state last changed. */
   readonly stateTimestamp: Int64
-  /** Only an operator can change the state. */
+  /** Whether the state is locked against changes until an operator unlocks it. */
   readonly stateChangeLocked: boolean
   readonly stateChangeLockedTimestamp: Int64
-  /** Fields that this version does not know, as they came: written back. */
+  /** Encoded fields unknown to this version, preserved when the partition is written back. */
   readonly unknown: Uint8Array
 }
 
 /** The owner of a partition. Immutable. */
 export interface OwnerDesc {
   readonly ownedPartition: number
-  /** A number of `OwnerState`; unknown ones are kept. */
+  /** An `OwnerState` value. Unknown values are preserved. */
   readonly state: number
   /** Unix seconds. */
   readonly updatedTimestamp: Int64
   readonly unknown: Uint8Array
 }
 
-/** A partition with defaults for what is not given. */
+/** Creates a partition, with defaults for omitted fields. */
 export const partition = (init: Partial<PartitionDesc> & { readonly id: number }): PartitionDesc => ({
   ...partitionRecord.empty,
   ...init,
 })
 
-/** An owner with defaults for what is not given. */
+/** Creates an owner, with defaults for omitted fields. */
 export const owner = (init: Partial<OwnerDesc> = {}): OwnerDesc => ({ ...ownerRecord.empty, ...init })
 
 /** Whether a partition is a tombstone: it is gossiped so that older news cannot bring the partition back, and readers never see it. */
@@ -97,13 +97,13 @@ export const isDeletedOwner = ({ state }: OwnerDesc): boolean => state === Owner
 const isVoidOwner = (each: OwnerDesc): boolean =>
   each.updatedTimestamp < 0 || (each.updatedTimestamp === 0 && !isDeletedOwner(each))
 
-/** A partition ring as the store holds it, tombstones included. Immutable. It never holds an owner that stores reject. */
+/** An immutable partition ring as stored, including tombstones. It never contains an owner that stores reject. */
 export class PartitionRingDesc {
   static {
     brandValue(PartitionRingDesc, 'PartitionRingDesc')
   }
 
-  /** The ring with nothing in it. */
+  /** The empty ring. */
   static readonly empty = new PartitionRingDesc(new Map(), new Map())
 
   readonly partitions: ReadonlyMap<number, PartitionDesc>
@@ -150,7 +150,7 @@ const allowedChanges: { readonly [from: number]: readonly number[] } = {
   [PartitionState.Inactive]: [PartitionState.Active],
 }
 
-/** Creates a partition, Pending, with the tokens that follow from its id. An existing one stays as it is. */
+/** Adds a Pending partition with the tokens derived from its id. An existing partition is left unchanged. */
 export function addPartition(ring: PartitionRingDesc, id: number, wallNow: UnixMs): PartitionRingDesc {
   const former = ring.partitions.get(id)
   if (former !== undefined && !isDeletedPartition(former)) return ring
@@ -159,8 +159,8 @@ export function addPartition(ring: PartitionRingDesc, id: number, wallNow: UnixM
 }
 
 /**
- * Changes the state of a partition to a number of `PartitionState`. Throws {@link RingError}: PARTITION_UNKNOWN;
- * PARTITION_STATE_REFUSED when partitions cannot change from the one state to the other; PARTITION_LOCKED.
+ * Sets a partition's state to a `PartitionState` value. Throws {@link RingError} PARTITION_UNKNOWN or PARTITION_LOCKED,
+ * or PARTITION_STATE_REFUSED if the transition is not allowed.
  */
 export function changePartitionState(
   ring: PartitionRingDesc,
@@ -174,7 +174,7 @@ export function changePartitionState(
   if (!allowedChanges[before.state]?.includes(state))
     throw new RingError(
       'PARTITION_STATE_REFUSED',
-      `partition ${id}: a partition cannot change from ${from} to ${partitionStateName(state)}`,
+      `partition ${id}: cannot change state from ${from} to ${partitionStateName(state)}`,
     )
   if (before.stateChangeLocked)
     throw new RingError('PARTITION_LOCKED', `partition ${id}: its state is locked as ${from}`)
@@ -200,7 +200,7 @@ export function removePartition(ring: PartitionRingDesc, id: number): PartitionR
   return new PartitionRingDesc(new Map([...ring.partitions].filter(([each]) => each !== id)), ring.owners)
 }
 
-/** Adds an active owner of a partition. `name`: the id of the instance, or the result of {@link ownerName}. */
+/** Adds an active owner to a partition. `name` is the instance id, or the result of {@link ownerName}. */
 export function addOwner(
   ring: PartitionRingDesc,
   name: string,
@@ -214,8 +214,8 @@ export function addOwner(
 }
 
 /**
- * Removes an owner. The tombstone is written even if the ring does not know the owner: its entry may still be on the way here, and
- * without a heartbeat it would never time out.
+ * Removes an owner. A tombstone is written even if the owner is unknown, because its entry may still be in flight, and
+ * owners have no heartbeat that could time out.
  */
 export function removeOwner(ring: PartitionRingDesc, name: string, wallNow: UnixMs): PartitionRingDesc {
   const before = ring.owners.get(name)
@@ -233,7 +233,7 @@ function existing(ring: PartitionRingDesc, id: number): PartitionDesc {
 
 /** A partition ring in bytes, which are protobuf inside one block of snappy, and as JSON. */
 
-/** The most partitions, and the most owners, of a ring that is read. */
+/** Maximum number of partitions, and of owners, in a partition ring to decode. */
 export const MAX_PARTITIONS = 131_072
 
 const RingField = { partitions: 1, owners: 2 } as const
@@ -287,12 +287,15 @@ export function decodePartitionRing(bytes: Uint8Array): PartitionRingDesc {
       owners.set(key, ownerRecord.decode(value))
     } else fields.skip()
     if (partitions.size > MAX_PARTITIONS || owners.size > MAX_PARTITIONS)
-      throw new DecodeError('too-large', 0, `a ring of more than ${MAX_PARTITIONS} partitions or owners`)
+      throw new DecodeError('too-large', 0, `the ring has more than ${MAX_PARTITIONS} partitions or owners`)
   }
   return partitions.size + owners.size === 0 ? PartitionRingDesc.empty : new PartitionRingDesc(partitions, owners)
 }
 
-/** A partition as dskit writes it in JSON. Whole numbers beyond 2^53 are decimal strings; states are written as names, and read as names or numbers. */
+/**
+ * dskit's JSON form of a partition. Integers beyond 2^53 are decimal strings. States are written as names, and read as
+ * names or numbers.
+ */
 export interface PartitionJson {
   readonly tokens: readonly number[]
   readonly state: string | number
@@ -330,7 +333,7 @@ export const partitionRingToJson = ({ partitions, owners }: PartitionRingDesc): 
 export function partitionRingFromJson(json: unknown): PartitionRingDesc {
   const { partitions = {}, owners = {} } = object(json, '$')
   const read = mapOf(partitions, '$.partitions', (key, value, path) => {
-    if (!/^-?\d{1,10}$/.test(key)) fail(path, 'the id of a partition is a whole number of 32 bits')
+    if (!/^-?\d{1,10}$/.test(key)) fail(path, 'a partition id must be a 32-bit integer')
     const id = int32(Number(key), path)
     return [id, partitionFromJson(value, id, path)]
   })
@@ -354,7 +357,8 @@ function partitionToJson(each: PartitionDesc): PartitionJson {
 
 function partitionFromJson(json: unknown, id: number, path: string): PartitionDesc {
   const fields = object(json, path)
-  if (fields.id !== undefined && fields.id !== id) fail(`${path}.id`, `not ${id}, the key: ${show(fields.id)}`)
+  if (fields.id !== undefined && fields.id !== id)
+    fail(`${path}.id`, `must equal the key ${id}, not ${show(fields.id)}`)
   return partition({
     id,
     tokens: tokenList(tokens(fields.tokens, `${path}.tokens`)),

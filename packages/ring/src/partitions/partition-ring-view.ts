@@ -19,33 +19,33 @@ import {
   partitionStateName,
 } from './partition-ring-desc.ts'
 
-/** The most shards that one view of a partition ring caches. */
+/** Maximum number of shards cached by one view of a partition ring. */
 export const MAX_PARTITION_SHARDS = 16_384
 
-/** The keys of a batch that one partition takes. */
+/** The keys of a batch that belong to one partition. */
 export interface PartitionKeys {
   readonly partition: number
-  /** Their positions in the batch, ascending. */
+  /** The keys' indexes in the batch, ascending. */
   readonly indexes: Uint32Array
 }
 
-/** How to read a shuffle shard. */
+/** Options for reading a shuffle shard of partitions. */
 export interface PartitionShardOptions {
   /**
-   * Also the partitions that were in the shard since this moment, to read what was written to them; some may be Inactive now. Default: only
-   * those of now.
+   * Also include partitions that have been in the shard since this time, in order to read data written to them. Some
+   * may now be Inactive. Default: only current partitions.
    */
   readonly since?: UnixMs | undefined
 }
 
 /**
- * A partition ring at one moment, for reading, without tombstones. Immutable. Keys are 32-bit numbers, or strings, which are hashed with 32-bit
- * FNV-1a over UTF-8. Indexes are built when they are first needed.
+ * An immutable snapshot of a partition ring for lookups, without tombstones. Keys are 32-bit numbers, or strings hashed
+ * with 32-bit FNV-1a over UTF-8. Indexes are built lazily.
  */
 export class PartitionRingView {
-  /** Ascending by id. */
+  /** The partitions, sorted by id. */
   readonly partitions: readonly PartitionView[]
-  /** How many partitions take keys. */
+  /** Number of Active partitions. */
   readonly activeCount: number
   /** With owners of missing partitions; `undefined` in a shard, which has none of these. */
   readonly #owners: ReadonlyMap<number, readonly string[]> | undefined
@@ -55,7 +55,7 @@ export class PartitionRingView {
   #changeTimes: Float64Array | undefined
   #shards: RecentMap<string, PartitionRingView> | undefined
 
-  /** `previous`, an earlier view of the same ring, saves work when the partitions are the same. */
+  /** Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged. */
   constructor(ring: PartitionRingDesc | readonly PartitionView[], previous?: PartitionRingView) {
     const isDesc = ring instanceof PartitionRingDesc
     if (!isDesc) demandCompatible(ring, PartitionRingDesc.empty)
@@ -79,15 +79,15 @@ export class PartitionRingView {
     return this.#owners?.get(id) ?? this.partition(id)?.owners ?? []
   }
 
-  /** The id of the Active partition that takes a key. Throws {@link RingError} NO_ACTIVE_PARTITION. */
+  /** Returns the id of the Active partition for a key. Throws {@link RingError} NO_ACTIVE_PARTITION. */
   activePartition(key: number | string): number {
     const { owners, index } = this.#active
     return this.partitions[owners[index.after(tokenOf(key))]!]!.id
   }
 
   /**
-   * The keys of a batch by the partitions that take them, ascending by partition. Throws {@link RingError} NO_ACTIVE_PARTITION, even when there
-   * are no keys.
+   * Groups a batch of keys by Active partition, sorted by partition id. Throws {@link RingError} NO_ACTIVE_PARTITION if
+   * no partition is Active, even for an empty batch.
    */
   groupByActivePartition(keys: Uint32Array | readonly (number | string)[]): PartitionKeys[] {
     const { owners, index } = this.#active
@@ -110,14 +110,15 @@ export class PartitionRingView {
     return groups
   }
 
-  /** How many partitions a shard of this size has: all Active ones when it is 0 or more than there are. */
+  /** Returns the actual size of a shard: the number of Active partitions if `size` is 0 or exceeds that number. */
   shardSize(size: number): number {
     return size <= 0 ? this.activeCount : Math.min(size, this.activeCount)
   }
 
   /**
-   * The shuffle shard of a tenant: the same `size` Active partitions for every reader, and nearly the same ones after a partition was added or
-   * removed. All Active ones with a size of 0, or of at least as many as there are. Cached in this view.
+   * Returns a tenant's shuffle shard. Every reader gets the same `size` Active partitions, and the shard changes little
+   * when a partition is added or removed. A size of 0, or one that covers the ring, selects all Active partitions.
+   * Shards are cached in this view.
    */
   shard(identifier: string, size: number, { since }: PartitionShardOptions = {}): PartitionRingView {
     const wanted = size <= 0 ? this.partitions.length : Math.min(size, this.partitions.length)
@@ -132,8 +133,8 @@ export class PartitionRingView {
   }
 
   /**
-   * The keys at a partition's tokens, whatever its state and that of the others: ask a {@link shard} of all for Active ones only. Throws {@link
-   * RingError} PARTITION_UNKNOWN.
+   * Returns the key ranges of a partition's tokens, ignoring all partition states. To consider only Active partitions,
+   * call it on a {@link shard} of size 0. Throws {@link RingError} PARTITION_UNKNOWN.
    */
   tokenRanges(id: number): TokenRanges {
     const partition = this.partition(id)
@@ -195,19 +196,22 @@ const haveSameTokens = (some: readonly PartitionView[], others: readonly Partiti
   some.length === others.length &&
   some.every(({ id, tokens }, at) => id === others[at]!.id && tokens === others[at]!.tokens)
 
-/** One partition as readers see it. */
+/** A snapshot of one partition. */
 export class PartitionView {
   readonly id: number
-  /** `Pending`, `Active` or `Inactive`; the decimal number of a state that this version does not know. */
+  /** `Pending`, `Active` or `Inactive`, or the decimal number of a state unknown to this version. */
   readonly state: string
-  /** A number of `PartitionState`. */
+  /** The `PartitionState` value. */
   readonly stateNumber: number
-  /** Wall-clock milliseconds, with a resolution of a second. */
+  /** When the state last changed in Unix milliseconds, with one-second resolution. */
   readonly stateChangedAtMs: number
   readonly isStateLocked: boolean
-  /** Ascending. Shared: never write into it. */
+  /** Sorted ascending. Shared: do not modify it. */
   readonly tokens: Uint32Array
-  /** In byte order: ids of instances, or `<instance id>/<partition>` where they own several (see `ownerInstanceId`). */
+  /**
+   * Owner names in byte order: instance ids, or `<instance id>/<partition>` for instances that own several partitions
+   * (see `ownerInstanceId`).
+   */
   readonly owners: readonly string[]
 
   constructor(entry: PartitionDesc, owners: readonly string[]) {
@@ -220,7 +224,7 @@ export class PartitionView {
     this.owners = owners
   }
 
-  /** Takes keys: it is written and read. */
+  /** Whether the partition serves both reads and writes. */
   get isActive(): boolean {
     return this.stateNumber === PartitionState.Active
   }
@@ -288,14 +292,17 @@ function drawShard(
   return taken.sort((a, b) => a - b)
 }
 
-/** The instances that serve one partition. One zone has to answer, whichever: every owner has all the data. */
+/**
+ * The instances that serve one partition. A response from any one zone is enough, because every owner has all the data.
+ */
 export interface PartitionReplicationSet extends ReplicationSet {
   readonly partition: number
 }
 
 /**
- * For each partition, whatever its state, the owners that can serve an operation. Each instance owns one partition, under its own id. Throws
- * {@link RingError}: EMPTY_RING without partitions, NOT_ENOUGH_REPLICAS when no owner serves one of them.
+ * Returns the owners that can serve an operation for each partition, regardless of its state. Assumes that each
+ * instance owns one partition, under its own id. Throws {@link RingError} EMPTY_RING if there are no partitions, or
+ * NOT_ENOUGH_REPLICAS if a partition has no available owner.
  */
 export function partitionReplicationSets(
   partitions: PartitionRingView,
@@ -315,8 +322,9 @@ export function partitionReplicationSets(
 }
 
 /**
- * The same for one partition where instances own several: one instance of each zone, if possible one that is not read-only, and then the one with
- * the highest number at the end of its id. Throws {@link RingError}: EMPTY_RING when it has no owner, NOT_ENOUGH_REPLICAS when none serves.
+ * Returns the replication set of one partition when instances own several. Picks one instance per zone, preferring one
+ * that is not read-only, then the highest numeric id suffix. Throws {@link RingError} EMPTY_RING if the partition has
+ * no owner, or NOT_ENOUGH_REPLICAS if no owner is available.
  */
 export function multiPartitionReplicationSet(
   partitions: PartitionRingView,
@@ -338,7 +346,7 @@ export function multiPartitionReplicationSet(
 
 function replicationSet(partition: number, instances: readonly InstanceView[]): PartitionReplicationSet {
   if (instances.length === 0)
-    throw new RingError('NOT_ENOUGH_REPLICAS', `partition ${partition}: none of its owners can serve`)
+    throw new RingError('NOT_ENOUGH_REPLICAS', `partition ${partition}: none of its owners is available`)
   return { partition, instances, maxErrors: 0, maxUnavailableZones: zoneCount(instances) - 1 }
 }
 
@@ -371,14 +379,14 @@ function isPreferred(later: InstanceView, best: InstanceView): boolean {
 /** Ids without a number count as the highest. */
 const trailingNumber = (id: string): number => Number(/\d+$/.exec(id)?.[0] ?? Number.POSITIVE_INFINITY)
 
-/** A partition in the place of an instance: its id and its address are its number in decimal. */
+/** A partition presented as an instance. Its id and address are the partition id in decimal. */
 export interface PartitionTarget {
   readonly id: string
   readonly address: string
   readonly partition: number
 }
 
-/** Active partitions as the ring of a batch: each key goes to one of them, and has to arrive there. */
+/** Adapts the Active partitions for `doBatch`. Each key goes to exactly one partition, whose call must succeed. */
 export function activePartitionBatchRing(view: PartitionRingView): BatchRing<PartitionTarget> {
   const targets = view.partitions
     .filter(({ isActive }) => isActive)

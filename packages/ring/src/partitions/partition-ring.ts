@@ -24,18 +24,18 @@ import {
 } from './partition-ring-desc.ts'
 import { PartitionRingView } from './partition-ring-view.ts'
 
-/** Where a partition ring is. */
+/** Options of a {@link PartitionRing}. */
 export interface PartitionRingOptions {
-  /** The store's key, such as `collectors/ingester-partitions`. */
+  /** The ring's key in the store, such as `collectors/ingester-partitions`. */
   readonly key: string
-  /** Holds the ring. */
+  /** The store that holds the ring. */
   readonly store: RingStore
-  /** For the owners that `own` makes; see {@link PartitionOwnerOptions}. */
+  /** The logger for owners created by `own`; see {@link PartitionOwnerOptions}. */
   readonly logger?: RingLogger | false | undefined
 }
 
 interface ClockedPartitionRingOptions extends PartitionRingOptions {
-  /** Clocks and timers of the editor and the owners. Default: those of Node. */
+  /** Clocks and timers for the editor and the owners. Default: those of Node.js. */
   readonly system?: RingSystem | undefined
 }
 
@@ -45,10 +45,10 @@ export interface PartitionRingChange {
   readonly view: PartitionRingView
 }
 
-/** A partition ring in a gossip store, to be read and edited. */
+/** Reads and edits a partition ring in a store. */
 export class PartitionRing {
   readonly key: string
-  /** For operators: changes states, locks and owners. */
+  /** Administrative changes to states, locks and owners. */
   readonly editor: PartitionRingEditor
   readonly #store: RingStore
   readonly #logger: RingLogger | false | undefined
@@ -66,7 +66,7 @@ export class PartitionRing {
     this.editor = new PartitionRingEditor({ key, store, system })
   }
 
-  /** Makes an instance an owner of a partition, from now on; see {@link PartitionOwner}. */
+  /** Registers an instance as a partition's owner; see {@link PartitionOwner}. */
   own(options: Omit<PartitionOwnerOptions, 'key' | 'store'>): PartitionOwner {
     const { system = this.#system } = options
     const owner = new PartitionOwner({ logger: this.#logger, ...options, system, key: this.key, store: this.#store })
@@ -74,19 +74,19 @@ export class PartitionRing {
     return owner
   }
 
-  /** The owners that {@link own} made. */
+  /** Returns the owners created by {@link own}. */
   owners(): readonly PartitionOwner[] {
     return this.#owners
   }
 
-  /** The ring as it is now, for any number of lookups that have to agree. */
+  /** Returns a snapshot of the ring, for a series of lookups that must be consistent. */
   view(): PartitionRingView {
     const ring = this.#store.get(this.key, partitionRingDesc) ?? PartitionRingDesc.empty
     if (this.#viewed?.ring !== ring) this.#viewed = { ring, view: new PartitionRingView(ring, this.#viewed?.view) }
     return this.#viewed.view
   }
 
-  /** Changes from this call on; several may come as one. Ends with the signal, and with the store. */
+  /** Yields subsequent changes, which may be coalesced. Ends when the signal aborts or the store closes. */
   changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<PartitionRingChange> {
     let before = this.view()
     return changeStream({
@@ -101,30 +101,30 @@ export class PartitionRing {
   }
 }
 
-/** What an owner of a partition needs. */
+/** Options of a {@link PartitionOwner}. */
 export interface PartitionOwnerOptions extends PartitionLifecyclerOptions {
-  /** The store's key, such as `collectors/ingester-partitions`. */
+  /** The ring's key in the store, such as `collectors/ingester-partitions`. */
   readonly key: string
-  /** Holds the ring. */
+  /** The store that holds the ring. */
   readonly store: RingStore
-  /** Default: warnings become warnings of the process, unless `system` is given. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
   readonly logger?: RingLogger | false | undefined
-  /** Clocks and timers. Default: those of Node. */
+  /** Clocks and timers. Default: those of Node.js. */
   readonly system?: RingSystem | undefined
 }
 
-/** How often an owner looked after its partition and the abandoned ones, and how often that failed. */
+/** Counts of an owner's reconciliations of its own and of abandoned partitions, and of their failures. */
 export interface PartitionOwnerMetrics {
   readonly reconciles: number
   readonly ownedPartitionFailures: number
   readonly otherPartitionsFailures: number
 }
 
-/** Keeps an instance as an owner of a partition, from the constructor until {@link leave} or {@link close}. */
+/** Keeps an instance registered as a partition's owner, from construction until {@link leave} or {@link close}. */
 export class PartitionOwner {
   /**
-   * Resolves when the ring has the owner; rejects with {@link RingError}: JOIN_FAILED when the store never took it, NOT_JOINED when
-   * {@link leave} came first, CLOSED.
+   * Resolves when the owner is in the ring. Rejects with {@link RingError} JOIN_FAILED if every write failed,
+   * NOT_JOINED if {@link leave} was called first, or CLOSED.
    */
   readonly joined: Promise<void>
   readonly #options: PartitionOwnerOptions
@@ -163,17 +163,20 @@ export class PartitionOwner {
     }
   }
 
-  /** Ends the ownership; `removeOwnerOnLeave` decides whether the entry goes. Rejects with {@link RingError} LEAVE_FAILED or CLOSED. */
+  /**
+   * Ends the ownership, and removes the entry if `removeOwnerOnLeave` is set. Rejects with {@link RingError}
+   * LEAVE_FAILED or CLOSED.
+   */
   leave(): Promise<void> {
     if (!this.#isLeaving) {
       this.#isLeaving = true
-      this.#joining.reject(this.#error('NOT_JOINED', 'left before it owned'))
+      this.#joining.reject(this.#error('NOT_JOINED', 'left before it became an owner of'))
       this.#driver.input({ kind: 'leave' })
     }
     return this.#leaving.promise
   }
 
-  /** Stops; the ring stays as it is. */
+  /** Stops without changing the ring. */
   close(): void {
     this.#end(this.#error('CLOSED', 'was closed as the owner of'))
   }
@@ -202,7 +205,7 @@ export class PartitionOwner {
         this.#ownedPartitionFailures++
         if (effect.what === 'all') this.#otherPartitionsFailures++
         const error = String(effect.cause)
-        this.#logger.warn('a partition could not be reconciled', {
+        this.#logger.warn('failed to reconcile a partition', {
           ring: key,
           instance: instanceId,
           partition,
@@ -227,15 +230,16 @@ export class PartitionOwner {
   }
 }
 
-/** What an editor of partition rings needs. */
+/** Options of a {@link PartitionRingEditor}. */
 export interface PartitionRingEditorOptions extends PartitionRingOptions {
-  /** Clocks. Default: those of Node. */
+  /** The wall clock. Default: that of Node.js. */
   readonly system?: Pick<RingSystem, 'wallNow'> | undefined
 }
 
 /**
- * Changes a partition ring for an operator: each call is one edit of the store's value. When the ring refuses a change the call rejects
- * with {@link RingError}, when the store does with its error; the ring is then as it was.
+ * Makes administrative changes to a partition ring, each as one edit of the stored value. A call rejects with
+ * {@link RingError} if the change is not allowed, or with the store's error if the write fails. In both cases the ring
+ * is unchanged.
  */
 export class PartitionRingEditor {
   readonly #options: PartitionRingEditorOptions
@@ -246,14 +250,18 @@ export class PartitionRingEditor {
   }
 
   /**
-   * Pending partitions are neither read nor written, Active ones both, Inactive ones only read. Rejects with PARTITION_UNKNOWN,
-   * PARTITION_STATE_REFUSED (back to Pending, for instance) and PARTITION_LOCKED.
+   * Changes a partition's state. Pending partitions serve nothing, Active ones serve reads and writes, and Inactive
+   * ones serve only reads. Rejects with PARTITION_UNKNOWN, PARTITION_STATE_REFUSED (for example, when returning to
+   * Pending) or PARTITION_LOCKED.
    */
   changeState(partition: number, state: 'Pending' | 'Active' | 'Inactive'): Promise<void> {
     return this.#edit((ring, wallNow) => changePartitionState(ring, partition, PartitionState[state], wallNow))
   }
 
-  /** While the state is locked nothing changes it, not even lifecyclers. Rejects with PARTITION_UNKNOWN. */
+  /**
+   * Locks or unlocks a partition's state. Not even a lifecycler can change a locked state. Rejects with
+   * PARTITION_UNKNOWN.
+   */
   setStateChangeLock(partition: number, isLocked: boolean): Promise<void> {
     return this.#edit((ring, wallNow) => lockPartition(ring, partition, isLocked, wallNow))
   }

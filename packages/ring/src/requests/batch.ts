@@ -7,31 +7,38 @@ import type { Replicas } from './quorum.ts'
 /** Finds the replicas of keys: a `RingView`, or the result of `activePartitionBatchRing`. */
 export interface BatchRing<Instance> {
   readonly instances: readonly Instance[]
-  /** The replicas of a key. An error ends the batch. */
+  /** Returns a key's replicas. An error fails the whole batch. */
   get(key: number | string, operation: Operation): Replicas<Instance>
 }
 
-/** A batch. */
+/** Options of {@link doBatch}. */
 export interface BatchOptions<Instance> {
   /** Finds the replicas of the keys. */
   readonly ring: BatchRing<Instance>
-  /** Numbers of 32 bits, or strings, which the ring hashes. */
+  /** The keys: 32-bit numbers, or strings that the ring hashes. */
   readonly keys: Uint32Array | readonly (number | string)[]
-  /** Gives an instance its keys, by their ascending positions in `keys`. Called once for each address. An error counts as its failure. */
+  /**
+   * Sends an instance its keys, given as ascending indexes into `keys`. Called once per address. An error counts as a
+   * failure of that instance.
+   */
   readonly send: (instance: Instance, indexes: readonly number[]) => Promise<unknown> | unknown
-  /** What the lookup is for. Default `write`. */
+  /** The operation to look up replicas for. Default `write`. */
   readonly operation?: Operation | undefined
-  /** Rejects the batch with its reason. Calls go on: give `send` a signal of its own to end them. */
+  /**
+   * Rejects the batch with the signal's reason. Calls in flight continue; pass a signal to them in `send` to cancel
+   * them.
+   */
   readonly signal?: AbortSignal | undefined
-  /** Whether an error means that the request is bad, and not a server. Default {@link isClientError}. */
+  /** Whether an error was caused by the request rather than the server. Default {@link isClientError}. */
   readonly isClientError?: ((error: unknown) => boolean) | undefined
-  /** Runs once, after the last call, perhaps long after the batch has ended. Must not throw. */
+  /** Runs once after the last call has finished, which may be long after the batch has settled. Must not throw. */
   readonly cleanup?: (() => void) | undefined
 }
 
 /**
- * Gives each key to its replicas; resolves as soon as every key has its quorum. Rejects as soon as one cannot have it, with the error that
- * decided it; with the signal's reason; with an error of the ring; with {@link RingError} EMPTY_RING when the ring has no instances.
+ * Sends each key to its replicas, and resolves as soon as every key has reached a quorum. Rejects with the deciding
+ * error as soon as any key cannot reach one. Also rejects with the signal's reason, with a lookup error, or with
+ * {@link RingError} EMPTY_RING if the ring has no instances.
  */
 export async function doBatch<Instance extends { readonly address: string }>(
   options: BatchOptions<Instance>,
@@ -69,7 +76,9 @@ export async function doBatch<Instance extends { readonly address: string }>(
   })
 }
 
-/** Whether an error has a `status`, `statusCode` or `code` from 400 to 499, as HTTP has; some send that in a gRPC status, too. */
+/**
+ * Whether an error has an HTTP 4xx `status`, `statusCode` or `code`. Some servers also return these as gRPC statuses.
+ */
 export function isClientError(error: unknown): boolean {
   const { status, statusCode, code } = (error ?? {}) as Record<string, unknown>
   return [status, statusCode, code].some((number) => typeof number === 'number' && number >= 400 && number < 500)

@@ -17,27 +17,33 @@ import type { RingView } from '../lookup/ring-view.ts'
 import { type RingLogger, ringLoggerOf } from '../ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 
-/** How a pool makes, checks and closes clients. Times in milliseconds. */
+/** Options of a {@link ClientPool}. Times are in milliseconds. */
 export interface ClientPoolOptions<Client> {
-  /** Makes the client of an address. When it throws, the next `get` tries again. */
+  /** Creates the client for an address. If it throws, the next `get` retries. */
   readonly create: (address: string) => Promise<Client> | Client
-  /** Closes a client that was removed. Default: nothing. */
+  /** Closes a client that was removed from the pool. Default: does nothing. */
   readonly close?: ((client: Client) => Promise<unknown> | unknown) | undefined
-  /** The current addresses, such as {@link ringAddresses}: clients of others are closed. Default: clients stay. */
+  /**
+   * Returns the current addresses, for example from {@link ringAddresses}. Clients for other addresses are closed.
+   * Default: clients are kept.
+   */
   readonly addresses?: (() => Promise<Iterable<string>> | Iterable<string>) | undefined
-  /** Throws when a server is unhealthy, or does not answer before the signal aborts. Default: no checks. */
+  /**
+   * Checks a server. Must throw if it is unhealthy or does not respond before the signal aborts. Default: no health
+   * checks.
+   */
   readonly checkHealth?: ((client: Client, signal: AbortSignal) => Promise<unknown> | unknown) | undefined
-  /** Between two checks of addresses and health. Default 15,000. */
+  /** Interval between address and health checks. Default 15,000. */
   readonly checkIntervalMs?: number | undefined
-  /** How long a health check may take. Default 1000. */
+  /** Timeout for a health check. Default 1000. */
   readonly healthTimeoutMs?: number | undefined
-  /** A client is closed when its server has been unhealthy for so long. Default 0: at once. */
+  /** How long a server must be unhealthy before its client is closed. Default 0. */
   readonly gracePeriodMs?: number | undefined
-  /** Servers checked at the same time. Default 16. */
+  /** Maximum number of concurrent health checks. Default 16. */
   readonly maxConcurrentChecks?: number | undefined
-  /** Default: warnings become warnings of the process, unless `system` is given. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
   readonly logger?: RingLogger | false | undefined
-  /** Clocks and timers. Default: those of Node. */
+  /** Clocks and timers. Default: those of Node.js. */
   readonly system?: Pick<RingSystem, 'now' | 'arm'> | undefined
 }
 
@@ -47,7 +53,10 @@ interface Member<Client> {
   unhealthySince: number | undefined
 }
 
-/** One client for each address, made with the first `get`. Clients of removed addresses and of unhealthy servers are closed. */
+/**
+ * A pool with one client per address, created on first use. It closes the clients of removed addresses and unhealthy
+ * servers.
+ */
 export class ClientPool<Client> {
   readonly #options: ClientPoolOptions<Client>
   readonly #system: Pick<RingSystem, 'now' | 'arm'>
@@ -56,7 +65,7 @@ export class ClientPool<Client> {
   #disarm: (() => void) | undefined
   #isClosed = false
 
-  /** Throws {@link RingError} OPTION_INVALID with every problem in its message. */
+  /** Throws {@link RingError} OPTION_INVALID, listing every invalid option. */
   constructor(options: ClientPoolOptions<Client>) {
     assertOptions(options, checks, invalidOptions())
     this.#options = options
@@ -65,7 +74,7 @@ export class ClientPool<Client> {
     this.#arm()
   }
 
-  /** How many clients there are. */
+  /** Number of clients in the pool. */
   get size(): number {
     return this.#members.size
   }
@@ -76,12 +85,12 @@ export class ClientPool<Client> {
   }
 
   /**
-   * The client of an address, or of an instance, by its address. Calls at the same time get the same one. Rejects with an error of
-   * `create`, and with {@link RingError} CLOSED.
+   * Returns the client for an address or instance. Concurrent calls share one client. Rejects with the error from
+   * `create`, or with {@link RingError} CLOSED.
    */
   get(of: string | { readonly address: string }): Promise<Client> {
     const address = typeof of === 'string' ? of : of.address
-    if (this.#isClosed) return Promise.reject(new RingError('CLOSED', 'the pool of clients was closed'))
+    if (this.#isClosed) return Promise.reject(new RingError('CLOSED', 'the client pool was closed'))
     const known = this.#members.get(address)
     if (known !== undefined) return known.client
     const client = (async () => this.#options.create(address))()
@@ -93,7 +102,7 @@ export class ClientPool<Client> {
     return client
   }
 
-  /** Closes the client of an address; the next {@link get} makes a new one. */
+  /** Closes the client for an address. The next {@link get} creates a new one. */
   remove(address: string): void {
     const member = this.#members.get(address)
     this.#members.delete(address)
@@ -107,7 +116,7 @@ export class ClientPool<Client> {
         this.remove(address)
   }
 
-  /** Closes all clients; resolves when that is done. */
+  /** Closes all clients, and resolves when they are closed. */
   async close(): Promise<void> {
     this.#isClosed = true
     this.#disarm?.()
@@ -136,7 +145,7 @@ export class ClientPool<Client> {
       const listed = new Set(await addresses())
       for (const address of this.addresses()) if (!listed.has(address)) this.remove(address)
     } catch (error) {
-      this.#logger.warn('the addresses for clients could not be listed; all clients stay', {
+      this.#logger.warn('failed to list the addresses for the client pool; keeping all clients', {
         error: String(error),
         code: 'HEARSAY_POOL_ADDRESSES_FAILED',
       })
@@ -162,7 +171,7 @@ export class ClientPool<Client> {
       const now = this.#system.now()
       member.unhealthySince ??= now
       if (now - member.unhealthySince < gracePeriodMs || this.#members.get(address) !== member) return
-      this.#logger.warn('a server is unhealthy; its client is closed', {
+      this.#logger.warn('closing the client of an unhealthy server', {
         address,
         error: String(error),
         code: 'HEARSAY_POOL_SERVER_UNHEALTHY',
@@ -177,7 +186,7 @@ export class ClientPool<Client> {
     const controller = new AbortController()
     const { signal } = controller
     const disarm = this.#system.arm(healthTimeoutMs, () =>
-      controller.abort(new RingError('HEALTH_TIMEOUT', `no answer within ${healthTimeoutMs} ms`)),
+      controller.abort(new RingError('HEALTH_TIMEOUT', `the health check timed out after ${healthTimeoutMs} ms`)),
     )
     try {
       const check = client.then((made) => checkHealth?.(made, signal))
@@ -192,7 +201,7 @@ export class ClientPool<Client> {
     try {
       await close?.(await client)
     } catch (error) {
-      this.#logger.warn('a client could not be closed', {
+      this.#logger.warn('failed to close a client', {
         address,
         error: String(error),
         code: 'HEARSAY_POOL_CLOSE_FAILED',

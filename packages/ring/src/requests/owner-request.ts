@@ -5,21 +5,21 @@ import { invalidOptions, RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { RingSystem } from '../system.ts'
 
-/** How long to wait for the answer. */
+/** The timeout and abort signal of a request. */
 export interface RequestTime {
-  /** Ends the request when it aborts. */
+  /** Aborts the request. */
   readonly signal?: AbortSignal | undefined
-  /** How long to wait for the answer, over all attempts. Default 30 s. */
+  /** Timeout for the response, across all attempts. Default 30 s. */
   readonly timeoutMs?: number | undefined
 }
 
-/** Sends requests to the process of an instance. Rejects with an error whose `code` says why. */
+/** Sends a request to an instance's process. Rejects with an error whose `code` gives the reason. */
 export type AskInstance = (instance: InstanceView, name: string, body: unknown, time: RequestTime) => Promise<unknown>
 
 export interface OwnerRequestOptions extends RequestTime {
   /**
-   * A repetition does no harm. Then the request is sent again, to the new owner, also when the old one may have done it already: it died, or
-   * the connection broke. Default false.
+   * Marks the request as idempotent. It is then retried on the new owner even if the previous owner may have processed
+   * it before it died or the connection broke. Default false.
    */
   readonly repeatable?: boolean | undefined
 }
@@ -75,7 +75,7 @@ async function askUntilAnswered(
     const leftMs = until - system.now()
     let failure: unknown = new RingError(
       'EMPTY_RING',
-      'nobody takes requests: no instance has joined the ring, or all are gone',
+      'no instance is available for requests: none has joined the ring, or all have left or failed',
     )
     if (instance) {
       try {

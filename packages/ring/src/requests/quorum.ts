@@ -3,57 +3,76 @@ import { whenAborted } from '@hearsay/runtime'
 import { RingError } from '../errors.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 
-/** Instances to ask, and how many of them may fail: a `ReplicationSet` of a ring, or any other list. */
+/** The instances to call and how many may fail: a ring's `ReplicationSet`, or any other list. */
 export interface Replicas<Instance> {
   /** All replicas. */
   readonly instances: readonly Instance[]
-  /** How many instances may fail; 0 where zones are counted. */
+  /** How many instances may fail. 0 if failures are counted by zone. */
   readonly maxErrors: number
-  /** Where zones are counted: in how many of them anything may fail. `undefined` where instances are. */
+  /** How many zones may have failures. `undefined` if failures are counted by instance. */
   readonly maxUnavailableZones?: number | undefined
 }
 
-/** What has to be known of an instance where zones are counted. */
+/** The part of an instance that is needed to count failures by zone. */
 export interface InZone {
   readonly zone?: string
 }
 
-/** What a call is given besides its instance. */
+/** The context passed to each call. */
 export interface CallContext {
   /** Aborts when the result is no longer needed. */
   readonly signal: AbortSignal
-  /** How many instances could be asked: with others at hand an instance may refuse sooner. */
+  /** Number of replicas that could be called. An instance may shed load sooner if others are available. */
   readonly replicaCount: number
-  /** Aborts the signal of this call; with `keepSignals`, to be called when the result is no longer used. */
+  /** Aborts this call's signal. With `keepSignals`, call it when you have finished using the result. */
   abort(reason?: unknown): void
 }
 
-/** How to ask. Times in milliseconds. */
+/** Options of {@link doUntilQuorum}. Times are in milliseconds. */
 export interface QuorumOptions<Instance extends InZone, Result> {
-  /** Asks one instance. An error counts as the failure of this instance. */
+  /** Calls one instance. An error counts as a failure of that instance. */
   readonly call: (instance: Instance, context: CallContext) => Promise<Result> | Result
-  /** Is given each result that is not returned, once, also late ones. Must not throw. Default: they are dropped. */
+  /**
+   * Called once for each result that is not returned, including late ones. Must not throw. Default: such results are
+   * discarded.
+   */
   readonly cleanup?: ((result: Result) => void) | undefined
-  /** Ends everything; the promise rejects with its reason. */
+  /** Aborts all calls. The promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Asks only as many as are needed, at random, and others when some fail or are slow. Default false: all at once. */
+  /**
+   * Call only as many randomly chosen instances as the quorum needs, and add others when some fail or are slow.
+   * Otherwise all are called at once. Default false.
+   */
   readonly minimizeRequests?: boolean | undefined
-  /** With `minimizeRequests`: another instance, or zone, is asked each time this has passed. Default 0: never. */
+  /**
+   * With `minimizeRequests`, the interval after which a hedged request goes to another instance or zone; 0 disables
+   * hedging. Default 0.
+   */
   readonly hedgeAfterMs?: number | undefined
-  /** Where zones are counted, with `minimizeRequests`: puts all zones in the order in which to ask them. Default: at random. */
+  /**
+   * With `minimizeRequests` and zone-aware replicas, returns all zones in the order in which to call them. Default:
+   * random order.
+   */
   readonly sortZones?: ((zones: string[]) => readonly string[]) | undefined
-  /** Whether asking others is pointless after an error, which then is thrown at once. Default: never. */
+  /**
+   * Whether an error makes further calls pointless, so that it is thrown immediately. Default: no error is terminal.
+   */
   readonly isTerminal?: ((error: unknown) => boolean) | undefined
-  /** The signals of returned results stay alive, for streams that are read later, until each is aborted. Default false. */
+  /**
+   * Do not abort the signals of returned results, such as streams that are read later. The caller must abort each one.
+   * Default false.
+   */
   readonly keepSignals?: boolean | undefined
-  /** Timers and random numbers. Default: those of Node. */
+  /** Timers and random numbers. Default: those of Node.js. */
   readonly system?: Pick<RingSystem, 'arm' | 'random'> | undefined
 }
 
 /**
- * Asks the instances of a replication set until enough have answered; resolves with the results that make the quorum, in the order of the
- * set. Where zones are counted these are the results of all instances in as many zones as are needed. Other calls are aborted. Rejects
- * with the error after which there cannot be a quorum, with a terminal error, with the signal's reason, or with {@link RingError}
+ * Calls the instances of a replication set until a quorum has responded, then aborts the remaining calls. Resolves with
+ * the quorum's results in the order of the set. For zone-aware replicas, these are the results of every instance in the
+ * required number of zones.
+ *
+ * Rejects with the error that made a quorum impossible, a terminal error, the signal's reason, or {@link RingError}
  * OPTION_INVALID.
  */
 export async function doUntilQuorum<Instance extends InZone, Result>(
@@ -63,9 +82,9 @@ export async function doUntilQuorum<Instance extends InZone, Result>(
 }
 
 /**
- * The same for several sets at once, each of which needs its quorum: the results of all, set by set in the order in which they got it.
- * The first set that fails ends the others, and all results are cleaned up. Rejects with {@link RingError} OPTION_INVALID when there is
- * no set.
+ * Like {@link doUntilQuorum} for several replication sets, each of which needs its own quorum. Results are grouped by
+ * set, in the order in which the sets reached a quorum. The first set to fail aborts the others, and all results are
+ * cleaned up. Rejects with {@link RingError} OPTION_INVALID if there are no sets.
  */
 export async function doMultiUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicaSets: readonly Replicas<Instance>[] },
@@ -163,7 +182,7 @@ class QuorumRun<Instance extends InZone, Result> {
   #failed(position: number, error: unknown): void {
     if (this.#options.isTerminal?.(error)) return this.end(error)
     const others = this.#quorum.failed(position)
-    const reason = notNeeded('this instance, or another of its zone, has failed', error)
+    const reason = notNeeded('this instance, or another in its zone, has failed', error)
     for (const spoiled of this.#quorum.zoneOf(position)) this.#abort(spoiled, reason)
     if (this.#quorum.isLost) this.end(error)
     else this.#ask(others)
@@ -172,7 +191,7 @@ class QuorumRun<Instance extends InZone, Result> {
   #succeed(): void {
     const used: Result[] = []
     const { cleanup, keepSignals = false } = this.#options
-    const reason = notNeeded('there are enough results')
+    const reason = notNeeded('a quorum has been reached')
     this.#close()
     for (const position of this.#instances.keys()) {
       const isUsed = this.#results.has(position) && this.#quorum.counts(position)
@@ -309,7 +328,10 @@ function quorumOf(
     return new Quorum(ownZones, maxErrors, holdsBack)
   }
   if (maxErrors > 0)
-    throw new RingError('OPTION_INVALID', `replicas: where zones are counted maxErrors must be 0, not ${maxErrors}`)
+    throw new RingError(
+      'OPTION_INVALID',
+      `replicas: maxErrors must be 0 when failures are counted by zone, not ${maxErrors}`,
+    )
   const positionsIn = new Map<string, number[]>()
   for (const [position, { zone = '' }] of instances.entries())
     positionsIn.set(zone, [...(positionsIn.get(zone) ?? []), position])
@@ -334,27 +356,29 @@ function shuffle<T>(list: readonly T[], { random }: Pick<RingSystem, 'random'>):
   return mixed
 }
 
-/** How to ask all replicas. */
+/** Options of {@link doForReplicas}. */
 export interface ReplicaCallOptions<Instance extends InZone, Result> {
   /** The instances to call, and how many of them may fail. */
   readonly replicas: Replicas<Instance>
-  /** Asks one instance. `signal` aborts when the result is no longer needed. */
+  /** Calls one instance. `signal` aborts when the result is no longer needed. */
   readonly call: (instance: Instance, signal: AbortSignal) => Promise<Result> | Result
   /**
-   * Where instances are counted: the last of them, as many as may fail, are asked only after so many milliseconds, or one for each that
-   * failed before. Default 0: all at once.
+   * Delays the calls to the last `maxErrors` instances by this many milliseconds. Each failure starts one of them
+   * early. Applies only if failures are counted by instance. Default 0.
    */
   readonly spareForMs?: number | undefined
-  /** Ends everything; the promise rejects with its reason. */
+  /** Aborts all calls. The promise rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined
-  /** Timers. Default: those of Node. */
+  /** Timers. Default: those of Node.js. */
   readonly system?: Pick<RingSystem, 'arm'> | undefined
 }
 
 /**
- * Asks all instances of a replication set, and resolves with the results so far, in the order in which they came, once enough have
- * answered: dskit's `ReplicationSet.Do`. Rejects with the error after which there cannot be enough, or with the signal's reason.
- * {@link doUntilQuorum} returns only results that make the quorum, and cleans up all others.
+ * Calls all instances of a replication set, like dskit's `ReplicationSet.Do`. Once enough have responded, resolves with
+ * the results so far in order of arrival. Rejects with the error that made a quorum impossible, or with the signal's
+ * reason.
+ *
+ * In contrast, {@link doUntilQuorum} returns only the quorum's results and cleans up the rest.
  */
 export async function doForReplicas<Instance extends InZone, Result>(
   options: ReplicaCallOptions<Instance, Result>,
@@ -392,7 +416,7 @@ export async function doForReplicas<Instance extends InZone, Result>(
     const end = (settle: () => void): void => {
       disarm?.()
       stopListening?.()
-      calls.abort(notNeeded('there are enough results, or cannot be'))
+      calls.abort(notNeeded('a quorum has been reached, or has become impossible'))
       settle()
     }
     ask(quorum.start())
