@@ -8,11 +8,8 @@ const valid: DataDirOptions = { path: 'data', name: 'a', store: new KvStore() }
 
 it.each([
   [{ snapshotInterval: 5 }, 'snapshotInterval: no such option; did you mean snapshotIntervalMs?'],
-  [{ snapshotIntervalMs: -1 }, 'snapshotIntervalMs must be a number from 0 on, not -1'],
-  [
-    { path: '', store: undefined },
-    'path must be a string that is not empty, not ""; store must be a KvStore, not undefined',
-  ],
+  [{ snapshotIntervalMs: -1 }, 'snapshotIntervalMs must be a number of at least 0, not -1'],
+  [{ path: '', store: undefined }, 'path must be a non-empty string, not ""; store must be a KvStore, not undefined'],
 ])('refuses %j', (options, message) => {
   expect(() => new DataDir({ ...valid, ...options } as DataDirOptions)).toThrow(
     expect.objectContaining({ code: 'CONFIG_INVALID', message: `DataDir: ${message}` }),

@@ -1,6 +1,8 @@
 /** Promises that may be dropped, and signals with many callbacks. */
 
-/** Returns a promise that may be dropped: if it rejects, the process goes on. */
+/**
+ * Marks a promise as handled, so that it causes no unhandled rejection if nobody awaits it. Returns the same promise.
+ */
 export function droppable<T>(promise: Promise<T>): Promise<T> {
   promise.catch(() => {})
   return promise
@@ -9,7 +11,10 @@ export function droppable<T>(promise: Promise<T>): Promise<T> {
 /** The callbacks of each signal. The signal itself has one listener, since Node warns of more than ten. */
 const callbacksOf = new WeakMap<AbortSignal, Set<() => void>>()
 
-/** Calls back when a signal that has not aborted yet aborts. Returns a function that removes the callback. */
+/**
+ * Calls `callback` when `signal` aborts; the signal must not be aborted yet. Returns a function that removes the
+ * callback.
+ */
 export function whenAborted(signal: AbortSignal, callback: () => void): () => void {
   const callbacks = callbacksOf.get(signal) ?? new Set()
   if (callbacks.size === 0) {
@@ -23,8 +28,8 @@ export function whenAborted(signal: AbortSignal, callback: () => void): () => vo
 }
 
 /**
- * What a promise gives, unless one of the signals aborts first: rejects with its reason then, and the promise may be dropped. Without a promise it
- * waits until a signal aborts.
+ * Settles like `promise`, unless one of the signals aborts first. In that case it rejects with the signal's reason, and
+ * a later rejection of `promise` is ignored. Without a promise, it waits until a signal aborts.
  */
 export function unlessAborted<T>(promise: Promise<T> | undefined, ...signals: readonly AbortSignal[]): Promise<T> {
   return new Promise((resolve, reject) => {
@@ -50,8 +55,8 @@ function callAll(this: AbortSignal): void {
 }
 
 /**
- * Runs an operation whose failure ends no process if `mayDrop` says so, even where nobody awaits it. The stack of its error shows who called it, in
- * place of what was received. What `run` itself throws is a mistake of the caller.
+ * Runs an operation, and suppresses the unhandled rejection for errors that `mayDrop` accepts. The error's stack is
+ * replaced with that of the caller. A synchronous exception from `run` indicates a programming error.
  */
 export function droppableIf<T>(mayDrop: (error: unknown) => boolean, run: () => Promise<T>): Promise<T> {
   let running: Promise<T> | undefined
@@ -69,8 +74,8 @@ export function droppableIf<T>(mayDrop: (error: unknown) => boolean, run: () => 
 }
 
 /**
- * The failure of an operation, to resolve its promise with. Does the same as {@link droppableIf}, which makes promises and functions for each
- * operation, and costs nothing where nothing fails.
+ * Returns a rejected promise with which to resolve an operation's `promise`. Behaves like {@link droppableIf}, but
+ * allocates nothing for operations that succeed.
  */
 export async function droppableFailure(error: Error, mayDrop: boolean, promise: Promise<unknown>): Promise<never> {
   // The engine needs two turns to see that the promise follows this one, and who awaits it.

@@ -11,7 +11,7 @@ const LAYOUT = 1
 
 /** The end of the message of each COPY_INCOMPATIBLE error. */
 export const INCOMPATIBLE_COPY =
-  'this process holds two versions of hearsay, whose values cannot be mixed; install one version of all @hearsay packages, or import the value types from the package that made the node'
+  'this process has loaded two versions of hearsay, whose values cannot be mixed; install one version of all @hearsay packages, or import the value types from the package that created the node'
 
 interface Class {
   readonly prototype: object

@@ -3,21 +3,23 @@
  * order before it takes the next input, and comes back at the machine's next deadline.
  */
 
-/** The machine's next deadline has come. The machine fires one due timer, and is then asked for the next deadline. */
+/**
+ * The input for an expired deadline. The machine fires one due timer, and the driver then asks for the next deadline.
+ */
 export interface DeadlineInput {
   readonly kind: 'deadline'
 }
 
-/** A state machine: inputs and time go in, effects come out. Time is in monotonic milliseconds. */
+/** A state machine that turns inputs into effects. Time is in monotonic milliseconds. */
 export interface StateMachine<Input, Effect> {
   handle(input: Input | DeadlineInput, now: number): readonly Effect[]
-  /** Only an input changes it. */
+  /** Returns the next deadline, which changes only in response to an input. */
   nextDeadline(): { readonly at: number } | undefined
 }
 
-/** Carries out what a machine asks for. */
+/** Performs the effects of a state machine. */
 export interface EffectHandler<Effect> {
-  /** What this leads to goes back to the machine as further inputs. */
+  /** Performs one effect. Any results are fed back to the machine as further inputs. */
   perform(effect: Effect): void
   /** Called after the last effect of each input. */
   afterEffects?(): void
@@ -25,29 +27,31 @@ export interface EffectHandler<Effect> {
 
 /** The clock and the timers of a driver. */
 export interface DriverSystem {
-  /** Monotonic milliseconds, with fractions. */
+  /** Monotonic time in fractional milliseconds. */
   now(): number
-  /** Calls back once, after about `delayMs`. Returns a function that cancels the timer. */
+  /** Calls `callback` once after about `delayMs`. Returns a function that cancels the timer. */
   arm(delayMs: number, callback: () => void): () => void
 }
 
 /** The longest delay that Node accepts; it fires a timer with a longer one at once. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1
 
-/** Node's clocks and timers. A timer may go off early when its delay is very long; a driver arms another one then. */
+/**
+ * The clocks and timers of Node.js. A timer with a very long delay may fire early; the driver then sets another one.
+ */
 export const nodeClock = {
-  /** Monotonic milliseconds, with fractions. */
+  /** Monotonic time in fractional milliseconds. */
   now: (): number => performance.now(),
-  /** Milliseconds since 1970. */
+  /** Unix time in milliseconds. */
   wallNow: (): number => Date.now(),
-  /** Without `hold` the process may end before. */
+  /** Sets a timer. If `hold` is false, the timer does not keep the process alive. */
   arm(delayMs: number, run: () => void, hold = true): () => void {
     // Rounded up, since Node keeps one list of timers for each delay.
     const timer = setTimeout(run, Math.min(LONGEST_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
     if (!hold) timer.unref()
     return () => clearTimeout(timer)
   },
-  /** Calls back after the input and output that is ready now. */
+  /** Calls `run` after pending I/O events have been processed. */
   afterIo: (run: () => void): void => void setImmediate(run),
 }
 
@@ -55,7 +59,7 @@ const NEVER = Number.POSITIVE_INFINITY
 
 const deadline: DeadlineInput = { kind: 'deadline' }
 
-/** Drives one machine. */
+/** Runs a state machine: feeds it inputs, performs its effects and manages its timer. */
 export class Driver<Input, Effect> {
   // What every input needs comes first, so that it is on few lines of a cache.
   protected readonly machine: StateMachine<Input, Effect>
@@ -65,7 +69,7 @@ export class Driver<Input, Effect> {
   protected isStopped = false
   /** No timer is needed, because due deadlines are being handed in. */
   #isFiring = false
-  /** The machine's next deadline; `Infinity`: there is none. */
+  /** The machine's next deadline, or `Infinity` if there is none. */
   protected nextAt = NEVER
   /** When the timer goes off; `Infinity`: none is armed. */
   #timerAt = NEVER
@@ -81,7 +85,7 @@ export class Driver<Input, Effect> {
     this.system = system
   }
 
-  /** Hands an input in. One that comes from inside an effect waits until the machine is done with the current one. */
+  /** Submits an input. An input submitted from within an effect is queued until the current input has been handled. */
   input(input: Input | DeadlineInput): void {
     if (this.isStopped) return
     if (this.#waiting) this.#waiting.push(input)
@@ -97,14 +101,14 @@ export class Driver<Input, Effect> {
     if (!this.#isRunning) this.takeWaiting()
   }
 
-  /** Hands an input in and returns its effects, which have been carried out. Not to be called from inside an effect. */
+  /** Submits an input, performs its effects and returns them. Must not be called from within an effect. */
   handle(input: Input): readonly Effect[] {
     const effects = this.#take(input)
     this.#rearm()
     return effects
   }
 
-  /** What the timer calls. A system with timers of its own may call it directly. */
+  /** The timer callback. A system with its own timers may call it directly. */
   wake(): void {
     const lateMs = this.system.now() - this.#timerAt
     this.#disarm = undefined
@@ -113,7 +117,7 @@ export class Driver<Input, Effect> {
     this.fire(lateMs)
   }
 
-  /** Drops what waits, and cancels the timer. Nothing is called afterwards. */
+  /** Discards queued inputs and cancels the timer. No callback runs afterwards. */
   stop(): void {
     this.isStopped = true
     this.#waiting = undefined
@@ -124,17 +128,20 @@ export class Driver<Input, Effect> {
     return this.#waiting === undefined
   }
 
-  /** Whether the next input may be taken now. If not, `takeWaiting` has to be called later. */
+  /** Returns whether the next input may be handled now. If not, the subclass must call `takeWaiting` later. */
   protected mayTake(_input: Input | DeadlineInput): boolean {
     return true
   }
 
-  /** The machine, or one of the effects of an input, threw an error. */
+  /** Called when the machine or one of an input's effects throws. */
   protected failed(error: unknown, _input: Input | DeadlineInput): void {
     throw error
   }
 
-  /** Hands in every deadline that is due. The clock says what is due, since timers may be early. Ends with `fired`. */
+  /**
+   * Submits every expired deadline, then calls `fired`. Expiry is checked against the clock, since timers may fire
+   * early.
+   */
   protected fire(_lateMs: number): void {
     try {
       while (this.nextAt <= this.system.now() && !this.isStopped) this.input(deadline)
@@ -143,13 +150,13 @@ export class Driver<Input, Effect> {
     }
   }
 
-  /** Nothing is due any more: the timer does the rest. */
+  /** Called when no expired deadlines remain. The timer covers later ones. */
   protected fired(): void {
     this.#isFiring = false
     this.#rearm()
   }
 
-  /** More inputs may be added meanwhile. */
+  /** Handles the queued inputs, including any that are added in the meantime. */
   protected takeWaiting(): void {
     const waiting = this.#waiting
     if (waiting) {

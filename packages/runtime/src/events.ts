@@ -1,36 +1,43 @@
 /** Events on their way to an application: listeners, and streams with a bound on how many events may wait. */
 import { whenAborted } from './cancellation.ts'
 
-/** How many events may wait for a slow reader by default. */
+/** Default number of events buffered for a slow reader. */
 export const MAX_WAITING_EVENTS = 4096
 
-/** Where events wait for their reader, perhaps in a shorter form than that in which they are read. */
+/** Buffers events for a reader. It may store them in a more compact form than the one that is read. */
 export interface EventBuffer<T, Pushed = T> {
-  /** Adds an event, or joins it with one that waits. False: there is no room, and an event was lost. */
+  /**
+   * Adds an event or coalesces it with a buffered one. Returns false if the buffer was full and an event was dropped.
+   */
   push(event: Pushed): boolean
-  /** Removes the next event; `undefined` when none waits. */
+  /** Removes and returns the next event, or `undefined` if the buffer is empty. */
   shift(): T | undefined
 }
 
-/** How a stream of events behaves. */
+/** Options of an {@link EventStream}. */
 export interface EventStreamOptions<T, Pushed = T> {
-  /** Ends the stream. */
+  /** Ends the stream when it aborts. */
   readonly signal?: AbortSignal | undefined
-  /** Each of them ends the stream, too. With `AbortSignal.any` they would keep something of each stream. */
+  /**
+   * Further signals that end the stream. Prefer this to `AbortSignal.any`, with which a long-lived signal retains
+   * memory for every stream.
+   */
   readonly signals?: readonly (AbortSignal | undefined)[] | undefined
-  /** How many events may wait now. Beyond that the oldest are lost. Default {@link MAX_WAITING_EVENTS}. */
+  /**
+   * Returns the current buffer capacity. Above it, the oldest events are dropped. Default {@link MAX_WAITING_EVENTS}.
+   */
   readonly capacity?: (() => number) | undefined
-  /** Replaces the queue that loses the oldest events. */
+  /** Replaces the default buffer, which drops the oldest events. */
   readonly buffer?: EventBuffer<T, Pushed> | undefined
-  /** Called once, when the stream has ended; never if its signal had aborted before. */
+  /** Called once when the stream ends, unless its signal was already aborted at creation. */
   readonly onEnd?: (() => void) | undefined
-  /** Called for each event that was lost because the reader was too slow. */
+  /** Called for each event dropped because the reader was too slow. */
   readonly onLost?: (() => void) | undefined
-  /** Events that wait when the stream ends can still be read. Default true. */
+  /** Whether buffered events remain readable after the stream ends. Default true. */
   readonly keepsWaiting?: boolean | undefined
 }
 
-/** Events as an async iterator for one reader, with a bound on how many may wait. */
+/** An async iterator of events for a single reader, with a bounded buffer. */
 export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
   readonly #buffer: EventBuffer<T, Pushed>
   readonly #options: EventStreamOptions<T, Pushed>
@@ -49,7 +56,7 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
     else this.#stopListening = all.map((each) => whenAborted(each, () => this.end()))
   }
 
-  /** Events that were lost because the reader was too slow. */
+  /** Number of events dropped because the reader was too slow. */
   get lostCount(): number {
     return this.#lostCount
   }
@@ -64,7 +71,7 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
     if (next !== undefined) this.#waiting.shift()!.resolve({ value: next, done: false })
   }
 
-  /** No more events. */
+  /** Ends the stream. Later events are ignored. */
   end(): void {
     if (this.#ended) return
     this.#ended = true
@@ -74,8 +81,8 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
   }
 
   /**
-   * The stream for its reader. It ends when the reader drops this object, since nobody can read it any more. What pushes events must not
-   * refer to it.
+   * Returns the iterator to give to the consumer. The stream ends when this iterator is garbage-collected, so the
+   * producer must not hold a reference to it.
    */
   reader(): AsyncIterableIterator<T> {
     const reader = new Reader(this)
@@ -83,7 +90,7 @@ export class EventStream<T, Pushed = T> implements AsyncIterableIterator<T> {
     return reader
   }
 
-  /** `reader` is kept until the call is answered. */
+  /** Returns the next event. `reader` is kept from being garbage-collected until the promise settles. */
   next(reader?: unknown): Promise<IteratorResult<T>> {
     const event = this.#ended && this.#options.keepsWaiting === false ? undefined : this.#buffer.shift()
     if (event !== undefined) return Promise.resolve({ value: event, done: false })
@@ -163,7 +170,7 @@ export class ListenerList<T> {
     return this.#all
   }
 
-  /** Adds a listener, unless it is there already. */
+  /** Adds a listener, unless it is already registered. */
   add(listener: (event: T) => void): void {
     if (!this.#all.includes(listener)) this.#all = [...this.#all, listener]
   }
@@ -173,7 +180,7 @@ export class ListenerList<T> {
   }
 }
 
-/** A first-in, first-out queue in constant time. `Array.prototype.shift` moves all other items. */
+/** A first-in, first-out queue with constant-time operations, unlike `Array.prototype.shift`. */
 export class Fifo<T> {
   #items: T[] = []
   #first = 0
@@ -182,7 +189,7 @@ export class Fifo<T> {
     return this.#items.length - this.#first
   }
 
-  /** The oldest item, which stays; `undefined` when the queue is empty. */
+  /** The oldest item, without removing it, or `undefined` if the queue is empty. */
   get first(): T | undefined {
     return this.#items[this.#first]
   }
@@ -191,7 +198,7 @@ export class Fifo<T> {
     this.#items.push(item)
   }
 
-  /** Removes the oldest item; `undefined` when the queue is empty. */
+  /** Removes and returns the oldest item, or `undefined` if the queue is empty. */
   shift(): T | undefined {
     if (this.#first === this.#items.length) return undefined
     const item = this.#items[this.#first]

@@ -1,6 +1,6 @@
 import type { WarningCode } from './warning-codes.ts'
 
-/** Receives log lines: a message and fields. Any object with these four methods will do. */
+/** Receives log entries as a message and fields. Any object with these four methods can be used. */
 export interface Logger {
   debug(message: string, fields?: Readonly<Record<string, unknown>>): void
   info(message: string, fields?: Readonly<Record<string, unknown>>): void
@@ -10,10 +10,13 @@ export interface Logger {
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** The fields of a warning or an error. `docs/reference/errors.md` has the codes. */
+/** The fields of a logged warning or error. The codes are listed in `docs/reference/errors.md`. */
 export type ProblemFields = Fields & { readonly code: WarningCode }
 
-/** A logger as our own packages call it: no problem without a code. Every {@link Logger} is one. */
+/**
+ * The logger interface used inside hearsay, which requires a code on every warning and error. Any {@link Logger}
+ * satisfies it.
+ */
 export interface ProblemLogger extends Pick<Logger, 'debug' | 'info'> {
   warn(message: string, fields: ProblemFields): void
   error(message: string, fields: ProblemFields): void
@@ -24,9 +27,9 @@ const levels = ['debug', 'info', 'warn', 'error'] as const
 const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 /**
- * The logger that an option stands for. Without one, warnings and errors become warnings of the process; `false` is silence. Loggers that take
- * the fields first, as pino and bunyan do, get them first. What is no logger comes back as it is, for the check of options. `Level`: the
- * methods that are needed.
+ * Resolves a `logger` option. `undefined` emits warnings and errors as process warnings, and `false` disables logging.
+ * Loggers that take the fields first, such as pino and bunyan, are adapted. An invalid value is returned unchanged, so
+ * that option validation can report it. `Level` names the methods that are required.
  */
 export function loggerOf<Level extends keyof Logger = keyof Logger>(
   given: Pick<Logger, Level> | false | undefined,
@@ -91,12 +94,15 @@ function textOf(value: unknown): string {
   }
 }
 
-/** One subject is logged once in this time. */
+/** Minimum interval between warnings about the same subject. */
 export const LOG_PERIOD_MS = 60_000
-/** Subjects of warnings that are told apart; further ones share a line. */
+/** Warning subjects that are throttled individually. Further subjects share one limit. */
 export const MAX_LOGGED_SUBJECTS = 256
 
-/** Lets one warning a minute through for each subject, so that a peer cannot fill the log. The next one counts those left out. */
+/**
+ * Logs at most one warning per minute for each subject, so that a peer cannot flood the log. The next warning reports
+ * how many were suppressed.
+ */
 export class ThrottledLogger {
   readonly #clock: { now(): number }
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined

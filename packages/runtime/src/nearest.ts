@@ -1,6 +1,8 @@
 /** What a misspelt name was probably meant to be. */
 
-/** The candidate that needs the fewest changes of letters, at most `maxChanges`; the first of equals. */
+/**
+ * Returns the candidate with the smallest edit distance from `written`, at most `maxChanges`. The first one wins a tie.
+ */
 export function nearest(candidates: Iterable<string>, written: string, maxChanges: number): string | undefined {
   let best: string | undefined
   let fewest = maxChanges + 1

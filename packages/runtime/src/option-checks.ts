@@ -130,7 +130,7 @@ export const hasMethods = (value: unknown, ...methods: readonly string[]): boole
 
 export const abortSignal = must('an AbortSignal', (value) => value instanceof AbortSignal)
 
-export const nonEmptyString = must('a string that is not empty', (value) => typeof value === 'string' && value !== '')
+export const nonEmptyString = must('a non-empty string', (value) => typeof value === 'string' && value !== '')
 
 /** For an option whose value is left to the part that gets it. */
 export const checkedLater: Check = () => {}

@@ -1,9 +1,9 @@
 /** Checks options. All problems are collected first, so that a user sees them together. */
 import { nearest } from './nearest.ts'
 
-/** One problem of an option. */
+/** A validation failure of one option. */
 export interface OptionProblem {
-  /** Which option, as a path: `tuning.probe.timeoutMs`. */
+  /** The path of the option, such as `tuning.probe.timeoutMs`. */
   readonly path: string
   /** What is wrong, and what is allowed. */
   readonly message: string
@@ -11,7 +11,7 @@ export interface OptionProblem {
 
 const utf8 = new TextEncoder()
 
-/** Collects the problems of options. It never throws, whatever the values are. */
+/** Collects option validation failures. Its methods never throw, whatever the values are. */
 export class OptionProblems {
   readonly #found: OptionProblem[] = []
 
@@ -19,26 +19,26 @@ export class OptionProblems {
     return this.#found
   }
 
-  /** Notes a problem unless `holds` is true. Returns `holds`. */
+  /** Records a problem unless `holds` is true. Returns `holds`. */
   require(holds: boolean, path: string, message: string): boolean {
     if (!holds) this.#found.push({ path, message })
     return holds
   }
 
-  /** An object with options in it; `undefined` when the value is something else. */
+  /** Requires an object of options and returns it, or `undefined` for any other value. */
   group(value: unknown, path: string): Readonly<Record<string, unknown>> | undefined {
     const isGroup = typeof value === 'object' && value !== null && !Array.isArray(value)
     this.require(isGroup, path, `must be an object, not ${shown(value)}`)
     return isGroup ? (value as Readonly<Record<string, unknown>>) : undefined
   }
 
-  /** Notes names that `known` does not have: a misspelt option would be ignored without a word. */
+  /** Records a problem for each name that is not in `known`, so that a misspelt option is not silently ignored. */
   names(group: object, known: object, path = ''): void {
     for (const name of Object.keys(group))
       if (!Object.hasOwn(known, name)) this.require(false, `${path}${name}`, noSuchOption(name, Object.keys(known)))
   }
 
-  /** A finite number from `least` to `most`, both included. */
+  /** Requires a finite number from `least` to `most`, inclusive. */
   number(value: unknown, path: string, least: number, most = Number.POSITIVE_INFINITY): boolean {
     return this.require(
       typeof value === 'number' && Number.isFinite(value) && value >= least && value <= most,
@@ -47,7 +47,7 @@ export class OptionProblems {
     )
   }
 
-  /** A whole number from `least` to `most`, both included. */
+  /** Requires an integer from `least` to `most`, inclusive. */
   count(value: unknown, path: string, least: number, most = Number.POSITIVE_INFINITY): boolean {
     return this.require(
       Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most,
@@ -56,15 +56,15 @@ export class OptionProblems {
     )
   }
 
-  /** True or false. */
+  /** Requires a boolean. */
   flag(value: unknown, path: string): boolean {
     return this.require(typeof value === 'boolean', path, `must be true or false, not ${shown(value)}`)
   }
 
-  /** A string of so many bytes in UTF-8. */
+  /** Requires a string of `leastBytes` to `mostBytes` UTF-8 bytes. */
   text(value: unknown, path: string, leastBytes: number, mostBytes: number): value is string {
     if (!this.require(typeof value === 'string', path, `must be a string, not ${shown(value)}`)) return false
-    if (!this.require(!brokenText.test(value as string), path, 'must not contain half a character')) return false
+    if (!this.require(!brokenText.test(value as string), path, 'must not contain an unpaired surrogate')) return false
     const sizeBytes = utf8.encode(value as string).length
     const allowed = leastBytes === 0 ? `at most ${mostBytes} bytes` : `${leastBytes} to ${mostBytes} bytes`
     return this.require(
@@ -74,12 +74,12 @@ export class OptionProblems {
     )
   }
 
-  /** One of a few values. */
+  /** Requires one of the `allowed` values. */
   choice(value: unknown, path: string, allowed: readonly unknown[]): boolean {
     return this.require(allowed.includes(value), path, `must be one of ${allowed.join(', ')}, not ${shown(value)}`)
   }
 
-  /** A logger with these methods, or `false`. */
+  /** Requires a logger with the given methods, or `false`. */
   logger(value: unknown, path: string, ...methods: readonly string[]): void {
     if (value === false) return
     const known = Object(value) as Readonly<Record<string, unknown>>
@@ -90,19 +90,21 @@ export class OptionProblems {
     for (const name of methods) this.callable(known[name], `${path}.${name}`, 'a function')
   }
 
-  /** A function. `what` names it in the message. */
+  /** Requires a function. `what` describes it in the message. */
   callable(value: unknown, path: string, what: string): boolean {
     return this.require(typeof value === 'function', path, `must be ${what}, not ${shown(value)}`)
   }
 }
 
 const range = (least: number, most: number): string =>
-  most === Number.POSITIVE_INFINITY ? `from ${least} on` : `from ${least} to ${most}`
+  most === Number.POSITIVE_INFINITY ? `of at least ${least}` : `from ${least} to ${most}`
 
 /** Lone halves of surrogate pairs, as a cut through an emoji leaves them; not those that stand for bytes that are no UTF-8 (`decodeText`). */
 const brokenText = /[\ud800-\udc7f\udd00-\udfff]/u
 
-/** A value as a message shows it: short, and never a secret, since bytes are only counted. */
+/**
+ * Formats a value briefly for an error message. Byte arrays are shown only by their length, since they may be secrets.
+ */
 export function shown(value: unknown): string {
   if (typeof value === 'string') return JSON.stringify(value.length > 40 ? `${value.slice(0, 40)}…` : value)
   if (value instanceof Uint8Array) return `${value.length} bytes`
@@ -111,17 +113,17 @@ export function shown(value: unknown): string {
   return typeof value === 'object' && value !== null ? 'an object' : String(value)
 }
 
-/** Options as they are stored: one that is not given is missing, and never `undefined`. */
+/** Options in which an unset property is absent rather than `undefined`. */
 export type Given<Options> = { [Name in keyof Options]: Exclude<Options[Name], undefined> }
 
-/** The options that are given. Before a spread over defaults, since `undefined` would replace one. */
+/** Removes `undefined` properties, so that spreading the result over defaults does not overwrite them. */
 export const given = <Options extends object>(options: Options): Given<Options> =>
   Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined)) as Given<Options>
 
-/** Any of some options. */
+/** Like `Partial`, but properties may also be explicitly `undefined`. */
 export type Some<Options> = { readonly [Name in keyof Options]?: Options[Name] | undefined }
 
-/** @deprecated It was for the checks of hearsay's own options. */
+/** @deprecated Intended only for validating hearsay's own options. */
 export type OptionNames<Options> = { readonly [Name in keyof Options]-?: unknown }
 
 /** @deprecated Use {@link OptionProblems.names}. */

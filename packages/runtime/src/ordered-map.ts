@@ -6,8 +6,8 @@ interface Entry<Key, Value> {
 }
 
 /**
- * A map that finds its oldest entry at once. `Map` keeps the order, too, but the way to its first entry leads past all that were
- * deleted in front of it, so that a bounded `Map` that always drops its oldest entry gets slow.
+ * An insertion-ordered map with constant-time access to its oldest entry. A `Map` must skip deleted entries to find its
+ * first one, which makes it slow when the oldest entry is evicted repeatedly.
  */
 export class OrderedMap<Key, Value> {
   readonly #entries = new Map<Key, Entry<Key, Value>>()
@@ -26,7 +26,7 @@ export class OrderedMap<Key, Value> {
     return this.#entries.has(key)
   }
 
-  /** Makes this the newest entry, wherever it was before. */
+  /** Sets an entry and makes it the newest, even if the key already exists. */
   set(key: Key, value: Value): this {
     let entry = this.#entries.get(key)
     if (entry) this.#unlink(entry)
@@ -55,7 +55,7 @@ export class OrderedMap<Key, Value> {
     this.#oldest = this.#newest = undefined
   }
 
-  /** From the oldest to the newest. The entry that was given last may be deleted meanwhile. */
+  /** Iterates from oldest to newest. The current entry may be deleted during iteration. */
   *[Symbol.iterator](): IterableIterator<[Key, Value]> {
     for (let entry = this.#oldest; entry; entry = entry.newer) yield [entry.key, entry.value]
   }

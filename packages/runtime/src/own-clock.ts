@@ -1,10 +1,13 @@
 /** Tells of a wrong clock on this machine, which its peers show. */
 import { type ProblemLogger, ThrottledLogger } from './logger.ts'
 
-/** How far clocks may differ. Stores, rings and the HTTP API refuse a time that is further ahead, so that one wrong clock cannot make a value win. */
+/**
+ * Maximum clock skew. Stores, rings and the HTTP API reject timestamps further in the future, so that one wrong clock
+ * cannot make a value win every merge.
+ */
 export const MAX_CLOCK_DIFFERENCE_MS = 3_600_000
 
-/** Peers whose clocks are compared. The one that was not heard for the longest time is forgotten first. */
+/** Peers whose clocks are tracked. The least recently seen one is evicted first. */
 export const MAX_COMPARED_PEERS = 1000
 
 /** Compares the clock of this machine with those of its peers. */
@@ -18,8 +21,9 @@ export class OwnClock {
   }
 
   /**
-   * Notes how far our clock is ahead of a peer's, below 0 when it is behind. Returns whether it differs as much from those of most peers: then it
-   * is probably wrong, and a warning says so. One peer alone does not show that ours is behind, since it may be the only one that is ahead.
+   * Records how far the local clock is ahead of a peer's (negative if behind). Returns true and logs a warning if it is
+   * similarly skewed against most peers, in which case the local clock is probably wrong. A single peer cannot show
+   * that the local clock is behind, since that peer's clock may be ahead.
    */
   isWrong(peer: string, aheadMs: number, fields: Readonly<Record<string, unknown>> = {}): boolean {
     this.#aheadOf.delete(peer)
@@ -30,13 +34,13 @@ export class OwnClock {
     if (aheadMs > 0)
       this.#warnings.warn(
         'ahead',
-        'the clock of this machine is ahead of those of most peers, which refuse its values: set the one that is wrong',
+        "this machine's clock is ahead of most peers, which reject its values: synchronize the clocks",
         { ...fields, aheadSeconds, code: 'HEARSAY_CLOCK_AHEAD' },
       )
     else
       this.#warnings.warn(
         'behind',
-        'the clock of this machine is behind those of most peers, whose values it refuses: set it',
+        "this machine's clock is behind most peers, so it rejects their values: synchronize the clock",
         { ...fields, aheadSeconds, code: 'HEARSAY_CLOCK_BEHIND' },
       )
     return true

@@ -55,7 +55,7 @@ export async function withTimeout<T>(
   }
 }
 
-/** The longest delay of a timer in Node, about 24.8 days. It also stands in for `Infinity`. */
+/** Maximum timer delay in Node.js, about 24.8 days. Also used in place of `Infinity`. */
 const MAX_DELAY_MS = 2 ** 31 - 1
 
 const armFinite = (timers: Timers, delayMs: number, run: () => void, hold: boolean): (() => void) =>

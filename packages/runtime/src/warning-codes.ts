@@ -1,364 +1,373 @@
 /**
- * The codes of warnings and errors in logs. They do not change, so that alerts can name them. The page docs/reference/errors.md is made from
- * the comments: what happened, and after "Fix:" what to do.
+ * The codes of logged warnings and errors. They are stable, so alerts can match on them. docs/reference/errors.md is
+ * generated from the comments, which state what happened and, after "Fix:", what to do.
  */
 export type WarningCode =
   /**
-   * This machine no longer has the address that the member advertises. Fix: restart the process, so that it announces
-   * the new one. If the advertised address is configured, change it.
+   * This machine no longer has the address that the member advertises. Fix: restart the process so that it advertises
+   * the new address. If the advertised address is configured explicitly, update it.
    */
   | 'HEARSAY_ADDRESS_GONE'
   /**
-   * Another host has reached this member, which advertises an address that only this machine can use. Fix: set
+   * Another host has contacted this member, but the advertised address is reachable only from this machine. Fix: set
    * `advertiseAddress` (`-memberlist.advertise-addr`).
    */
   | 'HEARSAY_ADVERTISED_ADDRESS_LOCAL'
-  /**
-   * A change took longer than `logLongerThanMs` to arrive. Fix: look for members that are overloaded, or whose clocks
-   * differ.
-   */
+  /** A change took longer than `logLongerThanMs` to propagate. Fix: look for overloaded members or clock skew. */
   | 'HEARSAY_BEACON_LATE'
-  /** The store refused a beacon of the delay measurement. Only the measurement is affected. Fix: see `error`. */
+  /**
+   * The store rejected a beacon used to measure propagation delay. Only the measurement is affected. Fix: see `error`.
+   */
   | 'HEARSAY_BEACON_UNPUBLISHED'
   /**
-   * The clock of this machine is more than an hour ahead of those of most peers, which refuse its values. Fix: set
-   * the clock (NTP).
+   * This machine's clock is more than an hour ahead of most peers, which reject its values. Fix: synchronize the clock
+   * (NTP).
    */
   | 'HEARSAY_CLOCK_AHEAD'
   /**
-   * The clock of this machine is more than an hour behind those of most peers, whose values are refused here. Fix:
-   * set the clock (NTP).
+   * This machine's clock is more than an hour behind most peers, so it rejects their values. Fix: synchronize the clock
+   * (NTP).
    */
   | 'HEARSAY_CLOCK_BEHIND'
   /**
-   * Two clusters have met, for instance through a seed that both have, and are one now. Fix: if they do not belong
-   * together, restart the members of one with a `label` of its own (`-memberlist.cluster-label`).
+   * Two clusters have merged, for example through a shared seed. Fix: if this is unintended, restart the members of one
+   * cluster with a different `label` (`-memberlist.cluster-label`).
    */
   | 'HEARSAY_CLUSTERS_MERGED'
   /**
-   * The configuration file sets nothing, so the member has no seeds, label or keys from it. Fix: check the path, and
-   * the program that writes the file.
+   * The configuration file contains no settings, so it provides no seeds, label or keys. Fix: check the path, and the
+   * program that writes the file.
    */
   | 'HEARSAY_CONFIG_EMPTY'
   /**
-   * A list of members in the configuration file is empty or incomplete, usually because a variable has no value. Fix:
-   * set the variable, with `-config.expand-env`. To start alone on purpose, write `join_members: []`.
+   * A seed list in the configuration file is empty or incomplete, usually because an environment variable is unset.
+   * Fix: set the variable and pass `-config.expand-env`. To start alone intentionally, write `join_members: []`.
    */
   | 'HEARSAY_CONFIG_SEEDS_MISSING'
   /**
-   * The configuration file has no-break spaces, invisible characters or CR as its line end, which hide keys from YAML
-   * parsers. Fix: save it with ordinary spaces and LF, and run `-config.check`.
+   * The configuration file contains non-breaking spaces, invisible characters or CR line endings, which hide keys from
+   * YAML parsers. Fix: save it with ordinary spaces and LF line endings, and run `-config.check`.
    */
   | 'HEARSAY_CONFIG_WHITESPACE'
   /**
-   * A connection to a live member stopped acknowledging without being closed, and a new one works.
+   * A connection to a live member stopped acknowledging data without being closed, and was replaced by a working one.
    * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows.
    */
   | 'HEARSAY_CONNECTION_REPLACED'
   /**
-   * A reader of `messages()` or a handler of notifications has consumed nothing for 30 s while messages wait for it.
-   * Once they take 4 MiB, the calls of their senders fail with `MEMBER_SLOW`. Fix: find what the reader or the
-   * handler is waiting for, and end iterators that are no longer read.
+   * A `messages()` reader or a notification handler has consumed nothing for 30 s while messages are queued for it.
+   * Once the queue reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking the reader or handler,
+   * and close iterators that are no longer read.
    */
   | 'HEARSAY_CONSUMER_STALLED'
   /**
-   * This process was stopped for seconds, and another one took its `dataDir`. This one no longer writes there. Fix:
-   * stop one of them, or give each its own directory.
+   * Another process took over the `dataDir` while this one was paused for several seconds. This process no longer
+   * writes to it. Fix: stop one of them, or give each its own directory.
    */
   | 'HEARSAY_DATA_DIR_TAKEN'
   /**
-   * Deleted data may return, because the deletion log has overflowed or a member runs a release without one. Fix:
-   * delete it again. Empty a `dataDir` that is older than `logBeginsAt` before you use it.
+   * Deleted data may reappear, because the deletion log has overflowed or a member runs a release without one. Fix:
+   * delete the data again. Empty any `dataDir` older than `logBeginsAt` before using it.
    */
   | 'HEARSAY_DELETIONS_UNKNOWN'
-  /** The hook `onDrain` of a ring threw. The instance leaves all the same. Fix: correct the hook; see `error`. */
+  /** A ring's `onDrain` hook threw. The instance still leaves the ring. Fix: correct the hook; see `error`. */
   | 'HEARSAY_DRAIN_HOOK_FAILED'
   /**
-   * The function of an update called `set`, `add`, `delete` or `clear` and discarded the result, so that edit was not
-   * written. Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
+   * An update function called `set`, `add`, `delete` or `clear` and discarded the result, so that edit was not written.
+   * Fix: values are immutable; return the result, as in `(map) => map.set('a', 1).set('b', 2)`.
    */
   | 'HEARSAY_EDIT_DISCARDED'
   /**
-   * A peer encrypts with a key that this member does not have. Fix: give both the same keys. `hearsay keys` shows
-   * their fingerprints.
+   * A peer encrypts with a key that this member does not have. Fix: configure the same keys on both. `hearsay keys`
+   * shows their fingerprints.
    */
   | 'HEARSAY_ENCRYPTION_KEY_MISMATCH'
-  /** A peer encrypts, and this member has no key. Fix: give both the same keys. */
+  /** A peer encrypts, but this member has no key. Fix: configure the same keys on both. */
   | 'HEARSAY_ENCRYPTION_KEY_MISSING'
-  /** The hook `onFlush` of a ring threw. Data of this instance may be lost. Fix: correct the hook; see `error`. */
+  /** A ring's `onFlush` hook threw, so this instance's data may be lost. Fix: correct the hook; see `error`. */
   | 'HEARSAY_FLUSH_HOOK_FAILED'
   /**
-   * A handler of requests threw, or a notification arrived for which there is no handler. Fix: correct the handler;
-   * the stack is in `error`. An error that is meant for the caller needs a `code`.
+   * A request handler threw, or a notification arrived that has no handler. Fix: correct the handler; the stack trace
+   * is in `error`. An error intended for the caller needs a `code`.
    */
   | 'HEARSAY_HANDLER_FAILED'
   /**
-   * So many calls of one handler have not finished that it refuses requests with `TOO_MANY_REQUESTS`. Other handlers
-   * are not affected. Fix: make the handler finish when its `signal` aborts, or send it fewer requests at once.
+   * A handler has too many calls in flight, and rejects requests with `TOO_MANY_REQUESTS`. Other handlers are not
+   * affected. Fix: make the handler return when its `signal` aborts, or send it fewer concurrent requests.
    */
   | 'HEARSAY_HANDLER_OVERLOADED'
-  /** A bug in the HTTP API. The caller got the status 500. Fix: report it, with `error`. */
+  /**
+   * An internal error occurred in the HTTP API, and the client received status 500. Fix: report it as a bug, including
+   * `error`.
+   */
   | 'HEARSAY_HTTP_REQUEST_FAILED'
   /**
-   * `incarnation.json` in `dataDir` was damaged, and has been renamed. The clock gives a new incarnation. Fix: check
-   * the disk.
+   * `incarnation.json` in `dataDir` was corrupt and has been renamed. A new incarnation is derived from the clock. Fix:
+   * check the disk.
    */
   | 'HEARSAY_INCARNATION_DAMAGED'
   /**
-   * The incarnation of this member is the highest possible, so that others no longer believe its refutations. Fix:
-   * give the member another name.
+   * This member's incarnation has reached its maximum, so peers ignore its refutations. Fix: give the member another
+   * name.
    */
   | 'HEARSAY_INCARNATION_EXHAUSTED'
-  /** The `load` of an `incarnationStore` returned something that is not a whole number. Fix: correct `load`. */
+  /** The `load` method of the `incarnationStore` returned a value that is not an integer. Fix: correct `load`. */
   | 'HEARSAY_INCARNATION_INVALID'
   /**
-   * The `incarnationStore` or `dataDir` cannot be written. Fix: see `error`: the disk may be full, or the directory
-   * read-only.
+   * The incarnation could not be written to the `incarnationStore` or `dataDir`. Fix: see `error`; the disk may be
+   * full, or the directory read-only.
    */
   | 'HEARSAY_INCARNATION_UNSAVED'
   /**
-   * No seed was joined in `joinRetry.maxRetries` rounds. The node runs alone, and keeps trying. Fix: look up the
-   * reason in `error` in docs/troubleshooting.md.
+   * No seed could be joined in `joinRetry.maxRetries` rounds. The node runs alone and keeps retrying. Fix: look up the
+   * reason from `error` in docs/troubleshooting.md.
    */
   | 'HEARSAY_JOIN_FAILED'
-  /** A round over the seeds ended with an error. It is repeated. Fix: see `error`. */
+  /** An attempt to join the seeds failed with an error, and will be retried. Fix: see `error`. */
   | 'HEARSAY_JOIN_ROUND_FAILED'
   /**
-   * The file of encryption keys has changed, and cannot be used. Fix: correct the file as `problem` says. It is read
-   * again without a restart.
+   * The encryption key file has changed and is invalid. Fix: correct the file as described in `problem`. It is reloaded
+   * without a restart.
    */
   | 'HEARSAY_KEY_FILE_INVALID'
   /**
-   * A peer has another cluster label. Both ignore each other. Fix: give both the same `label`
-   * (`-memberlist.cluster-label`). If the peer is of another cluster, remove its address from the seeds.
+   * A peer uses a different cluster label, so the two members ignore each other. Fix: configure the same `label`
+   * (`-memberlist.cluster-label`) on both. If the peer belongs to another cluster, remove its address from the seeds.
    */
   | 'HEARSAY_LABEL_MISMATCH'
   /**
-   * Redis or Kubernetes does not let the store remove unused leases, so they accumulate. Leases still work. Fix: grant the
-   * permission that `error` names, or pass `cleanup: false` to the store.
+   * Redis or Kubernetes denies permission to remove unused leases, so they accumulate. Leases still work. Fix: grant
+   * the permission named in `error`, or pass `cleanup: false` to the store.
    */
   | 'HEARSAY_LEASE_CLEANUP_DENIED'
   /**
-   * The rows of unused leases cannot be deleted from PostgreSQL. Leases keep working. Fix: grant DELETE and run the SQL of
-   * `postgresLeasesCleanupSql()`, as the message says, or pass `cleanup: false`.
+   * The rows of unused leases cannot be deleted from PostgreSQL. Leases still work. Fix: grant DELETE and run the SQL
+   * from `postgresLeasesCleanupSql()` as the message describes, or pass `cleanup: false`.
    */
   | 'HEARSAY_LEASE_CLEANUP_FAILED'
   /**
-   * A scheduled job has run for a tick that is more than a minute ahead of this clock. It keeps running, and may run more
-   * often than scheduled while clocks differ. Fix: synchronize the clocks of all replicas, then rename the job to discard
-   * such ticks.
+   * A scheduled job has already run for a tick more than a minute ahead of the local clock. It keeps running, and may
+   * run more often than scheduled while the clocks differ. Fix: synchronize the clocks of all replicas, then rename the
+   * job to discard such ticks.
    */
   | 'HEARSAY_LEASE_CLOCK_SKEW'
   /**
-   * A process waits for a lease that it holds. If the work under the lease awaits that call, it never ends. Fix: pass the
-   * lease to the inner code, or use another name.
+   * A process is waiting for a lease that it already holds. If the work under the lease awaits that call, it deadlocks.
+   * Fix: pass the lease to the inner code, or use another lease name.
    */
   | 'HEARSAY_LEASE_NESTED'
   /**
-   * The store of leases does not tell of changes, so a lease that is given back stays free for some time. Fix: do what
-   * the message says, such as to pass a pool that connects to PostgreSQL directly.
+   * The lease store does not deliver change notifications, so a released lease is acquired only after a delay. Fix:
+   * follow the advice in the message, for example by passing a pool that connects directly to PostgreSQL.
    */
   | 'HEARSAY_LEASE_NOT_WATCHED'
   /**
-   * Work under a lease goes on although the lease has ended, and another member may do the same work. Fix: stop when
-   * `signal` aborts, and write with the fence.
+   * Work is still running after its lease ended, so another member may be doing the same work. Fix: stop when `signal`
+   * aborts, and pass the fencing token with every write.
    */
   | 'HEARSAY_LEASE_OVERRUN'
   /**
-   * A request for a lease timed out in a pool or pooler that it shares with the application. Fix: give `postgresLeases` a
-   * `pg.Pool` that can open connections of its own to the server.
+   * A lease query timed out in a connection pool or pooler shared with the application. Fix: give `postgresLeases` a
+   * `pg.Pool` that can open its own connections to the server.
    */
   | 'HEARSAY_LEASE_POOL_BUSY'
   /**
-   * The store of leases does not answer. Nobody gets a lease, and holders lose theirs. Fix: check that the store
-   * runs, and that this process reaches it.
+   * The lease store is not responding. No lease can be acquired, and current holders lose theirs. Fix: check that the
+   * store is running and reachable from this process.
    */
   | 'HEARSAY_LEASE_STORE_FAILED'
   /**
-   * Redis has just started and may have forgotten a holder, so it grants no lease for `durationMs`. Fix: wait, or lower
-   * `durationMs` in development.
+   * Redis has just started and may have lost track of a holder, so no lease is granted for `durationMs`. Fix: wait, or
+   * lower `durationMs` in development.
    */
   | 'HEARSAY_LEASE_STORE_STARTING'
   /**
-   * The store of leases answers, but cannot keep leases. Fix: do what `error` says: create the table, or grant the
-   * permission.
+   * The lease store responds but cannot store leases. Fix: create the table or grant the permission, as `error`
+   * describes.
    */
   | 'HEARSAY_LEASE_STORE_UNUSABLE'
   /**
-   * Several schemas have a lease table of the same name, and processes that use different ones do not exclude each other.
-   * Fix: pass `table` with its schema, or drop the other tables.
+   * Several schemas contain a lease table of the same name. Processes that use different tables are not mutually
+   * exclusive. Fix: pass a schema-qualified `table`, or drop the other tables.
    */
   | 'HEARSAY_LEASE_TABLE_AMBIGUOUS'
   /**
-   * The store fails to read or record the ticks of a scheduled job. The call keeps trying for `storeTimeoutMs`. Fix: check
-   * that the store runs, and that this process reaches it.
+   * The store failed to read or record the ticks of a scheduled job. The call retries for `storeTimeoutMs`. Fix: check
+   * that the store is running and reachable from this process.
    */
   | 'HEARSAY_LEASE_TICK_DELAYED'
   /**
-   * A tick of a scheduled job did not finish, because its runner crashed, was stopped or lost the lease. Fix: check that
-   * replica's log. Pass `onCrash: 'retry'` if another replica should repeat such a tick.
+   * A tick of a scheduled job did not finish, because its runner crashed, was stopped or lost the lease. Fix: check
+   * that replica's log. Pass `onCrash: 'retry'` to have another replica rerun such a tick.
    */
   | 'HEARSAY_LEASE_TICK_INTERRUPTED'
   /**
-   * A member closed at the end of `leave()` while handlers were running, or messages were unacknowledged or unread.
-   * Fix: raise `flushTimeoutMs`, or finish that work before leaving.
+   * `leave()` closed the member while handlers were still running, or messages were unacknowledged or unread. Fix:
+   * raise `flushTimeoutMs`, or finish that work before leaving.
    */
   | 'HEARSAY_LEAVE_CUT_SHORT'
   /**
-   * The daemon stopped without telling all others. They notice it within seconds. Fix: nothing to do; see
-   * `error`.
+   * The daemon stopped without notifying all peers. They detect it within seconds. Fix: no action is needed; see
+   * `error` for the cause.
    */
   | 'HEARSAY_LEAVE_FAILED'
-  /** The hook `onLeaving` of a ring threw. `onFlush` runs instead. Fix: correct the hook; see `error`. */
+  /** A ring's `onLeaving` hook threw, so `onFlush` runs instead. Fix: correct the hook; see `error`. */
   | 'HEARSAY_LEAVING_HOOK_FAILED'
-  /** A listener or delegate of the application threw. Fix: correct it; the stack is in the detail of the warning. */
+  /** An application listener or delegate threw. Fix: correct it; the stack trace is in the warning's detail. */
   | 'HEARSAY_LISTENER_FAILED'
-  /** A bug in hearsay. The member goes on. Fix: report it, with `error`. */
+  /** An internal error occurred in membership. The member keeps running. Fix: report it as a bug, including `error`. */
   | 'HEARSAY_MEMBERSHIP_FAULT'
   /**
-   * A member was declared dead three times within ten minutes, and came back each time. Fix: see its own log: it
-   * crashes, or others do not reach the address that it advertises.
+   * A member was declared dead and came back three times within ten minutes. Fix: check that member's log; it keeps
+   * crashing, or its advertised address is unreachable.
    */
   | 'HEARSAY_MEMBER_FLAPPING'
   /**
-   * Other members answer this one, but do not accept it as a member. Fix: add its address to their `allowedCidrs`
-   * (`-memberlist.allowed-cidr`), or find out why a hook of their application refuses it.
+   * Peers reply to this member but do not admit it to their cluster. Fix: add its address to their `allowedCidrs`
+   * (`-memberlist.allowed-cidr`), or find out why one of their application's hooks rejects it.
    */
   | 'HEARSAY_MEMBER_NOT_ACCEPTED'
   /**
-   * Other members cannot reach this one at the address that it advertises, and declare it dead again and again. Fix:
-   * set `advertiseAddress` (`-memberlist.advertise-addr`) to an address that they reach, and open its port for UDP
-   * and TCP.
+   * Peers cannot reach this member at its advertised address, and repeatedly declare it dead. Fix: set
+   * `advertiseAddress` (`-memberlist.advertise-addr`) to a reachable address, and open the port for UDP and TCP.
    */
   | 'HEARSAY_MEMBER_UNREACHABLE'
   /**
-   * Messages for this member were discarded: broadcasts while it was away or too slow, or messages that a reader of
-   * `messages()` had no room for. Fix: listen for the `gap` event and reload the state that depends on broadcasts;
-   * read faster, or end iterators that are no longer read.
+   * Messages for this member were discarded: broadcasts sent while it was disconnected or too slow, or messages that
+   * overflowed the buffer of a `messages()` reader. Fix: listen for the `gap` event and reload the state that depends
+   * on broadcasts; read faster, or close iterators that are no longer read.
    */
   | 'HEARSAY_MESSAGES_LOST'
-  /** A `MultiClient` wrote to its primary store, but not to another one. Fix: see `store` and `error`. */
+  /**
+   * A `MultiClient` wrote to its primary store, but failed to write to a secondary one. Fix: see `store` and `error`.
+   */
   | 'HEARSAY_MIRROR_WRITE_FAILED'
   /**
-   * A `kvstore` block selects etcd or Consul and cannot be used, so its rings are looked for in the gossip store. Fix: see `error`.
+   * A `kvstore` block that selects etcd or Consul is invalid, so its rings are read from the gossip store instead. Fix:
+   * see `error`.
    */
   | 'HEARSAY_KVSTORE_INVALID'
   /**
-   * etcd or Consul cannot be reached, or denies access. The last ring stays readable, and the store is tried again. Fix: see `reason`
-   * and `error`.
+   * etcd or Consul is unreachable or denies access. The last known ring stays readable, and the request is retried.
+   * Fix: see `reason` and `error`.
    */
   | 'HEARSAY_RING_STORE_FAILED'
   /**
-   * Writes to etcd or Consul failed during a shutdown, so the instance stays in the ring. Fix: start it again, or forget it once the store
-   * is back.
+   * Writes to etcd or Consul failed during shutdown, so the instance remains in the ring. Fix: restart the instance, or
+   * forget it once the store is available.
    */
   | 'HEARSAY_RING_STORE_ABANDONED'
-  /** A ring in etcd or Consul can be read, but the instance could not be written to it. It is tried again. Fix: see `error`. */
+  /**
+   * A ring in etcd or Consul is readable, but the instance could not be registered in it. The write is retried. Fix:
+   * see `error`.
+   */
   | 'HEARSAY_RING_STORE_JOIN_FAILED'
   /**
-   * A ring could not be copied to the secondary store of `multi`. The next write copies it again. Fix: see `error`, and do not switch
-   * to that store yet.
+   * A ring could not be mirrored to the secondary store of `multi`. The next write mirrors it again. Fix: see `error`,
+   * and do not switch to that store yet.
    */
   | 'HEARSAY_RING_STORE_MIRROR_FAILED'
   /**
-   * The key of a ring is gone from etcd or Consul. The last ring stays readable until the next heartbeat creates the key again. Fix:
-   * find out whether the store lost its data.
+   * A ring's key was deleted from etcd or Consul. The last known ring stays readable until the next heartbeat recreates
+   * the key. Fix: check whether the store lost its data.
    */
   | 'HEARSAY_RING_STORE_KEY_DELETED'
   /**
-   * A value in etcd or Consul is not a ring. It is not overwritten, and the last ring stays readable. Fix: delete the key, or give the
-   * rings a prefix of their own.
+   * A value in etcd or Consul cannot be decoded as a ring. It is not overwritten, and the last known ring stays
+   * readable. Fix: delete the key, or give the rings their own prefix.
    */
   | 'HEARSAY_RING_STORE_VALUE_INVALID'
-  /** The runtime configuration file cannot be read, so the `multi` store stays as it is. Fix: see `error`. */
+  /**
+   * The runtime configuration file cannot be read, so the `multi` store keeps its current settings. Fix: see `error`.
+   */
   | 'HEARSAY_RUNTIME_CONFIG_INVALID'
   /**
-   * Two running processes have the same name, and others see only one of them. Fix: give each its own `name`
-   * (`-memberlist.nodename`), or leave the name out.
+   * Two running processes have the same member name, and peers see only one of them. Fix: give each a unique `name`
+   * (`-memberlist.nodename`), or omit the name.
    */
   | 'HEARSAY_NAME_IN_USE'
   /**
-   * Other members connect to this one, but their packets do not arrive. Fix: open the port for UDP as well as for
-   * TCP, or give all members `transport: 'tcp'`.
+   * Peers can connect to this member, but their packets do not arrive. Fix: open the port for UDP as well as TCP, or
+   * set `transport: 'tcp'` on all members.
    */
   | 'HEARSAY_PACKETS_BLOCKED'
-  /** The store refused a change of a partition ring. It is tried again. Fix: see `error`. */
+  /** The store rejected an update to a partition ring. It is retried. Fix: see `error`. */
   | 'HEARSAY_PARTITION_UPDATE_FAILED'
   /**
-   * A peer does not encrypt, and this member requires it. Fix: give both the same keys. A running cluster changes to
-   * encryption in the steps of docs/deployment.md.
+   * A peer does not encrypt, but this member requires encryption. Fix: configure the same keys on both. To enable
+   * encryption in a running cluster, follow the steps in docs/deployment.md.
    */
   | 'HEARSAY_PEER_NOT_ENCRYPTED'
-  /** The function `addresses` of a `ClientPool` threw. All clients stay. Fix: correct the function; see `error`. */
+  /** The `addresses` function of a `ClientPool` threw. All clients are kept. Fix: correct the function; see `error`. */
   | 'HEARSAY_POOL_ADDRESSES_FAILED'
-  /** The function `close` of a `ClientPool` threw. Fix: correct the function; see `error`. */
+  /** The `close` function of a `ClientPool` threw. Fix: correct the function; see `error`. */
   | 'HEARSAY_POOL_CLOSE_FAILED'
-  /** A health check of a `ClientPool` failed, and the client was closed. Fix: check the server at `address`. */
+  /** A `ClientPool` health check failed, and the client was closed. Fix: check the server at `address`. */
   | 'HEARSAY_POOL_SERVER_UNHEALTHY'
   /**
-   * Members are probed every few milliseconds. The interval was probably meant in seconds. Fix: give
-   * `tuning.probe.intervalMs` in milliseconds: a second is 1000.
+   * The probe interval is only a few milliseconds, and was probably meant as seconds. Fix: specify
+   * `tuning.probe.intervalMs` in milliseconds; one second is 1000.
    */
   | 'HEARSAY_PROBE_INTERVAL_SHORT'
   /**
-   * The probe timeout is too long for the interval. Fix: make `tuning.probe.timeoutMs` less than half of
+   * The probe timeout is too long for the probe interval. Fix: set `tuning.probe.timeoutMs` to less than half of
    * `intervalMs`.
    */
   | 'HEARSAY_PROBE_TIMEOUT_LONG'
   /**
-   * The configuration file is one of Mimir, Loki or Tempo, whose members speak another transport than the default
-   * profile. Fix: add `-profile=mimir`. If the other members are hearsay under `lan`, add `-profile=lan`.
+   * The configuration file is for Mimir, Loki or Tempo, which use a different transport than the default profile. Fix:
+   * add `-profile=mimir`. If the other members are hearsay with the `lan` profile, add `-profile=lan`.
    */
   | 'HEARSAY_PROFILE_MISSING'
   /**
-   * An instance of a ring is registered with `0.0.0.0` or `::`, to which clients cannot connect. Fix: set its
-   * `address` (`-ring.instance-addr`) to one of this host.
+   * A ring instance is registered with `0.0.0.0` or `::`, which clients cannot connect to. Fix: set its `address`
+   * (`-ring.instance-addr`) to an address of this host.
    */
   | 'HEARSAY_RING_ADDRESS_WILDCARD'
   /**
-   * The entry of this instance in a ring was damaged, and has been repaired. Fix: if it happens again and again, look
-   * for another program that writes to the ring.
+   * This instance's ring entry was corrupt and has been repaired. Fix: if it recurs, look for another program that
+   * writes to the ring.
    */
   | 'HEARSAY_RING_ENTRY_REPAIRED'
   /**
-   * The store refused a heartbeat. When several are missing, others take the instance for unhealthy. Fix: see
+   * The store rejected a heartbeat. After several missed heartbeats, peers consider the instance unhealthy. Fix: see
    * `error`.
    */
   | 'HEARSAY_RING_HEARTBEAT_FAILED'
-  /** Two instances share one entry of a ring. Fix: give each its own `instanceId` (`-ring.instance-id`). */
+  /** Two instances use the same ring entry. Fix: give each a unique `instanceId` (`-ring.instance-id`). */
   | 'HEARSAY_RING_ID_IN_USE'
   /**
-   * The heartbeat timeout of a ring is below one second, and heartbeats have whole seconds. Its instances own keys
-   * only now and then. Fix: give `heartbeatTimeoutMs` in milliseconds: a minute is 60000.
+   * A ring's heartbeat timeout is below one second, the resolution of heartbeat timestamps, so its instances own keys
+   * only intermittently. Fix: specify `heartbeatTimeoutMs` in milliseconds; one minute is 60000.
    */
   | 'HEARSAY_RING_TIMEOUT_SHORT'
   /**
-   * Two instances chose the same tokens. This one has lost them, and takes new ones. Fix: if it happens again and
-   * again, look for two instances that use one tokens file.
+   * Two instances chose the same tokens. This one lost the conflict and is generating new tokens. Fix: if it recurs,
+   * look for two instances that share a tokens file.
    */
   | 'HEARSAY_RING_TOKENS_TAKEN'
   /**
-   * A seed on this machine has no port. It stands for this member itself, so that nobody was joined. Fix: write
-   * `127.0.0.1:PORT`, with the port of another member.
+   * A seed on this machine has no port, so it resolves to this member itself and no peer was joined. Fix: use
+   * `127.0.0.1:PORT` with the port of another member.
    */
   | 'HEARSAY_SEED_PORT_MISSING'
-  /** A function or file that names the seeds failed. The last seeds stay. Fix: see `error`. */
+  /** A seed provider (a function or file) failed. Its previous seeds remain in use. Fix: see `error`. */
   | 'HEARSAY_SEED_PROVIDER_FAILED'
   /**
-   * A seed was not joined. It is tried again as long as the process runs. Fix: look up the `reason` in
+   * A seed could not be joined. It is retried for as long as the process runs. Fix: look up the `reason` in
    * docs/troubleshooting.md.
    */
   | 'HEARSAY_SEED_UNREACHABLE'
   /** A listener of Serf events or queries threw. Fix: correct the listener; see `error`. */
   | 'HEARSAY_SERF_LISTENER_FAILED'
   /**
-   * The configuration file has settings of other programs, or names environment variables that are not set. Fix: if
-   * one of the settings was to have an effect, correct its name, or set the variables.
+   * The configuration file contains settings for other programs, or refers to unset environment variables. Fix: if one
+   * of the settings should take effect, correct its name or set the variables.
    */
   | 'HEARSAY_SETTINGS_IGNORED'
   /**
-   * A Socket.IO server has missed broadcasts, for instance in a long partition. By default its clients are made to
-   * reconnect. Fix: let clients reload their state when they connect. Check the network to `member`.
+   * A Socket.IO server has missed broadcasts, for example during a long partition. By default its clients are forced to
+   * reconnect. Fix: have clients reload their state when they connect. Check the network path to `member`.
    */
   | 'HEARSAY_SOCKET_IO_GAP'
   /**
@@ -372,63 +381,64 @@ export type WarningCode =
    */
   | 'HEARSAY_SOCKET_IO_NO_RECOVERY'
   /**
-   * Another Socket.IO server did not get a message, or did not answer. Its clients may have missed a broadcast. Fix:
-   * see `error` and the log of that server, which may be overloaded.
+   * Another Socket.IO server did not receive a message or did not reply. Its clients may have missed a broadcast. Fix:
+   * see `error` and that server's log; it may be overloaded.
    */
   | 'HEARSAY_SOCKET_IO_UNREACHED'
   /**
-   * This member cannot publish that it runs Socket.IO, so that other servers send it nothing. Fix: see `error`. Under
-   * the profile `mimir` a node needs `allowForeignCodecs`.
+   * This member cannot announce that it runs Socket.IO, so other servers send it nothing. Fix: see `error`. With the
+   * `mimir` profile, the node needs `allowForeignCodecs`.
    */
   | 'HEARSAY_SOCKET_IO_UNSEEN'
   /**
-   * The store is larger than what peers accept in one encrypted message. New members do not get it. Fix: keep less in
-   * the store.
+   * The store exceeds the size that peers accept in one encrypted message, so new members cannot receive it. Fix: keep
+   * less data in the store.
    */
   | 'HEARSAY_STATE_TOO_LARGE'
   /**
-   * `store.snapshot` in `dataDir` was damaged, and has been renamed. Other members that run still have the values.
-   * Fix: check the disk.
+   * `store.snapshot` in `dataDir` was corrupt and has been renamed. Other running members still have the values. Fix:
+   * check the disk.
    */
   | 'HEARSAY_STORE_DAMAGED'
   /**
-   * A listener of the store threw. The others are still called. Fix: correct the listener; the stack is in the detail
-   * of the warning.
+   * A store listener threw. The other listeners are still called. Fix: correct the listener; the stack trace is in the
+   * warning's detail.
    */
   | 'HEARSAY_STORE_LISTENER_FAILED'
-  /** `configure` of a `MultiClient` got a name that no store has. Fix: use one of the names in `stores`. */
+  /** `MultiClient.configure` was called with an unknown store name. Fix: use one of the names in `stores`. */
   | 'HEARSAY_STORE_UNKNOWN'
   /**
-   * `dataDir` cannot be written. It is tried again. Fix: see `why`: the disk may be full, or the directory read-only.
+   * The store could not be written to `dataDir`. The write is retried. Fix: see `why`; the disk may be full, or the
+   * directory read-only.
    */
   | 'HEARSAY_STORE_UNSAVED'
   /**
-   * A member is alive, but for a minute no connection to it could be opened. Changes of the store reach it late. Fix:
-   * let TCP through to the addresses that the warning names, as well as UDP.
+   * A member is alive, but no connection to it could be opened for a minute, so store changes reach it late. Fix: allow
+   * TCP as well as UDP to the addresses in the warning.
    */
   | 'HEARSAY_STREAMS_BLOCKED'
   /**
-   * The tokens file of an instance was damaged, and has been renamed. The instance takes new tokens, and so other
-   * keys. Fix: check the disk.
+   * An instance's tokens file was corrupt and has been renamed. The instance generates new tokens, and therefore owns
+   * different keys. Fix: check the disk.
    */
   | 'HEARSAY_TOKENS_DAMAGED'
   /**
-   * The tokens file cannot be written. It is tried again; until then, a restart may give the instance other keys. Fix:
-   * see `error`: the disk may be full, or the directory read-only.
+   * The tokens file cannot be written. The write is retried; until it succeeds, a restart may change which keys the
+   * instance owns. Fix: see `error`; the disk may be full, or the directory read-only.
    */
   | 'HEARSAY_TOKENS_UNSAVED'
   /**
-   * A value is dated more than an hour ahead, and was not accepted. Fix: set the clock of the `writer`, or of this
-   * machine.
+   * A value was rejected because its timestamp is more than an hour in the future. Fix: synchronize the clock of the
+   * `writer` or of this machine.
    */
   | 'HEARSAY_VALUE_FROM_FUTURE'
   /**
-   * A peer sent a value that cannot be merged here; `reason` says why. Fix: for `unknown-codec`, declare the type in
+   * A peer sent a value that this member cannot merge; `reason` says why. Fix: for `unknown-codec`, declare the type in
    * `values`. For `type-mismatch`, delete the key. Otherwise see `error`.
    */
   | 'HEARSAY_VALUE_REFUSED'
   /**
-   * A value type of the application threw. The value stays as it is. Fix: correct the type; the stack is in the
-   * detail of the warning.
+   * A method of an application-defined value type threw. The value is unchanged. Fix: correct the type; the stack trace
+   * is in the warning's detail.
    */
   | 'HEARSAY_VALUE_TYPE_FAILED'
