@@ -1,4 +1,4 @@
-# Prometheus alert rules for members of a gossip cluster. Each compares members of one job: give each cluster a job of its own.
+# Prometheus alert rules for a gossip cluster. The rules compare members within a job, so give each cluster its own job.
 groups:
   - name: hearsay
     rules:
@@ -9,8 +9,8 @@ groups:
         annotations:
           summary: Members of {{ $labels.job }} do not see the same cluster
           description: >-
-            For five minutes some have seen {{ $value }} members, although more processes are up. The network may be cut, or members may
-            have a different cluster label or encryption key; the live page of one that sees fewer says whom it has lost, and how.
+            For five minutes, some members have seen only {{ $value }} members, although more processes are up. Look for a network partition,
+            or a different cluster label or encryption key. The live page of an affected member shows which members it lost, and why.
 
       - alert: GossipMembersDead
         expr: >-
@@ -19,19 +19,19 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} members of {{ $labels.job }} are gone, and not all have said good-bye"
+          summary: "{{ $value }} members of {{ $labels.job }} are gone, and not all left gracefully"
           description: >-
-            Fewer processes are up than members were in the last hour. The timeline of the live page says who noticed, and when. A cluster
-            that is made smaller within an hour after a death looks the same. The alert ends after an hour.
+            Fewer processes are up than the cluster had members in the last hour. The live page's timeline shows who detected the failure, and
+            when. Scaling down within an hour of a failure also triggers this alert. It resolves after an hour.
 
       - alert: GossipMemberOverloaded
         expr: memberlist_client_cluster_node_health_score > 2
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not keep up"
+          summary: "{{ $labels.instance }} is overloaded"
           description: >-
-            Its own probes have failed for ten minutes while others are well. Look at its processor time, and at
+            Its probes have been failing for ten minutes while other members are healthy. Check its CPU usage and
             hearsay_process_lag_seconds_total.
 
       - alert: GossipMembersFlap
@@ -39,8 +39,8 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} is suspected again and again"
-          description: It has contradicted {{ $value | humanize }} accusations in 15 minutes. Packets get lost on the way to it, or it stalls.
+          summary: "{{ $labels.instance }} is suspected repeatedly"
+          description: It refuted {{ $value | humanize }} suspicions in 15 minutes. Look for packet loss or process stalls.
 
       - alert: GossipRefusesPeers
         expr: >-
@@ -52,10 +52,10 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} refuses what peers send: {{ $labels.reason }}"
+          summary: "{{ $labels.instance }} rejects traffic from peers: {{ $labels.reason }}"
           description: >-
-            Somebody has another cluster label, encryption key, certificate or protocol version, or an address that is not allowed.
-            hearsay_drops_by_peer_total or the log at level debug names the host.
+            A peer has a different cluster label, encryption key, certificate or protocol version, or an address that is not allowed.
+            hearsay_drops_by_peer_total or the debug log names the host.
 
       - alert: GossipSlow
         expr: histogram_quantile(0.95, sum by (job, le) (rate(memberlist_propagation_tracker_delay_seconds_bucket[30m]))) > 5
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: Changes take {{ $value | humanizeDuration }} to reach the members of {{ $labels.job }}
           description: >-
-            A member is too slow if its hearsay_broadcasts_waiting_bytes grows. Clocks that are wrong look the same. This alert needs the
+            Look for a member whose hearsay_broadcasts_waiting_bytes is growing. Clock skew also triggers this alert, which needs the
             propagation delay tracker.
 
       - alert: StoresDisagree
@@ -74,15 +74,14 @@ groups:
         annotations:
           summary: "{{ $value }} keys differ between members of {{ $labels.job }}"
           description: >-
-            Comparisons of their stores find the same differences again and again. A key may have been written with two value types: look
-            for HEARSAY_VALUE_REFUSED in the logs, and delete it.
+            Anti-entropy keeps finding the same differences. A key may have been written with two value types: look
+            for HEARSAY_VALUE_REFUSED in the logs, and delete the key.
 
       - alert: RingInstancesSilent
         expr: max by (job, name) (ring_members{state="Unhealthy"}) > 0
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} instances of the ring {{ $labels.name }} are silent"
+          summary: "{{ $value }} instances of the ring {{ $labels.name }} are unhealthy"
           description: >-
-            Their heartbeats are too old, and nobody removed them. If they will not come back, the ring's page /rings/{{ $labels.name }} forgets
-            them.
+            Their heartbeats are stale. If they will not return, forget them on the page /rings/{{ $labels.name }}.

@@ -1,10 +1,10 @@
-// The site is made from docs/ as it is: what one reads in the repository is what one reads here.
+// The site is built from the unmodified Markdown files, so it matches what the repository shows.
 import { existsSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..')
-/** Where the sources can be read, such as https://github.com/OWNER/hearsay. Without it, links to them say only where they are. */
+/** URL of the repository, such as https://github.com/OWNER/hearsay. Without it, links to source files show only the path. */
 const repository = process.env.HEARSAY_REPOSITORY?.replace(/\/$/, '')
 
 const page = (text, link) => ({ text, link: `/${link}` })
@@ -21,15 +21,15 @@ const operation = [
   page('Deployment', 'deployment'),
   page('Configuration', 'configuration'),
   page('Troubleshooting', 'troubleshooting'),
-  page('Beside Go programs', 'go-programs'),
+  page('Mimir, Loki, Tempo, Serf', 'go-programs'),
   page('Compatibility', 'compatibility'),
 ]
 const reference = [
   page('Options', 'reference/options'),
-  page('Settings of hearsayd', 'reference/configuration'),
+  page('hearsayd settings', 'reference/configuration'),
   page('Errors and warnings', 'reference/errors'),
-  page('All tables', 'reference/'),
-  { text: 'API of the packages', link: '/api/', target: '_blank' },
+  page('All reference pages', 'reference/'),
+  { text: 'API reference', link: '/api/', target: '_blank' },
 ]
 const insides = [
   page('Architecture', 'architecture'),
@@ -61,7 +61,7 @@ const packages = [
   ['packages', 'simulator'],
 ].map(([place, name]) => page(`@hearsay/${name}`, `${place}/${name}`))
 
-/** Where a page of the repository stands on the site; `undefined` for what is no page. */
+/** The site route of a repository file, or `undefined` if the file is not a page. */
 function route(file) {
   const readme = /^(packages|apps|examples)\/([^/]+)(\/README\.md)?$/.exec(file)
   if (readme) return `/${readme[1]}/${readme[2]}`
@@ -69,7 +69,7 @@ function route(file) {
   return name && `/${name.replace(/(^|\/)README$/, '$1index')}`
 }
 
-/** Links are written as they work in the repository. Pages lead to pages, everything else to the sources; what is not there ends the build. */
+/** Rewrites repository-relative links: pages to site routes, other files to the repository. A missing target fails the build. */
 function repositoryLinks(md) {
   const plain =
     md.renderer.rules.link_open ?? ((tokens, index, options, _env, self) => self.renderToken(tokens, index, options))
@@ -87,7 +87,7 @@ function repositoryLinks(md) {
   }
 }
 
-/** Pages lie outside of this folder, and are compiled to modules that ask for vue: it is found as if they lay here. */
+/** Pages are outside this directory but compile to modules that import vue, so resolve vue from here. */
 const vueFromHere = {
   name: 'vue-from-here',
   enforce: 'pre',
@@ -101,7 +101,7 @@ const vueFromHere = {
 
 export default {
   title: 'hearsay',
-  description: 'Cluster membership, a gossip key-value store and hash rings for Node.js',
+  description: 'Cluster membership, a replicated key-value store, hash rings and messaging for Node.js',
   srcDir: '../..',
   srcExclude: ['*.md', 'docs/website/**', '{.changeset,tests,scripts}/**', '**/CHANGELOG.md'],
   rewrites: (file) => `${(route(file) ?? file).replace(/^\//, '').replace(/\.md$/, '')}.md`,
@@ -119,10 +119,10 @@ export default {
       { text: 'API', link: '/api/', target: '_blank' },
     ],
     sidebar: [
-      { text: 'In a program', items: manual },
-      { text: 'In operation', items: operation },
+      { text: 'Guides', items: manual },
+      { text: 'Operations', items: operation },
       { text: 'Reference', items: reference },
-      { text: 'How it is made', items: insides },
+      { text: 'Internals', items: insides },
       { text: 'Packages', items: packages, collapsed: true },
     ],
     ...(repository ? { socialLinks: [{ icon: 'github', link: repository }] } : {}),
