@@ -15,6 +15,7 @@ import {
   type SpreadResult,
   type ZoneRouting,
 } from '@hearsay/membership'
+import type { Presence } from '@hearsay/messaging'
 import { isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
@@ -153,6 +154,7 @@ class ClusterNode implements HearsayNode {
     this.#messages = new Messages(this.#memberlist, {
       payloadError: (payload, isOnConnection) => this.#payloadError(payload, isOnConnection),
       onStore: store.onPeerMessage,
+      bootId: this.bootId,
       logger,
       system: settings.system,
     })
@@ -329,6 +331,10 @@ class ClusterNode implements HearsayNode {
     return this.#messages.announce(options)
   }
 
+  presence<Meta>(name: string): Presence<Meta> {
+    return this.#messages.presences.get(name)
+  }
+
   on<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this {
     this.#listeners.add(type, listener)
     return this
@@ -399,6 +405,7 @@ class ClusterNode implements HearsayNode {
     const parts = {
       rings: this.#rings.all(),
       published: this.#published,
+      presences: this.#messages.presences,
       store: this.kv,
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
@@ -424,6 +431,7 @@ class ClusterNode implements HearsayNode {
     this.#delays?.close()
     await this.#rings.close()
     await this.kv.close()
+    this.#messages.presences.close()
     this.#messages.messaging.close()
     await this.#memberlist.close()
     await this.#dataDir?.close()

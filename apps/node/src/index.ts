@@ -54,6 +54,14 @@ export {
   type Tuning,
 } from '@hearsay/membership'
 export type { TuningOverrides } from '@hearsay/membership/internal'
+export type {
+  Presence,
+  PresenceDiff,
+  PresenceEntry,
+  PresenceHandle,
+  PresenceJoin,
+  PresenceLeave,
+} from '@hearsay/messaging'
 export { MessagingError, type MessagingErrorCode, type MessagingMetrics } from '@hearsay/messaging'
 export {
   activePartitionBatchRing,

@@ -4,6 +4,7 @@ import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
+import type { Presences } from '@hearsay/messaging/internal'
 import type { Ring, RingError } from '@hearsay/ring'
 import { leaveRing } from '@hearsay/ring/internal'
 import { OptionProblems } from '@hearsay/runtime'
@@ -32,6 +33,7 @@ export function checkLeaveOptions(options: LeaveOptions): void {
 export interface LeavingParts {
   readonly rings: readonly Ring[]
   readonly published: PublishedState
+  readonly presences: Presences
   readonly store: KvStore
   readonly memberlist: Memberlist
   readonly messaging: Messaging
@@ -45,13 +47,14 @@ export interface LeavingParts {
  * of a ring that could not be left, which does not stop the rest.
  */
 export async function leaveCluster(
-  { rings, published, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
+  { rings, published, presences, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
   { flushTimeoutMs, goodbyeTimeoutMs }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
   // Rings first: leaving one changes the store, and the change has to be sent before the cluster is left.
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
+  presences.stop()
   const others = (): string[] =>
     memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
   const finish = (signal: AbortSignal): Promise<unknown> =>

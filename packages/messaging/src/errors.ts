@@ -55,6 +55,11 @@ export type MessagingErrorCode =
   | 'INVALID_ARGUMENT'
   /** There is a handler for requests of this name already. Fix: call the function that the first `handle` returned. */
   | 'HANDLER_EXISTS'
+  /**
+   * The `meta` of a presence entry exceeds 4 KiB, or this member would track more than 250,000 entries or 32 MiB. Fix:
+   * use smaller `meta`, untrack entries that are no longer needed, or add members.
+   */
+  | 'PRESENCE_LIMIT'
 
 /** A message was not confirmed, or a request was not answered. */
 export class MessagingError extends Error {

@@ -14,6 +14,14 @@ export type {
   RetainedCall,
   StalledConsumer,
 } from './options.ts'
+export type {
+  Presence,
+  PresenceDiff,
+  PresenceEntry,
+  PresenceHandle,
+  PresenceJoin,
+  PresenceLeave,
+} from './presence/types.ts'
 export { ReceivedMessages } from './received-messages.ts'
 export type { RequestOptions } from './requests.ts'
 export type { MessagingSystem } from './system.ts'

@@ -24,6 +24,7 @@ import { MessageReaders } from './message-readers.ts'
 import { Messaging } from './messaging.ts'
 import { ReceivedMessage } from './node-message.ts'
 import type { Call } from './options.ts'
+import { Presences } from './presence/presences.ts'
 import type { ReceivedMessages } from './received-messages.ts'
 import { Reports } from './reports.ts'
 import type { Caller } from './requests.ts'
@@ -53,6 +54,8 @@ interface MessagesOptions {
   readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
   /** What the store of another member says. Lent for the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
+  /** Differs between the processes that use one member name. */
+  readonly bootId: string
   readonly logger: ProblemLogger | undefined
   readonly system: MessagingSystem | undefined
 }
@@ -61,6 +64,7 @@ export class Messages {
   readonly messaging: Messaging
   readonly reports: Reports
   readonly readers: MessageReaders
+  readonly presences: Presences
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
   readonly #payloadError: MessagesOptions['payloadError']
@@ -69,7 +73,7 @@ export class Messages {
   /** Calls that fail with the same cause share their error, too. */
   readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
-  constructor(memberlist: Memberlist, { payloadError, onStore, logger, system = nodeSystem }: MessagesOptions) {
+  constructor(memberlist: Memberlist, { payloadError, onStore, bootId, logger, system = nodeSystem }: MessagesOptions) {
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     this.#memberlist = memberlist
@@ -91,6 +95,7 @@ export class Messages {
       acceptsMessages: () => this.readers.accepts(),
       onGap: (member) => reports.gap(member, true),
       onDeclaredDead: declaredDead,
+      onConnected: (member, isConnected) => isConnected && this.presences.connected(member),
       onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
       onStalled: (consumer) => reports.stalled(consumer),
       onOverloaded: (calls) => reports.overloaded(calls),
@@ -99,6 +104,7 @@ export class Messages {
     this.messaging = messaging
     const senderGone = (member: string): void => reports.gap(member, false)
     this.#announcements = new Announcements({ memberlist, messaging, system, senderGone })
+    this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     memberlist.onDeclaredDead(declaredDead)
   }
 

@@ -1,6 +1,7 @@
 /** The messaging methods of a node, as applications see them. */
 import type { Member } from '@hearsay/membership'
 import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from './member-calls.ts'
+import type { Presence } from './presence/types.ts'
 
 /** Messages, broadcasts and requests between members. */
 export interface MemberMessaging {
@@ -43,4 +44,9 @@ export interface MemberMessaging {
    * know. Await it before serving what depends on broadcasts. `missed` lists the members that did not answer.
    */
   announce(options?: Abortable): Promise<BroadcastResult>
+  /**
+   * The entries that members track under a name, such as the users in a room. Each entry is removed when its member dies or leaves. All
+   * calls with one name share their entries. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   */
+  presence<Meta = unknown>(name: string): Presence<Meta>
 }

@@ -43,6 +43,7 @@ export class Messaging {
   readonly #driver: Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>
   readonly #streams: Streams
   readonly #handlers: Handlers<Session<Call>>
+  readonly #systemHandlers = new Map<number, RequestHandler>()
   readonly #receiver: Receiver<Session<Call>>
   readonly #requests: Requests
   readonly #localTurns: LocalTurns
@@ -224,9 +225,16 @@ export class Messaging {
     return this.#handlers.handle(name, handler)
   }
 
-  /** Answers the requests without a name, which members send each other on their own behalf. */
-  handleSystem(handler: RequestHandler): void {
-    this.#handlers.handle(SYSTEM_REQUEST, handler)
+  /**
+   * Answers the requests without a name, which members send each other on their own behalf. The format of the body selects the handler.
+   * The handler without a `format` gets the rest, and has to be added first.
+   */
+  handleSystem(handler: RequestHandler, format?: number): void {
+    if (format !== undefined) this.#systemHandlers.set(format, handler)
+    else
+      this.#handlers.handle(SYSTEM_REQUEST, (body, context) =>
+        (this.#systemHandlers.get(body.format) ?? handler)(body, context),
+      )
   }
 
   /** Messages and requests of others wait from now on, until the application has added its listeners and handlers. */

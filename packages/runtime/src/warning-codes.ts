@@ -305,6 +305,11 @@ export type WarningCode =
   /** A `ClientPool` health check failed, and the client was closed. Fix: check the server at `address`. */
   | 'HEARSAY_POOL_SERVER_UNHEALTHY'
   /**
+   * Presence updates between this member and another live one keep failing, so one of them has an incomplete list. Fix:
+   * see `reason`. Usually the TCP port of `member` is blocked.
+   */
+  | 'HEARSAY_PRESENCE_NOT_REPLICATED'
+  /**
    * The probe interval is only a few milliseconds, and was probably meant as seconds. Fix: specify
    * `tuning.probe.intervalMs` in milliseconds; one second is 1000.
    */

@@ -1,0 +1,23 @@
+/** What the sending and the receiving side of presence need of their member. */
+import type { MessagingError } from '../errors.ts'
+import type { MessagingSystem } from '../system.ts'
+
+export interface PresenceLink {
+  readonly system: MessagingSystem
+  /** The other members that are alive or suspect. */
+  readonly live: ReadonlySet<string>
+  /** Aborts when this member stops sending requests. */
+  readonly stopped: AbortSignal
+  /** Sends a presence request. Rejects with a `MessagingError`. */
+  ask(member: string, message: object): Promise<unknown>
+  /** Reports that replication from or to a member is failing. */
+  warn(member: string, reason: string): void
+}
+
+/** An owner with entries sends each receiver an update at least this often, which detects a receiver that has lost them. */
+export const HEARTBEAT_MS = 10_000
+/** The resolution of heartbeats, retries and checks. */
+export const TICK_MS = 1000
+
+/** Whether a request failed because the member is a Go program or a release without presence. */
+export const isUnsupported = ({ code }: MessagingError): boolean => code === 'NOT_SUPPORTED' || code === 'NO_HANDLER'

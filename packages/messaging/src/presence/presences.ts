@@ -1,0 +1,194 @@
+/** The presence of one member: connects its own entries, their replication and the view to membership and messaging. */
+import { wellFormed } from '@hearsay/encoding/plain-data'
+import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import { type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import { abortSignal, assertOptions } from '@hearsay/runtime/internal'
+import { decodeBody, encodeBody } from '../bodies.ts'
+import { invalidArgument } from '../call-errors.ts'
+import { MessagingError } from '../errors.ts'
+import { Format } from '../frames.ts'
+import type { Body } from '../handlers.ts'
+import type { Messaging } from '../messaging.ts'
+import type { MessagingSystem } from '../system.ts'
+import { isTextWithin, MAX_PRESENCE_KEY_BYTES, MAX_PRESENCE_NAME_BYTES } from './limits.ts'
+import type { PresenceLink } from './link.ts'
+import { OwnEntries } from './own-entries.ts'
+import { Receivers } from './receivers.ts'
+import type { Entry } from './room.ts'
+import { Senders } from './senders.ts'
+import type { Presence, PresenceHandle } from './types.ts'
+import { decodeMeta, encodeMeta } from './updates.ts'
+import { View } from './view.ts'
+
+/** The body format that marks a system request as one of presence. Its content is MessagePack. */
+export const PRESENCE_FORMAT = 16
+
+export interface PresencesHost {
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging
+  readonly system: MessagingSystem
+  readonly logger: ProblemLogger | undefined
+  /** Differs between the processes that use one member name. */
+  readonly run: string
+}
+
+export class Presences {
+  readonly #host: PresencesHost
+  readonly #live = new Set<string>()
+  readonly #stop = new AbortController()
+  readonly #view = new View()
+  readonly #own = new OwnEntries()
+  readonly #senders: Senders
+  readonly #receivers: Receivers
+  /** Whether another member has sent an update. A cluster that does not use presence sends no requests for it. */
+  #hasReceived = false
+  #isClosed = false
+
+  constructor(host: PresencesHost) {
+    const { memberlist, messaging, system, logger, run } = host
+    const log = new ThrottledLogger(system, logger)
+    const link: PresenceLink = {
+      system,
+      live: this.#live,
+      stopped: this.#stop.signal,
+      ask: (member, message) => this.#ask(member, message),
+      warn: (member, reason) =>
+        log.warn(member, 'presence entries cannot be replicated between this member and another one', {
+          member,
+          reason,
+          code: 'HEARSAY_PRESENCE_NOT_REPLICATED',
+        }),
+    }
+    this.#host = host
+    this.#senders = new Senders(link, this.#own, run)
+    this.#receivers = new Receivers(link, this.#view)
+    memberlist.on('member', (event) => this.#memberChanged(event))
+    messaging.handleSystem((body, { from }) => encodeBody(this.#answer(from, body)), PRESENCE_FORMAT)
+  }
+
+  /** The result holds no state, so a name without entries or watchers takes no memory. */
+  get<Meta>(givenName: string): Presence<Meta> {
+    const name = validText('name of a presence', givenName, MAX_PRESENCE_NAME_BYTES)
+    const view = this.#view
+    const presence: Presence = {
+      name,
+      get size(): number {
+        return view.room(name)?.size ?? 0
+      },
+      track: (key, meta) => this.#track(name, key, meta),
+      list: () => view.room(name)?.list() ?? new Map(),
+      get: (key) => {
+        const wanted = lookupKey(key)
+        return view.room(name)?.get(wanted)
+      },
+      has: (key) => {
+        const wanted = lookupKey(key)
+        return (view.room(name)?.count(wanted) ?? 0) > 0
+      },
+      watch: (options = {}) => {
+        assertOptions(options, { signal: abortSignal }, invalidArgument)
+        return view.watch(name, options.signal)
+      },
+    }
+    return presence as Presence<Meta>
+  }
+
+  /** A connection to a member has opened. It may lead to a new process of that name. */
+  connected(member: string): void {
+    if (this.#own.size > 0) this.#senders.verify(member)
+    if (this.#receivers.has(member)) this.#host.system.afterIo(() => void this.#receivers.check(member))
+  }
+
+  /** Stops sending, so that a member that leaves does not wait for presence. The others remove its entries when they learn of the leave. */
+  stop(): void {
+    this.#stop.abort()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.stop()
+    this.#live.clear()
+    this.#receivers.close()
+    this.#view.close()
+  }
+
+  #track(name: string, givenKey: string, meta: unknown): PresenceHandle {
+    const key = validText('key of a presence entry', givenKey, MAX_PRESENCE_KEY_BYTES)
+    const bytes = encodeMeta(meta)
+    if (this.#isClosed) throw new MessagingError('CLOSED', 'this member was closed')
+    const id = this.#own.add(name, key, bytes)
+    const member = this.#host.memberlist.name
+    let entry: Entry | undefined = { name, key, member, meta: decodeMeta(bytes) }
+    this.#replace(undefined, entry)
+    const update = (nextMeta: unknown): void => {
+      const nextBytes = encodeMeta(nextMeta)
+      if (entry === undefined || this.#isClosed || !this.#own.update(id, nextBytes)) return
+      const previous = entry
+      entry = { name, key, member, meta: decodeMeta(nextBytes) }
+      this.#replace(previous, entry)
+    }
+    const untrack = (): void => {
+      if (entry === undefined || this.#isClosed) return
+      this.#own.remove(id)
+      this.#replace(entry, undefined)
+      entry = undefined
+    }
+    return { update, untrack, [Symbol.dispose]: untrack }
+  }
+
+  #replace(previous: Entry | undefined, next: Entry | undefined): void {
+    if (next) this.#view.add(next)
+    if (previous) this.#view.remove(previous)
+    this.#view.flush()
+    this.#senders.schedule()
+  }
+
+  #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
+    if (isSelf || this.#isClosed) return
+    if (type === 'join') {
+      this.#live.add(name)
+      this.#senders.verify(name)
+      // The member may not know that it was declared dead here, and that its entries were discarded.
+      if (this.#hasReceived) void this.#receivers.check(name)
+    } else if (type === 'fail' || type === 'leave') {
+      this.#live.delete(name)
+      this.#senders.forget(name)
+      this.#receivers.forget(name)
+    }
+  }
+
+  #answer(from: string, { bytes }: Body): string {
+    let message: unknown
+    try {
+      message = decodeBody({ format: Format.data, bytes })
+    } catch {
+      // It is rejected below, like any other malformed update.
+    }
+    if (Object(message).check === true) {
+      this.#senders.verify(from)
+      return this.#host.run
+    }
+    this.#hasReceived = true
+    return this.#receivers.receive(from, message)
+  }
+
+  async #ask(member: string, message: object): Promise<unknown> {
+    const body = { format: PRESENCE_FORMAT, bytes: encodeBody(message).bytes }
+    const options = { signal: this.#stop.signal }
+    const answer = await new Promise<Body>((answered, failed) =>
+      this.#host.messaging.ask(member, undefined, body, options, { answered, failed }),
+    )
+    return decodeBody(answer)
+  }
+}
+
+/** Returns the text as other members will decode it. */
+function validText(what: string, text: unknown, maxBytes: number): string {
+  if (isTextWithin(text, maxBytes)) return wellFormed(text)
+  throw invalidArgument(`the ${what} must be a string of 1 to ${maxBytes} bytes, not ${shown(text)}`)
+}
+
+function lookupKey(key: unknown): string {
+  if (typeof key === 'string') return wellFormed(key)
+  throw invalidArgument(`the key of a presence entry must be a string, not ${shown(key)}`)
+}

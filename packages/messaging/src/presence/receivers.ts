@@ -1,0 +1,113 @@
+/** Keeps a replica for each live member that sends entries, and discards it when that member's process is gone. */
+import { Fifo } from '@hearsay/runtime'
+import type { MessagingError } from '../errors.ts'
+import { MAX_PRESENCE_UPDATE_CHANGES } from './limits.ts'
+import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
+import { Replica, type ReplicaSink } from './replica.ts'
+import type { Entry } from './room.ts'
+import { isUpdate, type UpdateStatus } from './updates.ts'
+import type { View } from './view.ts'
+
+/** An owner that has been silent for this long is asked whether it is still the same process. */
+const SILENCE_MS = 1.5 * HEARTBEAT_MS
+
+interface Owner {
+  readonly replica: Replica
+  checkAtMs: number
+}
+
+export class Receivers {
+  readonly #link: PresenceLink
+  readonly #view: View
+  readonly #sink: ReplicaSink
+  readonly #owners = new Map<string, Owner>()
+  /** Entries that are being removed from the view, a slice in each turn of the event loop. */
+  readonly #removals = new Fifo<Iterator<Entry>>()
+  #disarm: (() => void) | undefined
+
+  constructor(link: PresenceLink, view: View) {
+    this.#link = link
+    this.#view = view
+    this.#sink = {
+      add: (entry) => view.add(entry),
+      remove: (entry) => view.remove(entry),
+      removeAll: (entries) => {
+        this.#removals.push(entries[Symbol.iterator]())
+        if (this.#removals.length === 1) this.#removeSlice()
+      },
+    }
+    link.stopped.addEventListener('abort', () => this.#disarm?.())
+  }
+
+  receive(member: string, update: unknown): UpdateStatus {
+    if (!this.#link.live.has(member)) return 'later'
+    const status = this.#apply(member, update)
+    if (status === 'rejected') {
+      this.forget(member)
+      this.#link.warn(member, 'its entries are malformed or exceed a limit, and were discarded')
+    }
+    this.#view.flush()
+    return status
+  }
+
+  /** Whether entries of a member are held. */
+  has(member: string): boolean {
+    return (this.#owners.get(member)?.replica.size ?? 0) > 0
+  }
+
+  /** Asks a member for an update, and discards its entries if another process answers. Membership does not report a quick restart. */
+  async check(member: string): Promise<void> {
+    const owner = this.#owners.get(member)
+    if (owner) owner.checkAtMs = this.#link.system.now() + SILENCE_MS
+    const isGone = await this.#link.ask(member, { check: true }).then(
+      (run) => run !== owner?.replica.run,
+      (error: MessagingError) => isUnsupported(error),
+    )
+    if (isGone && this.#owners.get(member) === owner) this.forget(member)
+  }
+
+  forget(member: string): void {
+    const owner = this.#owners.get(member)
+    this.#owners.delete(member)
+    owner?.replica.discard()
+  }
+
+  close(): void {
+    this.#owners.clear()
+  }
+
+  #apply(member: string, update: unknown): UpdateStatus {
+    if (!isUpdate(update)) return 'rejected'
+    let owner = this.#owners.get(member)
+    if (owner?.replica.run !== update.run) {
+      this.forget(member)
+      owner = { replica: new Replica(member, update.run, this.#sink), checkAtMs: 0 }
+      this.#owners.set(member, owner)
+    }
+    owner.checkAtMs = this.#link.system.now() + SILENCE_MS
+    this.#arm()
+    return owner.replica.apply(update)
+  }
+
+  #arm(): void {
+    const { system, stopped } = this.#link
+    if (stopped.aborted || this.#owners.size === 0) return
+    this.#disarm ??= system.arm(TICK_MS, () => {
+      this.#disarm = undefined
+      const now = system.now()
+      for (const [member, { replica, checkAtMs }] of this.#owners)
+        if (replica.size > 0 && now >= checkAtMs) void this.check(member)
+      this.#arm()
+    })
+  }
+
+  #removeSlice(): void {
+    for (let count = 0; count < MAX_PRESENCE_UPDATE_CHANGES && this.#removals.length > 0; count++) {
+      const next = this.#removals.first!.next()
+      if (next.done) this.#removals.shift()
+      else this.#view.remove(next.value)
+    }
+    this.#view.flush()
+    if (this.#removals.length > 0) this.#link.system.afterIo(() => this.#removeSlice())
+  }
+}

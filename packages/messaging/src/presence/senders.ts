@@ -1,0 +1,135 @@
+/** Sends this member's entries to every live member, with heartbeats and retries. It is idle until the first entry is tracked. */
+import type { MessagingError } from '../errors.ts'
+import { Feed } from './feed.ts'
+import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
+import type { OwnEntries } from './own-entries.ts'
+
+/** The pause before a member without presence is asked again. A new connection or a join ends it early. */
+const UNSUPPORTED_RETRY_MS = 600_000
+/** Consecutive failures before a warning. With the backoff they take longer than the detection of a dead member. */
+const FAILURES_BEFORE_WARNING = 10
+
+interface Sender {
+  readonly member: string
+  readonly feed: Feed
+  isInFlight: boolean
+  /** An update is due even if nothing has changed, because the receiver may have lost its replica. */
+  isInDoubt: boolean
+  failures: number
+  retryAtMs: number
+  heartbeatAtMs: number
+}
+
+export class Senders {
+  readonly #link: PresenceLink
+  readonly #own: OwnEntries
+  readonly #run: string
+  readonly #senders = new Map<string, Sender>()
+  #sequence = 0
+  #isScheduled = false
+  #disarm: (() => void) | undefined
+
+  constructor(link: PresenceLink, own: OwnEntries, run: string) {
+    this.#link = link
+    this.#own = own
+    this.#run = run
+    link.stopped.addEventListener('abort', () => this.#disarm?.())
+  }
+
+  /** Sends what is due after this turn of the event loop, so that its changes share an update. */
+  schedule(): void {
+    if (this.#isScheduled || this.#own.lastId === 0) return
+    this.#isScheduled = true
+    this.#link.system.afterIo(() => {
+      this.#isScheduled = false
+      this.#sendAll()
+    })
+  }
+
+  /** Makes sure soon that a member is current. It may be new, have restarted, or have discarded this member's entries. */
+  verify(member: string): void {
+    const sender = this.#senders.get(member)
+    if (sender !== undefined) {
+      sender.isInDoubt = true
+      sender.retryAtMs = 0
+    }
+    this.schedule()
+  }
+
+  forget(member: string): void {
+    this.#senders.delete(member)
+  }
+
+  #sendAll(): void {
+    const { live, stopped, system } = this.#link
+    if (stopped.aborted) return
+    let oldest = this.#own.logEnd
+    for (const member of live) {
+      const sender = this.#senders.get(member) ?? this.#add(member)
+      this.#sendIfDue(sender)
+      oldest = Math.min(oldest, sender.feed.position ?? oldest)
+    }
+    this.#own.trimLog(oldest)
+    this.#disarm ??= system.arm(TICK_MS, () => {
+      this.#disarm = undefined
+      this.#sendAll()
+    })
+  }
+
+  #add(member: string): Sender {
+    const feed = new Feed(this.#own, this.#run, () => ++this.#sequence)
+    const sender = { member, feed, isInFlight: false, isInDoubt: false, failures: 0, retryAtMs: 0, heartbeatAtMs: 0 }
+    this.#senders.set(member, sender)
+    return sender
+  }
+
+  #sendIfDue(sender: Sender): void {
+    const now = this.#link.system.now()
+    if (sender.isInFlight || now < sender.retryAtMs) return
+    const isHeartbeatDue = this.#own.size > 0 && now >= sender.heartbeatAtMs
+    if (!sender.feed.isCurrent || sender.isInDoubt || isHeartbeatDue) void this.#send(sender)
+  }
+
+  async #send(sender: Sender): Promise<void> {
+    const { member, feed } = sender
+    const link = this.#link
+    sender.isInFlight = true
+    sender.isInDoubt = false
+    const outcome = await link.ask(member, feed.next()).then(
+      (status) => ({ status, error: undefined }),
+      (error: MessagingError) => ({ status: undefined, error }),
+    )
+    sender.isInFlight = false
+    if (this.#senders.get(member) !== sender || link.stopped.aborted) return
+    if (outcome.error) this.#failed(sender, outcome.error)
+    else this.#answered(sender, outcome.status)
+    this.#sendIfDue(sender)
+  }
+
+  #answered(sender: Sender, status: unknown): void {
+    const { feed } = sender
+    const now = this.#link.system.now()
+    if (status === 'ok') {
+      feed.acknowledge()
+      if (feed.isCurrent) sender.failures = 0
+      sender.heartbeatAtMs = now + HEARTBEAT_MS
+      return
+    }
+    feed.reset()
+    if (status === 'resync' && sender.failures === 0) sender.failures++
+    // A receiver asks for an update when it sees this member join, and that request may have overtaken this answer.
+    else if (status === 'later') sender.retryAtMs = sender.isInDoubt ? 0 : now + HEARTBEAT_MS
+    else this.#backOff(sender, 'it does not accept the updates of this member')
+  }
+
+  #failed(sender: Sender, error: MessagingError): void {
+    if (!isUnsupported(error)) return this.#backOff(sender, error.message)
+    sender.feed.reset()
+    sender.retryAtMs = this.#link.system.now() + UNSUPPORTED_RETRY_MS
+  }
+
+  #backOff(sender: Sender, reason: string): void {
+    sender.retryAtMs = this.#link.system.now() + Math.min(HEARTBEAT_MS, 250 * 2 ** sender.failures)
+    if (++sender.failures >= FAILURES_BEFORE_WARNING) this.#link.warn(sender.member, reason)
+  }
+}
