@@ -1,0 +1,44 @@
+// Goal: members of the released commits share a cluster with members that use presence. Method: their real code, on a network in memory.
+import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
+import { expect, it, onTestFinished } from 'vitest'
+import { RELEASED_COMMITS, type Release } from '../../released/sources.ts'
+import { releasedCreateNode } from '../src/presence/releases.ts'
+
+const patience = { timeout: 60_000 }
+const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()
+
+it.each(Object.keys(RELEASED_COMMITS) as Release[])(
+  'a rollback to %s and an upgrade from it',
+  async (release) => {
+    const createOld = await releasedCreateNode(release)
+    const network = memoryNetwork()
+    const noticed: unknown[] = []
+    const warn = (...line: unknown[]) => void noticed.push(line)
+    const a = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
+    onTestFinished(() => a.close())
+    const startB = async (create: typeof createNode) => {
+      const logger = { debug() {}, info() {}, warn, error: warn }
+      const node = await create({ name: 'b', join: [a.address], transport: network.transport('10.0.0.2:7946'), logger })
+      onTestFinished(() => node.close())
+      return node
+    }
+    const first = await startB(createNode)
+    a.presence('room').track('ann')
+    first.presence('room').track('bob')
+    await expect.poll(keys(a), patience).toEqual(['ann', 'bob'])
+    await first.close()
+
+    noticed.length = 0
+    const old = await startB(createOld)
+    old.on('message', (message) => noticed.push(message))
+    a.presence('room').track('amy')
+    await expect.poll(keys(a), patience).toEqual(['amy', 'ann'])
+    const refusal = release === '46ded5b' ? 'NO_HANDLER' : 'NOT_SUPPORTED'
+    await expect.poll(() => a.metrics().messaging.failures.has(refusal), patience).toBe(true)
+    expect(noticed).toEqual([])
+    await old.close()
+
+    await expect.poll(keys(await startB(createNode)), patience).toEqual(['amy', 'ann'])
+  },
+  200_000,
+)
