@@ -16,6 +16,9 @@ catalog:
   "@nestjs/common": 11.2.14
   "@nestjs/core": 11.2.14
   "@nestjs/schedule": 12.0.2
+  # The SDK does not accept the next minor version yet.
+  "@opentelemetry/api": 1.9.1
+  "@opentelemetry/sdk-trace-node": 2.12.2
   "@seriousme/openapi-schema-validator": 2.11.0
   "@socket.io/redis-adapter": 8.3.0
   "@socket.io/redis-emitter": 5.1.0

@@ -62,7 +62,13 @@ export type {
   PresenceJoin,
   PresenceLeave,
 } from '@hearsay/messaging'
-export { MessagingError, type MessagingErrorCode, type MessagingMetrics } from '@hearsay/messaging'
+export {
+  type MessageHeaders,
+  MessagingError,
+  type MessagingErrorCode,
+  type MessagingMetrics,
+  type RequestMetrics,
+} from '@hearsay/messaging'
 export {
   activePartitionBatchRing,
   type BatchOptions,

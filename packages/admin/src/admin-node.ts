@@ -64,6 +64,15 @@ export interface MessagingCounters {
   readonly drops: ReadonlyMap<string, number>
   /** By the code of the error. */
   readonly failures: ReadonlyMap<string, number>
+  /** Requests of this member, by name. Nodes of earlier releases do not have it. */
+  readonly sentByName?: ReadonlyMap<string, RequestCounts>
+  /** Calls of this member's handlers, by name. Nodes of earlier releases do not have it. */
+  readonly handledByName?: ReadonlyMap<string, RequestCounts>
+}
+
+/** The durations of the finished requests of one name, and how many of them failed. */
+export interface RequestCounts extends HistogramCounts {
+  readonly errors: number
 }
 
 /** How long beacons took to arrive. */

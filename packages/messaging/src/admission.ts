@@ -1,5 +1,5 @@
 /** Decides which frames the send queue of a member takes. */
-import { Flow, type Frame, frameRoom } from './frames.ts'
+import { Flow, type Frame, frameRoom, headersOf } from './frames.ts'
 import type { SendProblem } from './inputs-effects.ts'
 import { MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
 import type { Peer } from './peer.ts'
@@ -24,6 +24,7 @@ export function refusalOf<Call>(
   now: number,
 ): SendProblem | undefined {
   if (peer.memberlistOnlyUntilMs > now) return 'memberlist-only'
+  if (!peer.session.hasHeaders && peer.current && headersOf(frame)?.isRequired) return 'no-headers'
   if (traffic === 'message' && peer.current?.peerFlow === Flow.stalled) return 'stalled'
   const limitBytes = traffic === 'request' || traffic === 'store' ? callLimitBytes(peer) : MAX_WAITING_BYTES
   return isFull(peer.session, frame, limitBytes) ? 'too-slow' : undefined

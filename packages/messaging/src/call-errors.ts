@@ -39,6 +39,11 @@ export function sendError(member: string, problem: SendProblem, detail: string):
         'NOT_SUPPORTED',
         `${member} knows neither requests nor plain data; it is a Go program or an older release`,
       )
+    case 'no-headers':
+      return new MessagingError(
+        'NOT_SUPPORTED',
+        `${member} runs a release that does not support headers, so the call was not sent. Upgrade it, or call without headers.`,
+      )
     case 'unreachable':
     case 'retained':
       return new MessagingError('UNREACHABLE', `${member} cannot be connected${detail === '' ? '' : `: ${detail}`}`)

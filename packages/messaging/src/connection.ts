@@ -1,6 +1,7 @@
 /** One open connection: it writes the batches of a session, and counts the acknowledgements in both directions. */
 import { Fifo } from '@hearsay/runtime'
 import { BatchWriter, Flow } from './frames.ts'
+import { withoutHeaderFrames } from './header-support.ts'
 import type { PacketFallback } from './inputs-effects.ts'
 import { MAX_GATHERED_BYTES } from './outbox.ts'
 import type { Batch, Session } from './session.ts'
@@ -232,7 +233,8 @@ export class Connection<Call> {
     this.#epoch = undefined
     for (const { bytes, chunk } of parts)
       if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })
-      else writer.append(bytes)
+      else if (this.session.hasHeaders) writer.append(bytes)
+      else for (const frames of withoutHeaderFrames(bytes)) writer.append(frames)
     this.#writeStatus(writer)
     this.#written = sequence
     this.usedAtMs = now

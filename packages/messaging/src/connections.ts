@@ -16,6 +16,7 @@ import {
   type PacketFrame,
   readFrames,
 } from './frames.ts'
+import { failCallsWithHeaders } from './header-support.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, PacketFallback, SendProblem } from './inputs-effects.ts'
 import { isOverdue, judge, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
 import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
@@ -403,7 +404,8 @@ export class Connections<Call> {
     this.#effects.push({ kind: 'connect', member, attempt, ...(isForBroadcast && { isForBroadcast }) })
   }
 
-  #opened({ connection: id, member, run, attempt, packetAddress, hasSessions = false }: InputOf<Call, 'opened'>): void {
+  #opened(input: InputOf<Call, 'opened'>): void {
+    const { connection: id, member, run, attempt, packetAddress, hasSessions = false, hasHeaders = false } = input
     const peer = this.#peers.get(member)
     const wasConnected = peer.open.size > 0
     peer.memberlistOnlyUntilMs = 0
@@ -412,6 +414,8 @@ export class Connections<Call> {
     const { current } = peer
     const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
     session.isResumable = hasSessions
+    session.hasHeaders = hasHeaders
+    if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
     const connection = new Connection<Call>(id, session, this.#now, packetAddress)
     connection.setFlow(peer.flow)
     this.#byId.set(id, connection)

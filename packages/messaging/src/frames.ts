@@ -4,6 +4,7 @@
  */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire'
+import { type RequestHeaders, readRequestHeaders } from './request-headers.ts'
 
 /** The first byte of each frame. Unknown kinds are skipped, so that later versions can add some. */
 export const FrameKind = {
@@ -33,6 +34,8 @@ export const FrameKind = {
   notice: 14,
   /** Broadcasts were discarded at this point. */
   gap: 15,
+  /** The headers of the request in the next frame. Only sent when both sides have also offered headers. */
+  headers: 16,
 } as const
 
 /** Whether a member accepts messages and notifications. `stalled`: its application has consumed none for a long time. */
@@ -81,6 +84,7 @@ export interface RequestFrame {
   readonly format: number
   /** Decoded bodies are views of their batch. */
   readonly body: Uint8Array
+  readonly headers?: RequestHeaders | undefined
 }
 
 export interface AnswerFrame {
@@ -214,6 +218,10 @@ export class BatchWriter {
       case 'messages':
         return this.append(frame.body)
       case 'request':
+        if (frame.headers) {
+          const at = this.#begin(FrameKind.headers, frame.headers.bytes.length)
+          this.#bytes.set(frame.headers.bytes, at)
+        }
         this.#reserve(requestBytes(frame.name, frame.body))
         this.#length = writeRequest(this.#bytes, this.#length, frame)
         return
@@ -388,16 +396,24 @@ export const isInOrder = ({ kind }: Frame | ChunkFrame): boolean =>
   kind === 'message' || kind === 'messages' || kind === 'request' || kind === 'store'
 
 /** For a frame that is sent later: its bytes belong to the caller. */
-export const withOwnBody = <F extends Frame>(frame: F): F =>
-  'body' in frame ? { ...frame, body: new Uint8Array(frame.body) } : frame
+export function withOwnBody<F extends Frame>(frame: F): F {
+  if (!('body' in frame)) return frame
+  const own = { ...frame, body: new Uint8Array(frame.body) }
+  const headers = headersOf(frame)
+  return headers ? { ...own, headers: { ...headers, bytes: new Uint8Array(headers.bytes) } } : own
+}
+
+export const headersOf = (frame: Frame): RequestHeaders | undefined =>
+  frame.kind === 'request' ? frame.headers : undefined
 
 /** How many bytes a frame takes in a batch, or a little more. */
 export function frameRoom(frame: Frame): number {
   if (frame.kind === 'cancel' || frame.kind === 'gap') return FRAME_HEADER_BYTES + 4
   if (frame.kind === 'failure')
     return FRAME_HEADER_BYTES + 16 + textRoom(frame.code) + textRoom(frame.cause) + textRoom(frame.message)
-  const nameRoom = frame.kind === 'request' ? 3 * frame.name.length : 0
-  return FRAME_HEADER_BYTES + 6 + nameRoom + frame.body.length
+  const room = FRAME_HEADER_BYTES + 6 + frame.body.length
+  if (frame.kind !== 'request') return room
+  return room + 3 * frame.name.length + (frame.headers ? FRAME_HEADER_BYTES + frame.headers.bytes.length : 0)
 }
 
 const textRoom = (text: string): number => Math.min(3 * text.length, MAX_ERROR_TEXT_BYTES)
@@ -441,25 +457,34 @@ export function readFrames(bytes: Uint8Array, hasSessions = true): FramesRead | 
     isClosing: false,
     unknown: 0,
   }
-  const lastKind = hasSessions ? FrameKind.gap : FrameKind.packet
+  const lastKind = hasSessions ? FrameKind.headers : FrameKind.packet
   let count = 0
   /** Messages that nothing else has followed yet, and where they began. */
   let messages = 0
   let messagesAt = 0
+  let headers: RequestHeaders | undefined
   for (let at = 0; at < bytes.length; ) {
     if (at + FRAME_HEADER_BYTES > bytes.length || ++count > MAX_FRAMES_PER_BATCH) return undefined
     const kind = bytes[at]!
     const start = at + FRAME_HEADER_BYTES
     const end = start + uint32(bytes, at + 1)
     if (end > bytes.length) return undefined
-    if (kind === FrameKind.message) {
+    if (headers) {
+      const request = kind === FrameKind.request ? readFrame(kind, bytes, start, end) : undefined
+      if (request?.kind !== 'request') return undefined
+      frames.push({ ...request, headers })
+      headers = undefined
+    } else if (kind === FrameKind.message) {
       if (end === start) return undefined
       if (messages++ === 0) messagesAt = at
     } else {
       if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt, at) })
       messages = 0
       if (kind === 0 || kind > lastKind) read.unknown++
-      else if (!readInto(read, kind, bytes, start, end)) return undefined
+      else if (kind === FrameKind.headers) {
+        headers = readRequestHeaders(bytes.subarray(start, end))
+        if (headers === undefined || end === bytes.length) return undefined
+      } else if (!readInto(read, kind, bytes, start, end)) return undefined
     }
     at = end
   }

@@ -4,12 +4,20 @@ import { shown } from '@hearsay/runtime'
 import { type HandlerError, invalidArgument, tooLong } from './call-errors.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame } from './frames.ts'
+import { type MessageHeaders, noHeaders } from './headers.ts'
 import type { Counters } from './metrics.ts'
+import type { RequestHeaders } from './request-headers.ts'
+import { OTHER_REQUESTS, type RequestHistogram } from './request-metrics.ts'
 
 /** Bytes, and how they are to be read (`Format`). */
 export interface Body {
   readonly format: number
   readonly bytes: Uint8Array
+}
+
+/** The body of a request or notification, with its headers. */
+export interface RequestBody extends Body {
+  readonly headers?: RequestHeaders | undefined
 }
 
 /** What a handler learns beside the body. */
@@ -18,6 +26,8 @@ export interface RequestContext {
   readonly from: string
   /** Aborts when the answer is no longer wanted, or cannot reach the member. */
   readonly signal: AbortSignal
+  /** The headers of the request. Empty if it has none. */
+  readonly headers: MessageHeaders
 }
 
 export type RequestHandler = (body: Body, context: RequestContext) => Body | Promise<Body>
@@ -51,11 +61,20 @@ const CALL_BYTES = 1024
 /** A request that is being answered. */
 export class Answering implements RequestContext {
   readonly from: string
+  readonly headers: MessageHeaders
+  /** The encoded size of the headers. */
+  readonly #headersBytes: number
   #abort: AbortController | undefined
   #isAborted = false
 
-  constructor(from: string) {
+  constructor(from: string, headers?: RequestHeaders) {
     this.from = from
+    this.headers = headers?.values ?? noHeaders
+    this.#headersBytes = headers?.bytes.length ?? 0
+  }
+
+  get headersBytes(): number {
+    return this.#headersBytes
   }
 
   /** Made when it is first read: most handlers do not look at it. */
@@ -94,6 +113,8 @@ interface Registered {
   sizeBytes: number
   /** It has refused a request for lack of memory, and has finished no call since. */
   isOverloaded: boolean
+  /** Set by the first call. */
+  histogram: RequestHistogram | undefined
 }
 
 /** What handlers need of the connections. `Source` is the session in which a request arrived. */
@@ -105,7 +126,8 @@ export interface HandlersHost<Source> {
   overloaded(calls: UnfinishedCalls): void
   /** A call has finished after its handler returned, so there may be room for a notification. */
   finished(): void
-  readonly counters: Pick<Counters, 'drop'>
+  readonly counters: Pick<Counters, 'drop' | 'handled'>
+  readonly system: { now(): number }
 }
 
 export class Handlers<Source extends { readonly member: string }> {
@@ -146,7 +168,15 @@ export class Handlers<Source extends { readonly member: string }> {
     const key = asReceived(name)
     if (this.#registered.has(key))
       throw new MessagingError('HANDLER_EXISTS', `there is a handler for ${shown(name)} already; end it first`)
-    const registered = { name, handler, count: 0, finishedCount: 0, sizeBytes: 0, isOverloaded: false }
+    const registered = {
+      name,
+      handler,
+      count: 0,
+      finishedCount: 0,
+      sizeBytes: 0,
+      isOverloaded: false,
+      histogram: undefined,
+    }
     this.#registered.set(key, registered)
     return () => {
       if (this.#registered.get(key) !== registered) return
@@ -156,16 +186,16 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   /** Calls the handler of a notification. Returns false, and does not call it, while it is busy with earlier ones. */
-  notify(from: string, { name, format, body }: RequestFrame): boolean {
+  notify(from: string, { name, format, body, headers }: RequestFrame): boolean {
     const registered = this.#registered.get(name)
     if (registered && (registered.sizeBytes >= MAX_NOTIFIED_BYTES || this.#isFull(registered, body))) return false
-    this.call(name, { format, bytes: body }, new Answering(from), true)
+    this.call(name, { format, bytes: body }, new Answering(from, headers), true)
     return true
   }
 
   /** Answers the request of another member. */
-  answer(source: Source, { id, name, format, body }: RequestFrame): void {
-    const context = new Answering(source.member)
+  answer(source: Source, { id, name, format, body, headers }: RequestFrame): void {
+    const context = new Answering(source.member, headers)
     const outcome = this.call(name, { format, bytes: body }, context, false)
     if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
     const running = this.#answering.get(source) ?? new Map<number, Answering>()
@@ -198,7 +228,10 @@ export class Handlers<Source extends { readonly member: string }> {
   /** Never throws or rejects. `name` is as it arrives from another member. */
   call(name: string, body: Body, context: Answering, isNotification: boolean): Outcome | Promise<Outcome> {
     const registered = this.#registered.get(name)
-    const call = { name, context, isNotification }
+    const { counters, system } = this.#host
+    if (registered) registered.histogram ??= counters.handled.of(name)
+    const histogram = registered ? registered.histogram : counters.handled.of(name && OTHER_REQUESTS)
+    const call = { name, context, isNotification, histogram, startMs: system.now() }
     if (!registered)
       return this.#refuse(call, 'NO_HANDLER', `there is no handler for ${shown(name)}: call handle() with this name`)
     if (this.#isFull(registered, body.bytes)) {
@@ -209,7 +242,7 @@ export class Handlers<Source extends { readonly member: string }> {
     try {
       const answer = registered.handler(body, context)
       if (!isThenable(answer)) return this.#checked(call, answer)
-      return this.#await(call, registered, answer, CALL_BYTES + body.bytes.length)
+      return this.#await(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
     } catch (error) {
       return this.#threw(call, error)
     }
@@ -240,13 +273,22 @@ export class Handlers<Source extends { readonly member: string }> {
   #checked(call: Call, answer: Body): Outcome {
     if (!(answer?.bytes instanceof Uint8Array))
       return this.#refuse(call, 'HANDLER_FAILED', `the handler must return a format and bytes, not ${shown(answer)}`)
-    return answer.bytes.length <= MAX_BODY_BYTES ? answer : this.#refuse(call, 'TOO_LARGE', tooLong(answer.bytes))
+    if (answer.bytes.length > MAX_BODY_BYTES) return this.#refuse(call, 'TOO_LARGE', tooLong(answer.bytes))
+    this.#measure(call, false)
+    return answer
+  }
+
+  #measure({ histogram, startMs }: Call, hasFailed: boolean): void {
+    histogram?.record(this.#host.system.now() - startMs, hasFailed)
   }
 
   #threw(call: Call, error: unknown): Refusal {
     const { code, name, message } = Object(error) as Partial<NodeJS.ErrnoException>
     // It has stopped as its signal told it to.
-    if (name === 'AbortError' && call.context.signal.aborted) return new Refusal('ABORTED', '', String(message))
+    if (name === 'AbortError' && call.context.signal.aborted) {
+      this.#measure(call, true)
+      return new Refusal('ABORTED', '', String(message))
+    }
     const cause = [code, name].find((text) => typeof text === 'string' && text !== 'Error') ?? ''
     const text = typeof message === 'string' ? message : shown(error)
     // An error with a code is meant for the caller.
@@ -256,6 +298,7 @@ export class Handlers<Source extends { readonly member: string }> {
 
   #refuse(call: Call, code: MessagingErrorCode, message: string, cause = '', fault?: unknown): Refusal {
     this.#host.counters.drop(code)
+    this.#measure(call, true)
     if (call.isNotification || fault)
       this.#host.failed({ name: call.name, from: call.context.from, error: fault ?? new MessagingError(code, message) })
     return new Refusal(code, cause, message)
@@ -279,6 +322,9 @@ interface Call {
   readonly name: string
   readonly context: RequestContext
   readonly isNotification: boolean
+  /** `undefined` for a system request. */
+  readonly histogram: RequestHistogram | undefined
+  readonly startMs: number
 }
 
 export const isThenable = <T>(value: T | PromiseLike<T>): value is PromiseLike<T> =>

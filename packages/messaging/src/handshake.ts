@@ -9,6 +9,7 @@ const HELLO_BYTES = 1 + RUN_BYTES + 16
 /** Flags in the byte of features, which follows the other fields. A hello without that byte offers none. */
 const CARRIES_PACKETS = 1
 const HAS_SESSIONS = 2
+const HAS_HEADERS = 4
 
 /** The side of this process. */
 export class Handshake {
@@ -16,7 +17,7 @@ export class Handshake {
   readonly #features: Uint8Array
 
   constructor({ carriesPackets }: { readonly carriesPackets: boolean }) {
-    this.#features = Uint8Array.of(HAS_SESSIONS | (carriesPackets ? CARRIES_PACKETS : 0))
+    this.#features = Uint8Array.of(HAS_SESSIONS | HAS_HEADERS | (carriesPackets ? CARRIES_PACKETS : 0))
   }
 
   newHello(): Uint8Array {
@@ -31,6 +32,10 @@ export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTE
 
 /** Whether the sender of a hello resumes its session on a new connection. */
 export const hasSessions = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_SESSIONS) !== 0
+
+/** Whether the sender of a hello accepts headers on requests. They require sessions. */
+export const hasHeaders = (hello: Uint8Array): boolean =>
+  hasSessions(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_HEADERS) !== 0
 
 /** Names the process that sent it. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

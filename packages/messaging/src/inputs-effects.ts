@@ -6,6 +6,8 @@ import type { Session } from './session.ts'
 export type SendProblem =
   /** The member speaks only memberlist's protocol. */
   | 'memberlist-only'
+  /** The call has headers of the application, and the member does not support headers. */
+  | 'no-headers'
   /** No live member has this name. */
   | 'unknown-member'
   /** It could not be connected. */
@@ -78,6 +80,8 @@ export type ConnectionsInput<Call> =
       readonly packetAddress?: string | undefined
       /** Whether the other side resumes its session on a new connection. */
       readonly hasSessions?: boolean | undefined
+      /** Whether the other side accepts headers on requests. */
+      readonly hasHeaders?: boolean | undefined
     }
   /** What `connect` asked for failed, or the member knows only memberlist's protocol. */
   | {
@@ -149,6 +153,7 @@ export type ConnectionsEffect<Call> =
       readonly kind: 'ignored'
       readonly reason:
         | 'frame-unknown'
+        | 'headers-unsupported'
         | 'answer-unknown'
         | 'request-repeated'
         | 'packet-unexpected'

@@ -1,5 +1,6 @@
 /** The arguments and results of calls between members, as applications see them. */
 import type { Message } from '@hearsay/membership'
+import type { MessageHeaders } from './headers.ts'
 
 /** A message of another member. */
 export interface NodeMessage extends Message {
@@ -33,6 +34,8 @@ export interface NotifyOptions extends Abortable {
    * connected, and the call resolves then. If it is discarded, the member gets a `gap` event. Default false.
    */
   readonly retain?: boolean | undefined
+  /** Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no headers. Default: none. */
+  readonly headers?: MessageHeaders | undefined
 }
 
 /** Broadcasts of a member may have been lost on their way to this one. State that depends on them, such as a cache, has to be reloaded. */
@@ -53,6 +56,8 @@ export interface RequestContext {
   readonly from: string
   /** Aborts when the answer is no longer wanted: the request was cancelled or timed out, or its member is gone. */
   readonly signal: AbortSignal
+  /** The caller's headers, and those of its trace context. An object without a prototype, which is empty if there are none. */
+  readonly headers: MessageHeaders
 }
 
 /** Answers requests. What it throws comes back to the caller as an error. */
@@ -61,4 +66,6 @@ export type RequestHandler<Asked = unknown> = (body: Asked, context: RequestCont
 export interface RequestOptions extends Abortable {
   /** How long to wait for the answer. Default 30 s; `Infinity` waits as long as the member lives. */
   readonly timeoutMs?: number | undefined
+  /** Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no headers. Default: none. */
+  readonly headers?: MessageHeaders | undefined
 }

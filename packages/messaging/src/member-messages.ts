@@ -4,7 +4,7 @@
  */
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
 import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
-import { abortSignal, assertOptions, type Checks, flag, must } from '@hearsay/runtime/internal'
+import { abortSignal, assertOptions, type Checks, checkedLater, flag, must } from '@hearsay/runtime/internal'
 import { Announcements } from './announcements.ts'
 import { decodeBody, encodePooledBody } from './bodies.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
@@ -27,6 +27,7 @@ import type { Call } from './options.ts'
 import { Presences } from './presence/presences.ts'
 import type { ReceivedMessages } from './received-messages.ts'
 import { Reports } from './reports.ts'
+import { OutgoingCall, tracedHandler } from './request-tracing.ts'
 import type { Caller } from './requests.ts'
 import { type MessagingSystem, nodeSystem } from './system.ts'
 
@@ -39,7 +40,7 @@ interface SendOptions extends Abortable {
 
 const abortChecks: Checks<Abortable> = { signal: abortSignal }
 const sendChecks: Checks<SendOptions> = { signal: abortSignal, reliable: flag }
-const notifyChecks: Checks<NotifyOptions> = { signal: abortSignal, retain: flag }
+const notifyChecks: Checks<NotifyOptions> = { signal: abortSignal, retain: flag, headers: checkedLater }
 const broadcastChecks: Checks<Abortable & { readonly to?: 'all' }> = {
   signal: abortSignal,
   to: must("'all', or left out for gossip", (value) => value === 'all'),
@@ -47,6 +48,7 @@ const broadcastChecks: Checks<Abortable & { readonly to?: 'all' }> = {
 const requestChecks: Checks<RequestOptions> = {
   signal: abortSignal,
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
+  headers: checkedLater,
 }
 
 interface MessagesOptions {
@@ -143,7 +145,8 @@ export class Messages {
       assertValidRequestName(name)
       const encoded = encodePooledBody(body)
       const asking = new Asking<Answer>(to, this.#failed)
-      this.messaging.ask(to, name, encoded, options, asking)
+      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
+      this.messaging.ask(to, name, outgoing?.body ?? encoded, options, outgoing?.caller(asking) ?? asking)
       return asking.promise
     } catch (mistake) {
       return Promise.reject(mistake)
@@ -157,10 +160,11 @@ export class Messages {
       const encoded = encodePooledBody(body)
       const signal = options?.signal
       const retains = options?.retain === true
-      const joined = signal ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
+      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
+      const joined = signal || outgoing ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
       if (joined) return joined
       const sending = retains ? new Retaining(to, this.#failed) : new Sending(to, this.#failed)
-      this.messaging.postNotification(to, name, encoded, sending, signal)
+      this.messaging.postNotification(to, name, outgoing?.body ?? encoded, outgoing?.call(sending) ?? sending, signal)
       return sending.promise
     } catch (mistake) {
       return Promise.reject(mistake)
@@ -168,10 +172,10 @@ export class Messages {
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
-    const run: EncodedHandler = (body, context) => {
+    const run = tracedHandler(name, (body, context) => {
       const answer = handler(decodeBody(body) as Asked, context)
       return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)
-    }
+    })
     // Messages that came before the request may still be on their way to the listeners.
     const runInTurn: EncodedHandler = (body, context) =>
       this.#memberlist.hasPendingEvents

@@ -6,7 +6,7 @@ import { Connections } from './connections.ts'
 import { MessagingError } from './errors.ts'
 import { encodeFrame, type Frame, type MessagesFrame, type ReceivedFrame, withOwnBody } from './frames.ts'
 import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
-import { type Body, Handlers, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
+import { type Body, Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import type { ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
 import { LocalTurns } from './local-turns.ts'
 import { Counters, type MessagingMetrics } from './metrics.ts'
@@ -80,6 +80,7 @@ export class Messaging {
     this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(this.#machine, { perform }, system)
     const handlers: Handlers<Session<Call>> = new Handlers({
       counters,
+      system,
       answer: (session, frame) => {
         this.#hasAnswered = true
         this.#input({ kind: 'answer', session, frame: this.#kept(frame) })
@@ -150,7 +151,13 @@ export class Messaging {
   }
 
   /** The same without a promise of its own. With a {@link RetainedCall} it has the guarantees of a broadcast. */
-  postNotification(member: string, name: string, body: Body, call: Call | RetainedCall, signal?: AbortSignal): void {
+  postNotification(
+    member: string,
+    name: string,
+    body: RequestBody,
+    call: Call | RetainedCall,
+    signal?: AbortSignal,
+  ): void {
     this.#counters.requestsSent++
     if (isRetained(call)) this.#machine.countBroadcast()
     this.#post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
@@ -212,9 +219,15 @@ export class Messaging {
   }
 
   /** The same without a promise of its own. Without a name, it asks the handler of {@link handleSystem}. Throws for invalid options. */
-  ask(member: string, name: string | undefined, body: Body, options: RequestOptions | undefined, caller: Caller): void {
+  ask(
+    member: string,
+    name: string | undefined,
+    body: RequestBody,
+    options: RequestOptions | undefined,
+    caller: Caller,
+  ): void {
     const problem = this.#closed ?? tooLarge(body.bytes)
-    if (problem) return caller.failed(problem)
+    if (problem) return this.#requests.refuse(name ?? SYSTEM_REQUEST, caller, problem)
     if (name !== undefined) this.#counters.requestsSent++
     this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
   }
@@ -405,18 +418,25 @@ export class Messaging {
   }
 
   /** Sends a message, or with a `name` a notification. */
-  #post(kind: GroupKind, member: string, name: string | undefined, body: Body, call: Call, signal?: AbortSignal): void {
+  #post(
+    kind: GroupKind,
+    member: string,
+    name: string | undefined,
+    body: RequestBody,
+    call: Call,
+    signal?: AbortSignal,
+  ): void {
     const problem = this.#closed ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
     if (problem) return this.#fail(call, problem)
-    const { format, bytes } = body
+    const { format, bytes, headers } = body
     const frame: Frame =
       name === undefined
         ? { kind: 'message', format, body: bytes }
-        : { kind: 'request', id: 0, name, format, body: bytes }
+        : { kind: 'request', id: 0, name, format, body: bytes, headers }
     if (member === this.#host.name) return this.#postHere(frame, call)
     if (signal) return this.#queue(member, frame, this.#abortable(call, signal))
     const { promise } = call
-    if (promise && !this.#isPerforming) {
+    if (promise && !headers && !this.#isPerforming) {
       const takesBytes = name !== undefined || this.#machine.isKnown(member)
       const send = (frames: MessagesFrame): void => {
         call.count = frames.count

@@ -1,6 +1,7 @@
 /** The counters of messaging. */
 import type { MessagingErrorCode } from './errors.ts'
 import type { PacketFallback } from './inputs-effects.ts'
+import { type RequestMetrics, RequestsByName } from './request-metrics.ts'
 
 /** Counters since the start, and gauges. */
 export interface MessagingMetrics {
@@ -21,6 +22,10 @@ export interface MessagingMetrics {
   readonly drops: ReadonlyMap<string, number>
   /** Messages and requests of this member that failed, by the code of the error. */
   readonly failures: ReadonlyMap<string, number>
+  /** Requests of this member by name, timed from the call to the answer. Notifications are not included. Names beyond the first 100 share the key `_OTHER`. */
+  readonly sentByName: ReadonlyMap<string, RequestMetrics>
+  /** Calls of this member's handlers by name, notifications included. Names without a handler, and those beyond the first 100, share the key `_OTHER`. */
+  readonly handledByName: ReadonlyMap<string, RequestMetrics>
 }
 
 export class Counters {
@@ -35,6 +40,16 @@ export class Counters {
   readonly #packetFallbacks = new Map<string, number>()
   readonly #drops = new Map<string, number>()
   readonly #failures = new Map<string, number>()
+  readonly #sent = new RequestsByName()
+  readonly #handled = new RequestsByName()
+
+  get sent(): RequestsByName {
+    return this.#sent
+  }
+
+  get handled(): RequestsByName {
+    return this.#handled
+  }
 
   drop(reason: string, count = 1): void {
     this.#drops.set(reason, (this.#drops.get(reason) ?? 0) + count)
@@ -56,6 +71,8 @@ export class Counters {
       packetFallbacks: new Map(this.#packetFallbacks),
       drops: new Map(this.#drops),
       failures: new Map(this.#failures),
+      sentByName: this.#sent.read(),
+      handledByName: this.#handled.read(),
     }
   }
 }

@@ -4,7 +4,7 @@
  * order because they share one lane, and so do the frames of the store.
  */
 import { Fifo } from '@hearsay/runtime'
-import { BatchWriter, type Frame, frameRoom } from './frames.ts'
+import { BatchWriter, type Frame, frameRoom, headersOf } from './frames.ts'
 
 /** Frames are gathered into batches of about this size. A larger frame is split into chunks of this size. */
 export const MAX_GATHERED_BYTES = 64 * 1024
@@ -36,6 +36,8 @@ export class Segment<Call> {
   isStale = false
   /** It holds a single frame and takes no more, so that the frame can be withdrawn. */
   isAlone = false
+  /** Its frames must not arrive without their headers. */
+  needsHeaders = false
   /** Bytes that have left in chunks. */
   offset = 0
   /** The number of the batch that completed it. 0: the member cannot have it. */
@@ -123,7 +125,10 @@ export class Outbox<Call> {
   add(frame: Frame, call: Call | undefined, placement: Placement): Segment<Call> {
     const room = frameRoom(frame)
     const isShared = placement.isShared && frame.kind === 'messages' && room > SEGMENT_BYTES
+    const needsHeaders = headersOf(frame)?.isRequired === true
+    if (this.#open?.needsHeaders !== needsHeaders) this.#open = undefined
     const segment = isShared ? this.#push(frame.body, placement) : this.#segmentFor(room, placement)
+    segment.needsHeaders = needsHeaders
     const { writer } = segment
     const before = writer && writer.length > 0 ? writer.capacity : 0
     writer?.write(frame)

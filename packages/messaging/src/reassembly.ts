@@ -1,9 +1,10 @@
 /** Puts the large frames of one member together from their chunks. */
 import { type ChunkFrame, MAX_BODY_BYTES, type ReceivedFrame, readFrames } from './frames.ts'
+import { MAX_HEADERS_BYTES } from './headers.ts'
 import { LANE_COUNT } from './outbox.ts'
 
-/** The largest frame: a request with the longest name and body. */
-const MAX_FRAME_BYTES = MAX_BODY_BYTES + 1024
+/** The largest frame: a request with the longest name, headers and body. */
+const MAX_FRAME_BYTES = MAX_BODY_BYTES + MAX_HEADERS_BYTES + 1024
 
 interface Unfinished {
   readonly totalBytes: number

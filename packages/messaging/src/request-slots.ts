@@ -11,6 +11,8 @@ interface Waiting {
   sizeBytes: number
 }
 
+const sizeOf = ({ body, headers }: RequestFrame): number => body.length + (headers?.bytes.length ?? 0)
+
 export class RequestSlots {
   readonly #waiting = new Map<string, Waiting>()
 
@@ -26,9 +28,9 @@ export class RequestSlots {
   /** Returns false if there is no room. */
   wait(member: string, frame: RequestFrame): boolean {
     const waiting = this.#waiting.get(member) ?? { frames: new OrderedMap(), sizeBytes: 0 }
-    if (waiting.sizeBytes + frame.body.length > MAX_WAITING_BYTES) return false
+    if (waiting.sizeBytes + sizeOf(frame) > MAX_WAITING_BYTES) return false
     waiting.frames.set(frame.id, withOwnBody(frame))
-    waiting.sizeBytes += frame.body.length
+    waiting.sizeBytes += sizeOf(frame)
     this.#waiting.set(member, waiting)
     return true
   }
@@ -39,7 +41,7 @@ export class RequestSlots {
     const frame = waiting?.frames.get(id)
     if (!waiting || !frame) return false
     waiting.frames.delete(id)
-    waiting.sizeBytes -= frame.body.length
+    waiting.sizeBytes -= sizeOf(frame)
     if (waiting.frames.size === 0) this.#waiting.delete(member)
     return true
   }

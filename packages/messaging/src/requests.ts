@@ -4,7 +4,7 @@ import { shown, whenAborted } from '@hearsay/runtime'
 import { abortedBy, failureError, invalidArgument } from './call-errors.ts'
 import { MessagingError } from './errors.ts'
 import type { AnswerFrame, FailureFrame, RequestFrame } from './frames.ts'
-import { Answering, type Body, type Handlers, Refusal } from './handlers.ts'
+import { Answering, type Body, type Handlers, Refusal, type RequestBody } from './handlers.ts'
 import { IdTable } from './id-table.ts'
 import type { LocalTurns } from './local-turns.ts'
 import type { Counters } from './metrics.ts'
@@ -43,7 +43,7 @@ export interface RequestsHost {
   sharedError(key: string, make: () => MessagingError): MessagingError
   readonly handlers: Pick<Handlers<never>, 'call'>
   readonly localTurns: LocalTurns
-  readonly counters: Pick<Counters, 'fail'>
+  readonly counters: Pick<Counters, 'fail' | 'sent'>
   readonly system: Pick<MessagingSystem, 'arm' | 'now'>
 }
 
@@ -54,6 +54,7 @@ class Asked implements Call {
   readonly member: string
   readonly name: string
   readonly caller: Caller
+  readonly startMs: number
   /** Only with the default timeout, for which all requests share one timer. */
   deadlineMs: number | undefined
   disarm: (() => void) | undefined
@@ -61,12 +62,13 @@ class Asked implements Call {
   /** Of the local handler. */
   context: Answering | undefined
 
-  constructor(requests: Requests, id: number, member: string, name: string, caller: Caller) {
+  constructor(requests: Requests, id: number, member: string, name: string, caller: Caller, startMs: number) {
     this.#requests = requests
     this.id = id
     this.member = member
     this.name = name
     this.caller = caller
+    this.startMs = startMs
   }
 
   resolve(): void {}
@@ -93,29 +95,36 @@ export class Requests {
   }
 
   /** Asks a member, which may be the local one. Throws for invalid options. */
-  ask(member: string, name: string, body: Body, options: RequestOptions | undefined, caller: Caller): void {
+  ask(member: string, name: string, body: RequestBody, options: RequestOptions | undefined, caller: Caller): void {
     const host = this.#host
     const signal = options?.signal
     const timeoutMs = options?.timeoutMs === undefined ? DEFAULT_TIMEOUT_MS : options.timeoutMs
     if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0))
       throw invalidArgument(`timeoutMs must be a number of milliseconds, not ${shown(timeoutMs)}`)
-    if (signal?.aborted) return caller.failed(abortedBy(signal))
+    if (signal?.aborted) return this.refuse(name, caller, abortedBy(signal))
     const count = this.#counts.get(member) ?? 0
-    if (count >= MAX_UNANSWERED_REQUESTS) return caller.failed(this.#tooMany(member))
+    if (count >= MAX_UNANSWERED_REQUESTS) return this.refuse(name, caller, this.#tooMany(member))
     this.#counts.set(member, count + 1)
-    const asked = new Asked(this, this.#nextId(), member, name, caller)
+    const asked = new Asked(this, this.#nextId(), member, name, caller, host.system.now())
     this.#asked.add(asked.id, asked)
     if (timeoutMs === DEFAULT_TIMEOUT_MS) {
-      asked.deadlineMs = host.system.now() + timeoutMs
+      asked.deadlineMs = asked.startMs + timeoutMs
       if (this.#disarm === undefined) this.#wakeIn(timeoutMs)
     } else if (timeoutMs < Number.POSITIVE_INFINITY)
       asked.disarm = host.system.arm(timeoutMs, () => this.#timeOut(asked, timeoutMs))
     if (signal) asked.stopListening = whenAborted(signal, () => this.#giveUp(asked, abortedBy(signal)))
     if (member === host.name) return this.#askHere(asked, body)
-    const frame = { kind: 'request', id: asked.id, name, format: body.format, body: body.bytes } as const
+    const { format, bytes, headers } = body
+    const frame = { kind: 'request', id: asked.id, name, format, body: bytes, headers } as const
     if (this.#slots.isNeeded(member, count) && !host.hasSessions(member)) {
       if (!this.#slots.wait(member, frame)) this.settle(asked, this.#tooMany(member))
     } else host.send(member, frame, asked)
+  }
+
+  /** Fails a request before it is sent. */
+  refuse(name: string, caller: Caller, error: MessagingError): void {
+    this.#host.counters.sent.of(name)?.record(0, true)
+    caller.failed(error)
   }
 
   /** An answer of another member. */
@@ -159,16 +168,18 @@ export class Requests {
     asked.disarm?.()
     asked.stopListening?.()
     if (!this.#slots.remove(member, id)) this.sendWaiting(member) // mutant: next-request
-    if (!(outcome instanceof MessagingError)) return asked.caller.answered(outcome)
+    const hasFailed = outcome instanceof MessagingError
+    this.#host.counters.sent.of(asked.name)?.record(this.#host.system.now() - asked.startMs, hasFailed)
+    if (!hasFailed) return asked.caller.answered(outcome)
     this.#host.counters.fail(outcome.code)
     asked.caller.failed(outcome)
     asked.context?.abort()
   }
 
-  #askHere(asked: Asked, { format, bytes }: Body): void {
+  #askHere(asked: Asked, { format, bytes, headers }: RequestBody): void {
     const { member, name } = asked
     const { handlers, localTurns } = this.#host
-    asked.context = new Answering(member)
+    asked.context = new Answering(member, headers)
     // Caller and handler may both write into their bytes later.
     const outcome = handlers.call(asReceived(name), { format, bytes: new Uint8Array(bytes) }, asked.context, false)
     const finish = (answer: Body | Refusal): void => {

@@ -29,6 +29,8 @@ export class Session<Call> {
   readonly member: string
   readonly outbox = new Outbox<Call>()
   isResumable = false
+  /** Whether the other side accepts headers on requests. */
+  hasHeaders = false
   /** The address of the other side of the last connection that brought something. */
   address = ''
   /** Requests of this member that have no answer yet, with the segments that carry them. */

@@ -3,7 +3,7 @@ import { concatBytes } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
 import type { TransportStream } from '@hearsay/transport'
 import { BatchReader, BatchSealer } from './batches.ts'
-import { carriesPackets, Handshake, hasSessions, isHello, runOf } from './handshake.ts'
+import { carriesPackets, Handshake, hasHeaders, hasSessions, isHello, runOf } from './handshake.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberConnection, MessagingHost } from './options.ts'
@@ -133,6 +133,7 @@ export class Streams {
       attempt,
       packetAddress: this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
+      hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
     })
     const { remote } = stream
     const take = (bytes: Uint8Array): void => onBatch(id, bytes, remote)

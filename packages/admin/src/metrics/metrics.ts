@@ -12,6 +12,7 @@ import {
   type Sample,
 } from './definition.ts'
 import { definitionsOf, type MetricsProgram } from './programs.ts'
+import { requestMetrics } from './requests.ts'
 import { ringMetrics } from './rings.ts'
 
 /** What takes metrics: the `Registry` of prom-client, of any copy of it. */
@@ -356,5 +357,6 @@ const definitions: readonly Definition[] = [
   ...delayMetrics,
   ...transportMetrics,
   ...connectionMetrics,
+  ...requestMetrics,
   ...ringMetrics,
 ]

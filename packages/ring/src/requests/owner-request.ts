@@ -5,12 +5,14 @@ import { invalidOptions, RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { RingSystem } from '../system.ts'
 
-/** The timeout and abort signal of a request. */
+/** The timeout, abort signal and headers of a request. */
 export interface RequestTime {
   /** Aborts the request. */
   readonly signal?: AbortSignal | undefined
   /** Timeout for the response, across all attempts. Default 30 s. */
   readonly timeoutMs?: number | undefined
+  /** Metadata for the handler's `context.headers`, sent with every attempt. Default: none. */
+  readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
 /** Sends a request to an instance's process. Rejects with an error whose `code` gives the reason. */
@@ -42,6 +44,7 @@ const checks: Checks<OwnerRequestOptions> = {
   signal: checkedLater,
   timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
   repeatable: checkedLater,
+  headers: checkedLater,
 }
 const codeOf = (error: unknown): string | undefined => (Object(error) as { readonly code?: string }).code
 
@@ -67,7 +70,7 @@ async function askUntilAnswered(
   system: Pick<RingSystem, 'now' | 'arm'>,
 ): Promise<unknown> {
   assertOptions(options, checks, invalidOptions())
-  const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, repeatable = false } = options
+  const { signal, timeoutMs = DEFAULT_TIMEOUT_MS, repeatable = false, headers } = options
   const until = system.now() + timeoutMs
   let unhandled: { readonly id: string; readonly since: number } | undefined
   for (;;) {
@@ -79,7 +82,11 @@ async function askUntilAnswered(
     )
     if (instance) {
       try {
-        return await ask(instance, { timeoutMs: Math.max(0, leftMs), ...(signal && { signal }) })
+        return await ask(instance, {
+          timeoutMs: Math.max(0, leftMs),
+          ...(signal && { signal }),
+          ...(headers !== undefined && { headers }),
+        })
       } catch (error) {
         const code = codeOf(error)!
         if (code !== 'NO_HANDLER') unhandled = undefined

@@ -1,0 +1,106 @@
+/** The spans of requests and notifications, which follow OpenTelemetry's semantic conventions for RPC. */
+import { type Body, isThenable, type RequestBody, type RequestHandler } from './handlers.ts'
+import type { MessageHeaders } from './headers.ts'
+import { OpenSpan, registeredSdk, type Sdk, spanKinds } from './opentelemetry.ts'
+import type { Call, RetainedCall } from './options.ts'
+import { requestHeaders } from './request-headers.ts'
+import type { Caller } from './requests.ts'
+
+/** A request or notification that has headers, a CLIENT span, or both. */
+export class OutgoingCall {
+  readonly body: RequestBody
+  readonly #span: OpenSpan | undefined
+
+  /** Returns `undefined` if the call needs neither. Throws for invalid headers. `drops` counts trace headers that cannot be sent. */
+  static start(
+    to: string,
+    name: string,
+    body: Body,
+    headers: MessageHeaders | undefined,
+    drops: { refuse(reason: string): void },
+  ): OutgoingCall | undefined {
+    const sdk = registeredSdk()
+    if (sdk === undefined && headers === undefined) return undefined
+    let all = headers === undefined ? undefined : requestHeaders(headers, true)
+    const span = sdk && startSpan(sdk, name, to)
+    try {
+      if (span) all = requestHeaders({ ...all?.values, ...span.headers() }, all !== undefined)
+    } catch {
+      // Large baggage must not fail a call that would succeed without tracing.
+      drops.refuse('trace-headers-invalid')
+    }
+    return new OutgoingCall({ format: body.format, bytes: body.bytes, headers: all }, span)
+  }
+
+  private constructor(body: RequestBody, span: OpenSpan | undefined) {
+    this.body = body
+    this.#span = span
+  }
+
+  /** Wraps the caller of a request, so that the span ends with the answer. */
+  caller(caller: Caller): Caller {
+    const span = this.#span
+    if (span === undefined) return caller
+    return {
+      answered: (answer) => {
+        span.end()
+        caller.answered(answer)
+      },
+      failed: (error) => {
+        span.fail(error)
+        caller.failed(error)
+      },
+    }
+  }
+
+  /** Wraps the call of a notification, so that the span ends with the acknowledgement. The result has no promise, so it is not batched. */
+  call(call: Call | RetainedCall): Call | RetainedCall {
+    const span = this.#span
+    const resolve = (): void => {
+      span?.end()
+      call.resolve()
+    }
+    return {
+      isMessage: true,
+      resolve,
+      reject: (error) => {
+        span?.fail(error)
+        call.reject(error)
+      },
+      ...('retained' in call && { retained: resolve }),
+    }
+  }
+}
+
+/** Runs each call of a handler in a SERVER span while an SDK is registered. */
+export const tracedHandler =
+  (name: string, handler: RequestHandler): RequestHandler =>
+  (body, context) => {
+    const sdk = registeredSdk()
+    if (sdk === undefined) return handler(body, context)
+    return runInSpan(startSpan(sdk, name, context.from, context.headers), handler, body, context)
+  }
+
+function runInSpan(span: OpenSpan, handler: RequestHandler, ...call: Parameters<RequestHandler>): Body | Promise<Body> {
+  const succeed = (answer: Body): Body => {
+    span.end()
+    return answer
+  }
+  const fail = (error: unknown): never => {
+    span.fail(error)
+    throw error
+  }
+  try {
+    const answer = span.run(() => handler(...call))
+    return isThenable(answer) ? answer.then(succeed, fail) : succeed(answer)
+  } catch (error) {
+    return fail(error)
+  }
+}
+
+/** Starts a SERVER span if headers were received, and a CLIENT span otherwise. */
+function startSpan(sdk: Sdk, name: string, peer: string, received?: MessageHeaders): OpenSpan {
+  // The conventions have renamed `rpc.system` to `rpc.system.name`, and backends read either.
+  const attributes = { 'rpc.system': 'hearsay', 'rpc.system.name': 'hearsay', 'rpc.method': name, 'hearsay.peer': peer }
+  return new OpenSpan(sdk, name, { kind: received ? spanKinds.server : spanKinds.client, attributes }, received)
+}
