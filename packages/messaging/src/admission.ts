@@ -24,7 +24,7 @@ export function refusalOf<Call>(
   now: number,
 ): SendProblem | undefined {
   if (peer.memberlistOnlyUntilMs > now) return 'memberlist-only'
-  if (!peer.session.hasHeaders && peer.current && headersOf(frame)?.isRequired) return 'no-headers'
+  if (headersOf(frame)?.isRequired && lacksHeaders(peer, traffic)) return 'no-headers'
   if (traffic === 'message' && peer.current?.peerFlow === Flow.stalled) return 'stalled'
   const limitBytes = traffic === 'request' || traffic === 'store' ? callLimitBytes(peer) : MAX_WAITING_BYTES
   return isFull(peer.session, frame, limitBytes) ? 'too-slow' : undefined
@@ -40,6 +40,10 @@ export function admittedAnswer<Call>(
   const message = 'its send queue for this member is full, since answers are read more slowly than they are produced'
   return { kind: 'failure', id: frame.id, code: 'MEMBER_SLOW', cause: '', message }
 }
+
+/** Without a connection, the member may have been upgraded. What is retained for a dead member, however, only goes to the same process. */
+const lacksHeaders = <Call>({ session, current, isAbsent }: Peer<Call>, traffic: Traffic): boolean =>
+  !session.hasHeaders && (current !== undefined || (traffic === 'retained' && isAbsent))
 
 const callLimitBytes = <Call>({ current }: Peer<Call>): number =>
   current && current.peerFlow !== Flow.open ? MAX_PAUSED_QUEUE_BYTES : MAX_WAITING_BYTES

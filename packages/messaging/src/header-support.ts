@@ -8,21 +8,16 @@ import type { Session } from './session.ts'
 export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
   const discarded = new Set<Segment<Call>>()
   const calls: Call[] = []
-  let retainedCount = 0
   session.filter((segment) => {
     if (!segment.needsHeaders) return true
     discarded.add(segment)
-    // A retained notification has resolved already, so only the metrics can report it.
-    if (segment.calls.length === 0) retainedCount++
     for (const call of segment.calls) calls.push(call)
     return false
   })
   for (const [id, segment] of Array.from(session.asked)) if (discarded.has(segment)) session.asked.delete(id)
-  const effects: ConnectionsEffect<Call>[] = []
-  if (calls.length > 0)
-    effects.push({ kind: 'not-taken', calls, member: session.member, problem: 'no-headers', detail: '' })
-  if (retainedCount > 0) effects.push({ kind: 'ignored', reason: 'headers-unsupported', count: retainedCount })
-  return effects
+  return calls.length > 0
+    ? [{ kind: 'not-taken', calls, member: session.member, problem: 'no-headers', detail: '' }]
+    : []
 }
 
 /** Splits encoded frames into the runs between their headers frames. */

@@ -153,7 +153,6 @@ export type ConnectionsEffect<Call> =
       readonly kind: 'ignored'
       readonly reason:
         | 'frame-unknown'
-        | 'headers-unsupported'
         | 'answer-unknown'
         | 'request-repeated'
         | 'packet-unexpected'
