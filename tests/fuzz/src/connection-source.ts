@@ -51,7 +51,7 @@ export const KEY = new Uint8Array(32).fill(5)
 export const handlers = ['echo', 'wait'] as const
 /** Unknown kinds of frames are skipped, from here on. */
 const FIRST_UNKNOWN_KIND = 11
-const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 16
+const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 17
 /** Stands for a gap among the bodies that arrive. */
 export const GAP = 'a gap'
 /** One byte more than a connection carries: it is dropped, and the connection goes on. */
@@ -66,6 +66,22 @@ export const frame = (kind: number, ...body: readonly Uint8Array[]): Uint8Array 
 export const message = (body: Uint8Array): Uint8Array => frame(1, Uint8Array.of(0), body)
 export const request = (id: number, name: string, body: Uint8Array): Uint8Array =>
   frame(2, bigEndian(id, 4), Uint8Array.of(0, name.length), text(name), body)
+
+/** The headers of the next request. */
+const headers = (entries: readonly (readonly [name: string, value: string])[]): Uint8Array =>
+  frame(
+    16,
+    Uint8Array.of(entries.length),
+    ...entries.flatMap(([name, value]) => [
+      Uint8Array.of(name.length),
+      text(name),
+      bigEndian(text(value).length, 2),
+      text(value),
+    ]),
+  )
+/** How a request with headers appears among the bodies that arrive. */
+export const withHeaders = (entries: readonly (readonly [string, string])[]): string =>
+  `headers ${JSON.stringify(entries)}`
 
 const packet = (flags: number, body: Uint8Array): Uint8Array => frame(10, Uint8Array.of(flags), body)
 
@@ -160,6 +176,14 @@ export class ConnectionSource {
       return own
     }
     const one = (): Uint8Array => {
+      if (hasSessions && random.oneIn(8)) {
+        const entries = Array.from(
+          { length: 1 + random.below(random.oneIn(10) ? 32 : 3) },
+          (_, index) => [`h${index}`, 'é'.repeat(random.below(40))] as const,
+        )
+        sent.push(withHeaders(entries))
+        return concat(headers(entries), request(random.oneIn(2) ? 0 : ++id, 'echo', body()))
+      }
       switch (random.below(10)) {
         case 0:
           return request(++id, 'echo', body())

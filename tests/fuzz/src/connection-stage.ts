@@ -13,6 +13,7 @@ import {
   KEY,
   LABEL,
   message,
+  withHeaders,
 } from './connection-source.ts'
 import { Finding, type FindingKind } from './finding.ts'
 import { Flatness } from './flatness.ts'
@@ -66,6 +67,8 @@ class Line implements TransportStream {
   writtenBytes = 0
   lastWritten = new Uint8Array(0)
   isOver = false
+  /** It was not ended by agreement, as it is after a `close` frame. */
+  isDestroyed = false
   readonly #wrap: Subject['streamHandler']
 
   constructor(wrap: Subject['streamHandler']) {
@@ -87,6 +90,7 @@ class Line implements TransportStream {
 
   destroy(): void {
     this.isOver = true
+    this.isDestroyed = true
   }
 }
 
@@ -135,7 +139,9 @@ export class Victim {
       system: { now: () => 0, arm: () => () => {}, afterIo: (run) => void this.#afterIo.push(run) },
     })
     for (const name of handlers)
-      this.messaging.handle(name, (body, { signal }) => {
+      this.messaging.handle(name, (body, { signal, headers }) => {
+        const entries = Object.entries(headers)
+        if (entries.length > 0) this.#received.push(withHeaders(entries))
         take(body.bytes)
         if (name === 'echo') return body
         return new Promise((resolve) => signal.addEventListener('abort', () => resolve(body)))
@@ -163,7 +169,7 @@ export class Victim {
       this.fail('escape', connection, String(error), error)
     }
     const drops = this.#drops().filter((each) => !before.includes(each))
-    if (line.isOver && drops.length === 0)
+    if (line.isDestroyed && drops.length === 0)
       this.fail('odd-outcome', connection, 'the connection was ended without a reason')
     if (line.writtenBytes > MAX_WRITTEN_PER_BYTE * bytes.length + SMALL_BYTES)
       this.fail('too-much', connection, `${line.writtenBytes} bytes were written for ${bytes.length}`)
@@ -207,8 +213,8 @@ export class Victim {
   open(member: string, hasSessions = false): { readonly line: Line; readonly hellos: Hellos } {
     const own = new Uint8Array(26)
     own[0] = 1
-    // It offers to carry packets, and perhaps sessions.
-    own[25] = hasSessions ? 3 : 1
+    // It offers to carry packets, and perhaps sessions with headers.
+    own[25] = hasSessions ? 7 : 1
     own.set(bigEndian(++this.#runs, 8), 1)
     const other = this.#acceptor.answer(member, own)!
     const line = new Line(this.#subject.streamHandler)
