@@ -33,7 +33,7 @@ describe.each(Object.entries(queries))('%s', (_file, expressions) => {
     const selectors = [...expression.matchAll(/\b((?:memberlist|hearsay|ring)_\w+)(?:\{([^}]*)\})?/g)]
     expect(selectors.length).toBeGreaterThan(0)
     for (const [, name = '', matchers = ''] of selectors) {
-      expect(metrics).toMatch(new RegExp(`^# HELP ${name.replace(/_bucket$/, '')} `, 'm'))
+      expect(metrics).toMatch(new RegExp(`^# HELP ${name.replace(/(?<=_seconds)_(bucket|count)$/, '')} `, 'm'))
       for (const [, label, value] of matchers.matchAll(/(\w+)="(\w+)"/g))
         expect(metrics).toMatch(new RegExp(`^${name}\\{[^}]*${label}="${value}"`, 'm'))
     }
