@@ -150,6 +150,8 @@ export class FakeNode implements AdminNode {
         bytesReceived: 56,
         drops: new Map([['decrypt-failed', 57]]),
         failures: new Map([['TIMEOUT', 58]]),
+        sentByName: new Map([['get', { count: 61, errors: 59, sumSeconds: 1.5, bucketsS: [0.1], buckets: [60] }]]),
+        handledByName: new Map([['a"\\\né', { count: 63, errors: 62, sumSeconds: 2, bucketsS: [], buckets: [] }]]),
       },
       nameLookups: { lookups: 40, failures: 41, results: new Map([['dns+members:7946', 42]]) },
     }

@@ -1,0 +1,156 @@
+// Goal: a trace continues across calls between members, and no context reaches a handler that it was not sent to.
+// Method: the OpenTelemetry SDK with an exporter in memory, and members on loopback, whose sockets inherit the context of their creator.
+import { context, createContextKey, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
+import {
+  InMemorySpanExporter,
+  NodeTracerProvider,
+  type ReadableSpan,
+  SimpleSpanProcessor,
+  type SpanProcessor,
+} from '@opentelemetry/sdk-trace-node'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { soon, start } from './nodes.ts'
+
+function registerSdk(...more: SpanProcessor[]) {
+  const exporter = new InMemorySpanExporter()
+  new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter), ...more] }).register()
+  onTestFinished(() => {
+    for (const api of [trace, context, propagation]) api.disable()
+  })
+  return (kind: SpanKind): ReadableSpan[] => exporter.getFinishedSpans().filter((span) => span.kind === kind)
+}
+
+async function pair() {
+  // The default timing, since a busy machine must not make a member fail.
+  const options = { bindAddress: '127.0.0.1', bindPort: 0, tuning: {} }
+  const a = await start({ name: 'a', ...options })
+  return { a, b: await start({ name: 'b', ...options, join: [a.address] }) }
+}
+
+/** Runs a function in a new trace with baggage. */
+async function inTrace<T>(user: string, run: () => Promise<T>) {
+  const span = trace.getTracer('test').startSpan('parent', { root: true })
+  const baggage = propagation.createBaggage({ user: { value: user } })
+  const result = await context.with(propagation.setBaggage(trace.setSpan(context.active(), span), baggage), run)
+  return { result, ...span.spanContext() }
+}
+
+const active = () => ({
+  traceId: trace.getActiveSpan()?.spanContext().traceId,
+  spanId: trace.getActiveSpan()?.spanContext().spanId,
+  user: propagation.getActiveBaggage()?.getEntry('user')?.value,
+})
+
+describe.each(['before', 'after'])('an SDK that is registered %s createNode', (when) => {
+  it.each([
+    ['request', 'b'],
+    ['request', 'a'],
+    ['notify', 'b'],
+    ['notify', 'a'],
+    ['ring.request', 'b'],
+  ] as const)('continues a trace across %s to %s', async (call, to) => {
+    const early = when === 'before' ? registerSdk() : undefined
+    const nodes = await pair()
+    const seen: unknown[] = []
+    nodes[to].handle('work', async () => {
+      await new Promise(setImmediate)
+      seen.push(active())
+    })
+    if (call === 'ring.request') await nodes.b.ring('workers').join()
+    const spans = early ?? registerSdk()
+    const parent = await inTrace('ada', () =>
+      call === 'ring.request' ? nodes.a.ring('workers').request('key', 'work') : nodes.a[call](to, 'work', 1),
+    )
+    await soon(() => expect([spans(SpanKind.CLIENT).length, spans(SpanKind.SERVER).length]).toEqual([1, 1]))
+    const [client, server] = [spans(SpanKind.CLIENT)[0]!, spans(SpanKind.SERVER)[0]!]
+    const common = { name: 'work', status: { code: SpanStatusCode.UNSET } }
+    const rpc = { 'rpc.system': 'hearsay', 'rpc.system.name': 'hearsay', 'rpc.method': 'work' }
+    expect(client).toMatchObject({ ...common, attributes: { ...rpc, 'hearsay.peer': to } })
+    expect(server).toMatchObject({ ...common, attributes: { ...rpc, 'hearsay.peer': 'a' } })
+    expect(client.parentSpanContext?.spanId).toBe(parent.spanId)
+    expect(server.parentSpanContext).toMatchObject({ spanId: client.spanContext().spanId, isRemote: true })
+    expect(seen).toEqual([{ traceId: parent.traceId, spanId: server.spanContext().spanId, user: 'ada' }])
+  })
+})
+
+it('failures set the status of both spans', async () => {
+  const spans = registerSdk()
+  const { a, b } = await pair()
+  b.handle('throws', () => {
+    throw new RangeError('too far')
+  })
+  b.handle('rejects', () => Promise.reject(Object.assign(new Error('sold out'), { code: 'SOLD_OUT' })))
+  for (const name of ['throws', 'rejects', 'missing']) await expect(a.request('b', name)).rejects.toThrow()
+  await expect(a.notify('nobody', 'lost')).rejects.toThrow()
+  const failures = (kind: SpanKind) =>
+    spans(kind).map(({ name, status, attributes }) => [name, status.code, attributes['error.type']])
+  expect(failures(SpanKind.SERVER)).toEqual([
+    ['throws', SpanStatusCode.ERROR, 'RangeError'],
+    ['rejects', SpanStatusCode.ERROR, 'SOLD_OUT'],
+  ])
+  expect(failures(SpanKind.CLIENT)).toEqual([
+    ['throws', SpanStatusCode.ERROR, 'HANDLER_FAILED'],
+    ['rejects', SpanStatusCode.ERROR, 'HANDLER_FAILED'],
+    ['missing', SpanStatusCode.ERROR, 'NO_HANDLER'],
+    ['lost', SpanStatusCode.ERROR, 'UNKNOWN_MEMBER'],
+  ])
+  expect(spans(SpanKind.SERVER)[0]).toMatchObject({ status: { message: 'too far' }, events: [{ name: 'exception' }] })
+})
+
+it('a handler inherits nothing from other requests or from the creator of its connection', async () => {
+  registerSdk()
+  const secret = createContextKey('secret')
+  const creator = await inTrace('creator', () =>
+    context.with(context.active().setValue(secret, true), async () => {
+      const nodes = await pair()
+      for (const node of Object.values(nodes))
+        node.handle('who', () => ({ ...active(), secret: context.active().getValue(secret) }))
+      await nodes.a.request('b', 'who')
+      return nodes
+    }),
+  )
+  const { a, b } = creator.result
+  for (const [from, to] of [
+    [a, 'b'],
+    [b, 'a'],
+  ] as const) {
+    const who = () => from.request<Record<string, unknown>>(to, 'who')
+    const [one, outside, two] = await Promise.all([inTrace('one', who), who(), inTrace('two', who)])
+    expect(one.result).toEqual({ traceId: one.traceId, spanId: expect.any(String), user: 'one' })
+    expect(two.result).toEqual({ traceId: two.traceId, spanId: expect.any(String), user: 'two' })
+    expect(outside).toEqual({ traceId: expect.any(String), spanId: expect.any(String) })
+    expect([creator.traceId, one.traceId, two.traceId]).not.toContain(outside.traceId)
+  }
+})
+
+it('forwarded headers do not replace the trace context', async () => {
+  const spans = registerSdk()
+  const { a, b } = await pair()
+  b.handle('outer', (_body, { headers }) => b.request('a', 'inner', 1, { headers }))
+  a.handle('inner', (_body, { headers }) => headers.tenant)
+  expect(await a.request('b', 'outer', 1, { headers: { tenant: 'acme' } })).toBe('acme')
+  const inner = (kind: SpanKind) => spans(kind).find(({ name }) => name === 'inner')!
+  expect(inner(SpanKind.SERVER).parentSpanContext?.spanId).toBe(inner(SpanKind.CLIENT).spanContext().spanId)
+})
+
+it('a call whose headers leave no room for the trace context is sent without it', async () => {
+  registerSdk()
+  const { a, b } = await pair()
+  b.handle('names', (_body, { headers }) => Object.keys(headers))
+  expect(await a.request('b', 'names', 1, { headers: { a: 'x'.repeat(16 * 1024 - 1) } })).toEqual(['a'])
+  expect(a.metrics().messaging.drops.get('trace-headers-invalid')).toBe(1)
+})
+
+it('a span processor that throws fails no request', async () => {
+  const done = async () => {}
+  registerSdk({ onStart() {}, onEnd: () => expect.fail(), forceFlush: done, shutdown: done })
+  const { a, b } = await pair()
+  b.handle('echo', (body) => body)
+  expect(await Promise.all([a.request('b', 'echo', 1), a.request('b', 'echo', 2)])).toEqual([1, 2])
+})
+
+it('the API without an SDK adds no headers', async () => {
+  const { a, b } = await pair()
+  b.handle('names', (_body, { headers }) => Object.keys(headers))
+  expect((await inTrace('ada', () => a.request('b', 'names'))).result).toEqual([])
+})

@@ -1,0 +1,142 @@
+// Goal: headers belong to exactly one request, and a member without support never gets a call without its explicit headers.
+// Method: members in memory, some of which offer no features in their handshake.
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { readFrames } from '../src/frames.ts'
+import type { Messaging } from '../src/index.ts'
+import { requestHeaders } from '../src/request-headers.ts'
+import { Members, text, textOf } from './members.ts'
+
+let members: Members
+let a: Messaging
+let heard: unknown[]
+beforeEach(() => {
+  members = new Members()
+  a = members.add('a')
+  heard = []
+})
+afterEach(() => members.close())
+
+function addHandler(name: string): Messaging {
+  const messaging = members.add(name)
+  messaging.handle('log', (body, { headers }) => {
+    heard.push([textOf(body), { ...headers }])
+    return body
+  })
+  return messaging
+}
+
+const explicit = (value: string) => ({ ...text(value), headers: requestHeaders({ tenant: value }, true) })
+const traced = (value: string) => ({ ...text(value), headers: requestHeaders({ traceparent: value }, false) })
+const outcomes = (calls: readonly Promise<unknown>[]) =>
+  Promise.all(calls.map((call) => call.then(() => 'fine').catch(({ code }) => code)))
+const mixed = (call: 'request' | 'notify') =>
+  outcomes([text('1'), explicit('2'), traced('3'), explicit('4'), text('5')].map((body) => a[call]('b', 'log', body)))
+
+describe.each(['request', 'notify'] as const)('%s', (call) => {
+  it('keeps its order among calls without headers', async () => {
+    addHandler('b')
+    const expected = [
+      ['1', {}],
+      ['2', { tenant: '2' }],
+      ['3', { traceparent: '3' }],
+      ['4', { tenant: '4' }],
+      ['5', {}],
+    ]
+    for (const _ of ['while connecting', 'when connected']) {
+      await mixed(call)
+      expect(heard.splice(0)).toEqual(expected)
+    }
+  })
+
+  it('to an older release fails with explicit headers, and loses only its trace headers', async () => {
+    members.older.add('b')
+    const b = addHandler('b')
+    for (const _ of ['while connecting', 'when connected']) {
+      expect(await mixed(call)).toEqual(['fine', 'NOT_SUPPORTED', 'fine', 'NOT_SUPPORTED', 'fine'])
+      expect(heard.splice(0)).toEqual([
+        ['1', {}],
+        ['3', {}],
+        ['5', {}],
+      ])
+    }
+    expect([...b.metrics().drops]).toEqual([])
+    expect(a.unfinished()).toMatchObject({ requests: 0, members: [] })
+  })
+
+  it('does the same when the member was rolled back while the calls were queued', async () => {
+    const before = addHandler('b')
+    await a.request('b', 'log', explicit('0'))
+    before.close()
+    await expect.poll(() => a.isConnected('b')).toBe(false)
+    members.older.add('b')
+    addHandler('b')
+    expect(await mixed(call)).toEqual(['fine', 'NOT_SUPPORTED', 'fine', 'NOT_SUPPORTED', 'fine'])
+    expect(heard.slice(1)).toEqual([
+      ['1', {}],
+      ['3', {}],
+      ['5', {}],
+    ])
+  })
+})
+
+describe('a retained notification with explicit headers', () => {
+  const retain = () =>
+    new Promise((done) =>
+      a.postNotification('b', 'log', explicit('1'), {
+        resolve: () => done('sent'),
+        reject: ({ code }) => done(code),
+        retained: () => done('retained'),
+      }),
+    )
+
+  it.each([
+    [false, 'dead', 'retained'],
+    [false, 'unreachable', 'retained'],
+    [true, 'dead', 'NOT_SUPPORTED'],
+    [true, 'unreachable', 'UNREACHABLE'],
+  ])('for a member that is older (%s) and %s ends with %s', async (isOlder, state, outcome) => {
+    if (isOlder) members.older.add('b')
+    addHandler('b')
+    await a.request('b', 'log', text('0'))
+    members.unreachable.add('b')
+    if (state === 'dead') a.memberGone('b')
+    else members.links[0]!.near.destroy()
+    expect(await retain()).toBe(outcome)
+    members.unreachable.clear()
+    await a.request('b', 'log', text('2'))
+    expect(heard.slice(1, -1)).toEqual(isOlder ? [] : [['1', { tenant: '1' }]])
+  })
+
+  it.each([
+    [false, 'sent'],
+    [true, 'NOT_SUPPORTED'],
+  ])('is not retained for a dead member that was never connected (older: %s)', async (isOlder, outcome) => {
+    if (isOlder) members.older.add('b')
+    addHandler('b')
+    a.memberGone('b')
+    expect(await retain()).toBe(outcome)
+  })
+})
+
+describe('a headers frame', () => {
+  const frame = (kind: number, ...content: number[]) => [kind, 0, 0, 0, content.length, ...content]
+  const headers = frame(16, 1, 1, 0x61, 0, 1, 0x62)
+  const request = frame(2, 0, 0, 0, 7, 0, 1, 0x6e)
+
+  it('applies to the next request only', () => {
+    const { frames } = readFrames(Uint8Array.from([...frame(1, 0), ...headers, ...request, ...request]))!
+    expect(frames.map((each) => (each.kind === 'request' ? each.headers?.values : each.kind))).toEqual([
+      'messages',
+      { a: 'b' },
+      undefined,
+    ])
+  })
+
+  it.each([
+    ['at the end of a batch', headers],
+    ['before a message', [...headers, ...frame(1, 0), ...request]],
+    ['before another one', [...headers, ...headers, ...request]],
+    ['with bytes left over', [...frame(16, 0, 0), ...request]],
+    ['without content', [...frame(16), ...request]],
+  ])('is malformed %s', (_where, bytes) => expect(readFrames(Uint8Array.from(bytes))).toBeUndefined())
+})
