@@ -92,7 +92,7 @@ it.each<[string, () => string[], number, RegExp]>([
   ['a key that is none', () => [node.address, '--key', 'abcd'], 2, /^hearsay: --key: the key /],
   ['a file that is not there', () => ['--key-file', '/nowhere'], 2, /^hearsay: --key-file: /],
   ['no duration', () => [node.address, '--timeout', '10'], 2, /^hearsay: --timeout: "10" is not a duration/],
-  ['nobody who listens', () => ['127.0.0.1:1'], 1, /refused the connection: nothing listens there/],
+  ['nobody who listens', () => ['127.0.0.1:1'], 1, /refused the connection: nothing is listening there/],
 ])('%s is reported in one sentence, with an exit status', async (_, argv, status, sentence) => {
   const answer = await observe(...argv())
   expect(answer).toMatchObject({ status, out: '' })

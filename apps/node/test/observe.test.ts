@@ -103,7 +103,7 @@ describe('observing fails with a reason:', () => {
 
   it('a closed port, an unknown name, another program, a server that does not answer', async () => {
     expect(await reasonOf('127.0.0.1:1')).toMatch(
-      /^NOT_OBSERVED 127\.0\.0\.1:1 refused the connection: nothing listens there/,
+      /^NOT_OBSERVED 127\.0\.0\.1:1 refused the connection: nothing is listening there/,
     )
     expect(await reasonOf('nowhere.invalid:1')).toMatch(/the name nowhere\.invalid cannot be resolved/)
     const web = await listening(createHttpServer((_, response) => response.end('hello')))

@@ -309,7 +309,10 @@ describe('problems', () => {
 
   it('include seeds that can never be resolved', () => {
     expect(problems('-memberlist.join=a:1,b:99999,http://c', '-memberlist.rejoin-seed-nodes=dns+d')).toEqual([
-      { flag: '-memberlist.join', message: expect.stringMatching(/^b:99999: .* port .*; http:\/\/c: .* no host/) },
+      {
+        flag: '-memberlist.join',
+        message: expect.stringMatching(/^b:99999: .* port .*; http:\/\/c: .* not a valid host/),
+      },
       { flag: '-memberlist.rejoin-seed-nodes', message: expect.stringMatching(/^dns\+d: .* needs a port/) },
     ])
   })
@@ -326,9 +329,7 @@ describe('problems', () => {
   it('refuses addresses that others would be told and cannot use, and says what to write', () => {
     for (const flag of ['-memberlist.advertise-addr', '-ring.instance-addr']) {
       for (const address of ['0.0.0.0', '::'])
-        expect(problems(`${flag}=${address}`)).toMatchObject([
-          { flag, message: expect.stringContaining('leave it out') },
-        ])
+        expect(problems(`${flag}=${address}`)).toMatchObject([{ flag, message: expect.stringContaining('omit it') }])
       expect(problems(`${flag}=[::1]`)).toMatchObject([{ flag, message: expect.stringMatching(/; write ::1$/) }])
     }
     expect(problems('-memberlist.bind-addr=[::]')).toMatchObject([{ message: expect.stringMatching(/; write ::$/) }])

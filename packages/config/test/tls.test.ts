@@ -111,7 +111,7 @@ describe('TLS', () => {
       'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA in -memberlist.tls-cipher-suites',
     ])
     expect(refusal('transport=tcp', 'tls-enabled', ...ofMember, `tls-cipher-suites=${suites[0]}`)).toEqual([
-      '-memberlist.tls-cipher-suites: this Node.js no longer has TLS_RSA_WITH_RC4_128_SHA',
+      '-memberlist.tls-cipher-suites: this version of Node.js does not support TLS_RSA_WITH_RC4_128_SHA',
     ])
   })
 
@@ -125,7 +125,7 @@ describe('TLS', () => {
     const [certPath, keyPath, otherKey] = [write('a', cert), write('b', key), write('c', other.key)]
     const start = ['transport=tcp', 'tls-enabled', `tls-cert-path=${certPath}`]
     expect(refusal(...start, `tls-key-path=${otherKey}`)).toEqual([
-      '-memberlist.tls-key-path: is not the key of the certificate in -memberlist.tls-cert-path',
+      '-memberlist.tls-key-path: does not match the certificate in -memberlist.tls-cert-path',
     ])
     const files = [`tls-key-path=${keyPath}`, `tls-ca-path=${write('d', ours.cert)}`]
     const local = ['bind-addr=127.0.0.1', 'bind-port=0']
@@ -134,7 +134,7 @@ describe('TLS', () => {
     const told = JSON.stringify(second.seeds())
     await Promise.all([first.close(), second.close()])
     expect(told).toContain(
-      'not valid for the name 127.0.0.1, but for DNS:member.example; give -memberlist.tls-server-name',
+      'not valid for the name 127.0.0.1, but for DNS:member.example; set -memberlist.tls-server-name',
     )
   })
 

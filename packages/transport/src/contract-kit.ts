@@ -13,7 +13,7 @@ export interface TransportPair {
 
 export type MakeTransports = () => Promise<TransportPair>
 
-/** The functions of a test framework that are needed. */
+/** The test framework functions that the contract tests use. */
 export interface ContractTest {
   describe(title: string, body: () => void): unknown
   it(title: string, body: () => Promise<void>): unknown
@@ -163,7 +163,7 @@ export async function streamPair(a: Side, b: Side): Promise<[RecordedStream, Rec
 /** Waits until `condition` holds; fails after {@link patienceMs}. */
 export async function eventually(what: string, condition: () => boolean): Promise<void> {
   for (let waitedMs = 0; !condition(); waitedMs += 5) {
-    assert.ok(waitedMs < patienceMs, `did not happen in time: ${what}`)
+    assert.ok(waitedMs < patienceMs, `timed out waiting until ${what}`)
     await pause(5)
   }
 }

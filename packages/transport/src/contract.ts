@@ -23,7 +23,7 @@ import {
 export type { ContractTest, MakeTransports, TransportPair } from './contract-kit.ts'
 
 /**
- * Declares the tests. Each calls `make` for two transports that do not listen yet, closes both at the end, and then calls `cleanup`.
+ * Declares the transport contract tests. Each test calls `make` for two transports that are not listening yet, closes both afterwards, and then calls `cleanup`.
  * The network between them must not lose or duplicate packets on purpose.
  *
  * ```ts
@@ -61,7 +61,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       await deliver(a, a, Uint8Array.of(2))
     })
 
-    law('come from the advertised address of their sender, and an answer to it arrives', async (a, b) => {
+    law("carry their sender's advertised address, which can be replied to", async (a, b) => {
       const { from } = await deliver(a, b, Uint8Array.of(1))
       assert.equal(from, a.listening.advertised)
       await eventually('the answer arrives', () => {
@@ -71,16 +71,13 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(a.packets[0]!.from, b.listening.advertised)
     })
 
-    law(
-      'belong to their receiver: what the receiver writes into one is not seen by the sender or by the next',
-      async (a, b) => {
-        const packet = Uint8Array.of(1, 2, 3)
-        const first = await deliver(a, b, packet)
-        first.bytes.fill(9)
-        assertSameBytes(packet, Uint8Array.of(1, 2, 3))
-        assertSameBytes((await deliver(a, b, packet)).bytes, Uint8Array.of(1, 2, 3))
-      },
-    )
+    law('are owned by the receiver: modifying one affects neither the sender nor later packets', async (a, b) => {
+      const packet = Uint8Array.of(1, 2, 3)
+      const first = await deliver(a, b, packet)
+      first.bytes.fill(9)
+      assertSameBytes(packet, Uint8Array.of(1, 2, 3))
+      assertSameBytes((await deliver(a, b, packet)).bytes, Uint8Array.of(1, 2, 3))
+    })
 
     law('to an address without a listener are lost without an exception', async (a, b) => {
       const gone = b.listening.advertised
@@ -116,7 +113,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(received.packetBytesReceived, b.packets.length * 100)
     })
 
-    law('arrive while a burst of gossip goes to a peer that is gone', async (a, b) => {
+    law('arrive during a burst of gossip to an unreachable peer', async (a, b) => {
       const { transport } = a
       for (let i = 0; i < 50; i++) transport.send('127.0.0.1:9', Uint8Array.of(1), 'gossip')
       let rounds = 0
@@ -160,7 +157,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.deepEqual([near.closes, far.closes], [[undefined], [undefined]])
     })
 
-    law('keep what arrives until `receive` is called', async (a, b) => {
+    law('buffer incoming data until `receive` is called', async (a, b) => {
       const stream = await a.transport.dial(b.listening.advertised, { timeoutMs: 5000 })
       stream.write(Uint8Array.of(0))
       await eventually('the stream is accepted', () => b.accepted.length === 1)
@@ -206,7 +203,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.deepEqual([near.chunks.length, near.ends, near.closes.length, near.late], [1, 0, 1, 0])
     })
 
-    law('call `onClose` for a receiver that comes too late', async (a, b) => {
+    law('call `onClose` even if `receive` is called after they closed', async (a, b) => {
       const stream = await a.transport.dial(b.listening.advertised, { timeoutMs: 5000 })
       stream.destroy()
       await pause(30)
@@ -216,12 +213,12 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(near.chunks.length, 0)
     })
 
-    law('can be received once', async (a, b) => {
+    law('allow `receive` only once', async (a, b) => {
       const near = await dial(a, b)
       assert.throws(() => record(near.stream, a.guard), { code: 'ALREADY_STARTED' })
     })
 
-    law('can be open by the hundred at the same time', async (a, b) => {
+    law('can be open in the hundreds concurrently', async (a, b) => {
       b.onStream = (stream) =>
         record(stream, b.guard, { onData: (chunk) => stream.write(chunk), onEnd: () => stream.end() })
       const all = await Promise.all(Array.from({ length: 200 }, () => dial(a, b)))
@@ -265,7 +262,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(error.code, 'ABORTED')
     })
 
-    law('that are aborted under way are rejected', async (a, b) => {
+    law('that are aborted in flight are rejected', async (a, b) => {
       const controller = new AbortController()
       const dialling = a.transport.dial(b.listening.advertised, { timeoutMs: 2000, signal: controller.signal })
       controller.abort(new Error('no longer wanted'))
@@ -285,7 +282,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(near.closes.length, 0)
     })
 
-    law('that wait when the transport closes are rejected', async (a, b) => {
+    law('that are pending when the transport closes are rejected', async (a, b) => {
       const dialling = rejection(a.transport.dial(b.listening.advertised, { timeoutMs: 5000 }))
       await a.transport.close()
       assert.equal((await dialling).code, 'CLOSED')
@@ -297,7 +294,7 @@ export function transportContract(make: MakeTransports, { describe, it }: Contra
       assert.equal(error.code, 'CLOSED')
     })
 
-    law('work in both directions at one time', async (a, b) => {
+    law('work in both directions concurrently', async (a, b) => {
       const [there, back] = await Promise.all([dial(a, b), dial(b, a)])
       there.stream.write(Uint8Array.of(1))
       back.stream.write(Uint8Array.of(2))

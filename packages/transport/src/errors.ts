@@ -4,43 +4,49 @@ import type { Address } from './transport.ts'
 /** Stable codes of {@link TransportError}. */
 export type TransportErrorCode =
   /**
-   * Another process listens on the address. Fix: stop that process, or give another `bindPort`; 0 chooses a free one.
+   * Another process is listening on the address. Fix: stop that process, or set another `bindPort`; 0 picks a free one.
    */
   | 'ADDRESS_IN_USE'
   /** Every port of `bindPortRange` is in use. Fix: widen the range to twice the number of processes on a host. */
   | 'PORT_RANGE_FULL'
-  /** This host does not have the address, or no IPv6. Fix: give a `bindAddress` of this host, or `0.0.0.0` for all. */
+  /**
+   * This host does not have the address, or does not support IPv6. Fix: set `bindAddress` to a local address, or to
+   * `0.0.0.0` for all interfaces.
+   */
   | 'ADDRESS_NOT_AVAILABLE'
-  /** The system does not let this process use the port. Fix: give a `bindPort` of 1024 or more, or the permission. */
+  /**
+   * This process is not permitted to bind the port. Fix: set a `bindPort` of 1024 or higher, or grant the permission.
+   */
   | 'PERMISSION_DENIED'
-  /** No interface has an address that others could use. Fix: give `advertiseAddress`, or bind one address. */
+  /** No interface has an address that peers could use. Fix: set `advertiseAddress`, or bind a specific address. */
   | 'NO_ADVERTISABLE_ADDRESS'
   /** An address is not an IP address, or has no port. Fix: correct the address. */
   | 'INVALID_ADDRESS'
-  /** There is no option of this name. Fix: use the name that the message suggests. */
+  /** An option name is unknown. Fix: use the name that the message suggests. */
   | 'OPTION_UNKNOWN'
   /** An option is out of range. Fix: see the message. */
   | 'OPTION_INVALID'
-  /** The other side did not answer in time. Fix: open its port for TCP, and check that it runs. */
+  /** The connection attempt timed out. Fix: check that the peer is running, and open its port for TCP. */
   | 'DIAL_TIMEOUT'
-  /** Nothing listens at the address. Fix: start that member, or correct the port. */
+  /** Nothing is listening at the address. Fix: start that member, or correct the port. */
   | 'DIAL_REFUSED'
   /**
-   * The address cannot be reached; the message says why. Fix: check the route, or await some of the dials that wait.
+   * The address is unreachable, or too many dials are queued; the message says which. Fix: check the route, or wait for
+   * pending dials to finish.
    */
   | 'DIAL_FAILED'
-  /** Certificates, keys or other options of TLS cannot be used. Fix: see the message. */
+  /** A certificate, key or other TLS option is invalid. Fix: see the message. */
   | 'TLS_INVALID'
   /** The TLS handshake failed; the message says why. Fix: compare the certificates of both sides. */
   | 'TLS_FAILED'
-  /** The signal aborted the call. Fix: nothing to do. */
+  /** The call was aborted by its signal. Fix: no action is needed. */
   | 'ABORTED'
-  /** The transport or the stream is closed. Fix: dial again if that was not intended. */
+  /** The transport or stream is closed. Fix: dial again if this was unintended. */
   | 'CLOSED'
-  /** `listen`, or `receive` of a stream, was called twice. Fix: call each once. */
+  /** `listen` or a stream's `receive` was called twice. Fix: call each only once. */
   | 'ALREADY_STARTED'
 
-/** A transport could not do what it was asked. The message is one sentence that names the address. */
+/** An error from a transport operation. The message is one sentence that names the address. */
 export class TransportError extends Error {
   static {
     brandError(TransportError, 'TransportError')
@@ -71,7 +77,7 @@ export const dialTimedOut = (to: Address, timeoutMs: number): TransportError =>
   new TransportError('DIAL_TIMEOUT', `${to} did not answer within ${timeoutMs} ms; ${openPort}`, to)
 
 export function dialRefused(to: Address, cause?: unknown): TransportError {
-  const message = `${to} refused the connection: nothing listens there; start that member, or correct the port${bindHint(to)}`
+  const message = `${to} refused the connection: nothing is listening there; start that member, or correct the port${bindHint(to)}`
   return new TransportError('DIAL_REFUSED', message, to, { cause })
 }
 
@@ -80,7 +86,7 @@ function bindHint(to: Address): string {
   if (to.startsWith('127.') || to.startsWith('[::1]')) return ''
   // By default a member that has an IPv4 address, too, listens on that alone.
   const [what, value] = to.startsWith('[') ? ['IPv6, too', '::'] : ['this address', '0.0.0.0']
-  return `; if it runs, let it listen on ${what} (bindAddress, -memberlist.bind-addr=${value})`
+  return `; if it is running, make it listen on ${what} (bindAddress, -memberlist.bind-addr=${value})`
 }
 
 /** The error for what the system reported about a dial. */
@@ -88,7 +94,12 @@ export function dialFailed(to: Address, cause: unknown): TransportError {
   const code = systemCode(cause)
   if (code === 'ECONNREFUSED') return dialRefused(to, cause)
   if (code === 'ETIMEDOUT')
-    return new TransportError('DIAL_TIMEOUT', `${to} did not answer: the system gave up; ${openPort}`, to, { cause })
+    return new TransportError(
+      'DIAL_TIMEOUT',
+      `${to} did not answer: the connection attempt timed out; ${openPort}`,
+      to,
+      { cause },
+    )
   if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') {
     const what =
       'no machine has this address, there is no route to it, or a firewall rejects it; correct the address, or check the network'
@@ -111,23 +122,23 @@ export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Addre
     case 'EADDRINUSE':
       return error(
         'ADDRESS_IN_USE',
-        `${kind} address ${address} is in use: stop the process that has it, or give another bindPort (0 picks a free one).`,
+        `${kind} address ${address} is in use: stop the process that is using it, or set another bindPort (0 picks a free one).`,
       )
     case 'EACCES':
     case 'EPERM':
       return error(
         'PERMISSION_DENIED',
-        `The system does not let this process bind ${kind} address ${address}: give a bindPort of 1024 or more, or the permission.`,
+        `Permission denied to bind ${kind} address ${address}: set a bindPort of 1024 or higher, or grant this process the permission.`,
       )
     case 'EAFNOSUPPORT':
       return error(
         'ADDRESS_NOT_AVAILABLE',
-        `This host has no IPv6, so ${kind} address ${address} cannot be bound: give an IPv4 bindAddress.`,
+        `This host has no IPv6, so ${kind} address ${address} cannot be bound: set an IPv4 bindAddress.`,
       )
     case 'EADDRNOTAVAIL':
       return error(
         'ADDRESS_NOT_AVAILABLE',
-        `No interface of this host has the address of ${address} (${kind}): give a bindAddress that one has, or 0.0.0.0 for all.`,
+        `No interface of this host has the address of ${address} (${kind}): set bindAddress to a local address, or to 0.0.0.0 for all interfaces.`,
       )
     default:
       return error('ADDRESS_NOT_AVAILABLE', `${kind} address ${address} cannot be bound: ${code}.`)

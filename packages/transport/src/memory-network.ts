@@ -20,62 +20,62 @@ import {
   type TransportStream,
 } from './transport.ts'
 
-/** How long a packet or a piece of a stream takes: milliseconds, or a function of the two addresses. */
+/** The latency of a packet or stream chunk: a number of milliseconds, or a function of the two addresses. */
 export type Delay = number | ((from: Address, to: Address) => number)
 
-/** How a link behaves, in one direction. Streams are delayed, but nothing on them is lost, duplicated or reordered. */
+/** The behaviour of one direction of a link. Stream data is delayed, but never lost, duplicated or reordered. */
 export interface LinkOptions {
-  /** How long packets and bytes travel. Default 0: the next round of the event loop. */
+  /** Latency of packets and stream data. Default 0: the next turn of the event loop. */
   readonly delayMs?: Delay | undefined
   /** Probability that a packet is lost, 0 to 1. Default 0. */
   readonly loss?: number | undefined
   /** Probability that a packet arrives twice, unless it is lost. Default 0. */
   readonly duplicate?: number | undefined
-  /** Probability that a packet takes `reorderByMs` longer, so that later ones overtake it. Default 0. */
+  /** Probability that a packet is delayed by an extra `reorderByMs`, so that later ones overtake it. Default 0. */
   readonly reorder?: number | undefined
-  /** See `reorder`. Default 10. */
+  /** The extra delay of a reordered packet. Default 10. */
   readonly reorderByMs?: number | undefined
 }
 
 /** @deprecated Use {@link LinkOptions}. */
 export type WireOptions = LinkOptions
 
-/** Options of {@link memoryNetwork}. Those of links apply to every link without options of its own. */
+/** Options of {@link memoryNetwork}. The link options are the defaults for every link. */
 export interface MemoryNetworkOptions extends LinkOptions {
-  /** Returns numbers from 0 to below 1. Default: {@link seededRandom}, so that every run loses the same packets. */
+  /** Returns numbers in [0, 1). Default: {@link seededRandom}, so that every run loses the same packets. */
   readonly random?: (() => number) | undefined
-  /** Default: real timers. A simulation gives its own. */
+  /** Schedules deliveries. A simulation supplies its own. Default: real timers. */
   readonly schedule?: Schedule | undefined
   /** `packetBudgetBytes` of the transports. Default 1400, as for UDP. */
   readonly packetBudgetBytes?: number | undefined
 }
 
-/** What happened to the packets of a memory network. */
+/** Packet counts of a memory network, by outcome. */
 export interface MemoryNetworkStats {
   readonly sent: number
-  /** Given to a handler. A duplicate counts twice. */
+  /** Delivered to a handler. A duplicate counts twice. */
   readonly delivered: number
   /** Lost at random. */
   readonly lost: number
   /** Duplicated at random. */
   readonly duplicated: number
-  /** Delayed at random by `reorderByMs`, with duplicates. */
+  /** Delayed at random by `reorderByMs`, including duplicates. */
   readonly reordered: number
   /** Lost on a cut link. */
   readonly cut: number
-  /** Sent to an address without a transport. */
+  /** Sent to an address on which no transport listens. */
   readonly unclaimed: number
 }
 
 /** Options of one transport on a memory network. */
 export interface MemoryTransportOptions {
-  /** Default: the next free one of `10.0.0.1:7946`, `10.0.0.2:7946` and so on. */
+  /** The address to listen on. Default: the first free one of `10.0.0.1:7946`, `10.0.0.2:7946` and so on. */
   readonly address?: Address | undefined
-  /** Which IP addresses to accept packets and streams from, see `BindOptions`. Default: all. */
+  /** Returns whether to accept packets and streams from an IP address; see `BindOptions`. Default: all are accepted. */
   readonly allows?: ((ip: string) => boolean) | undefined
 }
 
-/** A network inside one process. */
+/** A simulated network within one process. */
 export interface MemoryNetwork {
   /** Creates a transport on this network. */
   transport(options?: Address | MemoryTransportOptions): Transport
@@ -83,9 +83,9 @@ export interface MemoryNetwork {
   link(from: Address, to: Address, options: LinkOptions): void
   /** @deprecated Use {@link link}. */
   wire(from: Address, to: Address, options: LinkOptions): void
-  /** Cuts the link from `from` to `to`, or in both directions: packets are lost, and streams wait. */
+  /** Cuts the link from `from` to `to`, or in both directions. Packets are lost and streams stall. */
   cut(from: Address, to: Address, directions?: 'one' | 'both'): void
-  /** Undoes `cut`; without arguments all cuts. Streams continue. */
+  /** Reverts a `cut`, or all cuts when called without arguments. Stalled streams resume. */
   heal(from?: Address, to?: Address, directions?: 'one' | 'both'): void
   stats(): MemoryNetworkStats
 }
@@ -99,8 +99,8 @@ const linkChecks: Checks<LinkOptions> = {
 }
 
 /**
- * Creates a network. Every receiver gets its own copy of the bytes, and nothing is delivered from inside a call. Throws
- * {@link TransportError} `OPTION_UNKNOWN` or `OPTION_INVALID`.
+ * Creates an in-memory network. Every receiver gets its own copy of the bytes, and delivery is always asynchronous.
+ * Throws a {@link TransportError} with code `OPTION_UNKNOWN` or `OPTION_INVALID`.
  */
 export function memoryNetwork(options: MemoryNetworkOptions = {}): MemoryNetwork {
   checkOptions(options, { ...linkChecks, packetBudgetBytes: count(1), random: callable, schedule: callable })
@@ -224,11 +224,11 @@ export class Network {
   }
 }
 
-/** Packets under way from one transport to another. */
+/** Packets in flight from one transport to another. */
 const MAX_IN_FLIGHT_PACKETS = 4096
 /** Open streams of one transport. Further ones are reset. */
 const MAX_OPEN_STREAMS = 4096
-/** The largest datagram, unless the budget is larger: as for UDP. */
+/** Maximum datagram size, as for UDP, unless the packet budget is larger. */
 const MAX_DATAGRAM_BYTES = 65507
 
 class MemoryTransport implements Transport {
@@ -276,9 +276,9 @@ class MemoryTransport implements Transport {
     if (this.#phase !== 'open') {
       this.#counters.dropped('closed', to, 'the transport is not open')
     } else if (packet.length > Math.max(MAX_DATAGRAM_BYTES, this.packetBudgetBytes)) {
-      this.#counters.dropped('packet-too-large', to, `${packet.length} bytes do not fit into one packet`)
+      this.#counters.dropped('packet-too-large', to, `the packet is too large: ${packet.length} bytes`)
     } else if (inFlight >= MAX_IN_FLIGHT_PACKETS) {
-      this.#counters.dropped('queue-full', to, `${inFlight} packets are under way`)
+      this.#counters.dropped('queue-full', to, `${inFlight} packets are in flight`)
     } else {
       this.#inFlight.set(to, inFlight + 1)
       this.#counters.sent(packet.length)
@@ -359,7 +359,7 @@ class MemoryTransport implements Transport {
   receivePacket(from: Address, bytes: Uint8Array): void {
     if (this.#phase !== 'open') return
     if (!this.#isAllowed(from))
-      return this.#counters.dropped('not-allowed', from, 'packets of this address are refused')
+      return this.#counters.dropped('not-allowed', from, 'packets from this address are not allowed')
     this.#counters.received(bytes.length)
     this.#handler?.onPacket(from, bytes)
   }
@@ -400,7 +400,7 @@ class MemoryTransport implements Transport {
   }
 }
 
-/** Returns numbers from 0 to below 1, the same ones for the same seed (xorshift32). */
+/** Returns a deterministic generator (xorshift32) of numbers in [0, 1). */
 export function seededRandom(seed = 1): () => number {
   // The state must not be zero.
   let state = seed | 0 || 1

@@ -66,7 +66,11 @@ export class MemoryStream implements TransportStream {
   write(bytes: Uint8Array): void {
     if (this.#closed || this.#ended || bytes.length === 0) return
     if (this.#unreadBytes + bytes.length > MAX_STREAM_QUEUE_BYTES) {
-      this.#counters.dropped('queue-full', this.remote, `more than ${MAX_STREAM_QUEUE_BYTES} bytes wait on one stream`)
+      this.#counters.dropped(
+        'queue-full',
+        this.remote,
+        `more than ${MAX_STREAM_QUEUE_BYTES} bytes are queued on one stream`,
+      )
       return this.destroy()
     }
     this.#unreadBytes += bytes.length

@@ -1,9 +1,9 @@
 /** Timers for the memory network and the contract tests. */
 
-/** Calls `run` after `delayMs`, never before returning. The result cancels it. */
+/** Calls `run` asynchronously after `delayMs`. Returns a function that cancels the call. */
 export type Schedule = (delayMs: number, run: () => void) => () => void
 
-/** Longer timers of Node.js would fire at once. */
+/** Maximum timeout. Node.js fires longer timers immediately. */
 export const MAX_TIMEOUT_MS = 2 ** 31 - 1
 
 /** {@link Schedule} with real timers. */

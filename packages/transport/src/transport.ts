@@ -17,12 +17,12 @@ export interface AddressParts {
   readonly family: 4 | 6
 }
 
-/** Longest address. IPv6 with a zone, brackets and a port is far shorter. */
+/** Length of an address string. An IPv6 address with zone, brackets and port is far shorter. */
 const MAX_ADDRESS_CHARS = 128
 
 /**
- * The canonical form of an IP address: IPv6 as in RFC 5952, and `::ffff:10.0.0.1` as IPv4. Undefined for anything else, such as a
- * host name.
+ * Returns the canonical form of an IP address: IPv6 as in RFC 5952, and `::ffff:10.0.0.1` as IPv4. Returns `undefined`
+ * for anything else, such as a host name.
  */
 export function canonicalIp(text: string): string | undefined {
   if (text.length > MAX_ADDRESS_CHARS) return undefined
@@ -35,12 +35,12 @@ export function canonicalIp(text: string): string | undefined {
   return zone === undefined ? ip : `${ip}%${zone}`
 }
 
-/** `ip:port`, with brackets around IPv6. */
+/** Formats an address as `ip:port`, with brackets around IPv6. */
 export function formatAddress(ip: string, port: number): Address {
   return ip.includes(':') ? `[${ip}]:${port}` : `${ip}:${port}`
 }
 
-/** The parts of `10.0.0.1:7946` or `[2001:db8::1]:7946`. Undefined for anything else. */
+/** Parses `10.0.0.1:7946` or `[2001:db8::1]:7946`. Returns `undefined` for anything else. */
 export function parseAddress(text: Address): AddressParts | undefined {
   if (text.length > MAX_ADDRESS_CHARS) return undefined
   const match = /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d{1,5})$/.exec(text)
@@ -53,18 +53,24 @@ export function parseAddress(text: Address): AddressParts | undefined {
   return { ip, port, family: isIPv4(ip) ? 4 : 6 }
 }
 
-/** Whether this is an IP address with a port that is not 0. */
+/** Returns whether `address` is an IP address with a non-zero port. */
 export function isDialable(address: Address): boolean {
   return (parseAddress(address)?.port ?? 0) > 0
 }
 
-/** `probe` is for pings and their answers, which never wait behind `gossip`, which is everything else. */
+/**
+ * The priority class of a packet. `probe` is for pings and their replies, and never queues behind `gossip`, which is
+ * for everything else.
+ */
 export type Lane = 'probe' | 'gossip'
 
-/** Why a transport dropped something. Counted by reason, and reported to {@link TransportHandler.onDrop}. */
+/**
+ * Why a transport dropped a packet or connection. Drops are counted by reason and reported to
+ * {@link TransportHandler.onDrop}.
+ */
 export type TransportDropReason =
-  | 'queue-full' // too much is waiting for that peer or lane
-  | 'send-failed' // the operating system refused it: unreachable, message too long
+  | 'queue-full' // the send queue for that peer or lane is full
+  | 'send-failed' // the operating system rejected it: unreachable, message too long
   | 'no-writer' // dskit framing: no writer was free within acquireWriterTimeoutMs
   | 'dial-failed'
   | 'write-failed'
@@ -73,26 +79,28 @@ export type TransportDropReason =
   | 'packet-too-large'
   | 'receive-timeout' // a peer sends too slowly
   | 'too-many-connections'
-  | 'not-allowed' // from an address that `allows` refuses
+  | 'not-allowed' // from an address that `allows` rejects
   | 'tls-failed' // a handshake failed; without a peer: changed certificate files cannot be used
   | 'closed'
 
 /**
- * Gets what arrives. The methods are called one at a time, never from inside a method of the transport, nor before `listen` has
- * resolved or after `close` has. They must not throw.
+ * Receives inbound traffic. The methods are called one at a time, never synchronously from a transport method, and
+ * never before `listen` has resolved or after `close` has resolved. They must not throw.
  */
 export interface TransportHandler {
-  /** A packet arrived. The handler may keep and change `bytes`. */
+  /** Called for each received packet. The handler may retain and modify `bytes`. */
   onPacket(from: Address, bytes: Uint8Array): void
-  /** A peer has dialled. The stream is destroyed unless the handler calls `stream.receive` at once. */
+  /**
+   * Called for each inbound stream. The stream is destroyed unless the handler calls `stream.receive` synchronously.
+   */
   onStream(stream: TransportStream): void
-  /** A packet or connection was dropped, in either direction. */
+  /** Called when an inbound or outbound packet or connection is dropped. */
   onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string): void
 }
 
-/** Gets what arrives on a stream. */
+/** Receives the data and events of a stream. */
 export interface StreamHandler {
-  /** The handler may keep `chunk`. */
+  /** Called for each chunk of data. The handler may retain `chunk`. */
   onData(chunk: Uint8Array): void
   /** The peer has finished sending. The stream can still be written to. */
   onEnd(): void
@@ -103,26 +111,26 @@ export interface StreamHandler {
 /** An ordered, reliable connection. */
 export interface TransportStream {
   readonly remote: Address
-  /** Starts to read. A second call throws `ALREADY_STARTED`. */
+  /** Starts reading. A second call throws `ALREADY_STARTED`. */
   receive(handler: StreamHandler): void
-  /** Queues bytes for sending. They must not be changed afterwards. Ignored on a closed stream. */
+  /** Queues bytes for sending. Do not modify them afterwards. Ignored on a closed stream. */
   write(bytes: Uint8Array): void
-  /** Finishes sending once the queue is empty. */
+  /** Half-closes the stream once the queued data has been sent. */
   end(): void
-  /** Closes at once and drops what is queued. */
+  /** Closes the stream immediately and discards queued data. */
   destroy(): void
   /**
-   * Says that the stream is to stay open, unlike one for a single exchange. A transport that closes connections when there are too many
-   * counts it apart from the others.
+   * Marks the stream as persistent rather than used for a single exchange. A transport that limits connections counts
+   * persistent streams separately.
    */
   keepOpen?(): void
 }
 
-/** Consecutive ports. */
+/** An inclusive range of ports. */
 export interface PortRange {
   /** The lowest port, at least 1. */
   readonly first: number
-  /** The highest port, which is included. */
+  /** The highest port, inclusive. */
   readonly last: number
 }
 
@@ -132,15 +140,15 @@ export interface Listening {
   readonly bound: Address
   /** The address that peers should use. */
   readonly advertised: Address
-  /** Set if the port was taken from a range. A member then looks for others on all of its ports. */
+  /** Set if the port was chosen from a range. The member then looks for peers on every port of the range. */
   readonly portRange?: PortRange
 }
 
 /**
- * Counters since the start. Sizes are those of payloads, without headers, digests and streams.
+ * Cumulative counters. Byte counts cover packet payloads only, excluding headers, digests and streams.
  *
- * `packetsSent` counts packets that the network, or a writer of dskit's framing, has accepted. Packets that were dropped before are
- * only in `drops`. `packetsReceived` counts packets given to the handler.
+ * `packetsSent` counts packets accepted by the network or, with dskit's framing, by a writer. Packets dropped earlier
+ * appear only in `drops`. `packetsReceived` counts packets passed to the handler.
  */
 export interface TransportStats {
   readonly packetsSent: number
@@ -150,11 +158,14 @@ export interface TransportStats {
   readonly streamsOpened: number
   readonly streamsAccepted: number
   readonly drops: Readonly<Partial<Record<TransportDropReason, number>>>
-  /** Further counters by metric name. With dskit's framing they are dskit's own. */
+  /** Additional counters by metric name. With dskit's framing, they use dskit's names. */
   readonly detail?: Readonly<Record<string, number>>
 }
 
-/** Counts packets that bypassed a transport on one of its open streams, so that its statistics cover all packets. */
+/**
+ * Counts packets that were sent or received over a persistent stream instead of through the transport, so that its
+ * statistics cover all packets.
+ */
 export interface CarriedPacketCounters {
   sent(sizeBytes: number): void
   received(sizeBytes: number): void
@@ -162,42 +173,52 @@ export interface CarriedPacketCounters {
 
 /** Options of one dial. */
 export interface DialOptions {
-  /** Until connected, or the promise rejects with code `DIAL_TIMEOUT`. */
+  /** Connect timeout, after which the promise rejects with `DIAL_TIMEOUT`. */
   readonly timeoutMs: number
-  /** Gives up the attempt when it aborts. */
+  /** Aborts the attempt. */
   readonly signal?: AbortSignal | undefined
 }
 
 /**
- * Packets and streams between addresses.
+ * Carries packets and streams between addresses.
  *
- * A packet arrives complete, once and unchanged, or not at all. Packets may change their order. A stream is ordered and reliable
- * until it closes. No method throws because of a peer: `send` drops and counts, and `dial` rejects with a {@link TransportError}.
+ * A packet is delivered at most once, complete and unchanged. Packets may be reordered. A stream is ordered and
+ * reliable until it closes. No method throws because of a peer: `send` drops and counts the packet, and `dial` rejects
+ * with a {@link TransportError}.
  */
 export interface Transport {
-  /** The largest packet that should be sent: 1400 bytes for UDP, 10 MiB for dskit's framing. */
+  /** Maximum size of an outgoing packet: 1400 bytes for UDP, 10 MiB for dskit's framing. */
   readonly packetBudgetBytes: number
-  /** Present if each packet costs a connection. Members then carry packets on streams that stay open, and count them here. */
+  /**
+   * Present if the transport opens a connection per packet. Members then send packets over persistent streams instead,
+   * and count them here.
+   */
   readonly carriedPackets?: CarriedPacketCounters
-  /** Starts to listen, once. Rejects with a {@link TransportError} (`ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, …). */
+  /**
+   * Starts listening; may be called only once. Rejects with a {@link TransportError} (`ADDRESS_IN_USE`,
+   * `ADDRESS_NOT_AVAILABLE`, …).
+   */
   listen(handler: TransportHandler): Promise<Listening>
-  /** Sends a packet. Its bytes must not be changed afterwards. */
+  /** Sends a packet. Do not modify it afterwards. */
   send(to: Address, packet: Uint8Array, lane: Lane): void
   /** Opens a stream. Rejects with a {@link TransportError}: `DIAL_…`, `TLS_FAILED`, `ABORTED`, `INVALID_ADDRESS`, `CLOSED`. */
   dial(to: Address, options: DialOptions): Promise<TransportStream>
   stats(): TransportStats
   /**
-   * A number that grows with everything that arrives: a packet, a connection, bytes, an end. Before a caller takes a peer for dead, it
-   * can wait until this number stops to grow, so that everything has been read.
+   * Returns a counter that increases with every inbound packet, connection, chunk or end of stream. Before declaring a
+   * peer dead, a caller can wait for it to stop increasing to be sure that all received data has been read.
    */
   activity?(): number
-  /** Whether packets may have arrived that take further turns of the event loop to read, such as connections in an accept queue. */
+  /**
+   * Returns whether received packets may need further event loop turns to be read, such as connections in an accept
+   * queue.
+   */
   hasBacklog?(): boolean
   /** Stops listening and closes every stream and socket. Resolves when all are closed. */
   close(): Promise<void>
 }
 
-/** Drops of one turn of the event loop that are reported. Further ones are only counted. */
+/** Drops reported to the handler per event loop turn. Further ones are only counted. */
 const MAX_PENDING_DROP_NOTICES = 1024
 
 /** Counts what a transport does. Drops are reported to the handler after the current call stack. */
@@ -257,12 +278,12 @@ export class Counters {
   }
 }
 
-/** Unsent bytes of one stream: twice the largest state that is accepted. */
+/** Unsent bytes queued on one stream: twice the largest accepted state. */
 export const MAX_STREAM_QUEUE_BYTES = 128 * 1024 * 1024
 
-/** Dials to one peer at the same time. Further ones wait for their turn. */
+/** Concurrent dials to one peer. Further ones are queued. */
 export const MAX_DIALS_PER_PEER = 256
-/** Dials to one peer that may wait. Further ones are refused as `DIAL_FAILED`. */
+/** Queued dials to one peer. Further ones fail with `DIAL_FAILED`. */
 const MAX_WAITING_DIALS = 16_384
 
 /** Bounds the dials to each peer. */
@@ -293,7 +314,7 @@ export class DialBudget {
   #turn(to: Address, { timeoutMs, signal }: DialOptions, waiting: Set<() => void>): Promise<void> {
     return new Promise((resolve, reject) => {
       if (waiting.size >= MAX_WAITING_DIALS)
-        throw new TransportError('DIAL_FAILED', `${waiting.size} dials to ${to} are waiting already.`, to)
+        throw new TransportError('DIAL_FAILED', `Too many dials to ${to} are queued: ${waiting.size}.`, to)
       if (signal?.aborted) throw dialAborted(to, signal)
       const end = (error?: TransportError): void => {
         waiting.delete(start)

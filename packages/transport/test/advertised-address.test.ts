@@ -98,7 +98,7 @@ describe('the advertised address', () => {
     expect(defaultBindIp('2600::1', host({ lo: ['127.0.0.1/8'] }))).toBe('0.0.0.0')
     expect(defaultBindIp(undefined, host({ lo }))).toBe('0.0.0.0')
     // What the error advises.
-    expect(() => chooseAdvertiseIp({ ...everywhere, interfaces })).toThrow('give the bindAddress ::')
+    expect(() => chooseAdvertiseIp({ ...everywhere, interfaces })).toThrow('set bindAddress to ::')
     expect(chooseAdvertiseIp({ bindAddress: '::', interfaces })).toBe('2600::1')
   })
 

@@ -73,8 +73,10 @@ describe.each(Object.entries(kinds))('%s', (_title, make) => {
   it('takes what is listed twice once, and refuses what is listed beside all of its family', async () => {
     const b = await start(make, { bindAddress: ['127.0.0.2', '::ffff:127.0.0.2'] })
     expect(b.bound).toBe(`127.0.0.2:${b.port}`)
-    expect(() => make({ bindAddress: ['0.0.0.0', '127.0.0.1'] })).toThrow(/127\.0\.0\.1, which 0\.0\.0\.0 contains/)
-    expect(() => make({ bindAddress: ['::1', '::'] })).toThrow(/::1, which :: contains/)
+    expect(() => make({ bindAddress: ['0.0.0.0', '127.0.0.1'] })).toThrow(
+      /127\.0\.0\.1, which 0\.0\.0\.0 already covers/,
+    )
+    expect(() => make({ bindAddress: ['::1', '::'] })).toThrow(/::1, which :: already covers/)
     expect(() => make({ bindAddress: ['127.0.0.1', 'localhost'] })).toThrow(/must be an IP address, not "localhost"/)
     expect(() => make({ bindAddress: Array.from({ length: 65 }, (_, i) => `127.0.0.${i + 1}`) })).toThrow(/at most 64/)
   })

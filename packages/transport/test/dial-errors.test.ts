@@ -13,12 +13,12 @@ it.each([
 
 it('who dials a member by IPv6 that listens on IPv4 alone is told so', () => {
   const refused = Object.assign(new Error(), { code: 'ECONNREFUSED' })
-  expect(dialFailed('[fd00::1]:7946', refused).message).toMatch(/let it listen on IPv6.*bind-addr=::/)
+  expect(dialFailed('[fd00::1]:7946', refused).message).toMatch(/make it listen on IPv6.*bind-addr=::/)
   expect(dialFailed('10.0.0.9:7946', refused).message).not.toContain('IPv6')
 })
 
 it('who dials a member on another machine that listens on loopback alone is told so', () => {
   const refused = Object.assign(new Error(), { code: 'ECONNREFUSED' })
-  expect(dialFailed('10.0.0.9:7946', refused).message).toMatch(/let it listen on this address.*bindAddress/)
+  expect(dialFailed('10.0.0.9:7946', refused).message).toMatch(/make it listen on this address.*bindAddress/)
   expect(dialFailed('127.0.0.1:7946', refused).message).not.toContain('bindAddress')
 })

@@ -78,7 +78,10 @@ describe('sending packets', () => {
     const { transport, seen, detail } = await start()
     transport.send(await vacantAddress(), Uint8Array.of(1), 'probe')
     await until(() => expect(seen.drops).toHaveLength(1))
-    expect(seen.drops[0]).toMatchObject({ reason: 'dial-failed', detail: expect.stringMatching(/nothing listens/) })
+    expect(seen.drops[0]).toMatchObject({
+      reason: 'dial-failed',
+      detail: expect.stringMatching(/nothing is listening/),
+    })
     expect([detail('packets_sent_total'), detail('packets_sent_errors_total')]).toEqual([1, 1])
   })
 

@@ -57,11 +57,11 @@ describe('tlsProblems', () => {
       }),
     ).toEqual([
       { path: 'certPath', message: `there is no file ${missing}` },
-      { path: 'keyPath', message: 'there is no private key in PEM in it' },
+      { path: 'keyPath', message: 'it contains no PEM private key' },
       { path: 'caPath', message: `${folder} cannot be read (EISDIR)` },
       { path: 'minVersion', message: 'must be one of TLSv1, TLSv1.1, TLSv1.2, TLSv1.3, not "VersionTLS12"' },
       { path: 'cipherSuites', message: expect.stringMatching(/"TLS_NONSENSE" is not a cipher suite/) },
-      { path: 'cipherSuites', message: 'this Node.js no longer has TLS_RSA_WITH_RC4_128_SHA' },
+      { path: 'cipherSuites', message: 'this version of Node.js does not support TLS_RSA_WITH_RC4_128_SHA' },
       { path: 'insecureSkipVerify', message: 'must be true or false, not "yes"' },
       { path: 'clientAuth', message: 'must be one of none, require, not "maybe"' },
     ])
@@ -70,12 +70,12 @@ describe('tlsProblems', () => {
   it.each([
     ['a certificate without its key', { cert: first.cert }, 'keyPath', /^is missing/],
     ['a key without its certificate', { key: first.key }, 'certPath', /^is missing/],
-    ['a key of another certificate', { cert: first.cert, key: second.key }, 'key', /^is not the key of/],
-    ['a text that is no certificate', { cert: 'hello', key: first.key }, 'cert', /no certificate in PEM/],
-    ['a key where a certificate should be', { cert: first.key, key: first.key }, 'cert', /no certificate in PEM/],
-    ['a damaged certificate', { cert: damage(first.cert), key: first.key }, 'cert', /^certificate 1 of 1 .* damaged/],
+    ['a key of another certificate', { cert: first.cert, key: second.key }, 'key', /^does not match/],
+    ['a text that is no certificate', { cert: 'hello', key: first.key }, 'cert', /no PEM certificate/],
+    ['a key where a certificate should be', { cert: first.key, key: first.key }, 'cert', /no PEM certificate/],
+    ['a damaged certificate', { cert: damage(first.cert), key: first.key }, 'cert', /^certificate 1 of 1 .* malformed/],
     ['a damaged authority after a good one', { ca: ca.cert + damage(ca.cert) }, 'ca', /^certificate 2 of 2/],
-    ['a damaged key', { cert: first.cert, key: damage(first.key) }, 'key', /damaged/],
+    ['a damaged key', { cert: first.cert, key: damage(first.key) }, 'key', /malformed/],
     ['text and file at once', { ca: ca.cert, caPath: 'ca.pem' }, 'ca', /not both/],
     ['clients verified against the whole world', { ...first, clientAuth: 'require' as const }, 'caPath', /^is missing/],
   ] as const)('finds %s', (_what, options, path, message) => {
@@ -84,7 +84,7 @@ describe('tlsProblems', () => {
 
   it('reads no file that is too large to be one', () => {
     expect(tlsProblems({ caPath: file('big.pem', ca.cert + ' '.repeat(1024 * 1024)) })).toMatchObject([
-      { path: 'caPath', message: expect.stringMatching(/more than 1048576 bytes/) },
+      { path: 'caPath', message: expect.stringMatching(/larger than 1048576 bytes/) },
     ])
   })
 
@@ -143,7 +143,7 @@ describe('files that change', () => {
         {
           reason: 'tls-failed',
           peer: undefined,
-          detail: 'the changed TLS files are not used: keyPath: is not the key of the certificate in certPath',
+          detail: 'ignoring the changed TLS files: keyPath: does not match the certificate in certPath',
         },
       ]),
     )
@@ -160,7 +160,7 @@ describe('files that change', () => {
     file('ca.pem', (await authority('Foreign authority')).cert)
     await expect(dial()).rejects.toMatchObject({
       code: 'TLS_FAILED',
-      message: `the certificate of ${b.bound} is signed by an authority that is not in caPath (${join(folder, 'ca.pem')}).`,
+      message: `the certificate of ${b.bound} is signed by a CA that is not in caPath (${join(folder, 'ca.pem')}).`,
     })
     file('ca.pem', ca.cert)
     ;(await dial()).destroy()

@@ -56,7 +56,7 @@ describe('dialling', () => {
     const [a, b] = [await start(trusted), await start({ ...stranger, ca: foreign.cert })]
     expect(await failure(dial(a, b.bound))).toEqual({
       code: 'TLS_FAILED',
-      message: `the certificate of ${b.bound} is signed by an authority that is not in the given ca.`,
+      message: `the certificate of ${b.bound} is signed by a CA that is not in the given ca.`,
     })
     a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
     await until(() => expect(a.seen.drops).toMatchObject([{ reason: 'tls-failed', peer: b.bound }]))
@@ -68,7 +68,7 @@ describe('dialling', () => {
     const b = await start({ ...trusted, ...named })
     expect(await failure(dial(await start(trusted), b.bound))).toEqual({
       code: 'TLS_FAILED',
-      message: `the certificate of ${b.bound} is not valid for the name 127.0.0.1, but for DNS:member.example; give serverName, or such a certificate.`,
+      message: `the certificate of ${b.bound} is not valid for the name 127.0.0.1, but for DNS:member.example; set serverName, or use a certificate for that name.`,
     })
     await dial(await start({ ...trusted, serverName: 'member.example' }), b.bound)
     await dial(await start({ ...trusted, insecureSkipVerify: true }), b.bound)
@@ -124,7 +124,7 @@ describe('dialling', () => {
     const [a, plain] = [await start(trusted), await start(undefined)]
     expect(await failure(dial(a, plain.bound))).toMatchObject({
       code: 'TLS_FAILED',
-      message: expect.stringMatching(/may not speak TLS/),
+      message: expect.stringMatching(/may not use TLS/),
     })
     await plain.transport.close()
     expect(await failure(dial(a, plain.bound))).toMatchObject({ code: 'DIAL_REFUSED' })
@@ -137,7 +137,7 @@ describe('being dialled', () => {
     plain.transport.send(b.bound, v5, 'gossip')
     await until(() =>
       expect(b.seen.drops).toMatchObject([
-        { reason: 'tls-failed', detail: 'it does not speak TLS', peer: expect.stringMatching(/^127/) },
+        { reason: 'tls-failed', detail: 'it does not use TLS', peer: expect.stringMatching(/^127/) },
       ]),
     )
     expect(b.transport.stats().drops).toEqual({ 'tls-failed': 1 })
@@ -231,7 +231,7 @@ describe('mutual TLS', () => {
     )
     expect(await closed).toMatchObject({
       code: 'TLS_FAILED',
-      message: `${b.bound} demands a client certificate: give certPath and keyPath.`,
+      message: `${b.bound} requires a client certificate: set certPath and keyPath.`,
     })
     await until(() =>
       expect(b.seen.drops).toMatchObject([
@@ -250,13 +250,13 @@ describe('mutual TLS', () => {
     )
     expect(await closed).toMatchObject({
       code: 'TLS_FAILED',
-      message: expect.stringMatching(/right after the TLS handshake.*authority/),
+      message: expect.stringMatching(/right after the TLS handshake.*from a CA/),
     })
     await until(() =>
       expect(b.seen.drops).toMatchObject([
         {
           reason: 'tls-failed',
-          detail: 'its client certificate is signed by an authority that is not in the given ca',
+          detail: 'its client certificate is signed by a CA that is not in the given ca',
         },
       ]),
     )
@@ -279,7 +279,7 @@ describe('mutual TLS', () => {
     const server = await rawTlsServer({ ...member, ca: ca.cert, requestCert: true, maxVersion: 'TLSv1.2' })
     expect(await failure(dial(await start({ ca: ca.cert }), server))).toMatchObject({
       code: 'TLS_FAILED',
-      message: expect.stringMatching(/it demands a client certificate/),
+      message: expect.stringMatching(/it requires a client certificate/),
     })
     await dial(await start(trusted), server)
   })
@@ -317,7 +317,7 @@ describe('versions and cipher suites', () => {
     const other = { ciphers: 'ECDHE-ECDSA-AES128-GCM-SHA256', maxVersion: 'TLSv1.2' as const }
     expect(await failure(dial(await start(suite), await rawTlsServer({ ...member, ...other })))).toMatchObject({
       code: 'TLS_FAILED',
-      message: expect.stringMatching(/no cipher suite/),
+      message: expect.stringMatching(/no shared cipher suite/),
     })
   })
 })

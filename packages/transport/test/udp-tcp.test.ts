@@ -65,7 +65,7 @@ describe('listening', () => {
       name: 'TransportError',
       code: 'ADDRESS_IN_USE',
       address: `127.0.0.1:${bindPort}`,
-      message: `TCP address 127.0.0.1:${bindPort} is in use: stop the process that has it, or give another bindPort (0 picks a free one).`,
+      message: `TCP address 127.0.0.1:${bindPort} is in use: stop the process that is using it, or set another bindPort (0 picks a free one).`,
     })
   })
 

@@ -102,7 +102,7 @@ describe('TLS with dskit', () => {
   it('the error names a dskit member with a certificate of another authority', async () => {
     await using go = await DskitPeer.start('go-1', good.flags)
     expect(await failure({ tls: doubter.tls, join: [go.address] })).toContain(
-      `the certificate of ${go.address} is signed by an authority that is not in caPath (${doubter.tls.caPath})`,
+      `the certificate of ${go.address} is signed by a CA that is not in caPath (${doubter.tls.caPath})`,
     )
     expect(await go.metric('cluster_members_count')).toBe(1)
   })
@@ -113,19 +113,19 @@ describe('TLS with dskit', () => {
     await using go = await DskitPeer.start('go-1', doubter.flags)
     await expect(go.join(node.address)).rejects.toThrow(/certificate signed by unknown authority/)
     await waitFor('we say so', () => refusals(lines).length > 0)
-    expect(refusals(lines)[0]).toMatch(/^it refused our certificate/)
+    expect(refusals(lines)[0]).toMatch(/^it rejected our certificate/)
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 
   it('the error says that only one side has TLS', async () => {
     await using secured = await DskitPeer.start('go-1', good.flags)
     await using plain = await DskitPeer.start('go-2')
-    expect(await failure({ tls: good.tls, join: [plain.address] })).toMatch(/may not speak TLS|does not speak TLS/)
+    expect(await failure({ tls: good.tls, join: [plain.address] })).toMatch(/may not use TLS|does not use TLS/)
     await failure({ join: [secured.address] })
     const { logger, lines } = keptLog()
     await using node = await ourNode('ts-1', ours({ tls: good.tls, logger }))
     await expect(plain.join(node.address)).rejects.toThrow()
-    await waitFor('we say so', () => refusals(lines).includes('it does not speak TLS'))
+    await waitFor('we say so', () => refusals(lines).includes('it does not use TLS'))
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 })
@@ -139,7 +139,7 @@ describe('client certificates that we require', () => {
     await using go = await DskitPeer.start('go-1', stranger.flags)
     await expect(go.join(node.address)).rejects.toThrow()
     await waitFor('we say so', () => refusals(lines).length > 0)
-    expect(refusals(lines)[0]).toMatch(/^its client certificate is signed by an authority that is not in caPath/)
+    expect(refusals(lines)[0]).toMatch(/^its client certificate is signed by a CA that is not in caPath/)
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 
@@ -147,10 +147,10 @@ describe('client certificates that we require', () => {
     const { logger, lines } = keptLog()
     await using node = await ourNode('ts-1', ours({ tls: demanding, logger }))
     expect(await failure({ tls: stranger.tls, join: [node.address] })).toMatch(
-      /closed the connection right after the TLS handshake: it may demand a client certificate/,
+      /closed the connection right after the TLS handshake: it may require a client certificate/,
     )
     await waitFor('we say so', () => refusals(lines).length > 0)
-    expect(refusals(lines)[0]).toMatch(/^its client certificate is signed by an authority that is not in caPath/)
+    expect(refusals(lines)[0]).toMatch(/^its client certificate is signed by a CA that is not in caPath/)
     expect(aliveIn(node)).toEqual(['ts-1'])
   })
 
@@ -160,7 +160,7 @@ describe('client certificates that we require', () => {
     // A node is not started without a certificate, nor is dskit, so this one has its transport from elsewhere.
     const transport = tcpTransport({ bindAddress: '127.0.0.1', bindPort: 0, tls: bare.tls })
     expect(await failure({ transport, join: [node.address] })).toContain(
-      `${node.address} demands a client certificate: give certPath and keyPath`,
+      `${node.address} requires a client certificate: set certPath and keyPath`,
     )
     await waitFor('we say so', () => refusals(lines).length > 0)
     expect(refusals(lines)[0]).toBe('it offered no client certificate, and clientAuth is require')

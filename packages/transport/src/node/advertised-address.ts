@@ -17,30 +17,30 @@ export interface InterfaceAddress {
 export type InterfaceTable = Readonly<Record<string, readonly InterfaceAddress[] | undefined>>
 
 export interface AdvertiseChoice {
-  /** The configured IP address. Default: choose one. */
+  /** The configured IP address. Default: chosen automatically. */
   readonly advertiseAddress?: string | undefined
   /** The bound IP addresses in canonical form. `0.0.0.0` and `::` mean every interface. */
   readonly bindAddress: string | readonly string[]
   readonly interfaces: InterfaceTable
   /** See {@link hostDefaultRouteIp}. */
   readonly defaultRouteIp?: string | undefined
-  /** The addresses of this host from which the seeds are reached, see {@link hostIpTowards}. */
+  /** The local source addresses of the routes to the seeds; see {@link hostIpTowards}. */
   readonly seedRouteIps?: readonly string[] | undefined
 }
 
 /**
- * The IP address to advertise. The first of these that exists:
+ * Chooses the IP address to advertise. In order of preference:
  *
- * 1. the configured one,
- * 2. the first bound one, unless every interface is bound,
- * 3. the one from which the first seed is reached,
- * 4. a private address of a bound interface: the one of the default route first, then IPv4, then the larger network,
- * 5. the source address of the default route,
- * 6. any other address of a bound interface; that of a bridge for containers comes last,
- * 7. loopback, when the host has no network.
+ * 1. The configured address.
+ * 2. The first bound address, unless all interfaces are bound.
+ * 3. The source address of the route to the first seed.
+ * 4. A private address of a bound interface, preferring the default route, then IPv4, then the larger network.
+ * 5. The source address of the default route.
+ * 6. Any other address of a bound interface, with container bridges last.
+ * 7. Loopback, if the host has no network.
  *
- * Throws {@link TransportError} `INVALID_ADDRESS` when the configured one cannot be used, and `NO_ADVERTISABLE_ADDRESS` when there is
- * none.
+ * Throws a {@link TransportError} with code `INVALID_ADDRESS` if the configured address is unusable, or
+ * `NO_ADVERTISABLE_ADDRESS` if there is no candidate.
  */
 export function chooseAdvertiseIp(choice: AdvertiseChoice): string {
   const { advertiseAddress, bindAddress, interfaces, defaultRouteIp, seedRouteIps = [] } = choice
@@ -67,15 +67,15 @@ export function chooseAdvertiseIp(choice: AdvertiseChoice): string {
   if (rank(interfaces, undefined).length > 0)
     throw new TransportError(
       'NO_ADVERTISABLE_ADDRESS',
-      `This host has only addresses of the other IP version than ${bound.join(', ')}: give the bindAddress ::, which is both.`,
+      `This host has no address of the same IP version as ${bound.join(', ')}: set bindAddress to ::, which covers both versions.`,
     )
   throw new TransportError(
     'NO_ADVERTISABLE_ADDRESS',
-    `No interface has an address that peers could use while ${bound.join(', ')} is bound: give advertiseAddress, or bind one address.`,
+    `No interface has an address that peers could use while ${bound.join(', ')} is bound: set advertiseAddress, or bind a specific address.`,
   )
 }
 
-/** Whether this bind address means every interface. */
+/** Returns whether a bind address means all interfaces. */
 export const isWildcard = (ip: string): boolean => ip === '0.0.0.0' || ip === '::'
 
 export const hostInterfaces = (): InterfaceTable => networkInterfaces()
@@ -90,8 +90,8 @@ const hasNetwork = (interfaces: InterfaceTable): boolean =>
   )
 
 /**
- * What to bind when no address is given: `0.0.0.0`, or `::`, which is both IP versions, when an IPv6 address is advertised or the host has
- * no other. A host without IPv6 cannot bind `::`.
+ * Returns the default bind address: `0.0.0.0`, or the dual-stack `::` if an IPv6 address is advertised or the host has
+ * only IPv6. A host without IPv6 cannot bind `::`.
  */
 export function defaultBindIp(advertiseAddress: string | undefined, interfaces: InterfaceTable): '0.0.0.0' | '::' {
   const all = Object.values(interfaces).flatMap((addresses) => addresses ?? [])
@@ -105,10 +105,13 @@ export function defaultBindIp(advertiseAddress: string | undefined, interfaces: 
 
 const isOutsideIpv4 = ({ address, internal }: InterfaceAddress): boolean => !internal && isIPv4(address)
 
-/** Whether an address leads to the host that uses it, so that another host cannot reach a member there. */
+/** Returns whether an IP address is a loopback address, which other hosts cannot reach. */
 export const isLoopbackIp = (ip: string): boolean => contains(loopback, ip)
 
-/** What is wrong with an IP address that a user typed, as the rest of a sentence that begins with its name; `undefined`: nothing. */
+/**
+ * Validates a user-supplied IP address. Returns a message to append to the option's name, or `undefined` if the address
+ * is valid.
+ */
 export function ipProblem(text: string): string | undefined {
   if (isIP(text) > 0) return undefined
   const bare = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1] ?? /^([\d.]+):\d+$/.exec(text)?.[1]
@@ -116,21 +119,24 @@ export function ipProblem(text: string): string | undefined {
   return `must be an IP address, not ${JSON.stringify(text)}${hint}`
 }
 
-/** As {@link ipProblem}, for an address that others are told to use. */
+/** Like {@link ipProblem}, but for an advertised address, which must not be a wildcard. */
 export const toldIpProblem = (text: string): string | undefined =>
   ipProblem(text) ??
   (isWildcard(canonicalIp(text) ?? '')
-    ? `must be an address that others can connect to, and ${text} only means "every address" to the one who listens; leave it out, or name an address of this host`
+    ? `must be an address that others can connect to, and ${text} is a wildcard that is only valid for listening; omit it, or use an address of this host`
     : undefined)
 
 /**
- * The source address of this host's default route, if there is one. It is found by connecting a UDP socket to an address that is
- * reserved for documentation, which sends no packet.
+ * Returns the source address of this host's default route, if any. It connects a UDP socket to an address reserved for
+ * documentation, which sends no packet.
  */
 export const hostDefaultRouteIp = async (): Promise<string | undefined> =>
   (await hostIpTowards('203.0.113.1')) ?? (await hostIpTowards('2001:db8::1'))
 
-/** The address of this host from which another one is reached, if it is. Connecting a UDP socket sends no packet. */
+/**
+ * Returns the local source address of the route to `ip`, if there is a route. It connects a UDP socket, which sends no
+ * packet.
+ */
 export function hostIpTowards(ip: string): Promise<string | undefined> {
   return new Promise((resolve) => {
     const socket = createSocket(isIPv6(ip) ? 'udp6' : 'udp4')

@@ -28,7 +28,7 @@ export type PacketFrame =
       readonly payloadBytes: number
     }
 
-/** The bytes of a packet connection. Throws a `RangeError` for an address above 255 bytes. */
+/** Encodes the contents of a packet connection. Throws a `RangeError` if the address exceeds 255 bytes. */
 export function encodePacketFrame(advertised: Address, payload: Uint8Array): Uint8Array {
   if (advertised.length > 255)
     throw new RangeError(`an address of ${advertised.length} bytes does not fit into a frame`)
@@ -41,11 +41,11 @@ export function encodePacketFrame(advertised: Address, payload: Uint8Array): Uin
   return frame
 }
 
-/** Decodes all bytes of a packet connection. `payload` is a view. Never throws. */
+/** Decodes the contents of a packet connection. `payload` is a view of `frame`. Never throws. */
 export function decodePacketFrame(frame: Uint8Array): PacketFrame {
   const addressEnd = 2 + (frame[1] ?? 0)
   if (frame[0] !== packetConnection || frame.length < addressEnd)
-    return malformed('the address is missing or cut short')
+    return malformed('the address is missing or truncated')
   const from = decodeAddress(frame.subarray(2, addressEnd))
   const payloadEnd = frame.length - md5Bytes
   if (payloadEnd < addressEnd) return malformed('fewer than 16 bytes follow the address', from)
@@ -176,7 +176,7 @@ export class PacketReader {
     }
     const packet: UnfinishedPacket = { heldBytes: 0, fail }
     this.#unfinished.add(packet)
-    const idle = setTimeout(() => fail('receive-timeout', `nothing came for ${idleTimeoutMs} ms`), idleTimeoutMs)
+    const idle = setTimeout(() => fail('receive-timeout', `no data received for ${idleTimeoutMs} ms`), idleTimeoutMs)
     const total = setTimeout(() => fail('receive-timeout', `not complete after ${totalTimeoutMs} ms`), totalTimeoutMs)
     const onData = (chunk: Buffer) => {
       if (!this.#unfinished.has(packet)) return
@@ -200,8 +200,8 @@ export class PacketReader {
       else events.dropped(frame.reason, frame.detail)
     })
     socket.once('close', () => {
-      if (socket.errored) fail('frame-malformed', 'the connection was reset before its end')
-      else fail('closed', 'the connection was closed here before its end')
+      if (socket.errored) fail('frame-malformed', 'the connection was reset before the packet was complete')
+      else fail('closed', 'the connection was closed locally before the packet was complete')
     })
     onData(first)
     if (this.#unfinished.has(packet)) socket.resume()
@@ -213,7 +213,10 @@ export class PacketReader {
     if (this.#heldBytes <= maxUnfinishedBytes) return
     const [first, ...others] = this.#unfinished
     const largest = others.reduce((most, next) => (next.heldBytes > most.heldBytes ? next : most), first!)
-    largest.fail('queue-full', `unfinished packets hold more than ${maxUnfinishedBytes} bytes, and this one the most`)
+    largest.fail(
+      'queue-full',
+      `incomplete packets exceed ${maxUnfinishedBytes} bytes in total, and this one is the largest`,
+    )
   }
 }
 

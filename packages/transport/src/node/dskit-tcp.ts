@@ -24,36 +24,44 @@ import { acceptTls, afterDialError, TlsIdentity } from './tls.ts'
 import type { TlsOptions } from './tls-options.ts'
 import { type WaitingPacket, WriterPool } from './writer-pool.ts'
 
-/** Options of {@link tcpTransport}. Names and defaults are those of dskit's flags, where it has them. */
+/** Options of {@link tcpTransport}. Names and defaults follow dskit's flags where they exist. */
 export interface TcpOptions extends BindOptions {
   /** TLS for packets and streams. Default: none. */
   readonly tls?: TlsOptions | undefined
-  /** The largest packet that should be sent. Default 10 MiB, as in dskit. */
+  /** Maximum size of an outgoing packet. Default 10 MiB, as in dskit. */
   readonly packetBudgetBytes?: number | undefined
-  /** Gossip packets that are dialled or written at the same time. Default 3; less than 1 means 1. */
+  /**
+   * Maximum number of gossip packets being dialled or written concurrently. Default 3; values below 1 are treated as 1.
+   */
   readonly maxConcurrentWrites?: number | undefined
-  /** The same for probes and their answers, which have writers of their own. Default 16. */
+  /**
+   * Maximum number of probe packets being dialled or written concurrently. Probes have their own writers. Default 16.
+   */
   readonly maxConcurrentProbeWrites?: number | undefined
   /** How long a packet waits for a writer before it is dropped. Default 250 ms. */
   readonly acquireWriterTimeoutMs?: number | undefined
-  /** Time to connect for a packet. Default 2000 ms. */
+  /** Connect timeout for a packet. Default 2000 ms. */
   readonly packetDialTimeoutMs?: number | undefined
-  /** Time to write a packet, once connected. Default 5000 ms; 0 for no limit. */
+  /** Write timeout for a packet, once connected. Default 5000 ms; 0 for no limit. */
   readonly packetWriteTimeoutMs?: number | undefined
-  /** Largest packet that is received, with its frame. Default 16 MiB, and always at least 1 KiB more than the budget. */
+  /**
+   * Maximum size of a received packet, including its framing. Default 16 MiB, and always at least 1 KiB more than the
+   * budget.
+   */
   readonly maxPacketBytes?: number | undefined
-  /** How long a peer may take for the first byte of a connection, and for the TLS handshake. Default 10 s. */
+  /** Timeout for the first byte of an inbound connection, and for the TLS handshake. Default 10 s. */
   readonly firstByteTimeoutMs?: number | undefined
-  /** How long a peer may pause within a packet. Default 10 s. */
+  /** Idle timeout while receiving a packet. Default 10 s. */
   readonly receiveIdleTimeoutMs?: number | undefined
-  /** How long a peer may take for a packet. Default 30 s. */
+  /** Total timeout for receiving a packet. Default 30 s. */
   readonly receiveTotalTimeoutMs?: number | undefined
   /**
-   * Connections accepted in one turn of the event loop. Node.js accepts one. When connections have queued up for a second, a short-lived
-   * child process duplicates the listening socket to reach this number. Default 32; 1 never starts a process.
+   * Maximum number of connections accepted per event loop turn. Node.js accepts only one per listening handle, so when
+   * connections have been queued for a second, a short-lived child process duplicates the handle to reach this number.
+   * Default 32; 1 never starts a process.
    */
   readonly maxAcceptsPerTurn?: number | undefined
-  /** How long `close` waits for packets that are being sent. Default 500 ms. */
+  /** How long `close` waits for packets in flight. Default 500 ms. */
   readonly closeLingerMs?: number | undefined
 }
 
@@ -74,17 +82,17 @@ const optionChecks: Checks<TcpOptions> = {
   closeLingerMs: checkedLater,
 }
 
-/** Packets that wait for a writer in one lane. */
+/** Packets queued for a writer in one lane. */
 const MAX_WAITING_PACKETS = 1024
-/** Bytes of packets that wait for a writer in one lane. */
+/** Total size of the packets queued for a writer in one lane. */
 const MAX_WAITING_BYTES = 64 * 1024 * 1024
-/** Bytes of packets that are being received on all connections. */
+/** Total size of partially received packets across all connections. */
 const MAX_UNFINISHED_BYTES = 128 * 1024 * 1024
 /** How long a peer counts as slow after a failed dial. memberlist gossips to a dead member for this long. */
 const slowPeerMs = 30_000
 /** How long a connection waits for the peer to finish after a packet was written. */
 const lingerMs = 5000
-/** Connections that wait so. Further ones are closed at once. */
+/** Connections waiting for the peer to close after a packet was written. Further ones are closed immediately. */
 const MAX_LINGERING_CONNECTIONS = 2048
 
 interface WriteFailure {
@@ -93,9 +101,9 @@ interface WriteFailure {
 }
 
 /**
- * A {@link Transport} with dskit's framing, byte for byte. Unlike dskit it drops packets whose digest is wrong, bounds what peers may
- * send, and has separate writers for probes. Throws {@link TransportError} `INVALID_ADDRESS`, `OPTION_UNKNOWN` and `OPTION_INVALID`.
- * Other errors are reported by `listen`.
+ * Creates a {@link Transport} that is byte-compatible with dskit's TCP transport. Unlike dskit, it drops packets with a
+ * wrong digest, limits what peers may send, and has separate writers for probes. Throws a {@link TransportError} with
+ * code `INVALID_ADDRESS`, `OPTION_UNKNOWN` or `OPTION_INVALID`; `listen` reports other errors.
  */
 export function tcpTransport(options: TcpOptions = {}): Transport {
   return new DskitTcpTransport(options)
@@ -187,7 +195,11 @@ class DskitTcpTransport extends SocketTransport {
   protected sendPacket(to: Address, packet: Uint8Array, lane: Lane): void {
     if (!isDialable(to)) this.counters.dropped('send-failed', to, 'not an IP address with a port')
     else if (packet.length > this.packetBudgetBytes)
-      this.counters.dropped('packet-too-large', to, `${packet.length} bytes are more than the packet budget`)
+      this.counters.dropped(
+        'packet-too-large',
+        to,
+        `the packet is too large: ${packet.length} bytes exceed the packet budget`,
+      )
     else this.#writers[lane].send(to, packet)
   }
 
@@ -214,7 +226,7 @@ class DskitTcpTransport extends SocketTransport {
       return read(raw)
     }
     if (!tls.hasCertificate) {
-      this.counters.dropped('tls-failed', remote, 'this member has no certificate: give certPath and keyPath')
+      this.counters.dropped('tls-failed', remote, 'this member has no certificate: set certPath and keyPath')
       return void raw.destroy()
     }
     const socket = acceptTls(raw, tls, this.#options.firstByteTimeoutMs ?? 10_000, {

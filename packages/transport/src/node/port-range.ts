@@ -4,13 +4,16 @@ import { TransportError } from '../errors.ts'
 import type { PortRange } from '../transport.ts'
 import type { BindOptions } from './socket-transport.ts'
 
-/** Ports in `bindPortRange`. A member that starts contacts each of them. */
+/** Ports in `bindPortRange`. A starting member contacts each of them. */
 export const MAX_PORT_RANGE_SIZE = 256
 
 const isPort = (value: unknown): value is number =>
   Number.isInteger(value) && Number(value) >= 1 && Number(value) <= 65_535
 
-/** What is wrong with `bindPortRange`, alone or together with the other ports; empty if nothing is. */
+/**
+ * Validates `bindPortRange`, including its combination with the other port options. Returns an empty list if it is
+ * valid.
+ */
 export function portRangeProblems({
   bindPortRange,
   bindPort,
@@ -29,7 +32,7 @@ export function portRangeProblems({
   if (bindPort !== undefined) return problem('cannot be combined with a fixed port (bindPort, -memberlist.bind-port)')
   if (!advertisePort) return []
   return problem(
-    'cannot be combined with an advertised port (advertisePort, -memberlist.advertise-port): each member advertises the port that it takes',
+    'cannot be combined with an advertised port (advertisePort, -memberlist.advertise-port): each member advertises the port that it binds',
   )
 }
 

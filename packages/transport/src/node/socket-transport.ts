@@ -34,35 +34,44 @@ import { dialTcp, SocketStream } from './tcp.ts'
 import { TcpListener } from './tcp-listener.ts'
 import type { TlsIdentity } from './tls.ts'
 
-/** Options of every transport on sockets. */
+/** Options common to all socket-based transports. */
 export interface BindOptions {
   /**
-   * IP addresses to listen on, all with the same port. Default: `0.0.0.0`, every IPv4 interface, or `::` where the advertised
-   * address or the whole host is IPv6. `::` is every interface of both families, or of IPv6 alone if there is an IPv4 address, too.
+   * IP addresses to listen on, all with the same port. `::` means all interfaces of both families, or only IPv6 if an
+   * IPv4 address is also listed. Default: `0.0.0.0` (all IPv4 interfaces), or `::` if the advertised address is IPv6 or
+   * the host has only IPv6.
    */
   readonly bindAddress?: string | readonly string[] | undefined
   /** Port to listen on. Default 7946; 0 picks a free one. */
   readonly bindPort?: number | undefined
   /**
-   * Instead of `bindPort`, for several processes on one host: the member listens on the first free one of at most 256 ports, and joins the
-   * members on all of them, on its own host and on the hosts of its seeds. Default: none.
+   * Replaces `bindPort` when several processes share a host. The member listens on the first free port of the range (at
+   * most 256 ports), and joins the members on all ports of the range, on its own host and on its seeds' hosts. Default:
+   * none.
    */
   readonly bindPortRange?: PortRange | undefined
-  /** IP address that peers should use. Default: the first bound one, or the one from which the seeds are reached, or one of an interface. */
+  /**
+   * IP address that peers should use. Default: the first bound address, the source address of the route to the seeds,
+   * or an interface address.
+   */
   readonly advertiseAddress?: string | undefined
-  /** Port that peers should use. Default: the bound one, as with 0. */
+  /** Port that peers should use. Default: the bound port, which 0 also selects. */
   readonly advertisePort?: number | undefined
   /**
-   * Open connections from peers. With one more, the host that has the most of them loses its oldest one, which is counted
-   * `too-many-connections`. Default 1024. Connections that hearsay members keep open are not counted; there may be 8192 of them.
+   * Maximum number of inbound connections. Above it, the oldest connection of the host with the most connections is
+   * closed and counted as `too-many-connections`. Persistent connections between hearsay members have a separate limit
+   * of 8192. Default 1024.
    */
   readonly maxInboundConnections?: number | undefined
   /**
-   * Which IP addresses, in canonical form without zone, to accept packets and connections from. Others are dropped and counted
-   * `not-allowed`. Must not throw. Default: all.
+   * Returns whether to accept packets and connections from an IP address, given in canonical form without a zone.
+   * Rejected traffic is dropped and counted as `not-allowed`. Must not throw. Default: all are accepted.
    */
   readonly allows?: ((ip: string) => boolean) | undefined
-  /** IP addresses of the seeds. It is called only when one of this host's addresses has to be chosen for peers. Default: none. */
+  /**
+   * Returns the IP addresses of the seeds. Called only when the advertised address must be chosen automatically.
+   * Default: none.
+   */
   readonly seedIps?: (() => Promise<readonly string[]>) | undefined
 }
 
@@ -73,13 +82,13 @@ export const bindChecks: Checks<BindOptions> = {
   seedIps: callable,
 }
 
-/** The port of memberlist. */
+/** memberlist's default port. */
 export const defaultPort = 7946
 
-/** Seeds for which the route is looked up. */
+/** Seeds whose route is looked up to choose the advertised address. */
 export const MAX_SEED_ROUTES = 16
 
-/** Connections from peers that both sides keep open, see {@link TransportStream.keepOpen}. */
+/** Persistent inbound connections; see {@link TransportStream.keepOpen}. */
 export const MAX_KEPT_CONNECTIONS = 8192
 
 /** How long peers that are sending a packet may go on when the transport closes. */
@@ -132,7 +141,7 @@ export abstract class SocketTransport implements Transport {
     )
     for (const [name, port] of Object.entries({ bindPort, advertisePort }))
       if (!(Number.isInteger(port) && port >= 0 && port <= 65535))
-        throw invalid(`${name} must be a whole number from 0 to 65535, and ${port} is not.`)
+        throw invalid(`${name} must be a whole number from 0 to 65535, not ${port}.`)
     for (const { path, message } of portRangeProblems(options)) throw invalid(`${path} ${message}.`)
     // A wrong address is reported before anything is opened.
     if (advertiseAddress) chooseAdvertiseIp({ advertiseAddress, bindAddress: this.#ips, interfaces: {} })
@@ -257,7 +266,7 @@ export abstract class SocketTransport implements Transport {
     const ip = canonicalIp(rawIp) ?? '0.0.0.0'
     const from = formatAddress(ip, port)
     if (allows === undefined || allows(ip.split('%')[0] ?? ip)) return from
-    this.counters.dropped('not-allowed', from, `${what} of this address are refused`)
+    this.counters.dropped('not-allowed', from, `${what} from this address are not allowed`)
     return undefined
   }
 
@@ -362,12 +371,12 @@ function checkAddresses(addresses: readonly string[]): string[] {
     const inside = [...ips].find((ip) => ip !== wildcard && isIPv4(ip) === isIPv4(wildcard))
     // The system would only report that the address is in use.
     if (inside !== undefined)
-      throw invalid(`bindAddress lists ${inside}, which ${wildcard} contains: give one of them.`, inside)
+      throw invalid(`bindAddress lists ${inside}, which ${wildcard} already covers: remove one of them.`, inside)
   }
   return [...ips]
 }
 
-/** How often to try other ports when the chosen one is in use for some of the sockets. */
+/** Attempts to find a port that is free for all of the transport's sockets. */
 export const MAX_PORT_ATTEMPTS = 10
 
 /**

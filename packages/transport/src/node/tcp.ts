@@ -157,8 +157,16 @@ export class SocketStream implements TransportStream {
     const socket = this.#socket
     if (socket.destroyed || socket.writableEnded || bytes.length === 0) return
     if (socket.writableLength + bytes.length > MAX_STREAM_QUEUE_BYTES) {
-      this.#counters.dropped('queue-full', this.remote, `more than ${MAX_STREAM_QUEUE_BYTES} bytes wait on one stream`)
-      this.#error ??= new TransportError('CLOSED', `${this.remote} did not read what was sent to it.`, this.remote)
+      this.#counters.dropped(
+        'queue-full',
+        this.remote,
+        `more than ${MAX_STREAM_QUEUE_BYTES} bytes are queued on one stream`,
+      )
+      this.#error ??= new TransportError(
+        'CLOSED',
+        `The send queue for ${this.remote} is full: the peer is not reading.`,
+        this.remote,
+      )
       socket.destroy()
       return
     }

@@ -10,34 +10,42 @@ export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
 export const tlsVersions: readonly TlsVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3']
 
 /**
- * TLS as client and as server, since every member is both. Certificate, key and authorities are each given as a file or as PEM, but
- * not both. An empty string means none. Changed files are read again for the next handshake. If they cannot be used, this is
- * reported as `tls-failed` and counted, and the previous ones stay in use.
+ * TLS settings, used as both client and server. The certificate, key and CA certificates are each given either as a
+ * file or as PEM data; an empty string means none. Changed files are reloaded for the next handshake. If they are
+ * invalid, the failure is reported and counted as `tls-failed`, and the previous ones stay in use.
  */
 export interface TlsOptions {
-  /** File with the certificate and its intermediates. Without it peers cannot dial this member. */
+  /** File containing the certificate and its intermediates. Without a certificate, peers cannot dial this member. */
   readonly certPath?: string | undefined
-  /** File with the private key, not encrypted. */
+  /** File containing the unencrypted private key. */
   readonly keyPath?: string | undefined
-  /** File with the authorities that peers are verified against. Default: the roots of Node.js. */
+  /** File containing the CA certificates used to verify peers. Default: the root certificates of Node.js. */
   readonly caPath?: string | undefined
-  /** Instead of `certPath`. */
+  /** The certificate as PEM data, instead of `certPath`. */
   readonly cert?: string | Uint8Array | undefined
-  /** Instead of `keyPath`. */
+  /** The private key as PEM data, instead of `keyPath`. */
   readonly key?: string | Uint8Array | undefined
-  /** Instead of `caPath`. */
+  /** The CA certificates as PEM data, instead of `caPath`. */
   readonly ca?: string | Uint8Array | undefined
-  /** The name in the certificates of dialled members, which is also sent as SNI. Default: their IP address, without SNI. */
+  /**
+   * The name expected in the certificates of dialled members, also sent as SNI. Default: their IP address, without SNI.
+   */
   readonly serverName?: string | undefined
-  /** Accept any certificate of dialled members. Default false. */
+  /** Skips verification of the certificates of dialled members. Default false. */
   readonly insecureSkipVerify?: boolean | undefined
-  /** The lowest version to accept. Default `TLSv1.2`, as in Go. */
+  /** The minimum TLS version. Default `TLSv1.2`, as in Go. */
   readonly minVersion?: TlsVersion | undefined
-  /** With Go's names, such as `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`. Those of TLS 1.3 are always enabled. Default: Node's. */
+  /**
+   * Allowed cipher suites, by their Go names, such as `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`. TLS 1.3 suites are
+   * always enabled. Default: those of Node.js.
+   */
   readonly cipherSuites?: readonly string[] | undefined
-  /** `require`: peers that dial need a certificate of one of the authorities (mutual TLS). Default `none`, as in dskit. */
+  /**
+   * With `require`, inbound connections must present a certificate signed by a trusted CA (mutual TLS). Default `none`,
+   * as in dskit.
+   */
   readonly clientAuth?: 'none' | 'require' | undefined
-  /** What messages call the other options, such as the flags of a program. Default: as here. */
+  /** Names to use for the other options in error messages, such as command-line flags. Default: the property names. */
   readonly optionNames?:
     | { readonly [Name in Exclude<keyof TlsOptions, 'optionNames'>]?: string | undefined }
     | undefined
@@ -53,7 +61,7 @@ export interface TlsProblem {
   readonly message: string
 }
 
-/** All problems of the options and their files. Never throws. */
+/** Validates the TLS options and their files, and returns all problems. Never throws. */
 export function tlsProblems(options: TlsOptions): TlsProblem[] {
   return loadTls(options).problems
 }
@@ -83,7 +91,7 @@ const checks: Checks<TlsOptions> = {
   ...each(['certPath', 'keyPath', 'caPath', 'cert', 'key', 'ca', 'optionNames'], checkedLater),
   minVersion: oneOf(...tlsVersions),
   cipherSuites(problems, names, path) {
-    if (!problems.require(Array.isArray(names), path, 'must be a list of names')) return
+    if (!problems.require(Array.isArray(names), path, 'must be an array of names')) return
     for (const name of names as readonly string[]) {
       const problem = cipherSuiteProblem(name)
       problems.require(problem === undefined, path, problem ?? '')
@@ -99,7 +107,7 @@ function settingProblems(options: TlsOptions): readonly TlsProblem[] {
   checkOptions(problems, options, checks)
   // Otherwise a certificate of any public authority would be accepted.
   if (options.clientAuth === 'require' && !hasPart(options, 'ca')) {
-    const why = `with ${nameOf(options, 'clientAuth')} require it says whose certificates are accepted`
+    const why = `with ${nameOf(options, 'clientAuth')} require, it determines which client certificates are accepted`
     problems.require(false, 'caPath', `is missing: ${why}`)
   }
   return problems.all
@@ -115,7 +123,7 @@ export interface TlsMaterial {
 type Part = keyof TlsMaterial
 const parts: readonly Part[] = ['cert', 'key', 'ca']
 
-/** Largest PEM file, four times the size of all public authorities. */
+/** Size of a PEM file: four times that of a bundle of all public CAs. */
 const MAX_PEM_BYTES = 1024 * 1024
 
 /** Parts with a problem are missing in the material. */
@@ -156,7 +164,7 @@ const pathOf = (options: TlsOptions, part: Part): string | undefined =>
 function readPart(options: TlsOptions, part: Part): string | undefined {
   const given: unknown = options[part]
   const path: unknown = options[`${part}Path`]
-  if (isGiven(given) && isGiven(path)) throw new Error(`give ${part} or ${part}Path, not both`)
+  if (isGiven(given) && isGiven(path)) throw new Error(`set ${part} or ${part}Path, not both`)
   if (isGiven(given)) {
     if (typeof given !== 'string' && !(given instanceof Uint8Array)) throw new Error('must be PEM text')
     return typeof given === 'string' ? given : Buffer.from(given).toString('latin1')
@@ -173,7 +181,7 @@ function readPem(path: string): string {
     const { code } = error as NodeJS.ErrnoException
     throw new Error(code === 'ENOENT' ? `there is no file ${path}` : `${path} cannot be read (${code ?? error})`)
   }
-  throw new Error(`${path} has more than ${MAX_PEM_BYTES} bytes, so it is not a PEM file`)
+  throw new Error(`${path} is larger than ${MAX_PEM_BYTES} bytes, so it is not a PEM file`)
 }
 
 /** Return the PEM, or throw what is wrong. */
@@ -182,12 +190,12 @@ const checked: Readonly<Record<Part, (pem: string) => string>> = {
   ca: checkedCertificates,
   key(pem) {
     if (/-----BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED/.test(pem))
-      throw new Error('the private key is encrypted; give it decrypted')
-    if (!/-----BEGIN ([A-Z]+ )?PRIVATE KEY-----/.test(pem)) throw new Error('there is no private key in PEM in it')
+      throw new Error('the private key is encrypted; provide an unencrypted key')
+    if (!/-----BEGIN ([A-Z]+ )?PRIVATE KEY-----/.test(pem)) throw new Error('it contains no PEM private key')
     try {
       createPrivateKey(pem)
     } catch {
-      throw new Error('the private key in it is damaged')
+      throw new Error('the private key is malformed')
     }
     return pem
   },
@@ -195,12 +203,12 @@ const checked: Readonly<Record<Part, (pem: string) => string>> = {
 
 function checkedCertificates(pem: string): string {
   const blocks = pem.match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g) ?? []
-  if (blocks.length === 0) throw new Error('there is no certificate in PEM in it')
+  if (blocks.length === 0) throw new Error('it contains no PEM certificate')
   for (const [index, block] of blocks.entries()) {
     try {
       new X509Certificate(block)
     } catch {
-      throw new Error(`certificate ${index + 1} of ${blocks.length} in it is damaged`)
+      throw new Error(`certificate ${index + 1} of ${blocks.length} is malformed`)
     }
   }
   return pem
@@ -208,16 +216,14 @@ function checkedCertificates(pem: string): string {
 
 function pairProblems(options: TlsOptions, { cert, key }: TlsMaterial): TlsProblem[] {
   const [hasCert, hasKey] = [hasPart(options, 'cert'), hasPart(options, 'key')]
-  if (hasCert && !hasKey)
-    return [{ path: 'keyPath', message: 'is missing: a certificate is of no use without its key' }]
-  if (hasKey && !hasCert)
-    return [{ path: 'certPath', message: 'is missing: a key is of no use without its certificate' }]
+  if (hasCert && !hasKey) return [{ path: 'keyPath', message: 'is missing: a certificate requires its private key' }]
+  if (hasKey && !hasCert) return [{ path: 'certPath', message: 'is missing: a private key requires its certificate' }]
   if (cert === undefined || key === undefined || new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
     return []
   return [
     {
       path: optionOf(options, 'key'),
-      message: `is not the key of the certificate in ${nameOf(options, optionOf(options, 'cert'))}`,
+      message: `does not match the certificate in ${nameOf(options, optionOf(options, 'cert'))}`,
     },
   ]
 }
@@ -262,7 +268,10 @@ const openSslNames: ReadonlyMap<string, string> = new Map([
   ['TLS_RSA_WITH_RC4_128_SHA', 'RC4-SHA'],
 ])
 
-/** What Go has of the options and this Node.js has not: cipher suites, and a lowest version that OpenSSL refuses to speak. */
+/**
+ * Returns the settings that Go supports but this Node.js does not: cipher suites, and a minimum version that OpenSSL
+ * rejects.
+ */
 export function unsupportedTls({ minVersion, cipherSuites = [] }: TlsOptions): {
   readonly minVersion?: TlsVersion
   readonly cipherSuites: readonly string[]
@@ -275,8 +284,8 @@ export function unsupportedTls({ minVersion, cipherSuites = [] }: TlsOptions): {
 function cipherSuiteProblem(goName: string): string | undefined {
   const name = openSslNames.get(goName)
   if (name === undefined)
-    return `${JSON.stringify(goName)} is not a cipher suite; use the names of Go, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`
-  return getCiphers().includes(name.toLowerCase()) ? undefined : `this Node.js no longer has ${goName}`
+    return `${JSON.stringify(goName)} is not a cipher suite; use Go's names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256`
+  return getCiphers().includes(name.toLowerCase()) ? undefined : `this version of Node.js does not support ${goName}`
 }
 
 /** For OpenSSL. Undefined: use the defaults of Node.js. */

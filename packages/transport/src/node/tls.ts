@@ -61,7 +61,9 @@ export class TlsIdentity {
   get trusted(): string {
     const { ca, caPath } = this.options
     if (ca !== undefined && ca !== '') return 'the given ca'
-    return caPath ? `${this.name('caPath')} (${caPath})` : `among the roots of Node.js; give ${this.name('caPath')}`
+    return caPath
+      ? `${this.name('caPath')} (${caPath})`
+      : `the root certificates of Node.js; set ${this.name('caPath')}`
   }
 
   /** The name that the certificate of the member at `ip` needs. */
@@ -80,7 +82,7 @@ export class TlsIdentity {
     const { context, problems } = loadTls(this.options)
     if (context === undefined) {
       this.reloadErrors++
-      this.#onBrokenReload(`the changed TLS files are not used: ${list(problems, this.options)}`)
+      this.#onBrokenReload(`ignoring the changed TLS files: ${list(problems, this.options)}`)
     } else {
       this.reloads++
       this.#context = context
@@ -164,7 +166,7 @@ function clientFault(socket: TLSSocket): string | undefined {
   return error === null || error === undefined ? undefined : (error.code ?? 'the client certificate is not valid')
 }
 
-/** Names of a certificate that are quoted in a message. */
+/** Characters of a certificate's names that are quoted in an error message. */
 const MAX_QUOTED_CHARS = 200
 
 /** Passed on to the TCP socket, but missing in the types. */
@@ -195,7 +197,7 @@ function nameFault(
   // Unlike Go, Node.js would accept the common name.
   if (subjectaltname !== undefined && checkServerIdentity(name, certificate) === undefined) return undefined
   const names = subjectaltname?.slice(0, MAX_QUOTED_CHARS) ?? 'nothing: it has no subject alternative names'
-  const sentence = `the certificate of ${address} is not valid for the name ${name}, but for ${names}; give ${identity.name('serverName')}, or such a certificate`
+  const sentence = `the certificate of ${address} is not valid for the name ${name}, but for ${names}; set ${identity.name('serverName')}, or use a certificate for that name`
   return Object.assign(new Error(sentence), { code: wrongName })
 }
 
@@ -264,7 +266,7 @@ export function dialTlsError(to: Address, cause: unknown, identity: TlsIdentity)
     alertSentence(code, to, identity) ??
     handshakeFault(code, to, identity) ??
     (isHangUp(code)
-      ? `${to} closed the connection during the TLS handshake: it may not speak TLS`
+      ? `${to} closed the connection during the TLS handshake: it may not use TLS`
       : `the TLS handshake with ${to} failed: ${code}`)
   return new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
 }
@@ -278,8 +280,8 @@ export function afterDialError(to: Address, cause: Error, heard: boolean, identi
   const sentence =
     alertSentence(code, to, identity) ??
     (!heard && isHangUp(code)
-      ? `${to} closed the connection right after the TLS handshake: it may demand a client certificate of an authority that it trusts` +
-        (identity.hasCertificate ? '' : `, and there is none (give ${identity.certificateOptions})`)
+      ? `${to} closed the connection right after the TLS handshake: it may require a client certificate from a CA that it trusts` +
+        (identity.hasCertificate ? '' : `, and none is configured (set ${identity.certificateOptions})`)
       : undefined)
   return sentence === undefined ? cause : new TransportError('TLS_FAILED', `${sentence}.`, to, { cause })
 }
@@ -310,16 +312,16 @@ function certificateFault(code: string, whose: string, identity: TlsIdentity): s
     case 'DEPTH_ZERO_SELF_SIGNED_CERT':
     case 'CERT_SIGNATURE_FAILURE':
     case 'CERT_UNTRUSTED':
-      return `${whose} is signed by an authority that is not in ${identity.trusted}`
+      return `${whose} is signed by a CA that is not in ${identity.trusted}`
     case 'CERT_HAS_EXPIRED':
-      return `${whose}, or the one of its authority, has expired`
+      return `${whose}, or its CA certificate, has expired`
     case 'CERT_NOT_YET_VALID':
-      return `${whose}, or the one of its authority, is not valid yet; compare the clocks`
+      return `${whose}, or its CA certificate, is not valid yet; check the clocks`
     case 'INVALID_PURPOSE':
-      return `${whose} is not meant for this: its extended key usage must have server and client authentication`
+      return `${whose} has the wrong purpose: its extended key usage must include server and client authentication`
     case 'INVALID_CA':
     case 'PATH_LENGTH_EXCEEDED':
-      return `${whose} is signed by a certificate that may not sign others`
+      return `${whose} is signed by a certificate that is not a valid CA`
     default:
       return undefined
   }
@@ -335,26 +337,26 @@ function alertSentence(code: string, who: string, identity: TlsIdentity): string
     case 'BAD_CERTIFICATE':
       // Before TLS 1.3 Go sends BAD_CERTIFICATE also when there was no certificate.
       return alert === 'BAD_CERTIFICATE' && identity.hasCertificate
-        ? `${who} refused our certificate`
-        : `${who} demands a client certificate: give ${identity.certificateOptions}`
+        ? `${who} rejected our certificate`
+        : `${who} requires a client certificate: set ${identity.certificateOptions}`
     case 'UNKNOWN_CA':
-      return `${who} refused our certificate: its authority is not trusted there`
+      return `${who} rejected our certificate: it does not trust the CA`
     case 'CERTIFICATE_EXPIRED':
-      return `${who} refused our certificate: it has expired`
+      return `${who} rejected our certificate: it has expired`
     case 'CERTIFICATE_UNKNOWN':
     case 'CERTIFICATE_REVOKED':
     case 'UNSUPPORTED_CERTIFICATE':
     case 'ACCESS_DENIED':
-      return `${who} refused our certificate: ${words(alert)}`
+      return `${who} rejected our certificate: ${words(alert)}`
     case 'PROTOCOL_VERSION':
       return `${who} accepts none of our TLS versions (${identity.minVersion} and later)`
     case 'HANDSHAKE_FAILURE':
       return (
-        `${who} refused the TLS handshake: no cipher suite is common to both` +
-        (identity.hasCertificate ? '' : `, or it demands a client certificate (${identity.certificateOptions})`)
+        `${who} rejected the TLS handshake: there is no shared cipher suite` +
+        (identity.hasCertificate ? '' : `, or it requires a client certificate (${identity.certificateOptions})`)
       )
     default:
-      return `${who} refused the TLS handshake: ${words(alert)}`
+      return `${who} rejected the TLS handshake: ${words(alert)}`
   }
 }
 
@@ -365,7 +367,7 @@ function handshakeFault(code: string, who: string, identity: TlsIdentity): strin
     case 'ERR_SSL_HTTP_REQUEST':
     case 'ERR_SSL_UNEXPECTED_MESSAGE':
     case 'ERR_SSL_BAD_RECORD_TYPE':
-      return `${who} does not speak TLS`
+      return `${who} does not use TLS`
     case 'ERR_SSL_UNSUPPORTED_PROTOCOL':
     case 'ERR_SSL_VERSION_TOO_LOW':
     case 'ERR_SSL_NO_PROTOCOLS_AVAILABLE':

@@ -18,9 +18,12 @@ import { type BindOptions, type BindSocket, type BoundSocket, bindChecks, Socket
 
 /** Options of {@link udpTcpTransport}. */
 export interface UdpTcpOptions extends BindOptions {
-  /** The largest packet that should be sent. Default 1400, as in memberlist. Gossip fills less of it: see `packetSizeBytes` of a member. */
+  /**
+   * Maximum size of an outgoing packet. Gossip packets are filled only up to the member's `packetSizeBytes`. Default
+   * 1400, as in memberlist.
+   */
   readonly packetBudgetBytes?: number | undefined
-  /** Size of the receive buffer to ask the system for. It is halved until the system accepts it. Default 2 MiB. */
+  /** Requested size of the UDP receive buffer. It is halved until the operating system accepts it. Default 2 MiB. */
   readonly receiveBufferBytes?: number | undefined
 }
 
@@ -34,8 +37,9 @@ const optionChecks: Checks<UdpTcpOptions> = {
 }
 
 /**
- * A {@link Transport} with packets over UDP and streams over TCP, on one port. Throws {@link TransportError} `INVALID_ADDRESS`,
- * `OPTION_UNKNOWN` and `OPTION_INVALID`. Other errors are reported by `listen`.
+ * Creates a {@link Transport} that sends packets over UDP and streams over TCP, on the same port. Throws a
+ * {@link TransportError} with code `INVALID_ADDRESS`, `OPTION_UNKNOWN` or `OPTION_INVALID`; `listen` reports other
+ * errors.
  */
 export function udpTcpTransport(options: UdpTcpOptions = {}): Transport {
   return new UdpTcpTransport(options)
@@ -172,7 +176,7 @@ export const datagramSenderLimits = {
   maxQueuedProbes: 256,
 }
 
-/** Peers whose parsed addresses are kept. The oldest one is removed first. */
+/** Peers whose parsed addresses are cached. The oldest is evicted first. */
 const MAX_KNOWN_PEERS = 8192
 
 /** The methods of a `dgram.Socket` that are used. */
@@ -207,7 +211,7 @@ export class DatagramSender {
     const peer = this.#peers.get(to) ?? this.#addPeer(to)
     if (peer === undefined) this.#counters.dropped('send-failed', to, 'not an IP address with a port')
     else if (packet.length > MAX_DATAGRAM_BYTES)
-      this.#counters.dropped('packet-too-large', to, `${packet.length} bytes do not fit into one datagram`)
+      this.#counters.dropped('packet-too-large', to, `the packet is too large for a datagram: ${packet.length} bytes`)
     else this.#sendTo(peer, packet, lane)
   }
 
@@ -221,7 +225,7 @@ export class DatagramSender {
     const queued = this.#queued()
     if (lane === 'probe') {
       if (queued < this.#limits.maxQueuedProbes) this.#write(peer, packet)
-      else this.#counters.dropped('queue-full', peer.address, `${queued} packets wait for the system`)
+      else this.#counters.dropped('queue-full', peer.address, `${queued} packets are queued for the socket`)
     } else if (queued === 0 && this.#waiting.length === 0) {
       this.#write(peer, packet)
     } else {
@@ -256,7 +260,7 @@ export class DatagramSender {
       peer.waiting >= maxWaitingPacketsPerPeer ||
       this.#waitingBytes + packet.length > maxWaitingBytes
     ) {
-      this.#counters.dropped('queue-full', peer.address, `${this.#waiting.length} packets wait for the system`)
+      this.#counters.dropped('queue-full', peer.address, `${this.#waiting.length} packets are queued for the socket`)
     } else {
       peer.waiting++
       this.#waitingBytes += packet.length

@@ -28,7 +28,7 @@ export interface WaitingPacket {
   readonly payload: Uint8Array
 }
 
-/** Peers that count as slow. The oldest one is removed first. */
+/** Peers tracked as slow. The oldest is evicted first. */
 const MAX_SLOW_PEERS = 1024
 
 /**
@@ -63,7 +63,7 @@ export class WriterPool {
     if (this.#mayStart(to)) {
       this.#start(packet)
     } else if (this.#waiting.length >= maxWaitingPackets || this.#waitingBytes + payload.length > maxWaitingBytes) {
-      this.#system.dropped('queue-full', to, `${this.#waiting.length} packets wait for a writer`)
+      this.#system.dropped('queue-full', to, `${this.#waiting.length} packets are queued for a writer`)
     } else {
       this.#waiting.push(packet)
       this.#waitingBytes += payload.length
