@@ -5,12 +5,15 @@
 import { DecodeError, type DecodeReason, EncodingError } from './errors.ts'
 import { decodeText } from './text.ts'
 
-/** Reads bytes in order. A read beyond the end throws a {@link DecodeError} with its offset. Integers are big-endian unless named `le`. */
+/**
+ * A sequential byte reader. Reading past the end throws a {@link DecodeError} with the offset. Integers are big-endian
+ * unless the method name ends in `le`.
+ */
 export class ByteReader {
   readonly bytes: Uint8Array
-  /** Where the next read begins. */
+  /** The offset of the next read. */
   offset: number
-  /** Where reading stops. */
+  /** The offset at which the input ends. */
   end: number
 
   constructor(bytes: Uint8Array, offset = 0, end = bytes.length) {
@@ -23,7 +26,7 @@ export class ByteReader {
     return this.end - this.offset
   }
 
-  /** The next byte, not consumed. */
+  /** Returns the next byte without consuming it. */
   peek(): number {
     if (this.offset >= this.end) throw this.truncated(1)
     return this.bytes[this.offset]!
@@ -66,13 +69,13 @@ export class ByteReader {
     return new DataView(this.bytes.buffer, this.bytes.byteOffset + at, 8).getFloat64(0, true)
   }
 
-  /** The next `length` bytes: a view, not a copy. */
+  /** Consumes the next `length` bytes and returns a view of them, not a copy. */
   take(length: number): Uint8Array {
     const at = this.#advance(length)
     return this.bytes.subarray(at, at + length)
   }
 
-  /** The next `length` bytes as a string, see {@link decodeText}. */
+  /** Consumes the next `length` bytes as a string; see {@link decodeText}. */
   text(length: number): string {
     const at = this.#advance(length)
     return decodeText(this.bytes, at, at + length)
@@ -91,23 +94,23 @@ export class ByteReader {
     this.#advance(length)
   }
 
-  /** A reader of the next `length` bytes. Offsets stay those of the whole array. */
+  /** Returns a reader for the next `length` bytes. Its offsets remain relative to the whole array. */
   window(length: number): ByteReader {
     const at = this.#advance(length)
     return new ByteReader(this.bytes, at, at + length)
   }
 
-  /** All bytes that are left: a view, not a copy. */
+  /** Returns a view of all remaining bytes, not a copy. */
   rest(): Uint8Array {
     return this.take(this.remaining)
   }
 
-  /** The error for `wanted` bytes that are not there. */
+  /** Creates the error for a read of `wanted` bytes past the end. */
   truncated(wanted: number): DecodeError {
     return new DecodeError(
       'truncated',
       this.offset,
-      `${wanted} more byte(s) wanted at offset ${this.offset}, ${this.remaining} left`,
+      `expected ${wanted} more byte(s) at offset ${this.offset}, but ${this.remaining} remain`,
     )
   }
 
@@ -127,7 +130,10 @@ export class ByteReader {
 /** Up to this length a loop is faster than `set`. */
 const SHORT_BYTES = 24
 
-/** Writes into a buffer that grows. With the exact size as capacity nothing is copied. Integers are big-endian unless named `le`. */
+/**
+ * A byte writer with a growable buffer. If the initial capacity is the exact size, nothing is copied. Integers are
+ * big-endian unless the method name ends in `le`.
+ */
 export class ByteWriter {
   #bytes: Uint8Array
   #size = 0
@@ -177,26 +183,26 @@ export class ByteWriter {
   }
 
   /**
-   * Makes room for `length` bytes behind {@link size} and returns the array, for the caller to write into. {@link seek} then
-   * sets the new size. The next call that makes room may replace the array.
+   * Ensures room for `length` bytes after {@link size} and returns the buffer for direct writes. Call {@link seek}
+   * afterwards to set the new size. Any later write may replace the buffer.
    */
   claim(length: number): Uint8Array {
     this.#grow(length)
     return this.#bytes
   }
 
-  /** Sets where writing continues. */
+  /** Sets the write position. */
   seek(offset: number): void {
     this.#size = offset
   }
 
-  /** Makes room for `length` bytes, which `write` has to fill. */
+  /** Appends `length` bytes, which `write` must fill. */
   fill(length: number, write: (target: Uint8Array, offset: number) => void): void {
     const at = this.reserve(length)
     write(this.#bytes, at)
   }
 
-  /** Leaves out `length` bytes, to be filled in later, and returns their offset. */
+  /** Reserves `length` bytes to be filled in later, and returns their offset. */
   reserve(length: number): number {
     this.#grow(length)
     const at = this.#size
@@ -215,7 +221,7 @@ export class ByteWriter {
     this.#bytes[offset + 3] = value
   }
 
-  /** Makes room for `length` bytes at `offset` by moving the bytes behind it. */
+  /** Opens a gap of `length` bytes at `offset` by shifting the bytes after it. */
   insert(offset: number, length: number): void {
     const end = this.#size
     this.reserve(length)
@@ -227,12 +233,12 @@ export class ByteWriter {
     return this.#bytes.length - this.#size
   }
 
-  /** A view of the bytes from `offset` on. */
+  /** Returns a view of the bytes written since `offset`. */
   since(offset: number): Uint8Array {
     return this.#bytes.subarray(offset, this.#size)
   }
 
-  /** The bytes, in an array of their own. The writer must not be used afterwards. */
+  /** Returns the bytes in an unshared array. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#size === this.#bytes.length ? this.#bytes : this.#bytes.slice(0, this.#size)
   }
@@ -248,10 +254,10 @@ export class ByteWriter {
 
 /* Varints: seven bits a byte, least significant first. */
 
-/** Bytes of the longest varint. */
+/** Maximum length of a varint. */
 export const MAX_VARINT_BYTES = 10
 
-/** An unsigned integer that fits 32 bits; 'malformed' when it does not. */
+/** Reads an unsigned 32-bit varint. Fails with 'malformed' if the value is larger. */
 export function readUvarint32(reader: ByteReader): number {
   const start = reader.offset
   // Nearly every tag is one byte. A `bigint` would have to be allocated.
@@ -259,11 +265,11 @@ export function readUvarint32(reader: ByteReader): number {
   if (first < 0x80) return first
   reader.offset = start
   const value = readUvarint64(reader)
-  if (value > 0xffff_ffffn) reader.fail('malformed', `${value} does not fit 32 bits`, start)
+  if (value > 0xffff_ffffn) reader.fail('malformed', `${value} does not fit in 32 bits`, start)
   return Number(value)
 }
 
-/** The low 32 bits of a varint, as Go takes them for 32-bit fields. */
+/** Reads a varint and keeps its low 32 bits, as Go does for 32-bit fields. */
 export function readVarintLow32(reader: ByteReader): number {
   const start = reader.offset
   let value = 0
@@ -275,7 +281,7 @@ export function readVarintLow32(reader: ByteReader): number {
   return tooLong(reader, start)
 }
 
-/** An unsigned integer as a number; 'malformed' above 2^53 − 1. */
+/** Reads an unsigned varint as a number. Fails with 'malformed' above 2^53 − 1. */
 export function readUvarint53(reader: ByteReader): number {
   const start = reader.offset
   let value = 0
@@ -285,20 +291,20 @@ export function readUvarint53(reader: ByteReader): number {
     value += (byte & 0x7f) * scale
     scale *= 128
     if (byte >= 0x80) continue
-    if (value > Number.MAX_SAFE_INTEGER) reader.fail('malformed', 'an integer above 2^53 - 1', start)
+    if (value > Number.MAX_SAFE_INTEGER) reader.fail('malformed', 'the integer exceeds 2^53 - 1', start)
     return value
   }
   return tooLong(reader, start)
 }
 
-/** A signed 64-bit integer as a number; 'malformed' beyond ±(2^53 − 1). */
+/** Reads a signed 64-bit varint as a number. Fails with 'malformed' beyond ±(2^53 − 1). */
 export function readVarint53(reader: ByteReader): number {
   const start = reader.offset
   const value = readVarint(reader)
-  return typeof value === 'number' ? value : reader.fail('malformed', `${value} is beyond 2^53 - 1`, start)
+  return typeof value === 'number' ? value : reader.fail('malformed', `${value} is not a safe integer`, start)
 }
 
-/** A signed 64-bit integer: a number within ±(2^53 − 1), a `bigint` beyond. */
+/** Reads a signed 64-bit varint: a number within ±(2^53 − 1), otherwise a `bigint`. */
 export function readVarint(reader: ByteReader): number | bigint {
   const start = reader.offset
   // Seven groups always fit a number. Dates take five.
@@ -315,7 +321,7 @@ export function readVarint(reader: ByteReader): number | bigint {
   return Number.isSafeInteger(Number(long)) ? Number(long) : long
 }
 
-/** An unsigned 64-bit integer. */
+/** Reads an unsigned 64-bit varint. */
 export function readUvarint64(reader: ByteReader): bigint {
   const start = reader.offset
   // The first four groups as a number: most varints end there.
@@ -340,7 +346,7 @@ export function skipVarint(reader: ByteReader): void {
   tooLong(reader, start)
 }
 
-/** Writes an unsigned integer. Throws `EncodingError` OUT_OF_RANGE for one that is negative or not safe. */
+/** Writes an unsigned varint. Throws `EncodingError` OUT_OF_RANGE unless `value` is a non-negative safe integer. */
 export function writeUvarint(writer: ByteWriter, value: number): void {
   if (!Number.isSafeInteger(value) || value < 0)
     throw new EncodingError('OUT_OF_RANGE', `${value} is not an unsigned integer below 2^53`)
@@ -352,7 +358,9 @@ export function writeUvarint(writer: ByteWriter, value: number): void {
   writer.u8(rest)
 }
 
-/** Writes a signed integer as protobuf's int64: negative ones take ten bytes. Throws OUT_OF_RANGE for one that is not safe. */
+/**
+ * Writes a protobuf int64 varint; negative values take ten bytes. Throws OUT_OF_RANGE unless `value` is a safe integer.
+ */
 export function writeVarint(writer: ByteWriter, value: number): void {
   if (!Number.isSafeInteger(value)) throw new EncodingError('OUT_OF_RANGE', `${value} is not a safe integer`)
   if (value >= 0) writeUvarint(writer, value)
@@ -369,7 +377,7 @@ export function writeUvarint64(writer: ByteWriter, value: bigint): void {
   writer.u8(Number(rest))
 }
 
-/** Bytes that {@link writeUvarint} writes. */
+/** Returns the number of bytes that {@link writeUvarint} writes. */
 export function uvarintSize(value: number): number {
   let size = 1
   for (let rest = value; rest >= 0x80; rest = Math.floor(rest / 0x80)) size++
@@ -377,7 +385,7 @@ export function uvarintSize(value: number): number {
 }
 
 function tooLong(reader: ByteReader, start: number): never {
-  return reader.fail('malformed', `varint of more than ${MAX_VARINT_BYTES} bytes`, start)
+  return reader.fail('malformed', `the varint is longer than ${MAX_VARINT_BYTES} bytes`, start)
 }
 
 /* Whole arrays. */
@@ -394,7 +402,7 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && equalWindows(a, 0, b, 0, a.length)
 }
 
-/** Whether `length` bytes of `a` from `aStart` on equal those of `b` from `bStart` on. Both arrays must have them. */
+/** Whether the `length` bytes at `aStart` in `a` equal those at `bStart` in `b`. Both ranges must be in bounds. */
 export function equalWindows(a: Uint8Array, aStart: number, b: Uint8Array, bStart: number, length: number): boolean {
   if (length >= LONG_BYTES && nodeCompare)
     return nodeCompare.call(a, b, bStart, bStart + length, aStart, aStart + length) === 0
@@ -415,13 +423,16 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 }
 
 const PAGE_BYTES = 16 * 1024
-/** Longer pieces get a buffer of their own, and so do short ones, which would keep a whole page in memory. */
+/**
+ * Maximum size of a copy placed in a shared page. Larger copies get their own buffer, as do very small ones, which
+ * would otherwise retain a whole page.
+ */
 const MAX_PAGED_BYTES = PAGE_BYTES / 4
 const MIN_PAGED_BYTES = PAGE_BYTES / 32
 
 /**
- * Copies pieces of a few kilobytes, several into one buffer, since allocating a buffer costs more than the copy. For pieces that
- * are kept for about the same time, since each of them keeps its page in memory.
+ * A slab allocator for copies of a few kilobytes, where allocating a buffer costs more than copying. Each copy retains
+ * its whole page, so use it for data with similar lifetimes.
  */
 export class BytePages {
   #page = new Uint8Array(0)
@@ -441,7 +452,7 @@ export class BytePages {
   }
 }
 
-/** Bytes as lower-case hex digits. */
+/** Encodes bytes as lowercase hex digits. */
 export function toHex(bytes: Uint8Array): string {
   let text = ''
   for (const byte of bytes) text += (byte + 0x100).toString(16).slice(1)
@@ -452,7 +463,7 @@ export function toHex(bytes: Uint8Array): string {
 export function fromHex(text: string): Uint8Array {
   const digits = text.replace(/\s+/g, '')
   if (digits.length % 2 !== 0 || !/^[0-9a-f]*$/i.test(digits))
-    throw new EncodingError('INVALID_HEX', 'not pairs of hex digits')
+    throw new EncodingError('INVALID_HEX', 'the string must consist of pairs of hex digits')
   const bytes = new Uint8Array(digits.length / 2)
   for (let index = 0; index < bytes.length; index++)
     bytes[index] = Number.parseInt(digits.slice(2 * index, 2 * index + 2), 16)

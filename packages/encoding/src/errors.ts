@@ -27,7 +27,7 @@ export type DecodeReason =
   | 'too-large' // a declared or actual size above its bound
   | 'too-deep' // nesting above its bound
 
-/** Bytes from outside could not be decoded. It has no stack, so that invalid input costs little. */
+/** Invalid input to a decoder. It has no stack trace, so that rejecting input stays cheap. */
 export class DecodeError extends Error {
   static {
     brandError(DecodeError, 'DecodeError')
@@ -50,9 +50,9 @@ export class DecodeError extends Error {
 
 /** Stable codes of {@link EncodingError}. */
 export type EncodingErrorCode =
-  /** A string is not made of pairs of hexadecimal digits. Fix: correct the string. */
+  /** A string does not consist of pairs of hexadecimal digits. Fix: correct the string. */
   | 'INVALID_HEX'
-  /** The format cannot hold the number. Fix: correct the number. */
+  /** A number is out of range for the format. Fix: correct the number. */
   | 'OUT_OF_RANGE'
 
 /** The caller passed a value that cannot be encoded, or a string that is not hex. */

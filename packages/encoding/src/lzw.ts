@@ -181,14 +181,14 @@ function slotsFor(inputBytes: number): number {
   return count
 }
 
-/** Compresses. Without repetition the output is up to half as large again as the input. */
+/** Compresses with LZW. Incompressible input grows by up to 50%. */
 export function compressLzw(input: Uint8Array): Uint8Array {
   return compressLzwWithin(input, Number.POSITIVE_INFINITY)!
 }
 
 /**
- * As {@link compressLzw}, but returns `undefined` when the output is longer than `maxBytes`, or when about the first
- * `sampleBytes` of the input do not become shorter.
+ * Like {@link compressLzw}, but returns `undefined` if the output exceeds `maxBytes`, or if roughly the first
+ * `sampleBytes` of the input do not compress.
  */
 export const compressLzwWithin = /* @__PURE__ */ makeEncoder()
 
@@ -265,13 +265,15 @@ function makeEncoder(): (input: Uint8Array, maxBytes: number, sampleBytes?: numb
 
 /** First size of the output buffer. The input needed to fill it tells how much more is to come. */
 const FIRST_OUTPUT_BYTES = 64 * 1024
-/** Largest factor by which the buffer grows at once, since its beginning may be unlike the rest. */
+/** Maximum factor by which the buffer grows in one step, because the start of the data may not be representative. */
 const MAX_GROWTH = 16
 
 /**
- * Decompresses up to the End code and ignores bytes after it. The result may be a view of a larger array. Streams may begin
- * without a Clear code, and may never clear a full dictionary. Throws `DecodeError`: 'too-large' for more than `maxOutputBytes`,
- * 'truncated' without an End code, 'malformed' for a code that is not defined yet.
+ * Decompresses up to the End code and ignores any bytes after it. The result may be a view of a larger array. The
+ * stream need not start with a Clear code or clear a full dictionary.
+ *
+ * Throws `DecodeError`: 'too-large' if the output exceeds `maxOutputBytes`, 'truncated' if the End code is missing, and
+ * 'malformed' for an undefined code.
  */
 export const uncompressLzw = /* @__PURE__ */ makeDecoder()
 
@@ -310,7 +312,7 @@ function makeDecoder(): (input: Uint8Array, maxOutputBytes: number) => Uint8Arra
         bits += 16
       }
       while (bits < width) {
-        if (at >= input.length) throw new DecodeError('truncated', at, 'LZW stream without an End code')
+        if (at >= input.length) throw new DecodeError('truncated', at, 'the LZW stream has no End code')
         pending |= input[at++]! << bits
         bits += 8
       }
@@ -390,7 +392,7 @@ function grown(
   offset: number,
   inputBytes: number,
 ): Uint8Array<ArrayBuffer> {
-  if (needed > maxBytes) throw new DecodeError('too-large', offset, `LZW output above ${maxBytes} bytes`)
+  if (needed > maxBytes) throw new DecodeError('too-large', offset, `the LZW output exceeds ${maxBytes} bytes`)
   const expected = Math.ceil(1.06 * needed * (inputBytes / offset))
   const within = Math.min(Math.max(expected, 1.5 * output.length), MAX_GROWTH * output.length)
   const larger = new Uint8Array(Math.min(maxBytes, Math.max(needed, within)))

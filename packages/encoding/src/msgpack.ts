@@ -6,9 +6,11 @@ import type { ByteReader } from './bytes.ts'
 import { DecodeError } from './errors.ts'
 import { decodeText, TextCache, textSize, writeText } from './text.ts'
 
-/** Nested containers of a value, the message's own map included. */
+/** Maximum nesting depth of a protocol message, including its top-level map. */
 export const MAX_MSGPACK_DEPTH = 1023
-/** Elements of a byte field in array form. No peer writes it so, and it is read element by element. */
+/**
+ * Maximum length of a byte field encoded as an array. No known peer uses this form, and it is read element by element.
+ */
 export const MAX_ARRAY_FORM_BYTES = 4096
 
 const NIL = 0xc0
@@ -28,7 +30,7 @@ export function readMapHeader(reader: ByteReader): number {
   if (tag === NIL) return 0
   if (tag === 0xde) return reader.u16()
   if (tag === 0xdf) return reader.u32()
-  throw new DecodeError('malformed', start, `a map was expected, not 0x${tag.toString(16)}`)
+  throw new DecodeError('malformed', start, `expected a map, got 0x${tag.toString(16)}`)
 }
 
 /** The length of an array. Nil is an empty array. */
@@ -39,15 +41,15 @@ export function readArrayHeader(reader: ByteReader): number {
   if (tag === NIL) return 0
   if (tag === 0xdc) return reader.u16()
   if (tag === 0xdd) return reader.u32()
-  throw new DecodeError('malformed', start, `an array was expected, not 0x${tag.toString(16)}`)
+  throw new DecodeError('malformed', start, `expected an array, got 0x${tag.toString(16)}`)
 }
 
 /** The name of a field: a view, not a copy. */
 export function readKey(reader: ByteReader): Uint8Array {
   const start = reader.offset
   const key = readRaw(reader)
-  if (key === undefined || key === null) throw new DecodeError('malformed', start, 'a field name was expected')
-  if (key.length === 0) throw new DecodeError('malformed', start, 'an empty field name')
+  if (key === undefined || key === null) throw new DecodeError('malformed', start, 'expected a field name')
+  if (key.length === 0) throw new DecodeError('malformed', start, 'empty field name')
   return key
 }
 
@@ -95,7 +97,7 @@ export function readBool(reader: ByteReader): boolean {
   const tag = reader.u8()
   if (tag === TRUE || tag === 1) return true
   if (tag === FALSE || tag === 0 || tag === NIL) return false
-  throw new DecodeError('malformed', start, `a boolean was expected, not 0x${tag.toString(16)}`)
+  throw new DecodeError('malformed', start, `expected a boolean, got 0x${tag.toString(16)}`)
 }
 
 /**
@@ -136,7 +138,7 @@ function skipHead(reader: ByteReader): number {
   if (tag < 0x90) return 2 * (tag & 0x0f)
   if (tag < 0xa0) return tag & 0x0f
   if (tag < 0xc0) return skipBytes(reader, tag & 0x1f)
-  if (tag === 0xc1) throw new DecodeError('malformed', start, 'the reserved byte 0xc1')
+  if (tag === 0xc1) throw new DecodeError('malformed', start, 'unexpected reserved byte 0xc1')
   const width = LENGTH_BYTES[tag - 0xc0]!
   const length =
     width === 0 ? CONTENT_BYTES[tag - 0xc0]! : width === 1 ? reader.u8() : width === 2 ? reader.u16() : reader.u32()
@@ -144,7 +146,7 @@ function skipHead(reader: ByteReader): number {
   const isExtension = (tag >= 0xc7 && tag <= 0xc9) || (tag >= 0xd4 && tag <= 0xd8)
   // Go refuses the whole message for a time of another length.
   if (isExtension && reader.u8() === 0xff && length !== 4 && length !== 8 && length !== 12)
-    throw new DecodeError('malformed', start, `a time of ${length} bytes`)
+    throw new DecodeError('malformed', start, `invalid timestamp length: ${length} bytes`)
   return skipBytes(reader, length)
 }
 
@@ -198,7 +200,7 @@ function readRawHeader(reader: ByteReader): number {
 function readByteArray(reader: ByteReader, start: number): Uint8Array {
   const tag = reader.peek()
   if ((tag & 0xf0) !== 0x90 && tag !== 0xdc && tag !== 0xdd)
-    throw new DecodeError('malformed', start, `bytes were expected, not 0x${tag.toString(16)}`)
+    throw new DecodeError('malformed', start, `expected bytes, got 0x${tag.toString(16)}`)
   const count = readArrayHeader(reader)
   // Each element takes at least one byte.
   if (count > reader.remaining) throw reader.truncated(count)
@@ -206,7 +208,7 @@ function readByteArray(reader: ByteReader, start: number): Uint8Array {
     throw new DecodeError(
       'too-large',
       reader.offset,
-      `bytes as an array of ${count}; at most ${MAX_ARRAY_FORM_BYTES} are read`,
+      `the byte field in array form is too long: ${count} elements, and the limit is ${MAX_ARRAY_FORM_BYTES}`,
     )
   const bytes = new Uint8Array(count)
   for (let index = 0; index < count; index++) bytes[index] = readInteger(reader, 0, 255)
@@ -237,7 +239,7 @@ function readAnyInteger(reader: ByteReader, start: number): number {
     case 0xd3:
       return Number(BigInt.asIntN(64, reader.u64()))
     default:
-      throw new DecodeError('malformed', start, `an integer was expected, not 0x${tag.toString(16)}`)
+      throw new DecodeError('malformed', start, `expected an integer, got 0x${tag.toString(16)}`)
   }
 }
 

@@ -18,7 +18,10 @@ export {
   wellFormed,
 } from './plain-data/values.ts'
 
-/** The largest value for the fast passes. They do not count objects and fields, of which so few bytes cannot hold too many. */
+/**
+ * Maximum size of a value on the fast path, which does not count objects and fields. A value this small cannot exceed
+ * those limits.
+ */
 const MAX_FAST_BYTES = MAX_VALUE_OBJECTS
 
 /** Allocated on first use. The operating system provides only the pages that are written. */
@@ -27,8 +30,8 @@ let scratch: Uint8Array | undefined
 let isEncoding = false
 
 /**
- * Encodes plain data as standard MessagePack, into a buffer of its own. The error for anything else names the place in the value, from
- * `path` on.
+ * Encodes plain data as standard MessagePack in a new buffer. For any other value, the error gives the location of the
+ * problem, starting with `path`.
  */
 export function encodeData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
   if (isEncoding) return referenceEncode(value, path, invalid)
@@ -47,9 +50,9 @@ let slabBuffer = slab.buffer
 let slabOffset = 0
 
 /**
- * As {@link encodeData}, but a small result is a view of a buffer of 8 KiB that it shares with other results, since a buffer of its own
- * costs more than the encoding. It keeps that buffer in memory, and its `buffer` shows the other values. So it is for bytes that are
- * copied soon, and never for bytes that are stored or given to an application.
+ * Like {@link encodeData}, but a small result is a view into a shared 8 KiB buffer, because allocating costs more than
+ * encoding. The result retains that buffer and exposes other values through its `buffer` property. Use it only for
+ * bytes that are copied soon, never for bytes that are stored or passed to an application.
  */
 export function encodePooledData(value: unknown, path: string, invalid: InvalidData): Uint8Array {
   if (isEncoding) return referenceEncode(value, path, invalid)
@@ -75,8 +78,9 @@ function encodeExclusively(value: unknown, shared: Uint8Array, offset: number): 
 }
 
 /**
- * As {@link encodeData}, into `target` from `offset` on. Returns the offset after the value, or -1 if it does not fit. An invalid value
- * may also give -1 instead of an error. After -1 or an error, the bytes from `offset` on are unspecified.
+ * Like {@link encodeData}, but writes into `target` at `offset`. Returns the offset after the value, or -1 if it does
+ * not fit. An invalid value may also return -1 instead of throwing. After -1 or an error, the bytes from `offset` on
+ * are unspecified.
  *
  * Getters in the value run during the call. The caller must not let them write to `target`.
  */
@@ -98,8 +102,8 @@ export function encodeDataInto(
 }
 
 /**
- * Decodes one MessagePack value. The result does not refer to `encoded`. Throws for everything but exactly one plain value, so it
- * is safe with bytes from any source.
+ * Decodes one MessagePack value. The result does not reference `encoded`. Safe for untrusted input: throws unless the
+ * input is exactly one plain value.
  */
 export function decodeData(encoded: Uint8Array, invalid: InvalidData): PlainValue {
   return decodeDataRange(encoded, 0, encoded.length, invalid)

@@ -21,7 +21,7 @@ import { EncodingError } from './errors.ts'
 import { viewOf } from './snappy.ts'
 import { decodeText, type TextCache, textSize, writeText } from './text.ts'
 
-/** Wire types of protobuf. Groups are refused. */
+/** Protobuf wire types. Groups are not supported. */
 export const WireType = {
   varint: 0,
   fixed64: 1,
@@ -32,9 +32,11 @@ export const WireType = {
 } as const
 
 /**
- * Reads the fields of one message in order: `while (fields.next()) switch (fields.number) …`. Each field has to be read once, by
- * the method of its type or by `skip`. Every method throws `DecodeError`: 'malformed' for another wire type than the method's,
- * for a group and for field number 0; 'truncated' where the message ends early.
+ * Reads the fields of one protobuf message in order: `while (fields.next()) switch (fields.number) …`. Consume each
+ * field exactly once, with the method for its type or with `skip`.
+ *
+ * Methods throw `DecodeError`: 'malformed' for a wire type mismatch, a group or field number 0, and 'truncated' if the
+ * message ends early.
  */
 export class FieldReader {
   /** Number of the current field. */
@@ -48,7 +50,7 @@ export class FieldReader {
     this.#reader = new ByteReader(bytes, start, end)
   }
 
-  /** Goes to the next field. False at the end of the message. */
+  /** Advances to the next field. Returns false at the end of the message. */
   next(): boolean {
     const reader = this.#reader
     if (reader.offset >= reader.end) return false
@@ -56,9 +58,9 @@ export class FieldReader {
     const tag = readUvarint32(reader)
     this.number = tag >>> 3
     this.wireType = tag & 7
-    if (this.number === 0) reader.fail('malformed', 'field number 0', this.#fieldStart)
+    if (this.number === 0) reader.fail('malformed', 'invalid field number 0', this.#fieldStart)
     if (this.wireType === WireType.startGroup || this.wireType === WireType.endGroup || this.wireType > 5)
-      reader.fail('malformed', `wire type ${this.wireType} of field ${this.number}`, this.#fieldStart)
+      reader.fail('malformed', `unsupported wire type ${this.wireType} in field ${this.number}`, this.#fieldStart)
     return true
   }
 
@@ -112,7 +114,7 @@ export class FieldReader {
     return this.#expect(WireType.fixed64).f64le()
   }
 
-  /** Skips a length-delimited field. Returns where its content begins, which ends at {@link offset}. */
+  /** Skips a length-delimited field and returns the offset of its content, which ends at {@link offset}. */
   content(): number {
     this.#expect(WireType.bytes)
     const size = readUvarint53(this.#reader)
@@ -127,7 +129,7 @@ export class FieldReader {
     return this.#reader.bytes.subarray(start, this.offset)
   }
 
-  /** A `string`, see `decodeText`; with a cache for strings that repeat. */
+  /** A `string`; see `decodeText`. Pass a cache for strings that repeat. */
   text(cache?: TextCache): string {
     const start = this.content()
     const { bytes, offset } = this.#reader
@@ -140,7 +142,10 @@ export class FieldReader {
     return new FieldReader(this.#reader.bytes, start, this.offset)
   }
 
-  /** Goes to another message in the same bytes. For many small messages this is much faster than a reader for each. */
+  /**
+   * Repositions the reader on another message in the same buffer. For many small messages, this is much faster than
+   * creating a reader for each.
+   */
   moveTo(start: number, end: number): void {
     this.#reader.offset = start
     this.#reader.end = end
@@ -165,7 +170,7 @@ export class FieldReader {
     else reader.skip(readUvarint53(reader))
   }
 
-  /** Where the current field begins, with its tag. */
+  /** The offset of the current field's tag. */
   get start(): number {
     return this.#fieldStart
   }
@@ -188,12 +193,12 @@ export class FieldReader {
 
   /** The reader of the current field, which must have this type. */
   #expect(wireType: number): ByteReader {
-    if (this.wireType !== wireType) this.fail(`wire type ${this.wireType} of field ${this.number}, not ${wireType}`)
+    if (this.wireType !== wireType) this.fail(`field ${this.number} has wire type ${this.wireType}, not ${wireType}`)
     return this.#reader
   }
 }
 
-/** Writes the fields of one message. Zeros are written, too: the caller leaves out defaults. */
+/** Writes the fields of one protobuf message. Zero values are written too, so the caller must omit defaults. */
 export class FieldWriter {
   readonly #out: ByteWriter
 
@@ -201,12 +206,17 @@ export class FieldWriter {
     this.#out = out
   }
 
-  /** A `uint32` or `uint64` that a number holds. Throws `EncodingError` OUT_OF_RANGE for a negative or unsafe one. */
+  /**
+   * Writes a `uint32` or `uint64`. Throws `EncodingError` OUT_OF_RANGE unless `value` is a non-negative safe integer.
+   */
   uint(field: number, value: number): void {
     writeUvarint(this.#tag(field, WireType.varint), value)
   }
 
-  /** An `int32`, `int64` or enum that a number holds; negative ones take ten bytes. Throws OUT_OF_RANGE if unsafe. */
+  /**
+   * Writes an `int32`, `int64` or enum; negative values take ten bytes. Throws OUT_OF_RANGE unless `value` is a safe
+   * integer.
+   */
   int(field: number, value: number): void {
     writeVarint(this.#tag(field, WireType.varint), value)
   }
@@ -242,7 +252,7 @@ export class FieldWriter {
     this.#out.bytes(value)
   }
 
-  /** A packed `repeated uint32`. Without values no field is written, as in Go. */
+  /** Writes a packed `repeated uint32`. As in Go, an empty list writes no field. */
   packedUint32(field: number, values: Uint32Array | readonly number[]): void {
     if (values.length === 0) return
     this.#tag(field, WireType.bytes)
@@ -266,12 +276,12 @@ export class FieldWriter {
     this.#out.patchU8(last, size)
   }
 
-  /** Encoded fields, such as unknown ones kept from a reader. */
+  /** Appends fields that are already encoded, such as unknown fields preserved from a reader. */
   raw(fields: Uint8Array): void {
     this.#out.bytes(fields)
   }
 
-  /** The message. The writer must not be used afterwards. */
+  /** Returns the encoded message. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#out.finish()
   }
@@ -282,17 +292,17 @@ export class FieldWriter {
   }
 }
 
-/** Bytes of a field's tag. */
+/** Returns the size of a field's tag in bytes. */
 export function tagSize(field: number): number {
   return uvarintSize(tagOf(field, 0))
 }
 
-/** Bytes of a length-delimited field with `size` bytes of content. */
+/** Returns the encoded size of a length-delimited field with `size` bytes of content. */
 export function delimitedSize(field: number, size: number): number {
   return tagSize(field) + uvarintSize(size) + size
 }
 
-/** Bytes of the content of a packed `repeated uint32`. */
+/** Returns the content size of a packed `repeated uint32` in bytes. */
 export function packedUint32Size(values: Uint32Array | readonly number[]): number {
   let size = 0
   for (let i = 0; i < values.length; i++) {
@@ -316,7 +326,7 @@ function writePackedUint32(target: Uint8Array, offset: number, values: Uint32Arr
 
 function tagOf(field: number, wireType: number): number {
   if (!(Number.isInteger(field) && field >= 1 && field < 2 ** 29))
-    throw new EncodingError('OUT_OF_RANGE', `field number ${field}`)
+    throw new EncodingError('OUT_OF_RANGE', `invalid field number ${field}`)
   return field * 8 + wireType
 }
 
@@ -328,7 +338,7 @@ let page = EMPTY
 /** Where the unused part of the page begins. */
 let free = 0
 
-/** Collects a `repeated uint32`, which may come packed, as one field for each value, or both. */
+/** Collects a `repeated uint32`, which may be packed, unpacked, or a mix of both. */
 export class RepeatedUint32 {
   #values = EMPTY
   #length = 0
@@ -354,7 +364,7 @@ export class RepeatedUint32 {
     }
   }
 
-  /** All values, in a buffer that may hold other lists. The collector must not be used afterwards. */
+  /** Returns all values, possibly in a buffer shared with other lists. The collector must not be used afterwards. */
   finish(): Uint32Array {
     return this.#length === this.#values.length ? this.#values : this.#values.slice(0, this.#length)
   }

@@ -87,23 +87,26 @@ export function compressSnappy(input: Uint8Array): Uint8Array {
   return !isShort && isMostlyFull ? output.subarray(0, out) : output.slice(0, out)
 }
 
-/** The size in front of a block. Throws `DecodeError`. */
+/** Returns the uncompressed size declared in a block's header. Throws `DecodeError`. */
 export function snappyUncompressedSize(block: Uint8Array): number {
   return readUvarint32(new ByteReader(block))
 }
 
 /**
- * Decompresses a block: into the beginning of `room`, if given and large enough, else into a new array. `room` saves an
- * allocation where the result is used only for a moment. Throws `DecodeError`: 'too-large' when the announced size is above
- * `maxOutputBytes`, before anything is allocated; 'malformed' or 'truncated' for a damaged block.
+ * Decompresses a snappy block into `room` if it is given and large enough, otherwise into a new array. Pass `room` to
+ * avoid an allocation for a short-lived result.
+ *
+ * Throws `DecodeError`: 'too-large', before allocating, if the declared size exceeds `maxOutputBytes`, and 'malformed'
+ * or 'truncated' for a corrupt block.
  */
 export function uncompressSnappy(block: Uint8Array, maxOutputBytes: number, room?: Uint8Array): Uint8Array {
   const reader = new ByteReader(block)
   const size = readUvarint32(reader)
-  if (size > maxOutputBytes) reader.fail('too-large', `${size} bytes announced, ${maxOutputBytes} allowed`, 0)
+  if (size > maxOutputBytes)
+    reader.fail('too-large', `the declared size is ${size} bytes, and the limit is ${maxOutputBytes}`, 0)
   // An element of three bytes yields at most 64. A size that cannot be true must not allocate.
   if (size > Math.ceil(reader.remaining / 2) * 64)
-    reader.fail('malformed', `${size} bytes cannot come out of ${reader.remaining}`, 0)
+    reader.fail('malformed', `${reader.remaining} bytes cannot expand to the declared ${size}`, 0)
   const output = room !== undefined && size <= room.length ? room.subarray(0, size) : unwritten(size)
   uncompressBody(block, reader.offset, output)
   return output
@@ -133,8 +136,9 @@ function uncompressBody(block: Uint8Array, start: number, output: Uint8Array): v
         length = littleEndian(block, at, extra) + 1
         at += extra
       }
-      if (length > block.length - at) throw new DecodeError('truncated', tagAt, 'literal beyond the end of the block')
-      if (length > output.length - out) throw new DecodeError('malformed', tagAt, 'more bytes than announced')
+      if (length > block.length - at)
+        throw new DecodeError('truncated', tagAt, 'a literal extends past the end of the block')
+      if (length > output.length - out) throw new DecodeError('malformed', tagAt, 'the output is longer than declared')
       copyLiteral(block, from, at, output, to, out, length)
       at += length
       out += length
@@ -143,27 +147,27 @@ function uncompressBody(block: Uint8Array, start: number, output: Uint8Array): v
     let length = 1 + (tag >> 2)
     let offset: number
     if ((tag & 3) === 2) {
-      if (block.length - at < 2) throw new DecodeError('truncated', at, 'element cut short')
+      if (block.length - at < 2) throw new DecodeError('truncated', at, 'truncated element')
       offset = block[at]! | (block[at + 1]! << 8)
       at += 2
     } else if ((tag & 3) === 1) {
       length = 4 + ((tag >> 2) & 7)
-      if (at >= block.length) throw new DecodeError('truncated', at, 'element cut short')
+      if (at >= block.length) throw new DecodeError('truncated', at, 'truncated element')
       offset = ((tag >> 5) << 8) | block[at++]!
     } else {
       offset = littleEndian(block, at, 4)
       at += 4
     }
-    if (offset === 0 || offset > out) throw new DecodeError('malformed', tagAt, 'copy from before the output')
-    if (length > output.length - out) throw new DecodeError('malformed', tagAt, 'more bytes than announced')
+    if (offset === 0 || offset > out) throw new DecodeError('malformed', tagAt, 'invalid copy offset')
+    if (length > output.length - out) throw new DecodeError('malformed', tagAt, 'the output is longer than declared')
     repeat(output, to, out - offset, out, length)
     out += length
   }
-  if (out !== output.length) throw new DecodeError('truncated', at, 'fewer bytes than announced')
+  if (out !== output.length) throw new DecodeError('truncated', at, 'the output is shorter than declared')
 }
 
 function littleEndian(block: Uint8Array, at: number, width: number): number {
-  if (width > block.length - at) throw new DecodeError('truncated', at, 'element cut short')
+  if (width > block.length - at) throw new DecodeError('truncated', at, 'truncated element')
   let value = 0
   for (let i = width - 1; i >= 0; i--) value = value * 256 + block[at + i]!
   return value
@@ -320,7 +324,7 @@ function maxElementsSize(inputBytes: number): number {
   return 32 + inputBytes + Math.ceil(inputBytes / 6)
 }
 
-/** Builds a snappy block piece by piece. Pieces in which nothing repeats can be added without compression, which takes less time. */
+/** Builds a snappy block incrementally. Incompressible pieces can be added as literals, which is faster. */
 export class SnappyPieces {
   readonly #elements: Uint8Array[] = []
   #plainBytes = 0
@@ -331,7 +335,7 @@ export class SnappyPieces {
     this.#plainBytes += bytes.length
   }
 
-  /** Adds `head` and `bytes` without compression. Both must not change before {@link finish}. */
+  /** Adds `head` and `bytes` without compression. Neither may be modified before {@link finish}. */
   literal(head: Uint8Array, bytes: Uint8Array): void {
     const size = head.length + bytes.length
     if (size === 0) return

@@ -10,7 +10,9 @@ export function decodeText(bytes: Uint8Array, start = 0, end: number = bytes.len
   return (end - start <= SHORT_TEXT_BYTES ? shortAscii(bytes, start, end) : undefined) ?? longText(bytes, start, end)
 }
 
-/** Encodes as UTF-8. Lone surrogates U+DC80 … U+DCFF become the bytes they stand for. */
+/**
+ * Encodes a string as UTF-8. Lone surrogates U+DC80 … U+DCFF are turned back into the raw bytes that they represent.
+ */
 export function encodeText(text: string): Uint8Array {
   const bytes = new Uint8Array(textSize(text))
   writeText(bytes, 0, text)
@@ -20,7 +22,9 @@ export function encodeText(text: string): Uint8Array {
 /** A string as its receiver decodes it: the same, unless it has lone surrogates that stand for no invalid byte. */
 export const asReceived = (text: string): string => (/\p{Surrogate}/u.test(text) ? decodeText(encodeText(text)) : text)
 
-/** As {@link encodeText}, into {@link textSize} bytes of `target` from `offset` on. Returns the offset behind them. */
+/**
+ * Like {@link encodeText}, but writes {@link textSize} bytes into `target` at `offset`. Returns the offset after them.
+ */
 export function writeText(target: Uint8Array, offset: number, text: string): number {
   let at = offset
   for (let index = 0; index < text.length; index++) {
@@ -62,7 +66,7 @@ export function textSize(text: string): number {
   return size
 }
 
-/** Orders arrays by their first different byte, else by length: negative, zero or positive. */
+/** Compares byte arrays lexicographically. Returns a negative number, zero or a positive number. */
 export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   const common = Math.min(a.length, b.length)
   for (let i = 0; i < common; i++) {
@@ -72,7 +76,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length
 }
 
-/** Orders strings by their UTF-8 bytes, as Go does: negative, zero or positive. */
+/** Compares strings by their UTF-8 bytes, as Go does. Returns a negative number, zero or a positive number. */
 export function compareText(a: string, b: string): number {
   const length = Math.min(a.length, b.length)
   for (let index = 0; index < length; index++) {
@@ -171,7 +175,7 @@ function sequenceLength(bytes: Uint8Array, at: number, first: number): number {
   return length
 }
 
-/** Bytes of the longest string that is cached. */
+/** Maximum length of a cached string. */
 export const MAX_CACHED_TEXT_BYTES = 31
 
 /** Strings in one cache. A new one replaces an older one, so that peers cannot make the cache grow. */
@@ -180,8 +184,8 @@ const SLOT_BITS = 11
 const WORDS_PER_SLOT = 8
 
 /**
- * Decodes strings that repeat, such as the names of members, which are in nearly every message. Finding one takes a third of the
- * time of decoding it, and allocates nothing.
+ * A decoding cache for repeated strings, such as member names. A cache hit takes a third of the time of decoding and
+ * allocates nothing.
  */
 export class TextCache {
   readonly #texts: string[] = Array.from({ length: CACHED_TEXTS }, () => '')

@@ -237,7 +237,7 @@ describe('hex', () => {
         const digits = text.replace(/\s/g, '')
         const valid = /^([0-9a-f]{2})*$/i.test(digits)
         if (valid) expect(toHex(fromHex(text))).toBe(digits.toLowerCase())
-        else expect(() => fromHex(text)).toThrow('not pairs of hex digits')
+        else expect(() => fromHex(text)).toThrow('must consist of pairs of hex digits')
       }),
     )
   })

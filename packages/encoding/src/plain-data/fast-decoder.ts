@@ -3,7 +3,7 @@ import { readKey, readString } from './strings.ts'
 import { MAX_VALUE_DEPTH, type PlainValue, TIMESTAMP_TYPE } from './values.ts'
 
 const TWO_TO_32 = 0x1_0000_0000
-/** The reference codec decodes 64-bit integers up to this magnitude as numbers. */
+/** Maximum magnitude of a 64-bit integer that is decoded as a number, matching the reference codec. */
 const MAX_NUMBER = 2n ** 53n
 /** The last second a Date can hold. */
 const LAST_DATE_SECOND = 8_640_000_000_000

@@ -29,13 +29,13 @@ interface TextSpan {
   readonly end: number
 }
 
-/** The last second a Date can hold. */
+/** Maximum timestamp in seconds: the latest that a `Date` can represent. */
 const MAX_DATE_SECONDS = 8_640_000_000_000n
 
 /**
- * Throws unless `bytes` are exactly one value made of nil, booleans, numbers, strings in UTF-8, bytes, timestamps, arrays, and
- * maps with strings as keys. It runs before the decoder, which would also build records, regular expressions, errors and sets from
- * extensions in the data.
+ * Throws unless `bytes` is exactly one value made of nil, booleans, numbers, UTF-8 strings, binary data, timestamps,
+ * arrays and maps with string keys. It runs before the decoder, which would otherwise build records, regular
+ * expressions, errors and sets from extensions.
  */
 export function scanMsgpack(bytes: Uint8Array, invalid: InvalidData): void {
   const scan = new Scan(bytes, 0, invalid)
@@ -43,7 +43,7 @@ export function scanMsgpack(bytes: Uint8Array, invalid: InvalidData): void {
   scan.end()
 }
 
-/** Finds out where values end, and throws for what {@link scanMsgpack} does not accept. */
+/** A scanner that finds where values end, and throws for anything that {@link scanMsgpack} rejects. */
 export class Scan {
   offset: number
   readonly #bytes: Uint8Array
@@ -51,7 +51,7 @@ export class Scan {
   /** The outermost value is not a field. */
   #fieldsLeft = MAX_VALUE_FIELDS + 1
   #objectsLeft = MAX_VALUE_OBJECTS
-  /** The strings from which the decoder would drop a byte order mark. */
+  /** The strings from which the decoder would strip a byte order mark. */
   textsWithBom: TextSpan[] | undefined
 
   constructor(bytes: Uint8Array, offset: number, invalid: InvalidData) {
@@ -60,9 +60,9 @@ export class Scan {
     this.#bytes = bytes
   }
 
-  /** Throws unless everything has been read. */
+  /** Throws unless all input has been consumed. */
   end(): void {
-    if (this.offset !== this.#bytes.length) throw this.#refused(this.offset, 'bytes follow the value')
+    if (this.offset !== this.#bytes.length) throw this.#refused(this.offset, 'trailing bytes after the value')
   }
 
   /** One value of any kind. The cases are in the order of the MessagePack specification. */
@@ -135,7 +135,7 @@ export class Scan {
     this.#countObject()
     if (depth >= MAX_VALUE_DEPTH) throw this.#refused(this.offset, `nested deeper than ${MAX_VALUE_DEPTH}`)
     // Each item takes at least one byte, so a greater count is wrong, and nothing is allocated for it.
-    if (itemCount > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'ends too early')
+    if (itemCount > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'unexpected end of input')
   }
 
   #key(): void {
@@ -156,7 +156,7 @@ export class Scan {
     const start = this.offset
     this.#skip(length)
     if (isShortAscii(bytes, start, this.offset)) return
-    if (!isUtf8(bytes.subarray(start, this.offset))) throw this.#refused(start, 'a string is not UTF-8')
+    if (!isUtf8(bytes.subarray(start, this.offset))) throw this.#refused(start, 'a string is not valid UTF-8')
     if (length > BOM_SAFE_TEXT_BYTES && bytes[start] === BOM[0] && BOM.every((byte, i) => bytes[start + i] === byte)) {
       this.textsWithBom ??= []
       this.textsWithBom.push({ at, start, end: this.offset })
@@ -172,7 +172,7 @@ export class Scan {
     const at = this.offset
     const type = this.#uint(1)
     if (type !== TIMESTAMP_TYPE || (length !== 4 && length !== 8 && length !== 12))
-      throw this.#refused(at, `extension ${type} of ${length} bytes is not accepted`)
+      throw this.#refused(at, `unsupported extension ${type} of ${length} bytes`)
     const start = this.offset
     this.#skip(length)
     if (length === 12) {
@@ -190,7 +190,7 @@ export class Scan {
   }
 
   #skip(length: number): void {
-    if (length > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'ends too early')
+    if (length > this.#bytes.length - this.offset) throw this.#refused(this.offset, 'unexpected end of input')
     this.offset += length
   }
 
@@ -201,7 +201,7 @@ export class Scan {
   }
 
   #refused(offset: number, why: string): Error {
-    return this.#invalid(`not an acceptable MessagePack value: ${why} (at byte ${offset})`)
+    return this.#invalid(`invalid MessagePack value: ${why} (at byte ${offset})`)
   }
 }
 
@@ -339,11 +339,11 @@ function prepareObject(
   const prepared: Record<string, unknown> = {}
   for (const given of Object.keys(object)) {
     const item = object[given]
-    if (given === '__proto__') throw unfit(invalid, path, 'a property called __proto__')
+    if (given === '__proto__') throw unfit(invalid, path, 'a property named __proto__')
     if (item === undefined) continue
     const name = wellFormed(given)
     if (name !== given && (Object.hasOwn(object, name) || Object.hasOwn(prepared, name)))
-      throw unfit(invalid, path, 'two property names that differ only in half a surrogate pair')
+      throw unfit(invalid, path, 'two property names that differ only in a lone surrogate')
     prepared[name] = prepare(item, `${path}.${name}`, depth + 1, invalid)
   }
   // Always the copy: a getter could give the encoder something other than what was checked.
@@ -356,9 +356,9 @@ const needs64Bits = (value: number): boolean =>
 
 function unfit(invalid: InvalidData, path: string, what: string): Error {
   const place = path.length > MAX_SHOWN_PATH_LENGTH ? `${path.slice(0, MAX_SHOWN_PATH_LENGTH)}…` : path
-  const allowed = 'null, booleans, numbers, strings, dates, bytes, lists and plain objects'
-  return invalid(`${place}: ${what} cannot be stored or sent; a value is made of ${allowed}`)
+  const allowed = 'null, booleans, numbers, strings, dates, byte arrays, arrays and plain objects'
+  return invalid(`${place}: ${what} cannot be stored or sent; use only ${allowed}`)
 }
 
-/** Characters of a path that an error shows. */
+/** Maximum number of characters of a path shown in an error. */
 const MAX_SHOWN_PATH_LENGTH = 80

@@ -55,9 +55,9 @@ function shortAscii(bytes: Uint8Array, at: number, length: number): string {
   return String.fromCharCode(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p)
 }
 
-/** Bytes of the longest property name that is cached. */
+/** Maximum length of a cached property name. */
 const MAX_CACHED_KEY_BYTES = 32
-/** Property names in the cache. A new one replaces an older one, so that peers cannot make the cache grow. */
+/** Maximum number of cached property names. A new name evicts an older one, so peers cannot grow the cache. */
 const MAX_CACHED_KEYS = 1024
 
 const keys: string[] = Array.from({ length: MAX_CACHED_KEYS }, () => '')

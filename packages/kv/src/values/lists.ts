@@ -40,7 +40,7 @@ function headerOf(list: Uint8Array): { readonly length: number; readonly start: 
   if (token >= SHORT && token < SHORT + SHORT_LENGTH) return { length: token - SHORT, start: 1 }
   const start = token === LENGTH_IN_2 ? 3 : 5
   if ((token !== LENGTH_IN_2 && token !== LENGTH_IN_4) || list.length < start)
-    throw invalidValue('not an acceptable MessagePack value: not a list (at byte 0)')
+    throw invalidValue('invalid MessagePack value: not an array (at byte 0)')
   const view = new DataView(list.buffer, list.byteOffset)
   return { length: token === LENGTH_IN_2 ? view.getUint16(1) : view.getUint32(1), start }
 }
