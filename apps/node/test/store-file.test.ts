@@ -91,7 +91,7 @@ describe('a node with dataDir', () => {
     const { lines, logger } = listener()
     const next = await start({ name: 'a', transport: memoryNetwork(), dataDir, logger })
     expect(next.kv.keys()).toEqual([])
-    expect(lines.filter((line) => line.includes('set aside'))).toHaveLength(1)
+    expect(lines.filter((line) => line.includes('is corrupt and was renamed'))).toHaveLength(1)
     expect((await readdir(dataDir)).sort()).toEqual(['in-use.json', 'incarnation.json', 'store.snapshot.damaged'])
     await set(next, 'y')
     await next.close()

@@ -26,13 +26,13 @@ import { nodeSystem } from './system.ts'
 export interface DataDirOptions {
   /** The directory. It is created if it does not exist. */
   readonly path: string
-  /** The name of the member, which another process reports when it finds the directory in use. */
+  /** The member's name, which is reported to another process that finds the directory locked. */
   readonly name: string
-  /** The store that is restored and saved. */
+  /** The store to restore and save. */
   readonly store: KvStore
-  /** How often a changed store is saved. Default 5000. */
+  /** Interval in milliseconds between saves of a changed store. Default 5000. */
   readonly snapshotIntervalMs?: number | undefined
-  /** Default: warnings become warnings of the process. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings. */
   readonly logger?: Logger | false | undefined
   /** Clock, disk and processes. Default: those of Node.js. */
   readonly system?: PersistenceSystem | undefined
@@ -47,9 +47,9 @@ const checks: Checks<DataDirOptions> = {
   system: objectWith(),
 }
 
-/** A directory that one member has to itself from {@link open} to {@link close}. */
+/** A data directory that one member locks exclusively from {@link open} until {@link close}. */
 export class DataDir {
-  /** For the option `incarnationStore` of a `Memberlist`. */
+  /** Pass this as the `incarnationStore` option of a `Memberlist`. */
   readonly incarnationStore: IncarnationStore
   readonly #path: string
   readonly #logger: ProblemLogger
@@ -57,7 +57,7 @@ export class DataDir {
   readonly #storeFile: StoreFile
   readonly #lock: DataDirLock
 
-  /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists everything that is wrong with the options. */
+  /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
   constructor(options: DataDirOptions) {
     assertOptions(options, checks, configError('DataDir'))
     const { path, name, store, snapshotIntervalMs = 5000, system = nodeSystem } = options
@@ -71,8 +71,8 @@ export class DataDir {
   }
 
   /**
-   * Locks the directory, restores the store and starts saving it. If another process has the directory, nothing is read, and `holder`
-   * describes that process. Rejects with the error of the file system.
+   * Locks the directory, restores the store and starts saving it periodically. If another process holds the lock,
+   * nothing is read and `holder` describes that process. Rejects with any file system error.
    */
   async open(): Promise<{ readonly ok: true } | { readonly ok: false; readonly holder: string }> {
     const holder = await this.#lock.take()
@@ -81,13 +81,16 @@ export class DataDir {
     return { ok: true }
   }
 
-  /** For the option `tokenStore` of a `Ring`. */
+  /** Returns a value for the `tokenStore` option of a `Ring`. */
   tokenStore(ringKey: string, instanceId: string): TokenStore {
     const path = join(this.#path, 'tokens', fileName(ringKey), `${fileName(instanceId)}.json`)
     return new TokensFile(path, instanceId, this.#logger, this.#disk)
   }
 
-  /** Saves the last changes of the store and releases the lock. Close the memberlist first, since it writes its incarnation here. */
+  /**
+   * Saves the store's latest changes and releases the lock. Close the memberlist first, because it writes its
+   * incarnation here.
+   */
   async close(): Promise<void> {
     await this.#storeFile.close()
     await this.#lock.release()

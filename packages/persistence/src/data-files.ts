@@ -16,9 +16,9 @@ interface StoreSettings {
   readonly system: PersistenceSystem
 }
 
-/** The largest file of a store that is read. The largest state that is accepted from a peer is smaller. */
+/** Maximum size of a store file to read. It exceeds the largest state accepted from a peer. */
 const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
-/** The largest file of an incarnation that is read. Ours are much smaller. */
+/** Maximum size of an incarnation file to read. Valid files are much smaller. */
 const MAX_INCARNATION_FILE_BYTES = 4096
 /** Shortest pause before a failed save of the store is repeated. Pauses double up to the snapshot interval. */
 const MIN_RETRY_PAUSE_MS = 100
@@ -71,7 +71,7 @@ export class StoreFile {
       await this.#save()
     }
     if (this.#isFailing)
-      logger?.warn('the store was closed with unsaved changes; only other members can have them now', {
+      logger?.warn('the store was closed with unsaved changes, which survive only if other members have them', {
         file: this.#path,
         code: 'HEARSAY_STORE_UNSAVED',
       })
@@ -105,12 +105,12 @@ export class StoreFile {
       if (!(error instanceof TooLargeError || (error instanceof KvError && error.code === 'SNAPSHOT_DAMAGED')))
         throw error
       const file = await setAside(this.#disk, this.#path)
-      const what = 'the saved store was damaged, and is set aside; only other members can have its values now'
+      const what = 'the saved store is corrupt and was renamed; its values can be recovered only from other members'
       return logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
     }
     const keys = this.#store.hints().length
     if (keys > 0)
-      logger?.info('the saved store is old: its values count where no member has newer ones', {
+      logger?.info('the saved store is stale; its values are used only where no member has newer ones', {
         keys,
         file: this.#path,
       })
@@ -128,10 +128,7 @@ export class StoreFile {
       } catch (error) {
         const fields = { why: messageOf(error), file: this.#path, code: 'HEARSAY_STORE_UNSAVED' } as const
         if (!this.#isFailing)
-          this.#settings.logger?.warn(
-            'the store cannot be saved; the last saved one stays, and it is tried again',
-            fields,
-          )
+          this.#settings.logger?.warn('failed to save the store; keeping the previous snapshot and retrying', fields)
         this.#isFailing = true
       }
     })
@@ -178,7 +175,7 @@ export class TokensFile implements TokenStore {
         file,
         code: 'HEARSAY_TOKENS_DAMAGED',
       } as const
-      this.#logger?.warn('the saved tokens were damaged, and are set aside; new ones will be made', fields)
+      this.#logger?.warn('the saved tokens are corrupt and the file was renamed; generating new tokens', fields)
       return undefined
     }
   }
@@ -227,10 +224,13 @@ export class IncarnationFile implements IncarnationStore {
       if (!(error instanceof SyntaxError || error instanceof TypeError || error instanceof TooLargeError)) throw error
     }
     const file = await setAside(this.#disk, this.#path)
-    this.#logger?.warn('the saved incarnation cannot be understood, and is set aside; the clock decides', {
-      file,
-      code: 'HEARSAY_INCARNATION_DAMAGED',
-    })
+    this.#logger?.warn(
+      'the saved incarnation is corrupt and the file was renamed; deriving the incarnation from the clock',
+      {
+        file,
+        code: 'HEARSAY_INCARNATION_DAMAGED',
+      },
+    )
     return undefined
   }
 
@@ -247,7 +247,7 @@ class TooLargeError extends Error {
 async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | undefined> {
   const size = await sizeOf(disk, path)
   if (size === undefined) return undefined
-  if (size > maxBytes) throw new TooLargeError(`${size} bytes are too many`)
+  if (size > maxBytes) throw new TooLargeError(`the file is too large: ${size} bytes, and the limit is ${maxBytes}`)
   return unlessMissing(disk.readFile(path))
 }
 

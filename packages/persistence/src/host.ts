@@ -1,7 +1,10 @@
 /** What this package needs of its host. A simulation has its own. */
 import type { Clock } from '@hearsay/runtime/internal'
 
-/** The part of `node:fs/promises` that is used. Errors have its codes, such as `ENOENT` and `EEXIST`. */
+/**
+ * The subset of `node:fs/promises` that this package uses. Errors must carry the same codes, such as `ENOENT` and
+ * `EEXIST`.
+ */
 export interface Disk {
   mkdir(path: string): Promise<unknown>
   readdir(path: string): Promise<string[]>
@@ -12,7 +15,7 @@ export interface Disk {
   open(path: string, flags: 'r' | 'r+' | 'w' | 'wx'): Promise<OpenFile>
 }
 
-/** The part of a `FileHandle` that is used. */
+/** The subset of `FileHandle` that this package uses. */
 export interface OpenFile {
   readFile(): Promise<Uint8Array>
   writeFile(content: string | Uint8Array): Promise<void>
@@ -22,20 +25,23 @@ export interface OpenFile {
   close(): Promise<void>
 }
 
-/** Identifies a process, also to other processes. */
+/** Identifies a process to other processes. */
 export interface ProcessIdentity {
   readonly pid: number
   readonly host: string
-  /** Where `pid` means this process: a container has numbers of its own. */
+  /** The namespace in which `pid` is valid. Each container has its own process ids. */
   readonly place: string
-  /** When the process began, as the system says it, if it does. The next process with that number began later. */
+  /**
+   * The process start time as reported by the operating system, if available. It distinguishes processes that reuse a
+   * pid.
+   */
   readonly began: string | undefined
 }
 
 /** The processes of a host. */
 export interface Processes {
   self(): ProcessIdentity
-  /** Whether a process has certainly ended. Nothing is known of one in another container or on another machine. */
+  /** Whether a process has certainly exited. Always false for a process in another container or on another machine. */
   isSurelyDead(identity: ProcessIdentity): boolean
 }
 

@@ -152,10 +152,13 @@ export class DataDirLock {
       if (signal.aborted) return
       try {
         if (await this.#writeAgain()) continue
-        this.#settings.logger?.error('another node has taken dataDir: nothing is written there any more', {
-          file: this.#path,
-          code: 'HEARSAY_DATA_DIR_TAKEN',
-        })
+        this.#settings.logger?.error(
+          'another node has taken over the dataDir lock; this node has stopped writing to the directory',
+          {
+            file: this.#path,
+            code: 'HEARSAY_DATA_DIR_TAKEN',
+          },
+        )
         return this.#onLost()
       } catch {
         // A disk that fails for a moment. Writing the store logs it.
