@@ -14,7 +14,7 @@ export interface KeyState {
   readonly bytes: Uint8Array | undefined
   /** The revision of the last write. For a missing key, a revision at which it was missing. */
   readonly revision: number
-  /** The true revision may be higher, so this one is of no use for compare-and-swap. */
+  /** The true revision may be higher, so this one cannot be used for compare-and-swap. */
   readonly isLowerBound?: boolean
 }
 
@@ -41,7 +41,7 @@ export interface WatchListener {
 
 /** Calls reject with a {@link RingStoreError}, or with any error once their signal has aborted. */
 export interface Backend {
-  /** For logs. Contains no secret. */
+  /** The store's name in logs. Contains no secrets. */
   readonly name: string
   /** Returns data that is at least as new as every completed write. */
   read(scope: Scope, signal: AbortSignal): Promise<Snapshot>

@@ -7,7 +7,7 @@ import type { Replica, ReplicaEntry } from './replica.ts'
 import { clock } from './system.ts'
 import { emptyValue, type RingValue, stateAs } from './values.ts'
 
-/** Attempts of one update. dskit makes ten. */
+/** Maximum number of attempts per update. dskit makes ten. */
 const MAX_CAS_ATTEMPTS = 20
 /** Range of the random pause after a repeated conflict, which spreads out writers that started together. */
 const CONFLICT_PAUSE_MS = [5, 500] as const
@@ -51,7 +51,7 @@ export async function compareAndSwap<State>(backend: Backend, replica: Replica, 
   }
   throw new RingStoreError(
     'CAS_EXHAUSTED',
-    `another writer changed ${JSON.stringify(key)} during each of ${MAX_CAS_ATTEMPTS} attempts. Use a longer heartbeat period.`,
+    `all ${MAX_CAS_ATTEMPTS} attempts to update ${JSON.stringify(key)} conflicted with a concurrent write. Use a longer heartbeat period.`,
   )
 }
 

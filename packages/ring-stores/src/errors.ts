@@ -1,6 +1,6 @@
 import { asSentences, brandError, type ErrorFactory } from '@hearsay/runtime/internal'
 
-/** The codes of {@link RingStoreError}. They do not change, so programs can branch on them. */
+/** The codes of {@link RingStoreError}. They are stable, so programs can branch on them. */
 export type RingStoreErrorCode =
   /** An option or a `kvstore` setting is invalid. Fix: see the message. */
   | 'CONFIG_INVALID'
@@ -12,13 +12,19 @@ export type RingStoreErrorCode =
   | 'ACCESS_DENIED'
   /** The stored value is not a ring. It is never overwritten. Fix: delete the key, or use another one. */
   | 'VALUE_INVALID'
-  /** The key holds another kind of ring, or the value type is not that of a ring. Fix: use a key of its own for each ring. */
+  /**
+   * The key holds a different kind of ring, or the value type is not a ring type. Fix: use a separate key for each
+   * ring.
+   */
   | 'CODEC_MISMATCH'
-  /** The store cannot hold a key with this name. Fix: see the message. */
+  /** The store does not support this key name. Fix: see the message. */
   | 'KEY_INVALID'
-  /** A ring exceeds the value size of the store, or a prefix holds too much. Fix: use fewer tokens, or a longer prefix. */
+  /**
+   * A ring exceeds the store's value size limit, or a prefix contains too much data. Fix: use fewer tokens, or a longer
+   * prefix.
+   */
   | 'TOO_LARGE'
-  /** Another writer was faster in each attempt. Fix: use a longer heartbeat period. */
+  /** Every attempt conflicted with a concurrent write. Fix: use a longer heartbeat period. */
   | 'CAS_EXHAUSTED'
   /** The server rejected the request for another reason, or is not the expected kind of server. Fix: see the message. */
   | 'REJECTED'

@@ -16,7 +16,7 @@ import { RemoteRingStore, type RemoteStoreOptions, remoteStoreChecks } from './r
 /** Options of {@link etcdRingStore}. */
 export interface EtcdRingStoreOptions extends EtcdClientOptions, RemoteStoreOptions {}
 
-/** A store for rings in etcd 3.4 or newer. Throws `CONFIG_INVALID`. */
+/** Creates a ring store backed by etcd 3.4 or newer. Throws `CONFIG_INVALID`. */
 export function etcdRingStore(options: EtcdRingStoreOptions): RemoteRingStore {
   const { watchPrefix, logger, ...clientOptions } = { ...options }
   assertOptions({ watchPrefix, logger }, remoteStoreChecks, invalidOptions)

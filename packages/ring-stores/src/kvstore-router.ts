@@ -10,26 +10,35 @@ import { clock } from './system.ts'
 
 /** Pause between attempts to join a ring whose store fails. */
 const JOIN_RETRY_MS = 1000
-/** Failed writes during a shutdown after which a store is given up. A lifecycler by itself would keep trying for a minute. */
+/**
+ * Number of failed writes during shutdown after which a store is abandoned. A lifecycler would otherwise retry for a
+ * minute.
+ */
 const MAX_FAILURES_IN_SHUTDOWN = 2
 
-/** The stores of several `kvstore` blocks as one. */
+/** A store that routes each key to the store of its `kvstore` block. */
 export interface KvstoreRouter extends RingStore {
   ringKeys(): readonly string[]
-  /** Starts to follow the rings of all blocks. Failures are logged. */
+  /** Starts watching the rings of all blocks. Failures are logged. */
   start(): void
   /** Applies a change to each `multi` store. Throws `CONFIG_INVALID` if one of them has no such primary. */
   configure(change: MultiSwitch): void
-  /** Like `ring.join()`, but keeps trying while etcd or Consul fails. Rejects with `NOT_JOINED` after {@link beginShutdown}. */
+  /**
+   * Like `ring.join()`, but retries while etcd or Consul is failing. Rejects with `NOT_JOINED` after
+   * {@link beginShutdown}.
+   */
   join(ring: Ring, options?: Omit<JoinOptions, 'signal'>): Promise<void>
-  /** Cancels joins that still wait, and closes a store that then keeps failing, so that leaving its rings ends soon. */
+  /**
+   * Cancels pending joins. From then on, a store that keeps failing is closed, so that leaving its rings does not delay
+   * shutdown.
+   */
   beginShutdown(): void
   close(): void
 }
 
 /**
- * Opens the stores of `blocks`. A key goes to the first block that is for it, and otherwise to `gossip`. So do the keys of an invalid block,
- * after a warning.
+ * Opens the stores of `blocks`. A key is routed to the first block that covers it, or to `gossip` if none does. The
+ * keys of an invalid block also go to `gossip`, after a warning.
  */
 export function routeKvstores(
   blocks: readonly KvstoreSettings[],

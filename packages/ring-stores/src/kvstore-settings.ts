@@ -2,20 +2,20 @@
 import type { EtcdTlsOptions } from '@hearsay/etcd'
 import type { ConsulRingStoreOptions } from './consul/options.ts'
 
-/** Returns a secret. As a function, it stays out of JSON and logs. */
+/** Returns a secret. Wrapping it in a function keeps it out of JSON and logs. */
 export type Secret = () => string
 
 /** The stores that `multi` can combine. */
 export type StoreName = 'memberlist' | 'consul' | 'etcd'
 
-/** Where some rings are kept. */
+/** The settings of one `kvstore` block, which selects the store for a set of rings. */
 export interface KvstoreSettings {
   readonly store: StoreName | 'multi'
-  /** The start of the keys, such as `collectors/`. */
+  /** The key prefix, such as `collectors/`. */
   readonly prefix: string
-  /** The full keys of the rings that the block is for. */
+  /** The full keys of the rings that the block covers. */
   readonly keys: readonly string[]
-  /** Whether the block is also for all other keys under `prefix`. */
+  /** Whether the block also covers all other keys under `prefix`. */
   readonly coversPrefix: boolean
   /** The flag or the YAML path that selects the store. */
   readonly place: string

@@ -25,15 +25,15 @@ export interface MultiRingStoreOptions {
   readonly stores: Readonly<Record<string, RingStore>>
   /** The name of the store that is read and written. */
   readonly primary: string
-  /** Copies the ring to the other stores after each write. Default `false`. */
+  /** Mirror the ring to the other stores after each write. Default `false`. */
   readonly mirror?: boolean | undefined
-  /** How long a write waits for its copy. 0: no limit. Default 2,000. */
+  /** Timeout for a mirrored write; 0 disables it. Default 2,000. */
   readonly mirrorTimeoutMs?: number | undefined
-  /** Default: warnings become warnings of the process. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings. */
   readonly logger?: RingLogger | false | undefined
 }
 
-/** A change at run time. What is left out stays as it is. */
+/** A run-time change to a {@link MultiRingStore}. Omitted fields are unchanged. */
 export type MultiSwitch = { readonly primary?: string | undefined; readonly mirror?: boolean | undefined }
 
 /** The state and the counters of a {@link MultiRingStore}. */
@@ -65,7 +65,7 @@ type CancellableUpdate = <State>(
   options: { readonly signal: AbortSignal },
 ) => Promise<unknown>
 
-/** See {@link multiRingStore}. */
+/** A ring store that mirrors writes and can switch its primary store. Create it with {@link multiRingStore}. */
 export class MultiRingStore implements RingStore {
   readonly #stores: ReadonlyMap<string, RingStore>
   readonly #mirrorTimeoutMs: number
@@ -87,7 +87,10 @@ export class MultiRingStore implements RingStore {
     this.#logger = new ThrottledLogger(clock, loggerOf<'warn'>(options.logger))
   }
 
-  /** Switches the primary store or the mirroring. Throws `CONFIG_INVALID` for an unknown store, and then changes nothing. */
+  /**
+   * Switches the primary store, or turns mirroring on or off. For an unknown store, throws `CONFIG_INVALID` and changes
+   * nothing.
+   */
   configure(change: MultiSwitch): void {
     assertOptions(change, { primary: nonEmptyString, mirror: flag }, invalidOptions)
     const primary = this.#checkedName(change.primary ?? this.#primary)
@@ -111,7 +114,7 @@ export class MultiRingStore implements RingStore {
     return this.#store.get(key, type) ?? this.#formerPrimary?.get(key, type)
   }
 
-  /** A failure to mirror is logged and counted, and does not fail the update. */
+  /** Updates the primary store. A mirroring failure is logged and counted, but does not fail the update. */
   async update<State>(
     key: string,
     type: ValueType<State>,
@@ -180,7 +183,7 @@ export class MultiRingStore implements RingStore {
       } catch (cause) {
         this.#mirrorWriteErrors++
         const error = signal.aborted ? `no response within ${this.#mirrorTimeoutMs} ms` : messageOf(cause)
-        this.#logger.warn(store, 'a write could not be mirrored', {
+        this.#logger.warn(store, 'failed to mirror a write', {
           store,
           key,
           error,
@@ -191,5 +194,8 @@ export class MultiRingStore implements RingStore {
   }
 }
 
-/** Combines stores, of which one is read and written at a time. It does not close them. Throws `CONFIG_INVALID`. */
+/**
+ * Combines several stores, one of which is the primary at any time. The caller must close them. Throws
+ * `CONFIG_INVALID`.
+ */
 export const multiRingStore = (options: MultiRingStoreOptions): MultiRingStore => new MultiRingStore(options)

@@ -12,7 +12,7 @@ import { ringKeysOf } from './ring-keys.ts'
 export interface OpenOptions {
   /** The store that the settings call `memberlist`, usually `node.kv`. Needed only if they select it. */
   readonly gossip?: RingStore | undefined
-  /** Default: warnings become warnings of the process. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings. */
   readonly logger?: RingLogger | false | undefined
 }
 
@@ -21,7 +21,7 @@ export interface OpenedRingStore extends RingStore {
   /** Present if the block selects `multi`. */
   readonly multi: MultiRingStore | undefined
   ringKeys(): readonly string[]
-  /** Resolves when lookups see the ring of a key in the primary store. Rejects with a {@link RingStoreError}. */
+  /** Resolves when a key's ring has been loaded from the primary store. Rejects with a {@link RingStoreError}. */
   load(key: string): Promise<void>
   /** Closes the connections to etcd and Consul. The gossip store stays open. */
   close(): void
@@ -30,7 +30,7 @@ export interface OpenedRingStore extends RingStore {
 /** Opens the store of a `kvstore` block, which connects on first use. Keys include the prefix. Throws `CONFIG_INVALID`. */
 export function openRingStore(settings: KvstoreSettings, { gossip, logger }: OpenOptions = {}): OpenedRingStore {
   const names = storeNames(settings)
-  if (!gossip && names.includes('memberlist')) throw invalid(settings, 'memberlist needs the option `gossip`')
+  if (!gossip && names.includes('memberlist')) throw invalid(settings, 'memberlist requires the `gossip` option')
   const options = { logger, watchPrefix: settings.coversPrefix ? settings.prefix : undefined }
   const remotes = new Map(
     names.flatMap((name) => (name === 'memberlist' ? [] : [[name, openRemote(settings, name, options)] as const])),

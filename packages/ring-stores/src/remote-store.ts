@@ -19,14 +19,14 @@ import { MAX_FOLLOWED_KEYS, Replica } from './replica.ts'
 import { clock } from './system.ts'
 import { decodeValue, holdsInstances, isRingType, stateAs } from './values.ts'
 
-/** Options that the stores on etcd and on Consul share. */
+/** Options common to the etcd and Consul stores. */
 export interface RemoteStoreOptions {
   /**
-   * Follows all keys that start with this text in one watch, so that `ringKeys()` lists rings that nobody has asked for. It is not added
-   * to keys. Default: each key gets its own watch on first use.
+   * Watches all keys with this prefix in a single watch, so that `ringKeys()` also lists rings that have not been
+   * opened. The prefix is not added to keys. Default: each key gets its own watch on first use.
    */
   readonly watchPrefix?: string | undefined
-  /** Default: warnings become warnings of the process. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: process warnings. */
   readonly logger?: RingLogger | false | undefined
 }
 
@@ -35,7 +35,7 @@ export const remoteStoreChecks: Checks<RemoteStoreOptions> = {
   logger: loggerWith('warn'),
 }
 
-/** The values under a prefix at one moment, by their full keys. */
+/** A snapshot of the values under a prefix, by full key. */
 export interface StoredRings {
   readonly rings: ReadonlyMap<string, RingDesc>
   readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
@@ -70,8 +70,8 @@ export class RemoteRingStore implements RingStore {
   }
 
   /**
-   * Starts to follow a key, and resolves when lookups see its ring. A process that only reads a ring awaits this first. Rejects with the
-   * {@link problem} of the key, and keeps trying in the background.
+   * Starts watching a key, and resolves when its ring has been loaded. Await this before lookups in a process that only
+   * reads the ring. Rejects with the key's {@link problem}, and keeps retrying in the background.
    */
   async load(key: string): Promise<void> {
     await this.#feedOf(key)?.started
@@ -80,14 +80,14 @@ export class RemoteRingStore implements RingStore {
     if (problem) throw problem
   }
 
-  /** Why the ring of a key may be out of date; `undefined` if nothing is known to be wrong. */
+  /** Returns the reason why a key's ring may be stale, or `undefined` if no problem is known. */
   problem(key: string): RingStoreError | undefined {
     const current = this.#replica.entries.get(key)?.current
     const feed = this.#feeds.find(({ scope }) => covers(scope, key))
     return feed?.problem ?? (current instanceof RingStoreError ? current : undefined)
   }
 
-  /** The last good ring of a key. `undefined` until it is loaded. */
+  /** Returns the last valid ring stored under a key, or `undefined` until it is loaded. */
   get<State>(key: string, type: ValueType<State>): State | undefined {
     this.#feedOf(key)
     const value = this.#replica.entries.get(key)?.lastGood
@@ -104,7 +104,7 @@ export class RemoteRingStore implements RingStore {
     if (!isRingType(type))
       throw new RingStoreError('CODEC_MISMATCH', `this store holds only rings. Keep a ${type.codecId} in node.kv.`)
     if (typeof key !== 'string' || key === '')
-      throw new RingStoreError('KEY_INVALID', 'a key must be a string that is not empty')
+      throw new RingStoreError('KEY_INVALID', 'the key must be a non-empty string')
     const feed = this.#feedOf(key)
     const previous = this.#lastUpdates.get(key)
     const closing = this.#closing.signal
@@ -133,7 +133,7 @@ export class RemoteRingStore implements RingStore {
     return this.#changes.watch(key, [signal, this.#closing.signal])
   }
 
-  /** The followed keys that hold a ring of instances. */
+  /** Returns the watched keys that hold an instance ring. */
   ringKeys(): readonly string[] {
     if (this.#watchPrefix !== undefined) this.#feedOf(this.#watchPrefix)
     return [...this.#replica.entries].flatMap(([key, { state, lastGood }]) =>
@@ -141,7 +141,7 @@ export class RemoteRingStore implements RingStore {
     )
   }
 
-  /** Reads all values under a prefix from the server, without following them. */
+  /** Reads all values under a prefix from the server once, without watching them. */
   async readRings(prefix: string): Promise<StoredRings> {
     const { signal } = this.#closing
     const { states } = await this.#backend.read({ prefix }, signal).catch((error: unknown) => {
@@ -178,7 +178,7 @@ export class RemoteRingStore implements RingStore {
   }
 
   #warnOfFailure({ code: reason, message: error }: RingStoreError): void {
-    this.#warn(reason, 'cannot follow the rings in a store', { reason, error, code: 'HEARSAY_RING_STORE_FAILED' })
+    this.#warn(reason, 'cannot watch the rings in a store', { reason, error, code: 'HEARSAY_RING_STORE_FAILED' })
   }
 
   #warn(subject: string, message: string, fields: ProblemFields): void {
@@ -192,5 +192,5 @@ const stopped = (): RingStoreError =>
 const tooManyKeys = (): RingStoreError =>
   new RingStoreError(
     'TOO_LARGE',
-    `too many keys: a store follows at most ${MAX_FOLLOWED_KEYS}. Give the rings a prefix of their own.`,
+    `too many keys: a store watches at most ${MAX_FOLLOWED_KEYS}. Use a dedicated prefix for the rings.`,
   )

@@ -4,7 +4,7 @@ import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import { decodeValue, emptyValue, type RingValue } from './values.ts'
 
-/** Keys of one store that are held in memory. */
+/** Maximum number of keys of one store held in memory. */
 export const MAX_FOLLOWED_KEYS = 1024
 
 export interface ReplicaEntry {

@@ -4,9 +4,9 @@ import type { KeyState, Scope, Snapshot } from '../backend.ts'
 import { RingStoreError } from '../errors.ts'
 import { clock, type HttpClient, type HttpResponse } from '../system.ts'
 
-/** Size of a response from Consul. A value has at most 512 KiB by default. */
+/** Maximum size of a response from Consul. By default, Consul limits a value to 512 KiB. */
 const MAX_RESPONSE_BYTES = 64 * 1024 * 1024
-/** Characters of Consul's explanation that an error repeats. */
+/** Maximum number of characters of Consul's response quoted in an error. */
 const MAX_REASON_LENGTH = 200
 /** How long a blocking query waits for a change, as in dskit. Consul adds up to a sixteenth. */
 const WAIT_MS = 10_000
@@ -94,7 +94,7 @@ export class ConsulApi {
     if (!response.body)
       throw new RingStoreError(
         'TOO_LARGE',
-        `the response of ${this.name} for ${JSON.stringify(key)} exceeds ${MAX_RESPONSE_BYTES} bytes. Give the rings a prefix of their own.`,
+        `the response from ${this.name} for ${JSON.stringify(key)} exceeds ${MAX_RESPONSE_BYTES} bytes. Use a dedicated prefix for the rings.`,
       )
     return { ...response, text: response.body.toString() }
   }
@@ -118,7 +118,7 @@ export class ConsulApi {
   #notConsul(): RingStoreError {
     return new RingStoreError(
       'REJECTED',
-      `the response of ${this.name} is not from Consul's HTTP API. Check the address.`,
+      `the response from ${this.name} is not a Consul HTTP API response. Check the address.`,
     )
   }
 }
