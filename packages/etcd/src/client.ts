@@ -43,7 +43,7 @@ const callChecks: Checks<CallOptions> = { signal: abortSignal, timeoutMs: timeou
 const writeChecks: Checks<WriteOptions> = { ...callChecks, repeatable: flag }
 const putChecks: Checks<PutOptions> = { ...writeChecks, lease: checkedLater }
 
-/** See {@link createEtcdClient}. */
+/** A client for an etcd cluster. Create it with {@link createEtcdClient}. */
 export class EtcdClient {
   readonly #closing = new AbortController()
   readonly #members: MemberSelector
@@ -88,7 +88,10 @@ export class EtcdClient {
     return this.#call(txnRequest(transaction), txnResponse, options)
   }
 
-  /** Creates a lease. etcd may grant a longer time. A failover can leave a second lease behind, which has no keys and expires by itself. */
+  /**
+   * Creates a lease. etcd may grant a longer TTL than requested. A failover can leave a second lease behind, which has
+   * no keys and expires by itself.
+   */
   async grantLease(
     ttlSeconds: number,
     options: CallOptions = {},
@@ -96,19 +99,27 @@ export class EtcdClient {
     return this.#idempotent(grantRequest(ttlSeconds), leaseResponse, options)
   }
 
-  /** Renews a lease once. Resolves with its new time to live in seconds, or with `undefined` if it has ended. */
+  /**
+   * Renews a lease once. Resolves with its new TTL in seconds, or with `undefined` if it has expired or was revoked.
+   */
   async renewLease(id: bigint, options: CallOptions = {}): Promise<number | undefined> {
     const { ttlSeconds } = await this.#idempotent(leaseRequest('KeepAlive', id), leaseResponse, options)
     return ttlSeconds > 0 ? ttlSeconds : undefined
   }
 
-  /** Resolves with the remaining seconds of a lease, rounded down, or with `undefined` if it has ended. */
+  /**
+   * Resolves with a lease's remaining TTL in seconds, rounded down, or with `undefined` if it has expired or was
+   * revoked.
+   */
   async leaseTimeToLive(id: bigint, options: CallOptions = {}): Promise<number | undefined> {
     const { ttlSeconds } = await this.#idempotent(leaseRequest('TimeToLive', id), leaseResponse, options)
     return ttlSeconds >= 0 ? ttlSeconds : undefined
   }
 
-  /** Ends a lease and deletes its keys. Resolves with `false` if it had ended already, possibly through an earlier attempt of this call. */
+  /**
+   * Revokes a lease and deletes its keys. Resolves with `false` if it was already gone, possibly because of an earlier
+   * attempt of this call.
+   */
   async revokeLease(id: bigint, options: CallOptions = {}): Promise<boolean> {
     try {
       await this.#idempotent(leaseRequest('Revoke', id), revisionResponse, options)
@@ -183,7 +194,10 @@ export class EtcdClient {
 
 const closed = (): EtcdError => new EtcdError('CLOSED', 'the etcd client was closed. Await all calls before `close()`.')
 
-/** A client of etcd 3.4 or newer. It connects on first use, and keeps the process alive only during calls and watches. */
+/**
+ * Creates a client for etcd 3.4 or newer. It connects on first use, and keeps the process alive only during calls and
+ * watches.
+ */
 export function createEtcdClient(options: EtcdClientOptions): EtcdClient {
   return new EtcdClient(options)
 }

@@ -13,7 +13,7 @@ import { clock } from './system.ts'
 const RESEND_AFTER_MS = 1000
 /** Range of the pause after a failed attempt. */
 const RETRY_MS = [5, 400] as const
-/** Copies of one repeatable request that are in flight at once. A further copy cancels the oldest. */
+/** Maximum number of hedged attempts of one repeatable request in flight. Another attempt cancels the oldest. */
 const MAX_COPIES_IN_FLIGHT = 3
 
 /** A request, and how to read its response. */
@@ -103,7 +103,7 @@ const ENDED = new Error('the call has ended')
 export const unavailable = (failure: string): EtcdError =>
   new EtcdError(
     'UNAVAILABLE',
-    `no member of etcd answered in time (${failure}). Check the endpoints, whether they expect TLS, and that the cluster has a quorum.`,
+    `no etcd member responded in time (${failure}). Check the endpoints, whether they expect TLS, and that the cluster has a quorum.`,
   )
 
 const outcomeUnknown = (failure: string): EtcdError =>

@@ -29,7 +29,7 @@ export const isFailure = (error: unknown, ...kinds: readonly FailureKind[]): err
 export const hasCode = (error: unknown, ...codes: readonly EtcdError['code'][]): error is EtcdError =>
   error instanceof EtcdError && codes.includes(error.code)
 
-/** Characters of the server's explanation in an error. */
+/** Maximum number of characters of the server's message quoted in an error. */
 const MAX_SHOWN_LENGTH = 500
 
 /** gRPC's CANCELLED, UNKNOWN, DEADLINE_EXCEEDED, ABORTED, INTERNAL and UNAVAILABLE, which leave open whether a write was applied. */
@@ -46,13 +46,16 @@ export function failureOf(status: number, fullMessage: string): AttemptFailure |
   if (/authentication failed/.test(message))
     return new EtcdError('AUTH_FAILED', `etcd rejected the login (${message}). Check \`username\` and \`password\`.`)
   if (/permission denied/.test(message))
-    return new EtcdError('PERMISSION_DENIED', 'etcd denied access. Grant a role of the user permission for these keys.')
+    return new EtcdError(
+      'PERMISSION_DENIED',
+      "etcd denied access. Grant permission for these keys to one of the user's roles.",
+    )
   if (/lease not found/.test(message))
     return new EtcdError('LEASE_NOT_FOUND', 'the etcd lease has expired or was revoked. Grant a new one.')
   if (/database space exceeded/.test(message))
     return new EtcdError(
       'NO_SPACE',
-      'the database of etcd has reached its quota. Compact and defragment it, then run `etcdctl alarm disarm`.',
+      'the etcd database has reached its quota. Compact and defragment it, then run `etcdctl alarm disarm`.',
     )
   if (/request is too large|message larger than max/.test(message))
     return new EtcdError(

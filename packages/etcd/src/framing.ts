@@ -2,7 +2,7 @@
 import { EtcdError } from './errors.ts'
 import { AttemptFailure } from './failures.ts'
 
-/** Bytes of one response from etcd. */
+/** Maximum size of one response from etcd. */
 const MAX_RESPONSE_BYTES = 32 * 1024 * 1024
 const HEADER_BYTES = 5
 
@@ -38,6 +38,6 @@ function lengthOf(header: Buffer): number {
   if (length <= MAX_RESPONSE_BYTES) return length
   throw new EtcdError(
     'TOO_LARGE',
-    `the response of etcd is too large: ${length} bytes, and the limit is ${MAX_RESPONSE_BYTES}. Use a longer prefix.`,
+    `the response from etcd is too large: ${length} bytes, and the limit is ${MAX_RESPONSE_BYTES}. Use a longer prefix.`,
   )
 }

@@ -138,7 +138,7 @@ export class MemberSelector {
     else if (failedTls.size === this.#endpoints.length)
       throw new EtcdError(
         'TLS_FAILED',
-        `the TLS handshake with etcd failed (${this.problem}). Check that the endpoints serve TLS, and \`ca\`, \`serverName\`, \`cert\` and \`key\` of the option \`tls\`.`,
+        `the TLS handshake with etcd failed (${this.problem}). Check that the endpoints serve TLS, and check \`ca\`, \`serverName\`, \`cert\` and \`key\` in the \`tls\` option.`,
       )
   }
 }

@@ -25,11 +25,11 @@ export interface EtcdTlsOptions {
   readonly cert?: string | Uint8Array | undefined
   /** The private key of `cert`. */
   readonly key?: string | Uint8Array | undefined
-  /** The name that the certificates of the servers must have. Default: the host of each endpoint. */
+  /** The name to verify in the servers' certificates. Default: the host of each endpoint. */
   readonly serverName?: string | undefined
 }
 
-/** How to reach an etcd cluster. */
+/** Options of {@link createEtcdClient}. */
 export interface EtcdClientOptions {
   /** The client URLs of all members, in order of preference: `https://etcd-0:2379` or `etcd-0:2379`. */
   readonly endpoints: readonly string[]
@@ -39,7 +39,7 @@ export interface EtcdClientOptions {
   readonly password?: string | undefined
   /** Enables TLS for endpoints without a scheme, and configures it for all endpoints. */
   readonly tls?: EtcdTlsOptions | undefined
-  /** Time limit of a call, including failover and authentication. Default 5,000. */
+  /** Timeout for a call, including failover and authentication. Default 5,000. */
   readonly timeoutMs?: number | undefined
 }
 
@@ -55,7 +55,7 @@ export interface Settings {
   readonly timeoutMs: number
 }
 
-/** Endpoints of one client. */
+/** Maximum number of endpoints per client. */
 const MAX_ENDPOINTS = 64
 const DEFAULT_PORT = 2379
 const DEFAULT_TIMEOUT_MS = 5000
@@ -80,7 +80,7 @@ const checks: Checks<EtcdClientOptions> = {
     ),
   ),
   username: nonEmptyString,
-  password: mustWithoutValue('a string that is not empty', (value) => typeof value === 'string' && value !== ''),
+  password: mustWithoutValue('a non-empty string', (value) => typeof value === 'string' && value !== ''),
   tls: (problems, value, path) =>
     mustWithoutValue('an object with `ca`, `cert`, `key` or `serverName`', isPlainObject)(problems, value, path) &&
     group<EtcdTlsOptions>({ ca: pem, cert: pem, key: pem, serverName: nonEmptyString })(problems, value, path),

@@ -15,9 +15,12 @@ export interface WatchResponse {
   changes: KeyChange[]
 }
 
-/** Keys, changes or results in one response. Each takes far more memory than the two bytes that can encode it. */
+/**
+ * Maximum number of keys, changes or results in one response. Each takes far more memory than the two bytes that can
+ * encode it.
+ */
 const MAX_RESPONSE_ITEMS = 100_000
-/** Characters of an authentication token, which is sent as a header with every request. */
+/** Maximum length of an authentication token, which is sent as a header with every request. */
 const MAX_TOKEN_LENGTH = 16_384
 
 const EMPTY = new Uint8Array(0)
@@ -142,7 +145,7 @@ function append<Item>(items: Item[], item: Item): void {
   if (++itemCount > MAX_RESPONSE_ITEMS)
     throw new EtcdError(
       'TOO_LARGE',
-      `the response of etcd has more than ${MAX_RESPONSE_ITEMS} keys. Use a longer prefix.`,
+      `the response from etcd has more than ${MAX_RESPONSE_ITEMS} keys. Use a longer prefix.`,
     )
   items.push(item)
 }

@@ -66,13 +66,16 @@ export interface TransactionResult {
 export interface CallOptions {
   /** Cancels the call. A write that was already sent may still be applied. */
   readonly signal?: AbortSignal | undefined
-  /** Time limit of this call, including failover and authentication. Default: `timeoutMs` of the client. */
+  /** Timeout for this call, including failover and authentication. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined
 }
 
 /** Options of a write. */
 export interface WriteOptions extends CallOptions {
-  /** Allows the write to be sent again when it gets no response. It may then be applied twice, or after a later write. Default `false`. */
+  /**
+   * Marks the write as idempotent, so that it is retried if it gets no response. It may then be applied twice, or after
+   * a later write. Default `false`.
+   */
   readonly repeatable?: boolean | undefined
 }
 
@@ -100,5 +103,5 @@ export type WatchUpdate =
   | ({ readonly type: 'snapshot' } & RangeResult)
   /** The changes since the previous update, in order. Empty if the watch has only recovered from `unavailable`. */
   | { readonly type: 'changes'; readonly revision: number; readonly changes: readonly KeyChange[] }
-  /** No member has served the watch for `timeoutMs`, so the known state may be stale. The watch keeps trying. */
+  /** No member has served the watch for `timeoutMs`, so the known state may be stale. The watch keeps retrying. */
   | { readonly type: 'unavailable'; readonly error: EtcdError }

@@ -18,7 +18,7 @@ it.each([
   [{ endpoints: ['unix:///run/etcd'] }, 'endpoints[0] must be one address'],
   [{ endpoints: ['http://127.0.0.1:1'], tls: {} }, 'endpoints[0] must start with https://'],
   [{ endpoints, password: 'hunter2' }, 'username and password must be given together'],
-  [{ endpoints, username: 'root', password: ['hunter2'] }, 'password must be a string'],
+  [{ endpoints, username: 'root', password: ['hunter2'] }, 'password must be a non-empty string'],
   [{ endpoints, tls: notPem }, 'tls must be an object'],
   [{ endpoints, tls: { ca: 'ca.crt' } }, 'tls.ca must be PEM content'],
   [{ endpoints, tls: { key: notPem } }, 'tls.cert and tls.key must be given together'],
