@@ -12,7 +12,7 @@ export async function leaveRing(ring: Ring, limit: TimeLimit): Promise<RingError
     const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY) * SHARE_FOR_HOOKS
     if (await limit.allows(withTimeout(limit.timers, timeoutMs, limit.signal, (signal) => ring.leave({ signal }))))
       return undefined
-    return new RingError('LEAVE_FAILED', `there was no time to take ${ring.instance.id} out of ${ring.key}`)
+    return new RingError('LEAVE_FAILED', `timed out removing ${ring.instance.id} from ${ring.key}`)
   } catch (error) {
     return error as RingError
   }
