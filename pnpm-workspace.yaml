@@ -77,6 +77,9 @@ catalog:
   vitest: 4.1.12
   ws: 8.23.4
   yaml: 2.9.1
+  arktype: 2.2.10
+  valibot: 1.5.0
+  zod: 4.6.7
 
 # Every native part arrives as a prebuilt optional package: nothing may run or download at install time.
 allowBuilds: { esbuild: false, "@bufbuild/buf": false, protobufjs: false }

@@ -22,7 +22,7 @@ import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
-import { messageOf, pick, TimeLimit, uuid } from '@hearsay/runtime/internal'
+import { messageOf, pick, type RequestDefinition, requestName, TimeLimit, uuid } from '@hearsay/runtime/internal'
 import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
@@ -310,21 +310,26 @@ class ClusterNode implements HearsayNode {
     this.#memberlist.broadcast(options.key ?? uuid(this.#system), body)
   }
 
-  handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
+  handle<Asked>(name: string | RequestDefinition, handler: RequestHandler<Asked>): () => void {
     return this.#messages.handle(name, handler)
   }
 
   request<Answer>(
     to: string | Pick<Member, 'name'>,
-    name: string,
+    name: string | RequestDefinition,
     body?: unknown,
     options?: RequestOptions,
   ): Promise<Answer> {
     return this.#messages.request(nameOf(to), name, body, options)
   }
 
-  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void> {
-    return this.#messages.notify(nameOf(to), name, body, options)
+  notify(
+    to: string | Pick<Member, 'name'>,
+    name: string | RequestDefinition,
+    body?: unknown,
+    options?: NotifyOptions,
+  ): Promise<void> {
+    return this.#messages.notify(nameOf(to), requestName(name), body, options)
   }
 
   announce(options?: Abortable): Promise<BroadcastResult> {

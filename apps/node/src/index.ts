@@ -5,8 +5,12 @@ export {
   type CasOptions,
   type ChangeOrigin,
   Counter,
+  type CrdtKey,
+  type CrdtKeyDefinition,
   counter,
+  defineKey,
   type ForeignPair,
+  type KeyDefinition,
   type KvChange,
   type KvDelegate,
   type KvEntry,
@@ -24,12 +28,15 @@ export {
   OrSet,
   type OrSetType,
   orSet,
+  type PlainData,
   type PlainValue,
   type Propagation,
   type PropagationOptions,
   Register,
   type RegisterType,
   register,
+  type TypedKey,
+  type UpdatedValue,
   type UpdateResult,
   type ValueType,
   type WatchOptions,
@@ -63,11 +70,14 @@ export type {
   PresenceLeave,
 } from '@hearsay/messaging'
 export {
+  defineRequest,
+  type HandlerOf,
   type MessageHeaders,
   MessagingError,
   type MessagingErrorCode,
   type MessagingMetrics,
   type RequestMetrics,
+  type RequestSchemas,
 } from '@hearsay/messaging'
 export {
   activePartitionBatchRing,
@@ -110,6 +120,7 @@ export {
 } from '@hearsay/ring'
 export type { DelayMetrics, DelayTrackerOptions } from '@hearsay/ring/internal'
 export type { OptionProblem as ConfigProblem } from '@hearsay/runtime'
+export type { RequestDefinition, RequestTypes, StandardSchema } from '@hearsay/runtime/internal'
 export {
   decodeTags,
   type HeardQuery,

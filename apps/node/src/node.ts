@@ -2,7 +2,7 @@
 
 import type { SeedStatus } from '@hearsay/discovery'
 import type { NameLookupMetrics } from '@hearsay/discovery/internal'
-import type { KvMetrics, KvStore, PlainValue } from '@hearsay/kv'
+import type { KvMetrics, KvStore, PlainArgument, PlainValue } from '@hearsay/kv'
 import type {
   JoinResult,
   Member,
@@ -89,6 +89,7 @@ export interface HearsayNode extends MemberMessaging {
    * Publishes state of this member, of any size. Others can read it until this member leaves or is found dead, and again if that was a mistake.
    * It must be plain data (see `encodeValue`). Under `mimir` it needs `allowForeignCodecs`, and rejects with `CODEC_NOT_SENT` otherwise.
    */
+  publish<Value>(key: string, value: PlainArgument<Value>): Promise<void>
   publish(key: string, value: PlainValue): Promise<void>
   /** Removes what this member publishes under a key. */
   unpublish(key: string): Promise<void>

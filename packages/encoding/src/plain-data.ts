@@ -8,6 +8,7 @@ import { referenceDecode, referenceEncode } from './plain-data/reference.ts'
 import { type InvalidData, MAX_VALUE_OBJECTS, type PlainValue } from './plain-data/values.ts'
 
 export { Scan, scanMsgpack } from './plain-data/reference.ts'
+export type { PlainArgument, PlainData } from './plain-data/types.ts'
 export {
   type InvalidData,
   MAX_VALUE_DEPTH,

@@ -11,7 +11,15 @@ import { invalidOptions } from './options.ts'
 /**
  * The read, write and watch methods of {@link KvStore}, also implemented by {@link prefixed} and {@link MultiClient}.
  */
-export type KvClient = Pick<KvStore, 'get' | 'keys' | 'update' | 'cas' | 'mergeIn' | 'delete' | 'watch'>
+export interface KvClient extends Pick<KvStore, 'get' | 'keys' | 'cas' | 'mergeIn' | 'delete' | 'watch'> {
+  /** As `KvStore.update`. An implementation does not have to return the new value. */
+  update<State>(
+    key: string,
+    type: ValueType<State>,
+    fn: (state: State) => State | Promise<State>,
+    options?: Pick<CasOptions, 'attempts' | 'signal'>,
+  ): Promise<UpdateResult>
+}
 
 /**
  * Wraps a store so that `prefix` is added to every key passed in and stripped from every key returned. Different

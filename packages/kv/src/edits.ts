@@ -56,6 +56,16 @@ export interface UpdateResult {
   readonly change: unknown
 }
 
+/** The result of an update, with the new value. */
+export interface UpdatedValue<Value> extends UpdateResult {
+  /** The value right after this update. The property is not enumerable, so logging or comparing the result leaves it out. */
+  readonly value: Value
+}
+
+/** Adds `value` to a result. It is computed on demand, because removing the tombstones of a large value takes time. */
+export const withValue = <Value>(result: UpdateResult, get: () => Value): UpdatedValue<Value> =>
+  Object.defineProperty(result, 'value', { get }) as UpdatedValue<Value>
+
 /**
  * Computes the new value from the current one, or returns `undefined` or `null` to skip the write. May be called more
  * than once.
@@ -89,7 +99,7 @@ export class Edits {
     type: ValueType<State>,
     fn: (state: State) => State | Promise<State>,
     options: Pick<CasOptions, 'attempts' | 'signal'>,
-  ): Promise<UpdateResult> {
+  ): Promise<UpdatedValue<State>> {
     const demand = (state: State | undefined | null): State => {
       if (state !== undefined && state !== null) return state
       const rule = 'values are immutable, so it must return the new value'
@@ -100,7 +110,7 @@ export class Edits {
       return next instanceof Promise ? next.then(demand) : demand(next)
     }
     const attempts = options.attempts ?? DEFAULT_UPDATE_ATTEMPTS
-    return this.#compareAndSet(key, type, decide, { ...options, attempts }, 'resolve')
+    return this.#compareAndSet(key, type, decide, { ...options, attempts }, 'resolve') as Promise<UpdatedValue<State>>
   }
 
   async cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions): Promise<UpdateResult> {
@@ -196,8 +206,13 @@ export class Edits {
       const mode = version > 0 ? 'replace' : 'merge'
       const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
       last = settled.outcome
-      if (last !== 'version-mismatch' && !(last === 'unchanged' && onNoChange === 'retry'))
-        return resultOf(settled, codecId, attempt)
+      if (last !== 'version-mismatch' && !(last === 'unchanged' && onNoChange === 'retry')) {
+        const result = resultOf(settled, codecId, attempt)
+        if (onNoChange === 'retry') return result
+        // Read before any await, after which another update may have written.
+        const stored = this.#store.machine.entry(key)
+        return withValue(result, () => (stored === undefined || stored.isGone ? type.empty() : stored.visible))
+      }
     }
     throw last === 'unchanged'
       ? new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)

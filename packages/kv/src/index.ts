@@ -7,6 +7,7 @@ export {
   prefixed,
 } from './clients.ts'
 export type { AnyValueType, FindRemoval, ImplausibleEntry, Merged, Removal, Trimmed, ValueType } from './contract.ts'
+export { type CrdtKeyDefinition, defineKey, type KeyDefinition } from './define-key.ts'
 export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './delegate.ts'
 export * from './deprecated.ts'
 export {
@@ -15,6 +16,7 @@ export {
   DEFAULT_NO_CHANGE_RETRY_MS,
   DEFAULT_UPDATE_ATTEMPTS,
   type Decide,
+  type UpdatedValue,
   type UpdateResult,
 } from './edits.ts'
 export { KvError, type KvErrorCode, type KvErrorOptions } from './errors.ts'
@@ -52,6 +54,7 @@ export {
   type UndeclaredPair,
 } from './replication/unmerged-pairs.ts'
 export { asUnixMs, type Disarm, type KvSystem, MAX_CLOCK_SKEW_MS, nodeSystem, type UnixMs } from './system.ts'
+export type { CrdtKey, TypedKey } from './typed-key.ts'
 export type { WriteOptions } from './values/common.ts'
 export { Counter, type CounterAddOptions, type CounterJson, counter } from './values/counter.ts'
 export {
@@ -60,7 +63,15 @@ export {
   type LastWriterMapType,
   lastWriterMap,
 } from './values/last-writer-map.ts'
-export { decodeValue, encodeValue, MAX_VALUE_DEPTH, MAX_VALUE_ITEMS, type PlainValue } from './values/msgpack.ts'
+export {
+  decodeValue,
+  encodeValue,
+  MAX_VALUE_DEPTH,
+  MAX_VALUE_ITEMS,
+  type PlainArgument,
+  type PlainData,
+  type PlainValue,
+} from './values/msgpack.ts'
 export { OrSet, type OrSetJson, type OrSetType, orSet } from './values/or-set.ts'
 export { Register, type RegisterJson, type RegisterType, register } from './values/register.ts'
 export { Written, type WrittenJson } from './values/written.ts'

@@ -2,8 +2,18 @@ import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtim
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
+import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
 import { type KvDelegate, type KvHost, type KvPeers, SentChanges } from './delegate.ts'
-import { type CasOptions, type Decide, demandType, Edits, storedKey, type UpdateResult, WriteTurns } from './edits.ts'
+import {
+  type CasOptions,
+  type Decide,
+  demandType,
+  Edits,
+  storedKey,
+  type UpdatedValue,
+  type UpdateResult,
+  WriteTurns,
+} from './edits.ts'
 import { EncodeAhead } from './encode-ahead.ts'
 import { KvError } from './errors.ts'
 import {
@@ -31,6 +41,7 @@ import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts
 import { KvMachine } from './replication/machine.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
 import { type KvSystem, nodeSystem, randomName } from './system.ts'
+import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
 import { counter } from './values/counter.ts'
 import { lastWriterMap } from './values/last-writer-map.ts'
 import { orSet } from './values/or-set.ts'
@@ -73,6 +84,7 @@ export class KvStore {
   readonly #subscribers: Subscribers
   readonly #driver: Driver<KvInput, KvEffect>
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
+  readonly #onSkippedValue: (key: string, error: unknown) => void
   #isQuiesced = false
   /** Recently sent and received messages, if the `messageHistoryBytes` option is set. */
   readonly history: MessageHistory
@@ -136,6 +148,7 @@ export class KvStore {
     )
     for (const type of [...(options.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
+    this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
     if (this.#logger) logStoreProblems(this, this.#logger, system)
     if (options.logger) logFaults(this, loggerOf<'warn'>(options.logger), system)
   }
@@ -170,6 +183,13 @@ export class KvStore {
     const entry = this.#read(storedKey(key))
     if (type !== undefined) demandType(key, entry, type)
     return entry?.isGone ? undefined : entry?.visible
+  }
+
+  /** Returns `get`, `set`, `update`, `delete` and `watch` for a key from `defineKey`. A key that holds a CRDT has no `set`. */
+  key<Value, Input>(definition: KeyDefinition<Value, Input>): TypedKey<Value, Input>
+  key<State>(definition: CrdtKeyDefinition<State>): CrdtKey<State>
+  key(definition: KeyDefinition<unknown> | CrdtKeyDefinition<unknown>): TypedKey<unknown> | CrdtKey<unknown> {
+    return bindKey(this, definition, this.#onSkippedValue)
   }
 
   /** Returns a key's state and metadata, or `undefined` if the key is unknown or fully expired. */
@@ -229,7 +249,7 @@ export class KvStore {
     type: ValueType<State>,
     fn: (state: State) => State | Promise<State>,
     options: Pick<CasOptions, 'attempts' | 'signal'> = {},
-  ): Promise<UpdateResult> {
+  ): Promise<UpdatedValue<State>> {
     return this.#edit('CAS', () => {
       checkCallOptions(options, callChecks.update)
       return this.#edits.update(storedKey(key), type, fn, options)
@@ -266,7 +286,7 @@ export class KvStore {
   }
 
   /** An edit after the end of the store rejects, but a program that does not await it goes on. */
-  #edit(operation: 'CAS' | 'Delete', edit: () => Promise<UpdateResult>): Promise<UpdateResult> {
+  #edit<Result extends UpdateResult>(operation: 'CAS' | 'Delete', edit: () => Promise<Result>): Promise<Result> {
     const result = this.#writeTurns.write(() => this.#requests.measure(operation, edit))
     return this.closing.aborted ? droppable(result) : result
   }

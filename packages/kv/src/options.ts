@@ -111,6 +111,9 @@ export const callChecks = {
   cas: each(['attempts', 'expectVersion', 'noChangeRetryMs', 'signal'], checkedLater),
   watch: each(['signal', 'prefix'], checkedLater),
   whenPropagated: each(['fraction', 'change', 'exchange', 'signal'], checkedLater),
+  defineKey: each(['value', 'type'], checkedLater),
+  keyUpdate: each(['ttlMs', 'attempts', 'signal'], checkedLater),
+  keyWatch: each(['signal'], checkedLater),
   write: each(['ttlMs'], checkedLater),
   add: each(['ttlMs', 'windowMs'], checkedLater),
 }

@@ -1,6 +1,6 @@
 // The other ways to use a store: with a prefix before its keys, and as one of several stores.
 import { describe, expect, it } from 'vitest'
-import { MultiClient, prefixed } from '../src/clients.ts'
+import { type KvClient, MultiClient, prefixed } from '../src/clients.ts'
 import { KvError } from '../src/errors.ts'
 import type { KvChange } from '../src/events.ts'
 import { KvStore } from '../src/kv-store.ts'
@@ -9,7 +9,7 @@ import { orSet } from '../src/values/or-set.ts'
 
 const names = (client: { get: KvStore['get'] }, key: string) =>
   [...(client.get(key, lastWriterMap) ?? [])].map(([name]) => name)
-const set = (client: { update: KvStore['update'] }, key: string, name: string) =>
+const set = (client: { update: KvClient['update'] }, key: string, name: string) =>
   client.update(key, lastWriterMap, (map) => map.set(name, 1))
 
 /** The keys that a watch reports. */

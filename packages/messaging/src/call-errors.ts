@@ -13,6 +13,7 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
   TOO_MANY_REQUESTS: 'TOO_MANY_REQUESTS',
   ABORTED: 'ABORTED',
   TOO_LARGE: 'TOO_LARGE',
+  BODY_INVALID: 'BODY_INVALID',
   MEMBER_SLOW: 'MEMBER_SLOW',
 }
 
@@ -91,3 +92,9 @@ export function assertValidRequestName(name: unknown): void {
       `the name of a request must be a string of 1 to ${MAX_REQUEST_NAME_BYTES} bytes, not ${shown(name)}`,
     )
 }
+
+/**
+ * The schema of a request rejected its body. This is not a `MessagingError`, so that it cannot be confused with a BODY_INVALID that a
+ * handler got from a request of its own.
+ */
+export class InvalidBody extends Error {}

@@ -36,7 +36,15 @@ export type MessagingErrorCode =
    * member.
    */
   | 'HANDLER_FAILED'
-  /** The answer cannot be read. The request was done. Fix: update this program: the other one is newer. */
+  /**
+   * The body does not match the schema of the request on the receiving member, so the handler did not run. Fix: correct
+   * the fields that the message lists.
+   */
+  | 'BODY_INVALID'
+  /**
+   * The handler ran, but its answer does not match the schema of the request or cannot be decoded. Fix: correct the fields
+   * that the message lists, or upgrade this member if the other one is newer.
+   */
   | 'ANSWER_INVALID'
   /**
    * No answer came within `timeoutMs`. The member may have done what was asked. Fix: give work that takes longer a

@@ -1,7 +1,7 @@
 /** The handlers of one member, and the memory that their unfinished calls may take. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime'
-import { type HandlerError, invalidArgument, tooLong } from './call-errors.ts'
+import { type HandlerError, InvalidBody, invalidArgument, tooLong } from './call-errors.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame } from './frames.ts'
 import { type MessageHeaders, noHeaders } from './headers.ts'
@@ -283,6 +283,7 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   #threw(call: Call, error: unknown): Refusal {
+    if (error instanceof InvalidBody) return this.#refuse(call, 'BODY_INVALID', error.message)
     const { code, name, message } = Object(error) as Partial<NodeJS.ErrnoException>
     // It has stopped as its signal told it to.
     if (name === 'AbortError' && call.context.signal.aborted) {

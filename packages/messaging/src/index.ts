@@ -1,4 +1,5 @@
 export { decodeBody, encodeBody } from './bodies.ts'
+export { defineRequest, type HandlerOf, type RequestSchemas } from './define-request.ts'
 export * from './errors.ts'
 export { Format, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from './frames.ts'
 export type { Body, HandlerFailure, RequestContext, RequestHandler, UnfinishedCalls } from './handlers.ts'

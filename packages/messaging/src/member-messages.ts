@@ -4,9 +4,20 @@
  */
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
 import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
-import { abortSignal, assertOptions, type Checks, checkedLater, flag, must } from '@hearsay/runtime/internal'
+import {
+  abortSignal,
+  assertOptions,
+  type Checks,
+  checkedLater,
+  flag,
+  isRequestDefinition,
+  must,
+  type RequestDefinition,
+  requestName,
+} from '@hearsay/runtime/internal'
 import { Announcements } from './announcements.ts'
 import { decodeBody, encodePooledBody } from './bodies.ts'
+import { BodyValidation } from './body-validation.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
 import { assertValidRequestName, invalidArgument, tooLarge } from './call-errors.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
@@ -69,6 +80,7 @@ export class Messages {
   readonly presences: Presences
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
+  readonly #validation = new BodyValidation()
   readonly #payloadError: MessagesOptions['payloadError']
   /** The last incarnation at which this member is known to have been declared dead. */
   #deadIncarnation = -1
@@ -139,12 +151,18 @@ export class Messages {
     }
   }
 
-  request<Answer>(to: string, name: string, body: unknown, options?: RequestOptions): Promise<Answer> {
+  request<Answer>(
+    to: string,
+    request: string | RequestDefinition,
+    body: unknown,
+    options?: RequestOptions,
+  ): Promise<Answer> {
+    const name = requestName(request)
     try {
       assertValidCall(to, options, requestChecks)
       assertValidRequestName(name)
       const encoded = encodePooledBody(body)
-      const asking = new Asking<Answer>(to, this.#failed)
+      const asking = new Asking<Answer>(to, this.#failed, isRequestDefinition(request) ? request : undefined)
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       this.messaging.ask(to, name, outgoing?.body ?? encoded, options, outgoing?.caller(asking) ?? asking)
       return asking.promise
@@ -171,9 +189,11 @@ export class Messages {
     }
   }
 
-  handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
+  handle<Asked>(request: string | RequestDefinition, handler: RequestHandler<Asked>): () => void {
+    const name = requestName(request)
+    const schema = isRequestDefinition(request) ? request.body : undefined
     const run = tracedHandler(name, (body, context) => {
-      const answer = handler(decodeBody(body) as Asked, context)
+      const answer = this.#validation.call(handler as RequestHandler, schema, decodeBody(body), context)
       return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)
     })
     // Messages that came before the request may still be on their way to the listeners.
@@ -357,15 +377,23 @@ class Retaining extends Sending {
 
 class Asking<Answer> extends Pending<Answer> implements Caller {
   readonly #failed: (asking: Asking<Answer>, error: MessagingError) => void
+  readonly #definition: RequestDefinition | undefined
 
-  constructor(to: string, failed: (asking: Asking<Answer>, error: MessagingError) => void) {
+  constructor(
+    to: string,
+    failed: (asking: Asking<Answer>, error: MessagingError) => void,
+    definition: RequestDefinition | undefined,
+  ) {
     super(to)
+    this.#definition = definition
     this.#failed = failed
   }
 
   answered(answer: Body): void {
     try {
-      this.settle(decodeBody(answer) as Answer)
+      const decoded = decodeBody(answer)
+      if (this.#definition) void this.#parse(this.#definition, decoded)
+      else this.settle(decoded as Answer)
     } catch (cause) {
       this.failed(new MessagingError('ANSWER_INVALID', `the answer of ${this.to} cannot be read`, { cause }))
     }
@@ -373,6 +401,15 @@ class Asking<Answer> extends Pending<Answer> implements Caller {
 
   failed(error: MessagingError): void {
     this.#failed(this, error)
+  }
+
+  async #parse({ parseAnswer }: RequestDefinition, answer: unknown): Promise<void> {
+    try {
+      const parsed = parseAnswer(answer, this.to)
+      this.settle((isThenable(parsed) ? await parsed : parsed) as Answer)
+    } catch (error) {
+      this.failed(error as MessagingError)
+    }
   }
 }
 

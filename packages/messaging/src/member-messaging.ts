@@ -1,5 +1,8 @@
 /** The messaging methods of a node, as applications see them. */
+
 import type { Member } from '@hearsay/membership'
+import type { RequestArguments, RequestDefinition, RequestTypes } from '@hearsay/runtime/internal'
+import type { HandlerOf } from './define-request.ts'
 import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from './member-calls.ts'
 import type { Presence } from './presence/types.ts'
 
@@ -22,11 +25,19 @@ export interface MemberMessaging {
    */
   broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
   broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
+  /** Registers the handler of a request from `defineRequest`. It runs only for bodies that match the schema. Returns a function that removes it. */
+  handle<Definition extends RequestDefinition>(definition: Definition, handler: HandlerOf<Definition>): () => void
   /**
    * Answers requests of a name that other members, or this one, send with `request` and `notify`. Bodies and answers are bytes or plain data.
    * Returns a function that ends it. Throws a `MessagingError` with HANDLER_EXISTS when there is one already.
    */
   handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
+  /** Sends a request from `defineRequest` and resolves with the answer. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
+  request<Definition extends RequestDefinition>(
+    to: string | Pick<Member, 'name'>,
+    definition: Definition,
+    ...rest: RequestArguments<Definition, RequestOptions>
+  ): Promise<RequestTypes<Definition>['answer']>
   /**
    * Asks the handler of a member, and resolves with its answer. Rejects with a `MessagingError`: HANDLER_FAILED has the error of the handler as
    * `cause`; MEMBER_GONE as soon as the member is known to be dead; TIMEOUT; NO_HANDLER; NOT_SUPPORTED for Go programs and older releases; …
@@ -37,6 +48,12 @@ export interface MemberMessaging {
     body?: unknown,
     options?: RequestOptions,
   ): Promise<Answer>
+  /** Calls the handler of a request from `defineRequest` without waiting for the answer. The receiver discards an invalid body with a warning. */
+  notify<Definition extends RequestDefinition>(
+    to: string | Pick<Member, 'name'>,
+    definition: Definition,
+    ...rest: RequestArguments<Definition, NotifyOptions>
+  ): Promise<void>
   /** Calls the handler of a member without waiting for its answer. Resolves when the member has the message. In order with `send`. */
   notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
   /**

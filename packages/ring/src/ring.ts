@@ -1,6 +1,14 @@
 /** A hash ring as an application uses it: join, leave, look keys up, follow changes. */
+
 import type { UnixMs } from '@hearsay/kv/contract'
 import { whenAborted } from '@hearsay/runtime'
+import {
+  isRequestDefinition,
+  type RequestArguments,
+  type RequestDefinition,
+  type RequestTypes,
+  requestName,
+} from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
 import { InstanceState, stateNumber } from './instances/instance-desc.ts'
 import { ringDesc } from './instances/merge-and-tombstones.ts'
@@ -251,6 +259,12 @@ export class Ring {
     return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
   }
 
+  /** Sends a request from `defineRequest` to the {@link owner} of a key. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
+  request<Definition extends RequestDefinition>(
+    key: string | number,
+    definition: Definition,
+    ...rest: RequestArguments<Definition, OwnerRequestOptions>
+  ): Promise<RequestTypes<Definition>['answer']>
   /**
    * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. If
    * the request was not delivered, the owner is looked up again and the request is retried. With `repeatable`, it is
@@ -261,8 +275,15 @@ export class Ring {
     key: string | number,
     name: string,
     body?: unknown,
+    options?: OwnerRequestOptions,
+  ): Promise<Answer>
+  request<Answer>(
+    key: string | number,
+    request: string | RequestDefinition,
+    body?: unknown,
     options: OwnerRequestOptions = {},
   ): Promise<Answer> {
+    const name = requestName(request)
     const { ask } = this.#options
     if (!ask)
       return Promise.reject(
@@ -274,7 +295,10 @@ export class Ring {
     }
     return askOwner(
       owner,
-      (instance, time) => ask(instance, name, body, time),
+      (instance, time) => {
+        const answer = ask(instance, name, body, time)
+        return isRequestDefinition(request) ? answer.then((value) => request.parseAnswer(value, instance.id)) : answer
+      },
       options,
       this.#system,
     ) as Promise<Answer>

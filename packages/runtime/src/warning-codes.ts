@@ -443,6 +443,11 @@ export type WarningCode =
    */
   | 'HEARSAY_VALUE_REFUSED'
   /**
+   * The watcher of a defined key skipped a value that fails the key's schema or has another value type. Fix: correct
+   * the writer, then overwrite or delete the key; `error` lists the issues.
+   */
+  | 'HEARSAY_VALUE_SKIPPED'
+  /**
    * A method of an application-defined value type threw. The value is unchanged. Fix: correct the type; the stack trace
    * is in the warning's detail.
    */

@@ -1,8 +1,20 @@
 /** Plain data as the store keeps it: the codec of `@hearsay/encoding` with the store's errors, and conversion to and from JSON. */
-import { decodeData, encodeData, type InvalidData, type PlainValue } from '@hearsay/encoding/plain-data'
+import {
+  decodeData,
+  encodeData,
+  type InvalidData,
+  type PlainArgument,
+  type PlainValue,
+} from '@hearsay/encoding/plain-data'
 import { KvError } from '../errors.ts'
 
-export { MAX_VALUE_DEPTH, MAX_VALUE_ITEMS, type PlainValue } from '@hearsay/encoding/plain-data'
+export {
+  MAX_VALUE_DEPTH,
+  MAX_VALUE_ITEMS,
+  type PlainArgument,
+  type PlainData,
+  type PlainValue,
+} from '@hearsay/encoding/plain-data'
 
 export const invalidValue: InvalidData = (message) => new KvError('VALUE_INVALID', message)
 
@@ -13,6 +25,8 @@ export const invalidValue: InvalidData = (message) => new KvError('VALUE_INVALID
  * Throws VALUE_INVALID, with the path, for anything that is not plain data: functions, symbols, class instances,
  * `undefined` outside a property, integers beyond 64 bits, or nesting deeper than 64 levels.
  */
+export function encodeValue<Value>(value: PlainArgument<Value>): Uint8Array
+export function encodeValue(value: PlainValue): Uint8Array
 export function encodeValue(value: PlainValue): Uint8Array {
   return encodeValueAt(value, '$')
 }

@@ -1,0 +1,186 @@
+// Goal: definitions turn mistakes into compile errors, and calls with string names keep their types.
+// Method: `npm run typecheck` compiles this file, and fails for each `@ts-expect-error` whose line compiles. Nothing here is executed.
+import { type } from 'arktype'
+import * as v from 'valibot'
+import { expectTypeOf } from 'vitest'
+import { z } from 'zod'
+import {
+  type Counter,
+  counter,
+  defineKey,
+  defineRequest,
+  type HearsayNode,
+  type KeyDefinition,
+  type LastWriterMap,
+  lastWriterMap,
+  orSet,
+  type PlainValue,
+  type UpdateResult,
+} from '../src/index.ts'
+
+interface Address {
+  city: string
+  zip?: number
+}
+interface User {
+  readonly id: string
+  nickname?: string | undefined
+  addresses: Address[]
+  manager: User | null
+  position: [number, Address]
+  byLabel: Record<string, Address>
+  joined: Date
+  avatar: Uint8Array
+}
+declare class Account {
+  balance: number
+  close(): void
+}
+declare const node: HearsayNode
+declare const user: User
+
+export async function requests(): Promise<void> {
+  const getUser = defineRequest<{ id: string }, User>('user.get')
+  node.handle(getUser, (body, { from }) => {
+    expectTypeOf(body).toEqualTypeOf<{ id: string }>()
+    expectTypeOf(from).toEqualTypeOf<string>()
+    return user
+  })
+  node.handle(getUser, async () => user)
+  expectTypeOf(await node.request('a', getUser, { id: '1' }, { timeoutMs: 1 })).toEqualTypeOf<User>()
+  expectTypeOf(await node.ring('r').request('k', getUser, { id: '1' }, { repeatable: true })).toEqualTypeOf<User>()
+  await node.notify('a', getUser, { id: '1' }, { retain: true })
+
+  // @ts-expect-error: a misspelled name is an unknown identifier
+  await node.request('a', getUsr, { id: '1' })
+  // @ts-expect-error: a key is not a request
+  await node.request('a', defineKey<string>('user.get'), { id: '1' })
+  // @ts-expect-error: wrong body
+  await node.request('a', getUser, { id: 1 })
+  // @ts-expect-error: missing body
+  await node.request('a', getUser)
+  // @ts-expect-error: unknown field
+  await node.request('a', getUser, { id: '1', ids: [] })
+  // @ts-expect-error: wrong body
+  await node.notify('a', getUser, '1')
+  // @ts-expect-error: wrong body
+  await node.ring('r').request('k', getUser, { id: 1 })
+  // @ts-expect-error: the handler expects another body
+  node.handle(getUser, (_body: { id: number }) => user)
+  // @ts-expect-error: wrong answer
+  node.handle(getUser, () => ({ id: '1' }))
+  // @ts-expect-error: missing answer
+  node.handle(getUser, async () => {})
+  // @ts-expect-error: the answer is used as another type
+  const _count: number = await node.request('a', getUser, { id: '1' })
+
+  const flush = defineRequest('flush')
+  node.handle(flush, () => {})
+  node.handle(flush, () => new Set().delete('a'))
+  await node.notify('a', flush)
+  await node.request('a', flush, undefined, { timeoutMs: 1 })
+  // @ts-expect-error: the request has no body
+  await node.request('a', flush, 1)
+  // @ts-expect-error: the returned Map could not be encoded
+  node.handle(flush, () => new Map().set('a', 1))
+}
+
+export async function schemas(): Promise<void> {
+  const withZod = defineRequest('zod', {
+    body: z.object({ limit: z.number().default(10) }),
+    answer: z.array(z.string()).transform((names) => new Set(names)),
+  })
+  node.handle(withZod, ({ limit }) => [limit.toFixed()])
+  expectTypeOf(await node.request('a', withZod, {})).toEqualTypeOf<Set<string>>()
+  // @ts-expect-error: the handler returns the input of the schema, not its output
+  node.handle(withZod, () => new Set(['a']))
+
+  const withValibot = defineRequest('valibot', { body: v.pipe(v.string(), v.transform(Number)) })
+  node.handle(withValibot, (body) => void expectTypeOf(body).toEqualTypeOf<number>())
+  await node.notify('a', withValibot, '1')
+  // @ts-expect-error: the caller sends the input of the schema, not its output
+  await node.notify('a', withValibot, 1)
+
+  const withArkType = defineRequest('arktype', { answer: type({ up: 'boolean' }) })
+  expectTypeOf(await node.request('a', withArkType)).toEqualTypeOf<{ up: boolean }>()
+
+  const halfValidated = defineRequest<string, User>('half', { body: z.string() })
+  expectTypeOf(await node.request('a', halfValidated, '1')).toEqualTypeOf<User>()
+  // @ts-expect-error: the schema contradicts the type
+  defineRequest<number, User>('half', { body: z.string() })
+}
+
+export async function keys(): Promise<void> {
+  const owner = defineKey<User>('owner')
+  expectTypeOf(node.kv.key(owner).get()).toEqualTypeOf<User | undefined>()
+  expectTypeOf((await node.kv.key(owner.for(1)).set(user)).value).toEqualTypeOf<User>()
+  for await (const value of node.kv.key(owner).watch()) expectTypeOf(value).toEqualTypeOf<User | undefined>()
+  // @ts-expect-error: wrong value
+  await node.kv.key(owner.for('a')).set('ann')
+  // @ts-expect-error: wrong value
+  await node.kv.key(owner).update(() => 1)
+  // @ts-expect-error: one key read as another type
+  node.kv.key<string, string>(owner)
+  // @ts-expect-error: one key read as another value type
+  node.kv.get(owner, counter)
+  // @ts-expect-error: a wider type would allow wrong writes
+  const _wider: KeyDefinition<User | string> = owner
+
+  const hits = defineKey('hits', { type: counter })
+  const users = defineKey('users', { type: lastWriterMap<User>() })
+  defineKey('anything', { type: lastWriterMap })
+  expectTypeOf(node.kv.key(hits.for('a')).get()).toEqualTypeOf<Counter>()
+  expectTypeOf(node.kv.key(users).get()).toEqualTypeOf<LastWriterMap<User>>()
+  // @ts-expect-error: a counter is not a map
+  await node.kv.key(hits).update((map: LastWriterMap<User>) => map)
+  // @ts-expect-error: wrong entry
+  await node.kv.key(users).update((map) => map.set('ann', 1))
+
+  const limits = node.kv.key(defineKey('limits', { value: z.object({ max: z.number().default(1) }) }))
+  await limits.set({})
+  expectTypeOf(limits.get()).toEqualTypeOf<{ max: number } | undefined>()
+}
+
+export async function plainData(): Promise<void> {
+  await node.publish('me', user)
+  await node.publish('us', { users: [user], first: user.addresses[0] })
+  await node.publish('nobody', null)
+  defineRequest<User[] | undefined, unknown>('ok')
+  defineRequest<PlainValue, { extra: unknown }>('ok')
+  // @ts-expect-error: a Map
+  await node.publish('me', new Map<string, string>())
+  // @ts-expect-error: undefined
+  await node.publish('me', undefined)
+  // @ts-expect-error: a nested function
+  await node.publish('me', { ...user, greet: () => 'hello' })
+  // @ts-expect-error: a Map body
+  defineRequest<Map<string, string>, void>('bad')
+  // @ts-expect-error: a Map in a union
+  defineRequest<string | Map<string, string>, void>('bad')
+  // @ts-expect-error: a nested Set in the answer
+  defineRequest<void, { list: { ids?: Set<string> }[] }>('bad')
+  // @ts-expect-error: a function
+  defineRequest<() => void>('bad')
+  // @ts-expect-error: a class instance with methods
+  defineRequest<Account>('bad')
+  // @ts-expect-error: a schema for a Map
+  defineRequest('bad', { body: z.map(z.string(), z.string()) })
+  // @ts-expect-error: a Map value
+  defineKey<Map<string, string>>('bad')
+  // @ts-expect-error: a schema for a Set
+  defineKey('bad', { value: z.set(z.string()) })
+  // @ts-expect-error: a set of class instances
+  defineKey('bad', { type: orSet<Account>() })
+}
+
+export async function stringNames<Value extends PlainValue>(value: Value): Promise<void> {
+  expectTypeOf(await node.request('a', 'name', 1)).toEqualTypeOf<unknown>()
+  expectTypeOf(await node.request<number>('a', 'name')).toEqualTypeOf<number>()
+  expectTypeOf(await node.ring('r').request<number>('k', 'name')).toEqualTypeOf<number>()
+  node.handle('name', (body) => void expectTypeOf(body).toEqualTypeOf<unknown>())
+  node.handle<string>('name', (body) => body.length)
+  await node.publish('generic', value)
+  expectTypeOf<Parameters<HearsayNode['publish']>>().toEqualTypeOf<[key: string, value: PlainValue]>()
+  const _result: UpdateResult = await node.kv.update('hits', counter, (hits) => hits.add(1))
+  const _literal: UpdateResult = { changed: false, version: 0, attempts: 1, change: undefined }
+}

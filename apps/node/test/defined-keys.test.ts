@@ -1,0 +1,158 @@
+// Goal: a defined key is read, written and watched directly, and a value that fails its schema reaches no reader.
+// Method: nodes on a memory network, with schemas of Zod, Valibot and ArkType. Invalid values are written under the plain name.
+import { deepStrictEqual } from 'node:assert'
+import { type } from 'arktype'
+import * as v from 'valibot'
+import { describe, expect, it } from 'vitest'
+import { z } from 'zod'
+import { counter, defineKey, KvStore, lastWriterMap, register, type StandardSchema } from '../src/index.ts'
+import { cluster, soon } from './nodes.ts'
+
+const coded = (code: string, message = /./): Error =>
+  expect.objectContaining({ code, message: expect.stringMatching(message) })
+const next = async <T>(values: AsyncIterator<T>): Promise<T> => (await values.next()).value
+const quietStore = (): KvStore => new KvStore({ logger: false })
+
+it('replicates a value, and watches it from its current state to its deletion', async () => {
+  const [a, b] = await cluster('a', 'b')
+  const flags = defineKey<{ beta: boolean }>('flags')
+  const [writer, reader] = [a!.kv.key(flags), b!.kv.key(flags)]
+  const values = reader.watch()
+  expect(await values.next()).toEqual({ done: false, value: undefined })
+  await writer.set({ beta: true })
+  expect(await next(values)).toEqual({ beta: true })
+  expect(await next(reader.watch())).toEqual({ beta: true })
+  await writer.delete()
+  expect(await values.next()).toEqual({ done: false, value: undefined })
+  expect(reader.get()).toBeUndefined()
+})
+
+it('ends a watch that is waiting, by return, by its signal and by close', async () => {
+  const store = quietStore()
+  const key = store.key(defineKey<number>('n'))
+  const abort = new AbortController()
+  const watches = [key.watch(), key.watch({ signal: abort.signal }), key.watch()]
+  for (const watch of watches) await watch.next()
+  const pending = watches.map((watch) => watch.next())
+  await watches[0]!.return!()
+  abort.abort()
+  expect(await Promise.all(pending.slice(0, 2))).toMatchObject([{ done: true }, { done: true }])
+  expect(store.metrics().watchers).toBe(1)
+  store.close()
+  expect(await pending[2]).toMatchObject({ done: true })
+})
+
+it('gives each concurrent update its own new value', async () => {
+  await using store = quietStore()
+  const key = store.key(defineKey<number>('n'))
+  const results = await Promise.all(Array.from({ length: 200 }, () => key.update((n = 0) => n + 1)))
+  expect(results.map(({ value }) => value)).toEqual(Array.from({ length: 200 }, (_, index) => index + 1))
+  expect((await key.update(async (n = 0) => -n)).value).toBe(-200)
+})
+
+it('expires values that set and update wrote with ttlMs', async () => {
+  await using store = quietStore()
+  const session = defineKey<string>('session')
+  await store.key(session.for('a')).set('x', { ttlMs: 1 })
+  await store.key(session.for('b')).update(() => 'x', { ttlMs: 1 })
+  await store.key(session.for('c')).set('x')
+  await soon(() => expect(store.keys()).toEqual(['session/c']))
+})
+
+it('binds a family of keys to a CRDT', async () => {
+  const nodes = await cluster('a', 'b')
+  const hits = defineKey('hits', { type: counter })
+  const counts = nodes[0]!.kv.key(hits.for(7)).watch()
+  expect((await next(counts)).value).toBe(0)
+  for (const node of nodes) await node.kv.key(hits.for(7)).update((count) => count.add(2))
+  await soon(() => expect(nodes.map(({ kv }) => kv.get('hits/7', counter)?.value)).toEqual([4, 4]))
+  expect((await next(counts)).value).toBe(4)
+  expect(nodes[0]!.kv.key(hits.for(8)).get().value).toBe(0)
+  expect(() => nodes[0]!.kv.key(defineKey('hits/7')).get()).toThrow(coded('CODEC_MISMATCH'))
+})
+
+it('declares the value type of an application', async () => {
+  await using store = quietStore()
+  const own = store.key(defineKey('own', { type: { ...counter, codecId: 'test.counter' } }))
+  expect((await own.update((count) => count.add(1))).value.value).toBe(1)
+})
+
+it('adds the merged value to the result of kv.update, which compares as it did without it', async () => {
+  await using store = quietStore()
+  const numbers = lastWriterMap<number>()
+  await store.update('m', numbers, (map) => map.set('a', 1).set('b', 2))
+  const result = await store.update('m', numbers, (map) => map.delete('a').set('c', 3))
+  await store.update('m', numbers, (map) => map.set('later', 4))
+  expect(Object.fromEntries(result.value)).toEqual({ b: 2, c: 3 })
+  const unchanged = await store.update('absent', numbers, (map) => map)
+  expect([...unchanged.value]).toEqual([])
+  deepStrictEqual(unchanged, { changed: false, version: 0, attempts: 1, change: undefined })
+})
+
+const shout = (text: string): string => `${text}!`
+const schemas: [string, StandardSchema<{ text: string }, { text: string; times: number }>][] = [
+  ['Zod', z.object({ text: z.string().transform(shout), times: z.number().default(2) })],
+  ['Valibot', v.object({ text: v.pipe(v.string(), v.transform(shout)), times: v.optional(v.number(), 2) })],
+  ['ArkType', type({ text: type('string').pipe(shout), times: 'number = 2' })],
+]
+
+describe.each(schemas)('with %s', (_, value) => {
+  const greeting = defineKey('greeting', { value })
+
+  it('applies transforms and defaults once', async () => {
+    await using store = quietStore()
+    const key = store.key(greeting)
+    const { value } = await key.set({ text: 'hi' })
+    expect([value, key.get(), key.get()]).toEqual(Array(3).fill({ text: 'hi!', times: 2 }))
+  })
+
+  it('rejects an invalid write, and keeps the stored value', async () => {
+    await using store = quietStore()
+    const key = store.key(greeting)
+    await key.set({ text: 'hi' })
+    await expect(key.set({ text: 1 } as never)).rejects.toEqual(coded('VALUE_INVALID', /new value.*text: /))
+    await expect(key.update(async () => ({}) as never)).rejects.toEqual(coded('VALUE_INVALID', /text: /))
+    expect(key.get()?.text).toBe('hi!')
+  })
+
+  it('hands no invalid value to a reader, and lets set replace it', async () => {
+    const warnings: unknown[] = []
+    await using store = new KvStore({ logger: { warn: (_, fields) => void warnings.push(fields) } })
+    const key = store.key(greeting)
+    await store.update('greeting', register, (state) => state.set({ text: 1 }))
+    expect(() => key.get()).toThrow(coded('VALUE_INVALID', /stored value.*text: /))
+    await expect(key.update(() => expect.fail('it got the value'))).rejects.toEqual(coded('VALUE_INVALID'))
+    const first = next(key.watch())
+    expect(warnings).toMatchObject([{ code: 'HEARSAY_VALUE_SKIPPED', key: 'greeting' }])
+    await store.update('greeting', register, (state) => state.set({ text: 2 }))
+    await key.set({ text: 'repaired' })
+    expect((await first)?.text).toBe('repaired!')
+  })
+})
+
+it('rejects an asynchronous schema, and writes nothing', async () => {
+  await using store = quietStore()
+  const key = store.key(defineKey('k', { value: z.string().refine(async () => true) }))
+  await expect(key.set('a')).rejects.toEqual(coded('OPTION_INVALID', /synchronous schema/))
+  expect(store.keys()).toEqual([])
+})
+
+it('rejects invalid definitions, ids and options', async () => {
+  await using store = quietStore()
+  expect(() => defineKey('')).toThrow(coded('KEY_EMPTY'))
+  for (const id of ['', undefined, Number.NaN, {}])
+    expect(() => defineKey('k').for(id as never)).toThrow(coded('KEY_EMPTY'))
+  for (const contents of [
+    z.string(),
+    counter,
+    { value: counter },
+    { type: z.string() },
+    { schema: z.string() },
+    { value: z.string(), type: counter },
+  ])
+    expect(() => defineKey('k', contents as never)).toThrow(coded('OPTION_INVALID'))
+  expect(() => store.key('k' as never)).toThrow(coded('OPTION_INVALID', /defineKey/))
+  await expect(store.key(defineKey('k')).update(() => 1, { ttl: 1 } as never)).rejects.toEqual(
+    coded('OPTION_INVALID', /ttl/),
+  )
+})

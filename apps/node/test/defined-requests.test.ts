@@ -1,0 +1,183 @@
+// Goal: a defined request is validated once, on receipt, with a coded error for the caller and without reordering calls.
+// Method: nodes on a memory network, with schemas of Zod, Valibot and ArkType. Invalid values are sent under the plain name.
+import { type } from 'arktype'
+import * as v from 'valibot'
+import { describe, expect, it, vi } from 'vitest'
+import { z } from 'zod'
+import { defineRequest, type HearsayNode, MessagingError, memoryNetwork, type StandardSchema } from '../src/index.ts'
+import { soon, start } from './nodes.ts'
+
+async function pair(): Promise<{ a: HearsayNode; b: HearsayNode; warnings: unknown[] }> {
+  const transport = memoryNetwork()
+  const warnings: unknown[] = []
+  const logger = { warn: (_: string, fields: unknown) => void warnings.push(fields), error() {}, info() {}, debug() {} }
+  const a = await start({ name: 'a', transport })
+  const b = await start({ name: 'b', transport, join: [a.address], logger })
+  await b.announce()
+  return { a, b, warnings }
+}
+
+/** Each appends `!` to `text`, which shows how often it ran, and fills in `times`. */
+const shout = (text: string): string => `${text}!`
+const schemas: [string, StandardSchema<{ text: string }, { text: string; times: number }>][] = [
+  ['Zod', z.object({ text: z.string().transform(shout), times: z.number().default(2) })],
+  [
+    'asynchronous Zod',
+    z.object({ text: z.string().transform(async (text) => shout(text)), times: z.number().default(2) }),
+  ],
+  ['Valibot', v.object({ text: v.pipe(v.string(), v.transform(shout)), times: v.optional(v.number(), 2) })],
+  ['ArkType', type({ text: type('string').pipe(shout), times: 'number = 2' })],
+]
+
+describe.each(schemas)('with %s', (_, schema) => {
+  const echo = defineRequest('echo', { body: schema, answer: schema })
+
+  it.each(['a', 'b'])('applies transforms and defaults once, when %s handles it', async (to) => {
+    const nodes = await pair()
+    nodes[to as 'a' | 'b'].handle(echo, ({ text, times }) => ({ text: `<${text.repeat(times)}>` }))
+    expect(await nodes.a.request(to, echo, { text: 'hi' })).toEqual({ text: '<hi!hi!>!', times: 2 })
+  })
+
+  it('rejects an invalid body without running the handler', async () => {
+    const { a, b } = await pair()
+    const handler = vi.fn(() => ({ text: '' }))
+    b.handle(echo, handler)
+    const error = await a.request('b', 'echo', { text: 1, times: 'x' }).catch((error: unknown) => error)
+    expect(error).toBeInstanceOf(MessagingError)
+    expect(error).toMatchObject({ code: 'BODY_INVALID', message: expect.stringMatching(/text: .*string.*; times: /) })
+    expect(handler).not.toHaveBeenCalled()
+  })
+
+  it('rejects an invalid answer', async () => {
+    const { a, b } = await pair()
+    b.handle('echo', () => ({ text: 1 }))
+    await expect(a.request('b', echo, { text: '' })).rejects.toMatchObject({
+      code: 'ANSWER_INVALID',
+      message: expect.stringMatching(/answer of b .*text: .*string/),
+    })
+  })
+
+  it('discards an invalid notification with a warning', async () => {
+    const { a, b, warnings } = await pair()
+    const texts: string[] = []
+    b.handle(echo, ({ text }) => ({ text: String(texts.push(text)) }))
+    await a.notify('b', 'echo', { text: 1 })
+    await a.notify('b', echo, { text: 'valid' })
+    await soon(() => expect(texts).toEqual(['valid!']))
+    const warning = {
+      code: 'HEARSAY_HANDLER_FAILED',
+      request: 'echo',
+      from: 'a',
+      error: expect.stringContaining('text: '),
+    }
+    await soon(() => expect(warnings).toContainEqual(expect.objectContaining(warning)))
+  })
+
+  it('validates requests to the owner of a key', async () => {
+    const { a, b } = await pair()
+    b.handle(echo, ({ text }) => ({ text: (text === 'bad!' ? 1 : text) as string }))
+    await b.ring('r').join()
+    const ring = a.ring('r')
+    expect(await ring.request('k', echo, { text: 'hi' })).toEqual({ text: 'hi!!', times: 2 })
+    await expect(ring.request('k', echo, {} as never)).rejects.toMatchObject({ code: 'BODY_INVALID' })
+    await expect(ring.request('k', echo, { text: 'bad' })).rejects.toMatchObject({ code: 'ANSWER_INVALID' })
+  })
+})
+
+it('sends a request that has only types, and no body', async () => {
+  const { a, b } = await pair()
+  const whoAsks = defineRequest<void, string>('who')
+  const remove = b.handle(whoAsks, (_, { from }) => from)
+  expect([await a.request('b', whoAsks), await a.request('b', 'who')]).toEqual(['a', 'a'])
+  remove()
+  await expect(a.request('b', whoAsks)).rejects.toMatchObject({ code: 'NO_HANDLER' })
+})
+
+it("reports a handler's own BODY_INVALID as HANDLER_FAILED", async () => {
+  const { a, b } = await pair()
+  const outer = defineRequest('outer', { body: z.string() })
+  a.handle(defineRequest('inner', { body: z.number() }), () => {})
+  b.handle(outer, async (text) => void (await b.request('a', 'inner', text)))
+  await expect(a.request('b', outer, 'valid')).rejects.toMatchObject({
+    code: 'HANDLER_FAILED',
+    cause: { code: 'BODY_INVALID' },
+  })
+})
+
+it('reports the longest list of issues', async () => {
+  const { a, b } = await pair()
+  const list = defineRequest('list', { body: z.array(z.string('€'.repeat(300))) })
+  b.handle(list, () => {})
+  await expect(a.request('b', 'list', Array(1000).fill(1))).rejects.toMatchObject({ code: 'BODY_INVALID' })
+})
+
+it('gives a coded error when a schema throws', async () => {
+  const { a, b } = await pair()
+  const broken = z.string().transform((text) => JSON.parse(text))
+  b.handle(defineRequest('body', { body: broken }), () => {})
+  b.handle('answer', () => '{')
+  await expect(a.request('b', 'body', '{')).rejects.toMatchObject({ code: 'HANDLER_FAILED' })
+  await expect(a.request('b', defineRequest('answer', { answer: broken }))).rejects.toMatchObject({
+    code: 'ANSWER_INVALID',
+    cause: expect.any(SyntaxError),
+  })
+})
+
+describe('an asynchronous schema', () => {
+  /** Each validation waits until the test calls its entry in `verdicts`. */
+  function gated(): { schema: StandardSchema<number>; verdicts: ((isValid: boolean) => void)[] } {
+    const verdicts: ((isValid: boolean) => void)[] = []
+    const check = (): Promise<boolean> => new Promise((resolve) => verdicts.push(resolve))
+    return { schema: v.pipeAsync(v.number(), v.checkAsync(check)), verdicts }
+  }
+
+  it('keeps the order of notifications across handlers, and does not wait for a handler to finish', async () => {
+    const { a, b } = await pair()
+    const { schema, verdicts } = gated()
+    const slow = defineRequest('slow', { body: schema })
+    const started: unknown[] = []
+    const handler = (body: unknown): Promise<void> => new Promise(() => started.push(body))
+    b.handle(slow, handler)
+    b.handle('plain', handler)
+    await Promise.all([
+      a.notify('b', slow, 1),
+      a.notify('b', slow, 2),
+      a.notify('b', 'plain', 3),
+      a.notify('b', slow, 4),
+    ])
+    await soon(() => expect(verdicts).toHaveLength(3))
+    verdicts[2]!(true)
+    verdicts[1]!(false)
+    // Another sender is not held up.
+    await b.notify('b', 'plain', 0)
+    await soon(() => expect(started).toEqual([0]))
+    verdicts[0]!(true)
+    await soon(() => expect(started).toEqual([0, 1, 3, 4]))
+  })
+
+  it('stops holding up later calls when its request is aborted', async () => {
+    const { a, b } = await pair()
+    const { schema, verdicts } = gated()
+    const stuck = defineRequest('stuck', { body: schema })
+    b.handle(stuck, () => {})
+    b.handle('plain', () => 'answered')
+    const abort = new AbortController()
+    const first = a.request('b', stuck, 1, { signal: abort.signal })
+    await soon(() => expect(verdicts).toHaveLength(1))
+    const second = a.request('b', 'plain')
+    abort.abort()
+    await expect(first).rejects.toMatchObject({ code: 'ABORTED' })
+    expect(await second).toBe('answered')
+  })
+})
+
+it.each([
+  ['', undefined, /name of a request/],
+  ['a', { body: {} }, /body.*Standard Schema/],
+  ['a', { anwser: z.string() }, /anwser/],
+  ['a', z.string(), /\{ body: schema \}/],
+])('rejects the invalid definition %#', (name, schemas, message) => {
+  expect(() => defineRequest(name, schemas as never)).toThrow(
+    expect.objectContaining({ code: 'INVALID_ARGUMENT', message: expect.stringMatching(message) }),
+  )
+})

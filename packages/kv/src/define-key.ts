@@ -1,0 +1,82 @@
+/** Keys that are defined once, with their type, and used by both writers and readers. */
+import type { PlainData } from '@hearsay/encoding/plain-data'
+import { shown } from '@hearsay/runtime'
+import { isStandardSchema, type StandardSchema } from '@hearsay/runtime/internal'
+import type { AnyValueType, ValueType } from './contract.ts'
+import { KvError } from './errors.ts'
+import { callChecks, checkCallOptions, valueTypeProblems } from './options.ts'
+import type { LastWriterMap } from './values/last-writer-map.ts'
+import type { OrSet } from './values/or-set.ts'
+import type { Register } from './values/register.ts'
+
+/**
+ * A key that holds one value, of which the last write wins. `Input` is what is written. It differs from `Value` only if the schema
+ * transforms the value or fills in defaults.
+ */
+export interface KeyDefinition<Value, Input = Value> {
+  readonly name: string
+  readonly schema: StandardSchema<Input, Value> | undefined
+  /** The key `name/id`, with the same type. */
+  for(id: string | number): KeyDefinition<Value, Input>
+  /** Makes definitions of different types incompatible. Absent at run time. */
+  readonly '~types'?: (value: Value, input: Input) => [Value, Input]
+}
+
+/** A key that holds a CRDT, such as a counter, a map or a set. */
+export interface CrdtKeyDefinition<State> {
+  readonly name: string
+  readonly type: ValueType<State>
+  /** The key `name/id`, with the same type. */
+  for(id: string | number): CrdtKeyDefinition<State>
+}
+
+/** What the state of a map, set or register holds. */
+type Content<State> = State extends LastWriterMap<infer T> | OrSet<infer T> | Register<infer T> ? T : unknown
+
+/**
+ * Defines a key for `kv.key`. It holds one value of plain data, of which the last write wins.
+ *
+ * With `{ value: schema }`, a synchronous Standard Schema validates each write and each read. The value is stored as it was written, and
+ * readers get the schema's output. With `{ type }`, the key holds a CRDT such as `counter` or `lastWriterMap<User>()`.
+ */
+export function defineKey<Value extends PlainData<Value> = unknown>(name: string): KeyDefinition<Value>
+export function defineKey<Value, Input extends PlainData<Input>>(
+  name: string,
+  contents: { readonly value: StandardSchema<Input, Value>; readonly type?: undefined },
+): KeyDefinition<Value, Input>
+export function defineKey<State>(
+  name: string,
+  contents: { readonly type: ValueType<State>; readonly value?: undefined } & PlainData<Content<State>>,
+): CrdtKeyDefinition<State>
+export function defineKey(
+  name: string,
+  contents: { readonly value?: StandardSchema | undefined; readonly type?: AnyValueType | undefined } = {},
+): KeyDefinition<unknown> | CrdtKeyDefinition<unknown> {
+  if (typeof name !== 'string' || name === '')
+    throw new KvError('KEY_EMPTY', `the name of a key must be a non-empty string, not ${shown(name)}`)
+  const invalid = (problem: string): KvError => new KvError('OPTION_INVALID', `the key ${shown(name)}: ${problem}`)
+  if (isStandardSchema(contents) || valueTypeProblems(contents).length === 0)
+    throw invalid('write { value: schema } or { type: valueType } as the second argument')
+  checkCallOptions(contents, callChecks.defineKey)
+  const { value: schema, type } = contents
+  if (schema !== undefined && type !== undefined) throw invalid('give either value or type, not both')
+  if (schema !== undefined && !isStandardSchema(schema))
+    throw invalid('value must be a Standard Schema, such as one of Zod, Valibot or ArkType')
+  if (type !== undefined && valueTypeProblems(type).length > 0)
+    throw invalid('type must be a value type, such as counter, orSet or lastWriterMap')
+  return type ? family(name, { type }) : family(name, { schema })
+}
+
+type Family<Contents> = Contents & { readonly name: string; for(id: string | number): Family<Contents> }
+
+function family<Contents extends object>(name: string, contents: Contents): Family<Contents> {
+  return Object.freeze({ ...contents, name, for: (id: string | number) => family(memberKey(name, id), contents) })
+}
+
+function memberKey(name: string, id: string | number): string {
+  if ((typeof id === 'string' && id !== '') || Number.isFinite(id)) return `${name}/${id}`
+  throw new KvError(
+    'KEY_EMPTY',
+    `the id for the key ${shown(name)} must be a non-empty string or a finite number, not ${shown(id)}`,
+  )
+}

@@ -1,0 +1,186 @@
+/** Reads, writes and watches one defined key of a store. */
+import { droppableIf, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import { messageOf, type StandardSchema, validate } from '@hearsay/runtime/internal'
+import type { ValueType } from './contract.ts'
+import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
+import { type CasOptions, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
+import { KvError } from './errors.ts'
+import type { WatchOptions } from './events.ts'
+import type { KvStore } from './kv-store.ts'
+import { callChecks, checkCallOptions } from './options.ts'
+import type { WriteOptions } from './values/common.ts'
+import { decodeValue } from './values/msgpack.ts'
+import { type Register, register } from './values/register.ts'
+
+type UpdateOptions = Pick<CasOptions, 'attempts' | 'signal'>
+
+/** A key that holds one value, as `kv.key` returns it. */
+export interface TypedKey<Value, Input = Value> {
+  readonly name: string
+  /** The local value, or `undefined` if there is none. Throws VALUE_INVALID if the stored value fails the schema. */
+  get(): Value | undefined
+  /** Replaces the value, even one that fails the schema. Rejects with VALUE_INVALID, and writes nothing, if the new value fails it. */
+  set(value: Input, options?: WriteOptions): Promise<UpdatedValue<Value>>
+  /** Replaces the value with what `fn` returns. This is atomic on this member only: among members, the last write wins. */
+  update(
+    fn: (current: Value | undefined) => Input | Promise<Input>,
+    options?: WriteOptions & UpdateOptions,
+  ): Promise<UpdatedValue<Value>>
+  delete(): Promise<UpdateResult>
+  /**
+   * Yields the current value, then the value after each change: `undefined` if there is none. A slow reader gets only the latest. A value
+   * that fails the schema is skipped with a warning. Ends when `signal` aborts or the store closes.
+   */
+  watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<Value | undefined>
+}
+
+/** A key that holds a CRDT, as `kv.key` returns it. */
+export interface CrdtKey<State> {
+  readonly name: string
+  /** The local state, which is empty if the key does not exist. */
+  get(): State
+  /** Edits the state, as `kv.update` does. */
+  update(fn: (state: State) => State | Promise<State>, options?: UpdateOptions): Promise<UpdatedValue<State>>
+  delete(): Promise<UpdateResult>
+  /** Yields the current state, then the state after each change. A slow reader gets only the latest. Ends when `signal` aborts or the store closes. */
+  watch(options?: Pick<WatchOptions, 'signal'>): AsyncIterableIterator<State>
+}
+
+type Store = Pick<KvStore, 'get' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'>
+/** Reports a value that a watcher did not get. */
+type OnSkipped = (key: string, error: unknown) => void
+
+export function bindKey(
+  store: Store,
+  definition: KeyDefinition<unknown> | CrdtKeyDefinition<unknown>,
+  onSkipped: OnSkipped,
+): TypedKey<unknown> | CrdtKey<unknown> {
+  if (typeof definition?.for !== 'function')
+    throw new KvError('OPTION_INVALID', `kv.key takes the result of defineKey(), not ${shown(definition)}`)
+  return 'type' in definition ? crdtKey(store, definition, onSkipped) : valueKey(store, definition, onSkipped)
+}
+
+function crdtKey<State>(store: Store, { name, type }: CrdtKeyDefinition<State>, onSkipped: OnSkipped): CrdtKey<State> {
+  if (store.type(type.codecId) === undefined) store.declare(type)
+  const get = (): State => store.get(name, type) ?? type.empty()
+  return {
+    name,
+    get,
+    update: (fn, options) => store.update(name, type, fn, options),
+    delete: () => store.delete(name),
+    watch: (options = {}) => watchKey(store, name, get, options, onSkipped),
+  }
+}
+
+function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkipped: OnSkipped): TypedKey<unknown> {
+  const type: ValueType<Register<unknown>> = register<unknown>()
+  const read = (state: Register<unknown> | undefined, subject = 'the stored value'): unknown => {
+    const bytes = state?.written?.bytes
+    // The schema gets a copy, because `value` is frozen and some libraries fill in defaults in place.
+    return schema && bytes ? parse(schema, decodeValue(bytes), `${shown(name)}: ${subject}`) : state?.value
+  }
+  const write = (
+    next: (state: Register<unknown>) => Register<unknown> | Promise<Register<unknown>>,
+    options: UpdateOptions,
+  ): Promise<UpdatedValue<unknown>> => {
+    let value: unknown
+    // Validates the encoded value, which is what readers get.
+    const validated = (state: Register<unknown>): Register<unknown> => {
+      value = read(state, 'the new value')
+      return state
+    }
+    const edit = (state: Register<unknown>): Register<unknown> | Promise<Register<unknown>> => {
+      const edited = next(state)
+      return edited instanceof Promise ? edited.then(validated) : validated(edited)
+    }
+    return store.update(name, type, edit, options).then((result) => withValue({ ...result }, () => value))
+  }
+  // As with `kv.update`, a write to a closed store that nobody awaits does not end the process.
+  const isClosed = (): boolean => store.closing.aborted
+  const get = (): unknown => read(store.get(name, type))
+  return {
+    name,
+    get,
+    set: (value, options) => droppableIf(isClosed, () => write((state) => state.set(value, options), {})),
+    update: (fn, options = {}) =>
+      droppableIf(isClosed, () => {
+        checkCallOptions(options, callChecks.keyUpdate)
+        const { ttlMs, ...rest } = options
+        return write((state) => {
+          const next = fn(read(state))
+          const set = (value: unknown): Register<unknown> => state.set(value, { ttlMs })
+          // A synchronous function stays synchronous, so that concurrent updates need no retries.
+          return typeof Object(next).then === 'function' ? Promise.resolve(next).then(set) : set(next)
+        }, rest)
+      }),
+    delete: () => store.delete(name),
+    watch: (options = {}) => watchKey(store, name, get, options, onSkipped),
+  }
+}
+
+function parse(schema: StandardSchema, value: unknown, subject: string): unknown {
+  let result: ReturnType<typeof validate>
+  try {
+    result = validate(schema, value)
+  } catch (cause) {
+    throw new KvError('VALUE_INVALID', `${subject} made the schema throw: ${messageOf(cause)}`, { cause })
+  }
+  if (result instanceof Promise) {
+    result.catch(() => {})
+    throw new KvError(
+      'OPTION_INVALID',
+      `${subject} cannot be validated, because the schema is asynchronous or threw. Reads are synchronous: use a synchronous schema.`,
+    )
+  }
+  if (!result.ok) throw new KvError('VALUE_INVALID', `${subject} does not match the schema: ${result.problem}`)
+  return result.value
+}
+
+/** Not a generator, whose `return` would wait for a pending `next`, and which would subscribe only at the first `next`. */
+function watchKey<Value>(
+  store: Store,
+  name: string,
+  get: () => Value,
+  options: Pick<WatchOptions, 'signal'>,
+  onSkipped: OnSkipped,
+): AsyncIterableIterator<Value> {
+  checkCallOptions(options, callChecks.keyWatch)
+  const changes = store.watch(name, { ...options, prefix: false })
+  const read = (): IteratorResult<Value> | undefined => {
+    try {
+      return { done: false, value: get() }
+    } catch (error) {
+      // Throwing would let one bad write end the watch loop of every member.
+      onSkipped(name, error)
+      return undefined
+    }
+  }
+  let first = read()
+  return {
+    async next() {
+      let result = options.signal?.aborted || store.closing.aborted ? undefined : first
+      first = undefined
+      while (result === undefined) result = (await changes.next()).done ? { done: true, value: undefined } : read()
+      return result
+    },
+    async return() {
+      first = undefined
+      await changes.return?.()
+      return { done: true, value: undefined }
+    },
+    [Symbol.asyncIterator]() {
+      return this
+    },
+  }
+}
+
+/** Returns a function that warns of a value that a watcher did not get, at most once a minute. */
+export function logSkippedValues(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): OnSkipped {
+  const log = new ThrottledLogger(clock, logger)
+  return (key, error) =>
+    log.warn('skipped value', 'a watcher skipped a value that does not match the definition of its key', {
+      key,
+      error: messageOf(error),
+      code: 'HEARSAY_VALUE_SKIPPED',
+    })
+}
