@@ -16,6 +16,7 @@ import {
   type ZoneRouting,
 } from '@hearsay/membership'
 import type { Presence } from '@hearsay/messaging'
+import type { Topic, TopicDefinition } from '@hearsay/messaging/internal'
 import { isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
@@ -330,6 +331,10 @@ class ClusterNode implements HearsayNode {
     options?: NotifyOptions,
   ): Promise<void> {
     return this.#messages.notify(nameOf(to), requestName(name), body, options)
+  }
+
+  topic<Body, Input>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input> {
+    return this.#messages.topics.topic(topic)
   }
 
   announce(options?: Abortable): Promise<BroadcastResult> {

@@ -80,6 +80,16 @@ export {
   type RequestSchemas,
 } from '@hearsay/messaging'
 export {
+  defineTopic,
+  type PublishOptions,
+  type SubscribeOptions,
+  type Subscription,
+  type Topic,
+  type TopicContext,
+  type TopicDefinition,
+  type TopicListener,
+} from '@hearsay/messaging/internal'
+export {
   activePartitionBatchRing,
   type BatchOptions,
   ClientPool,

@@ -74,7 +74,7 @@ export const abortedBy = (signal: AbortSignal): MessagingError =>
   new MessagingError('ABORTED', 'the operation was aborted', { cause: signal.reason })
 
 /** Why a body is refused. */
-export const tooLong = ({ length }: Uint8Array): string =>
+export const tooLong = ({ length }: { readonly length: number }): string =>
   `the body is too large: ${length} bytes, and the limit is ${MAX_BODY_BYTES} (20 MiB). Split it into smaller messages.`
 
 export const tooLarge = (bytes: Uint8Array): MessagingError | undefined =>

@@ -194,7 +194,7 @@ export class Connections<Call> {
 
   // Sending
 
-  #send({ member, frame, call, isRetained = false, isShared = false }: InputOf<Call, 'send'>): void {
+  #send({ member, frame, call, isRetained = false, isShared = false, isTopic = false }: InputOf<Call, 'send'>): void {
     const peer = this.#peers.get(member)
     const traffic = trafficOf(frame, isRetained)
     const problem = refusalOf(peer, frame, traffic, this.#now)
@@ -213,7 +213,7 @@ export class Connections<Call> {
       isAlone: current === undefined && traffic === 'request',
       isShared,
     })
-    peer.wasIncluded ||= isRetained
+    peer.wasIncluded ||= isRetained && !isTopic
     if (isAway) this.#retention.limit(peer)
     if (isDeferred) this.#notTaken(member, call, 'retained')
     if (current) this.#added(current)

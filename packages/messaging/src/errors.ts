@@ -68,6 +68,10 @@ export type MessagingErrorCode =
    * use smaller `meta`, untrack entries that are no longer needed, or add members.
    */
   | 'PRESENCE_LIMIT'
+  /** The member has reached its limit of 500,000 subscriptions. Fix: unsubscribe from topics that are no longer used. */
+  | 'TOO_MANY_SUBSCRIPTIONS'
+  /** The body does not match the schema of its definition. Fix: correct the body; the message lists the issues. */
+  | 'BODY_INVALID'
 
 /** A message was not confirmed, or a request was not answered. */
 export class MessagingError extends Error {

@@ -36,6 +36,8 @@ export const FrameKind = {
   gap: 15,
   /** The headers of the request in the next frame. Only sent when both sides have also offered headers. */
   headers: 16,
+  /** Messages of topics. Only sent to a member that has subscribed. */
+  topic: 20,
 } as const
 
 /** Whether a member accepts messages and notifications. `stalled`: its application has consumed none for a long time. */
@@ -115,6 +117,12 @@ export interface StoreFrame {
   readonly body: Uint8Array
 }
 
+export interface TopicFrame {
+  readonly kind: 'topic'
+  /** `TopicReader` reads it. */
+  readonly body: Uint8Array
+}
+
 export interface GapFrame {
   readonly kind: 'gap'
 }
@@ -128,6 +136,7 @@ export type Frame =
   | FailureFrame
   | CancelFrame
   | StoreFrame
+  | TopicFrame
   | GapFrame
 
 export interface ChunkFrame {
@@ -282,9 +291,10 @@ export class BatchWriter {
         this.#bytes.set(frame.body, at + 1)
         return
       }
+      case 'topic':
       case 'store': {
         // First, since it may replace the array.
-        const at = this.#begin(FrameKind.store, frame.body.length)
+        const at = this.#begin(FrameKind[frame.kind], frame.body.length)
         this.#bytes.set(frame.body, at)
         return
       }
@@ -480,7 +490,8 @@ export function readFrames(bytes: Uint8Array, hasSessions = true): FramesRead | 
     } else {
       if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt, at) })
       messages = 0
-      if (kind === 0 || kind > lastKind) read.unknown++
+      if (kind === FrameKind.topic && hasSessions) frames.push({ kind: 'topic', body: bytes.subarray(start, end) })
+      else if (kind === 0 || kind > lastKind) read.unknown++
       else if (kind === FrameKind.headers) {
         headers = readRequestHeaders(bytes.subarray(start, end))
         if (headers === undefined || end === bytes.length) return undefined

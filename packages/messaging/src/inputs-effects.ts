@@ -56,6 +56,8 @@ export type ConnectionsInput<Call> =
       readonly isRetained?: boolean | undefined
       /** The frame holds encoded messages that never change, so it need not be copied. */
       readonly isShared?: boolean | undefined
+      /** The frame is retained, but is no broadcast. */
+      readonly isTopic?: boolean | undefined
     }
   /** Whether the application accepts messages of a member. */
   | { readonly kind: 'flow'; readonly member: string; readonly flow: Flow }

@@ -18,3 +18,13 @@ export { MAX_WAITING_MESSAGES } from './message-readers.ts'
 export { NodeListeners } from './node-listeners.ts'
 export { Presences } from './presence/presences.ts'
 export { storePeers } from './store-peers.ts'
+export {
+  defineTopic,
+  type PublishOptions,
+  type SubscribeOptions,
+  type Subscription,
+  type Topic,
+  type TopicContext,
+  type TopicDefinition,
+  type TopicListener,
+} from './topics/definition.ts'

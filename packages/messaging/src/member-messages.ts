@@ -41,6 +41,7 @@ import { Reports } from './reports.ts'
 import { OutgoingCall, tracedHandler } from './request-tracing.ts'
 import type { Caller } from './requests.ts'
 import { type MessagingSystem, nodeSystem } from './system.ts'
+import { Topics } from './topics/topics.ts'
 
 /** Acknowledgements are delayed while more than this waits for the listeners. */
 const MAX_UNDELIVERED_BYTES = 256 * 1024
@@ -78,6 +79,7 @@ export class Messages {
   readonly reports: Reports
   readonly readers: MessageReaders
   readonly presences: Presences
+  readonly topics: Topics
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
   readonly #validation = new BodyValidation()
@@ -90,6 +92,10 @@ export class Messages {
   constructor(memberlist: Memberlist, { payloadError, onStore, bootId, logger, system = nodeSystem }: MessagesOptions) {
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
+    const gap = (member: string, isCertain: boolean): void => {
+      this.topics.gap(member)
+      reports.gap(member, isCertain)
+    }
     this.#memberlist = memberlist
     this.#payloadError = payloadError
     this.reports = reports
@@ -107,7 +113,7 @@ export class Messages {
       onMessages: (messages) => this.#deliver(messages),
       isBehind: () => memberlist.pendingMessageBytes > MAX_UNDELIVERED_BYTES,
       acceptsMessages: () => this.readers.accepts(),
-      onGap: (member) => reports.gap(member, true),
+      onGap: (member) => gap(member, true),
       onDeclaredDead: declaredDead,
       onConnected: (member, isConnected) => isConnected && this.presences.connected(member),
       onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
@@ -116,7 +122,8 @@ export class Messages {
       onHandlerFailed: (failure) => reports.handlerFailed(failure),
     })
     this.messaging = messaging
-    const senderGone = (member: string): void => reports.gap(member, false)
+    this.topics = new Topics(memberlist, messaging, system, reports)
+    const senderGone = (member: string): void => gap(member, false)
     this.#announcements = new Announcements({ memberlist, messaging, system, senderGone })
     this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     memberlist.onDeclaredDead(declaredDead)

@@ -5,6 +5,7 @@ import type { RequestArguments, RequestDefinition, RequestTypes } from '@hearsay
 import type { HandlerOf } from './define-request.ts'
 import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from './member-calls.ts'
 import type { Presence } from './presence/types.ts'
+import type { Topic, TopicDefinition } from './topics/definition.ts'
 
 /** Messages, broadcasts and requests between members. */
 export interface MemberMessaging {
@@ -66,4 +67,9 @@ export interface MemberMessaging {
    * calls with one name share their entries. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
    */
   presence<Meta = unknown>(name: string): Presence<Meta>
+  /**
+   * Returns a handle to publish to a topic and subscribe to it, by name or by a definition from `defineTopic`. A message travels only to
+   * members that subscribe. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   */
+  topic<Body = unknown, Input = Body>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input>
 }

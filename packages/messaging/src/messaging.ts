@@ -10,7 +10,15 @@ import { type Body, Handlers, type RequestBody, type RequestHandler, type Unfini
 import type { ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
 import { LocalTurns } from './local-turns.ts'
 import { Counters, type MessagingMetrics } from './metrics.ts'
-import type { Broadcast, Call, MessagingHost, MessagingOptions, RetainedCall, StalledConsumer } from './options.ts'
+import type {
+  Broadcast,
+  Call,
+  MessagingHost,
+  MessagingOptions,
+  RetainedCall,
+  StalledConsumer,
+  TopicsPort,
+} from './options.ts'
 import { type CarrierConnections, PacketCarrier } from './packet-carrier.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
@@ -54,6 +62,7 @@ export class Messaging {
   #arrived: FramesEffect | undefined
   /** What is sent meanwhile waits for its turn. */
   #isPerforming = false
+  #topics: TopicsPort | undefined
   #isFlushAsked = false
   #behindSinceMs: number | undefined
   #hasAnswered = false
@@ -201,6 +210,21 @@ export class Messaging {
     return this.#gathered.add('broadcast', '', undefined, body)
   }
 
+  /** Hands the frames and updates of topics to `topics`. Returns the counters that they share with messaging. */
+  attachTopics(topics: TopicsPort): Counters {
+    this.#topics = topics
+    return this.#counters
+  }
+
+  /** Queues an encoded frame of topic messages, which is retained as a broadcast is. The frame must never change. */
+  sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
+    // The subscriber has been replaced by an older release.
+    if (this.isConnected(member) && !this.hasSessions(member))
+      return call.reject(sendError(member, 'memberlist-only', ''))
+    const frame = { kind: 'messages', count: 1, body } as const
+    this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true, isTopic: true })
+  }
+
   /** Sends bytes to the store of another member. */
   sendToStore(member: string, bytes: Uint8Array): Promise<void> {
     return new Promise((resolve, reject) => {
@@ -324,13 +348,18 @@ export class Messaging {
     return { stalled: this.#receiver.stalled(), handlers: this.#handlers.overloaded() }
   }
 
+  /** The topics with a listener that has finished nothing for a long time. */
+  stalledTopics(): readonly string[] {
+    return this.#topics?.stalled() ?? []
+  }
+
   /** What closing now would cut off. */
   unfinished(): Unfinished {
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
       members: this.#machine.awaited(),
       requests: this.#requests.count,
-      hasUnread: !this.#receiver.isEmpty,
+      hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread ?? false),
     }
   }
 
@@ -356,12 +385,13 @@ export class Messaging {
   }
 
   get #isIdle(): boolean {
+    if (this.#topics && (!this.#topics.isFlushed || this.#topics.hasUnread)) return false
     const isAnswered = this.#requests.count === 0 && this.#handlers.isIdle
     return isAnswered && this.#gathered.isEmpty && this.#receiver.isEmpty && this.#machine.unacknowledged().length === 0
   }
 
   metrics(): MessagingMetrics {
-    return this.#counters.all(this.#machine.openCount)
+    return { ...this.#counters.all(this.#machine.openCount), ...this.#topics?.gauges() }
   }
 
   /** Ends every connection. What waits is rejected with CLOSED. */
@@ -369,6 +399,7 @@ export class Messaging {
     if (this.#closed) return
     this.#gathered.send()
     this.#closed = new MessagingError('CLOSED', 'this member was closed')
+    this.#topics?.close(this.#closed)
     this.#packets?.close()
     this.#streams.close()
     // In its turn: whoever sent something before is told, too.
@@ -567,6 +598,7 @@ export class Messaging {
     for (const frame of frames) {
       if (this.#closed) return
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
+      else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
       else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, session.member))
       else {
         if (frame.kind === 'messages') this.#counters.messagesReceived += frame.count

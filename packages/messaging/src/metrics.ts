@@ -11,6 +11,16 @@ export interface MessagingMetrics {
   /** Notifications among them. */
   readonly requestsSent: number
   readonly requestsReceived: number
+  /** Messages that this member published to topics, with or without subscribers. */
+  readonly topicMessagesPublished: number
+  /** Calls of the listeners of local subscriptions. */
+  readonly topicMessagesDelivered: number
+  /** Times that a local subscription may have lost messages. */
+  readonly topicGaps: number
+  /** Subscriptions of this member. */
+  readonly subscriptions: number
+  /** Topics of other members, summed over the members. 0 until this member first publishes. */
+  readonly remoteSubscriptions: number
   readonly bytesSent: number
   readonly bytesReceived: number
   /** Packets of membership on these connections. Always 0 unless the transport opens a connection for each packet. */
@@ -33,6 +43,9 @@ export class Counters {
   messagesReceived = 0
   requestsSent = 0
   requestsReceived = 0
+  topicMessagesPublished = 0
+  topicMessagesDelivered = 0
+  topicGaps = 0
   bytesSent = 0
   bytesReceived = 0
   packetsSent = 0
@@ -66,6 +79,8 @@ export class Counters {
   all(openConnections: number): MessagingMetrics {
     return {
       openConnections,
+      subscriptions: 0,
+      remoteSubscriptions: 0,
       // Copies the counters, which are the only public fields.
       ...this,
       packetFallbacks: new Map(this.#packetFallbacks),

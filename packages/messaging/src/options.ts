@@ -65,6 +65,20 @@ export interface MessagingOptions {
   readonly system?: MessagingSystem | undefined
 }
 
+/** What messaging needs of topics. */
+export interface TopicsPort {
+  /** Whether everything that was published has been queued for its members. */
+  readonly isFlushed: boolean
+  /** Whether a listener is running, or messages wait for one. */
+  readonly hasUnread: boolean
+  /** The topics with a listener that has finished nothing for a long time. */
+  stalled(): readonly string[]
+  gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }
+  /** The content of a topic frame, lent for the call. */
+  receive(member: string, content: Uint8Array): void
+  close(error: MessagingError): void
+}
+
 /** Whoever waits until a frame was taken. */
 export interface Call {
   /** Whether it is a message or a notification of the application, whose failures are counted. */

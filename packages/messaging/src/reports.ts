@@ -82,9 +82,42 @@ export class Reports {
     this.#warn(overloadedProblem(calls), `overloaded ${calls.name}`)
   }
 
+  listenerFailed(error: unknown): void {
+    this.#memberlist.callListener(rethrow, error)
+  }
+
+  invalidTopicMessage(topic: string, from: string, problem: string): void {
+    this.#log.warn(`invalid ${from}`, 'discarded a topic message that cannot be decoded or does not match the schema', {
+      topic,
+      from,
+      problem,
+      code: 'HEARSAY_TOPIC_MESSAGE_INVALID',
+    })
+  }
+
+  topicMessagesLost(topic: string, from: string): void {
+    this.#log.warn(
+      `topic gap ${from}`,
+      'messages of a topic may have been lost; pass onGap to subscribe() to recover',
+      {
+        topic,
+        from,
+        code: 'HEARSAY_MESSAGES_LOST',
+      },
+    )
+  }
+
+  topicStalled(topic: string): void {
+    this.#warn(stalledTopicProblem(topic), 'stalled topic')
+  }
+
   problems(messaging: Messaging): MemberProblem[] {
     const { stalled, handlers } = messaging.overload()
-    return [...stalled.map(stalledProblem), ...handlers.map(overloadedProblem)]
+    return [
+      ...stalled.map(stalledProblem),
+      ...handlers.map(overloadedProblem),
+      ...messaging.stalledTopics().slice(0, MAX_LOGGED_NAMES).map(stalledTopicProblem),
+    ]
   }
 
   /** Says what the end of `leave()` cuts off, if anything. */
@@ -122,6 +155,15 @@ const stalledProblem = ({ handler }: StalledConsumer): MemberProblem => ({
     `${handler === undefined ? 'a reader of messages()' : `the handler of ${shown(handler)}`} has consumed nothing for 30 s, ` +
     'and later messages wait behind it; find what it is waiting for',
 })
+
+const stalledTopicProblem = (topic: string): MemberProblem => ({
+  code: 'HEARSAY_CONSUMER_STALLED',
+  message: `a listener of the topic ${shown(topic)} has not finished for 30 s, and later messages wait behind it; find what it is waiting for`,
+})
+
+const rethrow = (error: unknown): never => {
+  throw error
+}
 
 const overloadedProblem = ({ name, count }: UnfinishedCalls): MemberProblem => ({
   code: 'HEARSAY_HANDLER_OVERLOADED',

@@ -433,6 +433,11 @@ export type WarningCode =
    */
   | 'HEARSAY_TOKENS_UNSAVED'
   /**
+   * A topic message cannot be decoded, or does not match the schema of a subscription, and was not delivered to it.
+   * Fix: use the same definition in the publisher and the subscriber; `problem` lists the issues.
+   */
+  | 'HEARSAY_TOPIC_MESSAGE_INVALID'
+  /**
    * A value was rejected because its timestamp is more than an hour in the future. Fix: synchronize the clock of the
    * `writer` or of this machine.
    */

@@ -1,0 +1,38 @@
+/** What the parts of topics need of the node around them. */
+import type { MessagingError } from '../errors.ts'
+import type { Counters } from '../metrics.ts'
+import type { RetainedCall } from '../options.ts'
+import type { MessagingSystem } from '../system.ts'
+
+/** How long `subscribe` and `publish` wait for a member that does not answer about its subscriptions. That member catches up later. */
+export const TOPIC_SYNC_MS = 3000
+
+export interface TopicsHost {
+  /** The local member. */
+  readonly name: string
+  readonly system: MessagingSystem
+  readonly counters: Counters
+  /** The other members that are alive or suspect. */
+  liveMembers(): readonly string[]
+  isLive(member: string): boolean
+  /** Sends an update. `done` gets the flags of the reply, or the error, and may be called before this returns. */
+  ask(member: string, update: Uint8Array, timeoutMs: number, done: (reply: number | MessagingError) => void): void
+  /** Queues a frame with the guarantees of a broadcast. The frame must never change. */
+  send(member: string, frame: Uint8Array, call: RetainedCall): void
+}
+
+/** Whether an error shows that the member is a Go program or a release without topics. */
+export const isUnsupported = ({ code }: MessagingError): boolean => code === 'NOT_SUPPORTED' || code === 'NO_HANDLER'
+
+export interface Deferred {
+  readonly promise: Promise<void>
+  resolve(): void
+}
+
+export function deferred(): Deferred {
+  let resolve!: () => void
+  const promise = new Promise<void>((settle) => {
+    resolve = settle
+  })
+  return { promise, resolve }
+}

@@ -1,0 +1,213 @@
+/**
+ * The subscriber's half of the protocol: keeps each publishing member informed of the local topics, with a snapshot and then with changes.
+ * Each new topic gets a version. A subscription is established when every responsive member has confirmed that version, and a member that
+ * confirms it only later causes a gap.
+ */
+import { Fifo } from '@hearsay/runtime'
+import type { MessagingError } from '../errors.ts'
+import { RETENTION_MS } from '../retention.ts'
+import { type Deferred, deferred, isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { encodeUpdate, type Interest, ReplyFlag, UpdateFlag } from './wire.ts'
+
+/** The delay before an update is retried grows by this much with each failure. */
+const RETRY_STEP_MS = 250
+/** Failures in a row after which the timeout and the retry delay stop growing. */
+const BACKOFF_STEPS = 10
+
+export interface LocalTopics {
+  names(): string[]
+  interestIn(topic: string): Interest
+  /** Signals a gap to the topics with a version above `after`, up to `upTo`. */
+  missed(member: string, after: number, upTo: number): void
+}
+
+/** A snapshot or a set of changes, which may take several updates. */
+interface Round {
+  readonly topics: readonly string[]
+  readonly version: number
+  next: number
+}
+
+class Feed {
+  readonly member: string
+  /** `idle`: the member does not publish. `unsupported`: it knows no topics. `dead`: it was declared dead. Only `active` feeds send. */
+  state: 'active' | 'idle' | 'unsupported' | 'dead' = 'active'
+  needsSnapshot = true
+  readonly changed = new Set<string>()
+  round: Round | undefined
+  isInFlight = false
+  /** The member routes every topic up to this version. */
+  confirmed = 0
+  failures = 0
+  sawLoss = false
+  /** Cancels the retry, or the expiry of a dead member. */
+  disarm: (() => void) | undefined
+
+  constructor(member: string) {
+    this.member = member
+  }
+}
+
+export class InterestFeeds {
+  readonly #host: TopicsHost
+  readonly #topics: LocalTopics
+  readonly #feeds = new Map<string, Feed>()
+  readonly #waiting = new Fifo<Deferred & { readonly version: number }>()
+  /** Resolves when the topics that were added in this turn are established. */
+  #next: Deferred | undefined
+  #version = 0
+  #established = 0
+  #isScheduled = false
+  #isClosed = false
+
+  constructor(host: TopicsHost, topics: LocalTopics) {
+    this.#host = host
+    this.#topics = topics
+  }
+
+  /** Announces a new topic. Returns its version, and a promise that resolves when it is established. */
+  added(topic: string): { readonly version: number; readonly established: Promise<void> } {
+    if (this.#version++ === 0)
+      for (const member of this.#host.liveMembers()) if (!this.#feeds.has(member)) this.restart(member)
+    this.#next ??= deferred()
+    this.changed(topic)
+    return { version: this.#version, established: this.#next.promise }
+  }
+
+  /** A topic was removed, paused or resumed. */
+  changed(topic: string): void {
+    for (const feed of this.#feeds.values()) if (feed.state === 'active' && !feed.needsSnapshot) feed.changed.add(topic)
+    this.#schedule()
+  }
+
+  /** Sends a member a new snapshot. */
+  restart(member: string): void {
+    const feed = this.#feeds.get(member) ?? new Feed(member)
+    this.#feeds.set(member, feed)
+    if (feed.state === 'idle') feed.confirmed = this.#established
+    this.#reset(feed, 'active')
+    this.#schedule()
+  }
+
+  /** A member sent messages that nobody here subscribes to. It may still have the topics of an earlier process of this name. */
+  unwanted(member: string): void {
+    if (!this.#feeds.has(member)) this.restart(member)
+  }
+
+  joined(member: string): void {
+    if (this.#version > 0 || this.#feeds.has(member)) this.restart(member)
+  }
+
+  died(member: string): void {
+    const feed = this.#feeds.get(member)
+    if (feed === undefined) return
+    if (feed.state === 'idle') feed.confirmed = this.#established
+    this.#reset(feed, 'dead')
+    feed.disarm = this.#host.system.arm(RETENTION_MS, () => this.#feeds.delete(member))
+    this.#settle()
+  }
+
+  left(member: string): void {
+    const feed = this.#feeds.get(member)
+    if (feed === undefined) return
+    feed.disarm?.()
+    this.#feeds.delete(member)
+    // It can no longer say whether it published to the topics that it never confirmed.
+    if (feed.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#established)
+    this.#settle()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const feed of this.#feeds.values()) feed.disarm?.()
+    this.#feeds.clear()
+    this.#settle()
+  }
+
+  #reset(feed: Feed, state: Feed['state']): void {
+    feed.disarm?.()
+    feed.disarm = undefined
+    feed.state = state
+    feed.needsSnapshot = true
+    feed.round = undefined
+    feed.changed.clear()
+  }
+
+  /** The changes of one turn share an update. */
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    void Promise.resolve().then(() => {
+      this.#isScheduled = false
+      if (this.#next) this.#waiting.push({ ...this.#next, version: this.#version })
+      this.#next = undefined
+      for (const feed of this.#feeds.values()) this.#send(feed)
+      this.#settle()
+    })
+  }
+
+  #send(feed: Feed): void {
+    if (this.#isClosed || feed.state !== 'active' || feed.isInFlight || feed.disarm) return
+    const flags = (feed.needsSnapshot ? UpdateFlag.first : 0) | (feed.sawLoss ? UpdateFlag.sawLoss : 0)
+    if (feed.round === undefined) {
+      if (!feed.needsSnapshot && feed.changed.size === 0) return
+      const topics = feed.needsSnapshot ? this.#topics.names() : Array.from(feed.changed)
+      feed.round = { topics, version: this.#version, next: 0 }
+      feed.needsSnapshot = false
+      feed.changed.clear()
+    }
+    const { round } = feed
+    const { bytes, next } = encodeUpdate(flags, round.topics, round.next, (topic) => this.#topics.interestIn(topic))
+    round.next = next
+    feed.sawLoss = false
+    feed.isInFlight = true
+    this.#host.ask(feed.member, bytes, TOPIC_SYNC_MS * (1 + feed.failures), (reply) => {
+      feed.isInFlight = false
+      if (this.#feeds.get(feed.member) !== feed) return
+      if (typeof reply === 'number') this.#answered(feed, round, reply)
+      else this.#failed(feed, round, reply)
+      this.#schedule()
+    })
+  }
+
+  #answered(feed: Feed, round: Round, reply: number): void {
+    feed.failures = 0
+    const isCurrent = feed.round === round
+    if (reply & (ReplyFlag.notPublishing | ReplyFlag.needsSnapshot)) {
+      if (isCurrent) this.#reset(feed, reply & ReplyFlag.notPublishing ? 'idle' : 'active')
+      return
+    }
+    if (round.next < round.topics.length) return
+    if (isCurrent) feed.round = undefined
+    const { member, confirmed } = feed
+    feed.confirmed = round.version
+    feed.sawLoss = (reply & ReplyFlag.hasLost) !== 0
+    const upTo = Math.min(round.version, this.#established)
+    if (feed.sawLoss) this.#topics.missed(member, 0, upTo)
+    else if (reply & ReplyFlag.hasFiltered) this.#topics.missed(member, confirmed, upTo)
+  }
+
+  #failed(feed: Feed, round: Round, error: MessagingError): void {
+    feed.failures = Math.min(feed.failures + 1, BACKOFF_STEPS)
+    if (feed.round !== round) return
+    if (isUnsupported(error)) return this.#reset(feed, 'unsupported')
+    if (!this.#host.isLive(feed.member)) return this.died(feed.member)
+    // The member may or may not have applied the update.
+    this.#reset(feed, 'active')
+    feed.disarm = this.#host.system.arm(RETRY_STEP_MS * feed.failures, () => {
+      feed.disarm = undefined
+      this.#send(feed)
+    })
+  }
+
+  #settle(): void {
+    let version = this.#version
+    for (const { state, failures, confirmed } of this.#feeds.values())
+      if (state === 'active' && failures === 0) version = Math.min(version, confirmed)
+    for (let first = this.#waiting.first; first && first.version <= version; first = this.#waiting.first) {
+      this.#waiting.shift()
+      this.#established = first.version
+      first.resolve()
+    }
+  }
+}

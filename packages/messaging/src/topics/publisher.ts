@@ -1,0 +1,175 @@
+/** Batches published messages. Consecutive messages for the same recipients are encoded once, into one frame, and share one promise. */
+import { droppable } from '@hearsay/runtime'
+import type { MessagingError } from '../errors.ts'
+import { FRAME_HEADER_BYTES } from '../frames.ts'
+import type { Body } from '../handlers.ts'
+import { MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from '../outbox.ts'
+import type { TopicsHost } from './host.ts'
+import type { Route, Routes } from './routes.ts'
+import type { Subscriptions } from './subscriptions.ts'
+import { TopicReader, TopicWriter } from './wire.ts'
+
+/** Half a batch, which the connection writes at once, so that subscribers decode one frame while the next is encoded. */
+const FRAME_BYTES = MAX_GATHERED_BYTES / 2 + 1024
+
+/** Where the messages of a topic go. */
+interface Audience {
+  readonly topic: string
+  readonly revision: number
+  readonly routes: readonly Route[]
+  readonly isLocal: boolean
+  readonly isPaused: boolean
+}
+
+/** The messages of one frame. */
+class Batch {
+  audience: Audience
+  resolve!: () => void
+  reject!: (error: MessagingError) => void
+  readonly promise = new Promise<void>((resolve, reject) => {
+    this.resolve = resolve
+    this.reject = reject
+  })
+
+  constructor(audience: Audience) {
+    this.audience = audience
+  }
+}
+
+export class Publisher {
+  readonly #host: TopicsHost
+  readonly #routes: Routes
+  readonly #subscriptions: Subscriptions
+  readonly #inFlight = new Set<Batch>()
+  #writer: TopicWriter | undefined
+  #open: Batch | undefined
+  #lastAudience: Audience | undefined
+  #isFlushScheduled = false
+  /** Frames for local subscribers. They are delivered in a later turn, so that no listener runs inside `publish`. */
+  #local: { readonly frame: Uint8Array; readonly done: () => void }[] = []
+  #localBytes = 0
+  /** Topics whose messages did not fit among {@link #local}. */
+  readonly #localGaps = new Set<string>()
+
+  constructor(host: TopicsHost, routes: Routes, subscriptions: Subscriptions) {
+    this.#host = host
+    this.#routes = routes
+    this.#subscriptions = subscriptions
+  }
+
+  get isIdle(): boolean {
+    return this.#open === undefined && this.#local.length === 0
+  }
+
+  /** Returns `undefined` if nobody subscribes. The bytes are copied before it returns. */
+  publish(topic: string, { format, bytes }: Body, headers: Uint8Array | undefined): Promise<void> | undefined {
+    this.#host.counters.topicMessagesPublished++
+    const audience = this.#audienceOf(topic)
+    if (audience.routes.length === 0 && !audience.isLocal) return undefined
+    this.#writer ??= new TopicWriter(FRAME_BYTES)
+    let batch = this.#open
+    if (batch && isSameAudience(batch.audience, audience) && this.#writer.write(topic, format, headers, bytes))
+      batch.audience = audience
+    else {
+      this.flush()
+      batch = new Batch(audience)
+      if (this.#writer.write(topic, format, headers, bytes)) this.#begin(batch)
+      else {
+        const large = new TopicWriter(TopicWriter.capacityFor((headers?.length ?? 0) + bytes.length))
+        large.write(topic, format, headers, bytes)
+        this.#send(batch, large.take())
+      }
+    }
+    return audience.isPaused ? this.#whenResumed(topic, batch) : batch.promise
+  }
+
+  /** Sends the open batch. Must precede every change of a route, since the batch was addressed by the old ones. */
+  flush(): void {
+    const batch = this.#open
+    this.#open = undefined
+    if (batch) this.#send(batch, this.#writer!.take())
+  }
+
+  close(error: MessagingError): void {
+    for (const { promise, reject } of this.#open ? [...this.#inFlight, this.#open] : this.#inFlight) {
+      droppable(promise)
+      reject(error)
+    }
+    this.#open = undefined
+    this.#inFlight.clear()
+    this.#local = []
+  }
+
+  #audienceOf(topic: string): Audience {
+    const routes = this.#routes
+    const last = this.#lastAudience
+    if (last?.topic === topic && last.revision === routes.revision) return last
+    this.#lastAudience = {
+      topic,
+      routes: routes.recipients(topic),
+      revision: routes.revision,
+      isLocal: this.#subscriptions.has(topic),
+      isPaused: routes.isPaused(topic),
+    }
+    return this.#lastAudience
+  }
+
+  #whenResumed(topic: string, { promise }: Batch): Promise<void> {
+    const resumed = this.#routes.resumed(topic)
+    const both = promise.then(() => resumed)
+    droppable(both)
+    return both
+  }
+
+  #begin(batch: Batch): void {
+    this.#open = batch
+    if (this.#isFlushScheduled) return
+    this.#isFlushScheduled = true
+    void Promise.resolve().then(() => {
+      this.#isFlushScheduled = false
+      this.flush()
+    })
+  }
+
+  #send(batch: Batch, frame: Uint8Array): void {
+    const { routes, isLocal } = batch.audience
+    let pending = routes.length + (isLocal ? 1 : 0)
+    const done = (): void => {
+      if (--pending > 0) return
+      this.#inFlight.delete(batch)
+      batch.resolve()
+    }
+    this.#inFlight.add(batch)
+    for (const route of routes) this.#routes.send(route, frame, done)
+    if (isLocal) this.#sendLocally(frame, done)
+  }
+
+  #sendLocally(frame: Uint8Array, done: () => void): void {
+    if (this.#localGaps.size > 0 || this.#localBytes + frame.length > MAX_WAITING_BYTES) {
+      for (const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES)); reader.next(); )
+        this.#localGaps.add(reader.topic)
+      this.#host.counters.drop('topic-messages-discarded')
+      return done()
+    }
+    this.#localBytes += frame.length
+    if (this.#local.push({ frame, done }) === 1) this.#host.system.afterIo(() => this.#deliverLocally())
+  }
+
+  #deliverLocally(): void {
+    const { name } = this.#host
+    const gaps = Array.from(this.#localGaps)
+    this.#localGaps.clear()
+    this.#localBytes = 0
+    for (const { frame, done } of this.#local.splice(0)) {
+      this.#subscriptions.receive(name, frame.subarray(FRAME_HEADER_BYTES))
+      done()
+    }
+    for (const topic of gaps) this.#subscriptions.gapIn(topic, name)
+  }
+}
+
+const isSameAudience = (a: Audience, b: Audience): boolean =>
+  a === b ||
+  (a.isLocal === b.isLocal &&
+    a.routes.length === b.routes.length &&
+    a.routes.every((route, index) => route === b.routes[index]))

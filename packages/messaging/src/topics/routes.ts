@@ -1,0 +1,318 @@
+/**
+ * The publisher's half of the protocol: which member subscribes to which topic. A member asks for these tables when it first publishes. Until
+ * the table of a member is complete, every message is held for it, and is filtered afterwards.
+ */
+import { MessagingError } from '../errors.ts'
+import { CONSUMER_STALL_MS } from '../inbox.ts'
+import type { RetainedCall } from '../options.ts'
+import { MAX_WAITING_BYTES } from '../outbox.ts'
+import { RETENTION_MS } from '../retention.ts'
+import { type Deferred, deferred, isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { MAX_SUBSCRIPTIONS } from './subscriptions.ts'
+import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wire.ts'
+
+/** Topics that one other member may subscribe to. Its updates are rejected beyond that. */
+export const MAX_TOPICS_PER_MEMBER = MAX_SUBSCRIPTIONS
+/** Memory of the messages that are held for a member whose subscriptions are not known yet. Beyond it they are discarded, and it gets a gap. */
+export const MAX_HELD_TOPIC_BYTES = MAX_WAITING_BYTES
+/** Estimated memory of a held frame, beside its bytes. */
+const HELD_FRAME_BYTES = 512
+
+interface Held {
+  readonly frame: Uint8Array
+  /** Ends the wait of the publisher. `undefined` once it was called. */
+  done: (() => void) | undefined
+}
+
+/** What is known of one other member. */
+export class Route {
+  readonly member: string
+  /** `unknown`: a snapshot has yet to begin. */
+  table: 'unknown' | 'partial' | 'complete' = 'unknown'
+  topics = new Set<string>()
+  readonly paused = new Set<string>()
+  held: Held[] = []
+  heldBytes = 0
+  /** Whether publishers wait for the table. */
+  isResponsive = true
+  /** Whether any message has skipped the member because of its table. */
+  hasFiltered = false
+  /** `reported`: a reply has said so, but that reply may itself have been lost. */
+  loss: 'none' | 'unreported' | 'reported'
+  disarmSync: (() => void) | undefined
+  disarmExpiry: (() => void) | undefined
+
+  constructor(member: string, hasLost: boolean) {
+    this.member = member
+    this.loss = hasLost ? 'unreported' : 'none'
+  }
+
+  admits(topic: string): boolean {
+    if (this.topics.has(topic)) return true
+    this.hasFiltered = true
+    return false
+  }
+}
+
+export class Routes {
+  readonly #host: TopicsHost
+  readonly #routes = new Map<string, Route>()
+  /** Publishers that wait for a paused topic. */
+  readonly #waiting = new Map<string, Deferred & { readonly disarm: () => void }>()
+  readonly #isPausedHere: (topic: string) => boolean
+  #isPublishing = false
+  /** Changes whenever {@link recipients} or {@link isPaused} may give another result. */
+  revision = 0
+
+  constructor(host: TopicsHost, isPausedHere: (topic: string) => boolean) {
+    this.#host = host
+    this.#isPausedHere = isPausedHere
+  }
+
+  /** Whether no publisher waits for a table. */
+  get isIdle(): boolean {
+    for (const { held, isResponsive } of this.#routes.values()) if (isResponsive && held.length > 0) return false
+    return true
+  }
+
+  /** The subscriptions of other members that are known here. */
+  get topicCount(): number {
+    let count = 0
+    for (const { topics } of this.#routes.values()) count += topics.size
+    return count
+  }
+
+  /** The members that subscribe to a topic, or may. */
+  recipients(topic: string): readonly Route[] {
+    if (!this.#isPublishing) this.#beginPublishing()
+    const recipients: Route[] = []
+    for (const route of this.#routes.values())
+      if (route.table !== 'complete' || route.admits(topic)) recipients.push(route)
+    return recipients
+  }
+
+  isPaused(topic: string): boolean {
+    for (const { paused } of this.#routes.values()) if (paused.size > 0 && paused.has(topic)) return true
+    return this.#isPausedHere(topic)
+  }
+
+  /** Resolves when no subscriber pauses the topic. The wait is bounded, since the update that resumes it may never arrive. */
+  resumed(topic: string): Promise<void> {
+    const waiting = this.#waiting.get(topic) ?? {
+      ...deferred(),
+      disarm: this.#host.system.arm(CONSUMER_STALL_MS, () => this.#release(topic)),
+    }
+    this.#waiting.set(topic, waiting)
+    return waiting.promise
+  }
+
+  /** A local or remote subscriber has changed its interest in a topic. */
+  changed(topic: string): void {
+    this.revision++
+    if (this.#waiting.has(topic) && !this.isPaused(topic)) this.#release(topic)
+  }
+
+  /** Sends a frame, or holds it. Calls `done` once: when the member has acknowledged it, or is no longer waited for. */
+  send(route: Route, frame: Uint8Array, done: () => void): void {
+    if (this.#routes.get(route.member) !== route) return done()
+    if (route.table === 'complete') return this.#transmit(route, frame, done)
+    const sizeBytes = HELD_FRAME_BYTES + frame.length
+    if (route.heldBytes + sizeBytes > MAX_HELD_TOPIC_BYTES) {
+      this.#takeHeld(route, (held) => held.done?.())
+      this.#host.counters.drop('topic-messages-discarded')
+      route.loss = 'unreported'
+    }
+    route.held.push({ frame, done: route.isResponsive ? done : undefined })
+    route.heldBytes += sizeBytes
+    if (!route.isResponsive) done()
+  }
+
+  /** Applies the update of a subscriber, and returns the flags of the reply. Throws TOO_MANY_SUBSCRIPTIONS. */
+  update(member: string, { flags, changes }: Update): number {
+    const route = this.#routes.get(member) ?? this.#add(member)
+    if (!this.#isPublishing) return ReplyFlag.notPublishing
+    if (flags & UpdateFlag.sawLoss && route.loss === 'reported') route.loss = 'none'
+    if (flags & UpdateFlag.first) this.#clear(route, 'partial')
+    if (route.table === 'unknown') return ReplyFlag.needsSnapshot
+    for (const [topic, interest] of changes) this.#apply(route, topic, interest)
+    let reply = route.hasFiltered ? ReplyFlag.hasFiltered : 0
+    if (route.table === 'complete') return reply
+    route.isResponsive = true
+    if (!(flags & UpdateFlag.last)) {
+      this.#awaitUpdate(route)
+      return reply
+    }
+    if (route.loss !== 'none') {
+      route.loss = 'reported'
+      reply |= ReplyFlag.hasLost
+    }
+    this.#complete(route)
+    return reply
+  }
+
+  /** A member is new, back from the dead, or another process. */
+  joined(member: string): void {
+    const route = this.#routes.get(member) ?? (this.#isPublishing ? this.#add(member) : undefined)
+    if (route === undefined) return
+    route.disarmExpiry?.()
+    route.disarmExpiry = undefined
+    route.isResponsive = true
+    if (this.#isPublishing) this.#resync(route)
+  }
+
+  /** The table is kept for as long as messages are retained, since the member may only be paused. */
+  died(member: string): void {
+    const route = this.#routes.get(member)
+    if (route === undefined) return
+    this.#stopWaiting(route)
+    this.#unpause(route)
+    this.#expireLater(route)
+  }
+
+  remove(member: string): void {
+    const route = this.#routes.get(member)
+    if (route === undefined) return
+    this.#routes.delete(member)
+    route.disarmSync?.()
+    route.disarmExpiry?.()
+    this.#clear(route, 'unknown')
+    this.#takeHeld(route, (held) => held.done?.())
+  }
+
+  /** A member turned out to know no topics. Should it be a subscriber after all, it introduces itself and gets a gap. */
+  unsupported(route: Route): void {
+    this.#clear(route, 'partial')
+    route.loss = 'unreported'
+    this.#complete(route)
+  }
+
+  close(): void {
+    for (const member of Array.from(this.#routes.keys())) this.remove(member)
+    for (const topic of Array.from(this.#waiting.keys())) this.#release(topic)
+  }
+
+  #beginPublishing(): void {
+    for (const member of this.#host.liveMembers()) if (!this.#routes.has(member)) this.#add(member)
+    this.#isPublishing = true
+    for (const route of this.#routes.values()) this.#resync(route)
+  }
+
+  /** Whatever was published before a member became known has skipped it. */
+  #add(member: string): Route {
+    const route = new Route(member, this.#isPublishing)
+    this.#routes.set(member, route)
+    this.revision++
+    if (!this.#host.isLive(member)) this.#expireLater(route)
+    if (this.#isPublishing) this.#awaitUpdate(route)
+    return route
+  }
+
+  #expireLater(route: Route): void {
+    route.disarmExpiry ??= this.#host.system.arm(RETENTION_MS, () => {
+      route.disarmExpiry = undefined
+      if (!this.#host.isLive(route.member)) this.remove(route.member)
+    })
+  }
+
+  #apply(route: Route, topic: string, interest: Interest): void {
+    const { topics, paused } = route
+    if (interest === Interest.none) topics.delete(topic)
+    else if (topics.size < MAX_TOPICS_PER_MEMBER) topics.add(topic)
+    else if (!topics.has(topic))
+      throw new MessagingError(
+        'TOO_MANY_SUBSCRIPTIONS',
+        `${route.member} subscribes to more than ${MAX_TOPICS_PER_MEMBER} topics. Unsubscribe from unused ones.`,
+      )
+    if (interest === Interest.paused) paused.add(topic)
+    else paused.delete(topic)
+    this.changed(topic)
+  }
+
+  #clear(route: Route, table: Route['table']): void {
+    route.table = table
+    route.topics = new Set()
+    this.revision++
+    this.#unpause(route)
+  }
+
+  #unpause({ paused }: Route): void {
+    for (const topic of paused) {
+      paused.delete(topic)
+      this.changed(topic)
+    }
+  }
+
+  #resync(route: Route): void {
+    this.#clear(route, 'unknown')
+    this.#askForSnapshot(route)
+  }
+
+  #askForSnapshot(route: Route): void {
+    this.#awaitUpdate(route)
+    this.#host.ask(route.member, Uint8Array.of(UpdateFlag.wantsSnapshot), TOPIC_SYNC_MS, (reply) => {
+      if (typeof reply === 'number' || route.table !== 'unknown' || this.#routes.get(route.member) !== route) return
+      if (isUnsupported(reply)) this.unsupported(route)
+      else this.#stopWaiting(route)
+    })
+  }
+
+  #awaitUpdate(route: Route): void {
+    route.disarmSync?.()
+    route.disarmSync = this.#host.system.arm(TOPIC_SYNC_MS, () => {
+      this.#stopWaiting(route)
+      this.#resync(route)
+    })
+  }
+
+  #stopWaiting(route: Route): void {
+    route.isResponsive = false
+    for (const held of route.held) {
+      held.done?.()
+      held.done = undefined
+    }
+  }
+
+  #complete(route: Route): void {
+    route.disarmSync?.()
+    route.table = 'complete'
+    this.revision++
+    this.#takeHeld(route, ({ frame, done = ignore }) => {
+      const wanted = filterFrame(frame, (topic) => route.admits(topic))
+      if (wanted) this.send(route, wanted, done)
+      else done()
+    })
+  }
+
+  #takeHeld(route: Route, use: (held: Held) => void): void {
+    const { held } = route
+    route.held = []
+    route.heldBytes = 0
+    for (const each of held) use(each)
+  }
+
+  #transmit(route: Route, frame: Uint8Array, done: () => void): void {
+    const call: RetainedCall = {
+      resolve: done,
+      retained: done,
+      reject: (error) => {
+        done()
+        if (this.#routes.get(route.member) !== route) return
+        // A full send queue puts a gap in the place of the frame by itself.
+        if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
+        if (isUnsupported(error)) return this.unsupported(route)
+        route.loss = 'unreported'
+        if (route.table === 'complete') this.#resync(route)
+      },
+    }
+    this.#host.send(route.member, frame, call)
+  }
+
+  #release(topic: string): void {
+    const waiting = this.#waiting.get(topic)
+    this.#waiting.delete(topic)
+    waiting?.disarm()
+    waiting?.resolve()
+  }
+}
+
+const ignore = (): void => {}

@@ -1,0 +1,152 @@
+/** The subscriptions of the local member by topic, and the dispatch of received messages to them. */
+import type { StandardSchema } from '@hearsay/runtime/internal'
+import { MessagingError } from '../errors.ts'
+import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
+import type { TopicsHost } from './host.ts'
+import { InterestFeeds } from './interest-feeds.ts'
+import { Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
+import { TimeSlice } from './time-slice.ts'
+import { Interest, TopicReader } from './wire.ts'
+
+/** Subscriptions of one member, over all topics. Further calls of `subscribe` fail with TOO_MANY_SUBSCRIPTIONS. */
+export const MAX_SUBSCRIPTIONS = 500_000
+
+interface LocalTopic {
+  readonly subscribers: Set<Subscriber>
+  readonly version: number
+  readonly established: Promise<void>
+  /** Subscribers that ask publishers to wait. */
+  pausing: number
+}
+
+export class Subscriptions {
+  readonly feeds: InterestFeeds
+  readonly #host: TopicsHost
+  readonly #shared: SubscriberHost
+  readonly #topics = new Map<string, LocalTopic>()
+  readonly #onChange: (topic: string) => void
+  #count = 0
+
+  /** @param onChange Called when the interest of this member in a topic has changed. */
+  constructor(host: TopicsHost, reports: TopicReports, onChange: (topic: string) => void) {
+    const { system, counters } = host
+    this.#host = host
+    this.#onChange = onChange
+    this.#shared = {
+      ...{ system, counters, reports, slice: new TimeSlice(system), busy: new Set(), queuedBytes: 0 },
+      pauseChanged: (subscriber) => this.#pauseChanged(subscriber),
+    }
+    this.feeds = new InterestFeeds(host, {
+      names: () => Array.from(this.#topics.keys()),
+      interestIn: (topic) => this.interestIn(topic),
+      missed: (member, after, upTo) => {
+        if (this.gap(member, after, upTo)) reports.gap(member, false)
+      },
+    })
+  }
+
+  get count(): number {
+    return this.#count
+  }
+
+  /** The subscriptions with a running listener or queued messages. */
+  get busy(): ReadonlySet<Subscriber> {
+    return this.#shared.busy
+  }
+
+  has(topic: string): boolean {
+    return this.#topics.has(topic)
+  }
+
+  interestIn(name: string): Interest {
+    const topic = this.#topics.get(name)
+    if (topic === undefined) return Interest.none
+    return topic.pausing > 0 ? Interest.paused : Interest.subscribed
+  }
+
+  /** Throws TOO_MANY_SUBSCRIPTIONS. */
+  add(
+    name: string,
+    listener: TopicListener,
+    schema: StandardSchema | undefined,
+    onGap: SubscribeOptions['onGap'],
+  ): { readonly subscriber: Subscriber; readonly established: Promise<void> } {
+    if (this.#count >= MAX_SUBSCRIPTIONS)
+      throw new MessagingError(
+        'TOO_MANY_SUBSCRIPTIONS',
+        `this member has ${MAX_SUBSCRIPTIONS} subscriptions, which is the limit. Unsubscribe from unused topics.`,
+      )
+    let topic = this.#topics.get(name)
+    if (topic === undefined) {
+      const { version, established } = this.feeds.added(name)
+      topic = { subscribers: new Set(), version, established, pausing: 0 }
+      this.#topics.set(name, topic)
+      this.#onChange(name)
+    }
+    const subscriber = new Subscriber(this.#shared, name, listener, schema, onGap)
+    topic.subscribers.add(subscriber)
+    this.#count++
+    return { subscriber, established: topic.established }
+  }
+
+  remove(subscriber: Subscriber): void {
+    const { topic: name } = subscriber
+    const subscribers = this.#topics.get(name)?.subscribers
+    if (!subscribers?.delete(subscriber)) return
+    this.#count--
+    subscriber.end()
+    if (subscribers.size > 0) return
+    this.#topics.delete(name)
+    this.#changed(name)
+  }
+
+  /** Delivers the messages of a frame. `content` is lent for the call. */
+  receive(from: string, content: Uint8Array): void {
+    const reader = new TopicReader(content)
+    let context: TopicContext | undefined
+    let subscribers: readonly Subscriber[] = []
+    while (reader.next()) {
+      const { topic, headers } = reader
+      if (context?.topic !== topic) {
+        // A copy, so that a listener that subscribes again does not get the same message without end.
+        subscribers = Array.from(this.#topics.get(topic)?.subscribers ?? [])
+        if (subscribers.length === 0 && from !== this.#host.name) this.feeds.unwanted(from)
+      }
+      if (context?.topic !== topic || context.headers !== headers) context = Object.freeze({ from, topic, headers })
+      for (const subscriber of subscribers) subscriber.receive(reader, context)
+    }
+    if (!reader.isMalformed) return
+    this.#host.counters.drop('topic-frame-malformed')
+    this.gap(from)
+  }
+
+  /** Signals a gap to the topics with a version above `after`, up to `upTo`. By default, to all. Returns whether there are any. */
+  gap(member: string, after = 0, upTo = Number.POSITIVE_INFINITY): boolean {
+    if (after >= upTo) return false
+    const affected = Array.from(this.#topics).filter(([, { version }]) => version > after && version <= upTo)
+    for (const [name] of affected) this.gapIn(name, member)
+    return affected.length > 0
+  }
+
+  gapIn(topic: string, member: string): void {
+    for (const subscriber of Array.from(this.#topics.get(topic)?.subscribers ?? [])) subscriber.gap(member)
+  }
+
+  close(): void {
+    this.feeds.close()
+    for (const { subscribers } of this.#topics.values()) for (const subscriber of subscribers) subscriber.end()
+    this.#topics.clear()
+    this.#count = 0
+  }
+
+  #pauseChanged({ topic: name, isPausing }: Subscriber): void {
+    const topic = this.#topics.get(name)!
+    topic.pausing += isPausing ? 1 : -1
+    if (topic.pausing === (isPausing ? 1 : 0)) this.#changed(name)
+  }
+
+  #changed(name: string): void {
+    this.feeds.changed(name)
+    this.#onChange(name)
+  }
+}

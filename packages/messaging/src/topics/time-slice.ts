@@ -1,0 +1,42 @@
+/** Limits how long listeners of topics run in one turn of the event loop. Otherwise the member would answer no probe, and be declared dead. */
+import type { MessagingSystem } from '../system.ts'
+
+const SLICE_MS = 50
+/** Reading the clock costs about as much as delivering a small message. */
+const CALLS_PER_CLOCK_READ = 8
+
+export class TimeSlice {
+  readonly #system: MessagingSystem
+  #turnEnd: Promise<void> | undefined
+  #endsAtMs = 0
+  #calls = 0
+  #isOver = false
+
+  constructor(system: MessagingSystem) {
+    this.#system = system
+  }
+
+  /** Whether the next listener has to wait for {@link next}. */
+  isOver(): boolean {
+    if (this.#turnEnd === undefined) this.#begin()
+    else if (++this.#calls % CALLS_PER_CLOCK_READ === 0) this.#isOver = this.#system.now() > this.#endsAtMs
+    return this.#isOver
+  }
+
+  /** Resolves after the pending I/O. */
+  next(): Promise<void> {
+    return this.#turnEnd ?? Promise.resolve()
+  }
+
+  #begin(): void {
+    this.#endsAtMs = this.#system.now() + SLICE_MS
+    this.#calls = 0
+    this.#isOver = false
+    this.#turnEnd = new Promise((resolve) =>
+      this.#system.afterIo(() => {
+        this.#turnEnd = undefined
+        resolve()
+      }),
+    )
+  }
+}

@@ -1,0 +1,260 @@
+/** Publish/subscribe for one node: checks the calls of the application, and connects the parts to messaging and membership. */
+import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import { droppable, shown, whenAborted } from '@hearsay/runtime'
+import {
+  abortSignal,
+  assertOptions,
+  type Checks,
+  must,
+  type StandardSchema,
+  type Validation,
+  validate,
+} from '@hearsay/runtime/internal'
+import { encodePooledBody } from '../bodies.ts'
+import { abortedBy, invalidArgument, tooLong } from '../call-errors.ts'
+import { MessagingError } from '../errors.ts'
+import { Format, MAX_BODY_BYTES } from '../frames.ts'
+import { type Body, isThenable } from '../handlers.ts'
+import { encodeHeaders } from '../headers.ts'
+import type { Messaging } from '../messaging.ts'
+import type { Counters } from '../metrics.ts'
+import type { TopicsPort } from '../options.ts'
+import type { MessagingSystem } from '../system.ts'
+import {
+  assertValidTopicName,
+  type PublishOptions,
+  type SubscribeOptions,
+  type Subscription,
+  type Topic,
+  type TopicDefinition,
+  type TopicListener,
+} from './definition.ts'
+import type { TopicsHost } from './host.ts'
+import { Publisher } from './publisher.ts'
+import { Routes } from './routes.ts'
+import type { TopicReports } from './subscriber.ts'
+import { Subscriptions } from './subscriptions.ts'
+import { decodeUpdate, Interest, UPDATE_FORMAT, UpdateFlag } from './wire.ts'
+
+const publishChecks: Checks<PublishOptions> = {
+  signal: abortSignal,
+  headers: must('a plain object with string values', (value) => typeof value === 'object' && value !== null),
+}
+const subscribeChecks: Checks<SubscribeOptions> = {
+  signal: abortSignal,
+  onGap: must('a function', (value) => typeof value === 'function'),
+}
+
+export class Topics implements TopicsPort {
+  readonly #messaging: Messaging
+  readonly #subscriptions: Subscriptions
+  readonly #routes: Routes
+  readonly #publisher: Publisher
+  /** For each topic, the last message that waits for an asynchronous schema. Later ones queue behind it, to keep their order. */
+  readonly #validating = new Map<string, Promise<unknown>>()
+  #closed: MessagingError | undefined
+
+  constructor(memberlist: Memberlist, messaging: Messaging, system: MessagingSystem, reports: TopicReports) {
+    const host = hostOf(memberlist, messaging, system, messaging.attachTopics(this))
+    this.#messaging = messaging
+    this.#subscriptions = new Subscriptions(host, reports, (topic) => this.#routes.changed(topic))
+    this.#routes = new Routes(host, (topic) => this.#subscriptions.interestIn(topic) === Interest.paused)
+    this.#publisher = new Publisher(host, this.#routes, this.#subscriptions)
+    messaging.handleSystem(
+      ({ bytes }, { from }) => ({ format: Format.bytes, bytes: this.#answer(from, bytes) }),
+      UPDATE_FORMAT,
+    )
+    memberlist.on('member', (event) => this.#memberChanged(event))
+  }
+
+  /** Throws INVALID_ARGUMENT for an invalid name. */
+  topic<Received, Input>(topic: string | TopicDefinition<Received, Input>): Topic<Received, Input> {
+    const isDefinition = typeof topic === 'object' && topic?.kind === 'topic'
+    const name = isDefinition ? topic.name : topic
+    const schema = isDefinition ? topic.body : undefined
+    assertValidTopicName(name)
+    return {
+      name,
+      publish: (body, options) => this.#publish(name, schema, body, options),
+      subscribe: (listener, options) => this.#subscribe(name, schema, listener as TopicListener, options),
+    }
+  }
+
+  /** Messages of a member may have been lost, whatever their topics. */
+  gap(member: string): void {
+    this.#subscriptions.gap(member)
+  }
+
+  stalled(): string[] {
+    const stalled = Array.from(this.#subscriptions.busy).filter(({ isStalled }) => isStalled)
+    return Array.from(new Set(stalled.map(({ topic }) => topic)))
+  }
+
+  get isFlushed(): boolean {
+    return this.#publisher.isIdle && this.#routes.isIdle && this.#validating.size === 0
+  }
+
+  get hasUnread(): boolean {
+    return this.#subscriptions.busy.size > 0
+  }
+
+  gauges(): ReturnType<TopicsPort['gauges']> {
+    return { subscriptions: this.#subscriptions.count, remoteSubscriptions: this.#routes.topicCount }
+  }
+
+  receive(member: string, content: Uint8Array): void {
+    this.#subscriptions.receive(member, content)
+  }
+
+  #answer(member: string, bytes: Uint8Array): Uint8Array {
+    const update = decodeUpdate(bytes)
+    if (update === undefined) throw invalidArgument(`${member} sent a malformed update of its subscriptions`)
+    if (update.flags & UpdateFlag.wantsSnapshot) {
+      this.#subscriptions.feeds.restart(member)
+      return Uint8Array.of(0)
+    }
+    this.#publisher.flush()
+    return Uint8Array.of(this.#routes.update(member, update))
+  }
+
+  close(error: MessagingError): void {
+    this.#closed = error
+    this.#publisher.close(error)
+    this.#routes.close()
+    this.#subscriptions.close()
+  }
+
+  #publish(topic: string, schema: StandardSchema | undefined, body: unknown, options?: PublishOptions): Promise<void> {
+    try {
+      if (options !== undefined) assertOptions(options, publishChecks, invalidArgument)
+      const signal = options?.signal
+      if (signal?.aborted) return failure(abortedBy(signal))
+      const headers = options?.headers && encodeHeaders(options.headers)
+      const validation = schema && validate(schema, body)
+      const isAsync = isThenable(validation)
+      // Encoding may throw before the validation is awaited.
+      if (isAsync) droppable(validation)
+      else assertValid(topic, validation)
+      const encoded = encodePooledBody(body)
+      const sizeBytes = encoded.bytes.length + (headers?.length ?? 0)
+      if (sizeBytes > MAX_BODY_BYTES) throw new MessagingError('TOO_LARGE', tooLong({ length: sizeBytes }))
+      const mustQueue = isAsync || (this.#validating.size > 0 && this.#validating.has(topic))
+      const sent = mustQueue
+        ? this.#sendLater(topic, encoded, headers, validation)
+        : this.#send(topic, encoded, headers)
+      return signal ? abortable(sent, signal) : sent
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
+  }
+
+  #send(topic: string, body: Body, headers: Uint8Array | undefined): Promise<void> {
+    if (this.#closed) return failure(this.#closed)
+    return this.#publisher.publish(topic, body, headers) ?? this.#messaging.yieldIfBusy()
+  }
+
+  #sendLater(
+    topic: string,
+    { format, bytes }: Body,
+    headers: Uint8Array | undefined,
+    validation: Validation<unknown> | Promise<Validation<unknown>> | undefined,
+  ): Promise<void> {
+    const body = { format, bytes: new Uint8Array(bytes) }
+    const queued = Promise.resolve(this.#validating.get(topic)).then(async () => {
+      assertValid(topic, await validation)
+      return { sent: this.#send(topic, body, headers) }
+    })
+    const forget = (): void => void (this.#validating.get(topic) === turn && this.#validating.delete(topic))
+    const turn: Promise<void> = queued.then(forget, forget)
+    this.#validating.set(topic, turn)
+    return follow(queued.then(({ sent }) => sent))
+  }
+
+  async #subscribe(
+    topic: string,
+    schema: StandardSchema | undefined,
+    listener: TopicListener,
+    options: SubscribeOptions = {},
+  ): Promise<Subscription> {
+    if (typeof listener !== 'function') throw invalidArgument(`the listener must be a function, not ${shown(listener)}`)
+    assertOptions(options, subscribeChecks, invalidArgument)
+    const { signal, onGap } = options
+    if (this.#closed) throw this.#closed
+    if (signal?.aborted) throw abortedBy(signal)
+    const { subscriber, established } = this.#subscriptions.add(topic, listener, schema, onGap)
+    const unsubscribe = (): void => {
+      stopListening?.()
+      this.#subscriptions.remove(subscriber)
+    }
+    const stopListening = signal && whenAborted(signal, unsubscribe)
+    await (signal ? abortable(established, signal) : established)
+    if (this.#closed) throw this.#closed
+    return { unsubscribe, [Symbol.dispose]: unsubscribe }
+  }
+
+  #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
+    if (isSelf || this.#closed) return
+    const { feeds } = this.#subscriptions
+    this.#publisher.flush()
+    if (type === 'join') {
+      this.#routes.joined(name)
+      feeds.joined(name)
+    } else if (type === 'fail') {
+      this.#routes.died(name)
+      feeds.died(name)
+    } else if (type === 'leave') {
+      this.#routes.remove(name)
+      feeds.left(name)
+    }
+  }
+}
+
+function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingSystem, counters: Counters): TopicsHost {
+  const isLive = (status: string | undefined): boolean => status === 'alive' || status === 'suspect'
+  return {
+    name: memberlist.name,
+    system,
+    counters,
+    liveMembers: () =>
+      memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
+    isLive: (member) => isLive(memberlist.member(member)?.status),
+    ask: (member, bytes, timeoutMs, done) => {
+      const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0), failed: done }
+      messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
+    },
+    send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
+  }
+}
+
+function assertValid(topic: string, validation: Validation<unknown> | undefined): void {
+  if (validation?.ok === false)
+    throw new MessagingError(
+      'BODY_INVALID',
+      `the body does not match the schema of the topic ${shown(topic)}: ${validation.problem}`,
+    )
+}
+
+/** A rejection that does not end the process if nobody awaits it. */
+function failure(error: MessagingError): Promise<never> {
+  const failed = Promise.reject(error)
+  droppable(failed)
+  return failed
+}
+
+/** Mirrors a promise. Of its rejections, only mistakes of the caller count as unhandled. */
+function follow(promise: Promise<void>): Promise<void> {
+  const result: Promise<void> = promise.catch((error: unknown) => {
+    if (error instanceof MessagingError && (error.code === 'CLOSED' || error.code === 'ABORTED')) droppable(result)
+    throw error
+  })
+  return result
+}
+
+function abortable(promise: Promise<void>, signal: AbortSignal): Promise<void> {
+  return follow(
+    new Promise((resolve, reject) => {
+      const stopListening = whenAborted(signal, () => reject(abortedBy(signal)))
+      promise.then(resolve, reject).finally(stopListening)
+    }),
+  )
+}

@@ -1,0 +1,194 @@
+/** The wire format of topics: frames of messages, and the updates with which a subscriber tells a publisher its topics. */
+import { decodeText } from '@hearsay/encoding'
+import { FRAME_HEADER_BYTES, FrameKind, uint32, writeUint32 } from '../frames.ts'
+import { decodeHeaders, type MessageHeaders, noHeaders } from '../headers.ts'
+
+/** The longest topic name, in UTF-8. */
+export const MAX_TOPIC_NAME_BYTES = 255
+/** The largest update of subscriptions. A member with more topics sends several, one at a time. */
+export const MAX_TOPIC_UPDATE_BYTES = 48 * 1024
+
+/** The body format that marks a system request as an update of subscriptions. */
+export const UPDATE_FORMAT = 20
+
+/** Flag in the format byte of a message. */
+const HAS_HEADERS = 0x80
+/** The format, the length of the name, and the length of the content. */
+const MESSAGE_OVERHEAD_BYTES = 6
+
+/** Builds one frame of topic messages. */
+export class TopicWriter {
+  readonly #bytes: Buffer
+  #length = FRAME_HEADER_BYTES
+  #topic = ''
+
+  constructor(capacityBytes: number) {
+    this.#bytes = Buffer.allocUnsafeSlow(capacityBytes)
+  }
+
+  /** The capacity that a frame with one message needs at most. */
+  static capacityFor(contentBytes: number): number {
+    return FRAME_HEADER_BYTES + MESSAGE_OVERHEAD_BYTES + MAX_TOPIC_NAME_BYTES + contentBytes
+  }
+
+  /** Returns false, and writes nothing, if the message may not fit. `headers` are encoded already. */
+  write(topic: string, format: number, headers: Uint8Array | undefined, body: Uint8Array): boolean {
+    const bytes = this.#bytes
+    const contentBytes = (headers?.length ?? 0) + body.length
+    let at = this.#length
+    if (at + MESSAGE_OVERHEAD_BYTES + MAX_TOPIC_NAME_BYTES + contentBytes > bytes.length) return false
+    const nameBytes = topic === this.#topic ? 0 : bytes.write(topic, at + 2)
+    this.#topic = topic
+    bytes[at] = headers ? format | HAS_HEADERS : format
+    bytes[at + 1] = nameBytes
+    writeUint32(bytes, at + 2 + nameBytes, contentBytes)
+    at += MESSAGE_OVERHEAD_BYTES + nameBytes
+    if (headers) bytes.set(headers, at)
+    this.#length = at + contentBytes
+    bytes.set(body, this.#length - body.length)
+    return true
+  }
+
+  /** Returns a copy of the frame, with its header, and begins the next one. */
+  take(): Uint8Array {
+    this.#bytes[0] = FrameKind.topic
+    writeUint32(this.#bytes, 1, this.#length - FRAME_HEADER_BYTES)
+    const frame = Buffer.allocUnsafe(this.#length)
+    this.#bytes.copy(frame, 0, 0, this.#length)
+    this.#length = FRAME_HEADER_BYTES
+    this.#topic = ''
+    return new Uint8Array(frame.buffer, frame.byteOffset, frame.length)
+  }
+}
+
+/** A cursor over the messages of a frame. It allocates nothing for a message that repeats the topic and has no headers. */
+export class TopicReader {
+  readonly bytes: Uint8Array
+  topic = ''
+  format = 0
+  headers: MessageHeaders = noHeaders
+  /** Where the encoded headers begin. Equal to `start` if there are none. */
+  headersStart = 0
+  /** Where the body begins. */
+  start = 0
+  /** Where the body ends. */
+  end = 0
+  isMalformed = false
+
+  /** @param bytes The content of a frame, without its header. */
+  constructor(bytes: Uint8Array) {
+    // Not a Buffer, whose slice() does not copy.
+    this.bytes = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+  }
+
+  /** Moves to the next message. Returns false at the end, and at a malformed message. Never throws. */
+  next(): boolean {
+    const { bytes, end: at } = this
+    if (at === bytes.length) return false
+    const nameBytes = bytes[at + 1] ?? 0
+    const start = at + MESSAGE_OVERHEAD_BYTES + nameBytes
+    const end = start > bytes.length ? start : start + uint32(bytes, start - 4)
+    if (end > bytes.length || (nameBytes === 0 && at === 0)) return this.#fail()
+    if (nameBytes > 0) this.topic = decodeText(bytes, at + 2, start - 4)
+    this.format = bytes[at]! & ~HAS_HEADERS
+    this.headers = noHeaders
+    this.headersStart = start
+    this.start = start
+    if (bytes[at]! & HAS_HEADERS) {
+      const decoded = decodeHeaders(bytes.subarray(0, end), start)
+      if (decoded === undefined) return this.#fail()
+      this.headers = Object.freeze(decoded.headers)
+      this.start = decoded.end
+    }
+    this.end = end
+    return true
+  }
+
+  #fail(): false {
+    this.isMalformed = true
+    return false
+  }
+}
+
+/** The messages of a frame whose topics pass a test, as a new frame; `undefined` if there are none. */
+export function filterFrame(frame: Uint8Array, keeps: (topic: string) => boolean): Uint8Array | undefined {
+  const reader = new TopicReader(frame.subarray(FRAME_HEADER_BYTES))
+  let writer: TopicWriter | undefined
+  while (reader.next()) {
+    const { bytes, topic, format, headersStart, start, end } = reader
+    if (!keeps(topic)) continue
+    writer ??= new TopicWriter(TopicWriter.capacityFor(frame.length))
+    const headers = start > headersStart ? bytes.subarray(headersStart, start) : undefined
+    writer.write(topic, format, headers, bytes.subarray(start, end))
+  }
+  return writer?.take()
+}
+
+/** What a member wants of a topic. `paused`: it subscribes, and asks publishers to wait. */
+export const Interest = { none: 0, subscribed: 1, paused: 2 } as const
+export type Interest = (typeof Interest)[keyof typeof Interest]
+
+/** Flags in the first byte of an update. */
+export const UpdateFlag = {
+  /** From a publisher, alone: it asks for a snapshot. */
+  wantsSnapshot: 1,
+  /** The first update of a snapshot. */
+  first: 2,
+  /** The last update of a snapshot, or of a round of changes. */
+  last: 4,
+  /** The subscriber has received the previous reply, which reported a loss. */
+  sawLoss: 8,
+} as const
+
+/** Flags in the reply to an update. */
+export const ReplyFlag = {
+  /** The member has never published. It asks for a snapshot before it does. */
+  notPublishing: 1,
+  /** The update was not applied, because the member has no snapshot to apply it to. */
+  needsSnapshot: 2,
+  /** Some message has skipped the subscriber because of its earlier updates, so the topics that those lacked may have missed it. */
+  hasFiltered: 4,
+  /** Messages of any topic may have been lost before this snapshot. */
+  hasLost: 8,
+} as const
+
+export interface Update {
+  readonly flags: number
+  readonly changes: readonly (readonly [topic: string, interest: Interest])[]
+}
+
+/** Encodes as many topics from `start` on as fit into one update. Sets the flag `last` if none remains. */
+export function encodeUpdate(
+  flags: number,
+  topics: readonly string[],
+  start: number,
+  interestIn: (topic: string) => Interest,
+): { readonly bytes: Uint8Array; readonly next: number } {
+  const changeBytes = 2 + MAX_TOPIC_NAME_BYTES
+  const bytes = Buffer.allocUnsafe(Math.min(MAX_TOPIC_UPDATE_BYTES, 1 + (topics.length - start) * changeBytes))
+  let at = 1
+  let next = start
+  for (; next < topics.length && at + changeBytes <= bytes.length; next++) {
+    const nameBytes = bytes.write(topics[next]!, at + 2)
+    bytes[at] = interestIn(topics[next]!)
+    bytes[at + 1] = nameBytes
+    at += 2 + nameBytes
+  }
+  bytes[0] = next === topics.length ? flags | UpdateFlag.last : flags
+  return { bytes: bytes.subarray(0, at), next }
+}
+
+/** Returns `undefined` for a malformed or oversized update. Never throws. */
+export function decodeUpdate(bytes: Uint8Array): Update | undefined {
+  if (bytes.length === 0 || bytes.length > MAX_TOPIC_UPDATE_BYTES) return undefined
+  const changes: [string, Interest][] = []
+  for (let at = 1; at < bytes.length; ) {
+    const interest = bytes[at]!
+    const nameBytes = bytes[at + 1] ?? 0
+    const end = at + 2 + nameBytes
+    if (interest > Interest.paused || nameBytes === 0 || end > bytes.length) return undefined
+    changes.push([decodeText(bytes, at + 2, end), interest as Interest])
+    at = end
+  }
+  return { flags: bytes[0]!, changes }
+}

@@ -1,0 +1,76 @@
+/** Whole nodes with default options on virtual time, for the tests of topics. */
+import { createNode, type HearsayNode } from '@hearsay/node'
+import { Host, type HostProcess, World } from '@hearsay/simulator'
+import { advance, finish } from '../src/nodes/time.ts'
+
+export interface Member {
+  readonly node: HearsayNode
+  readonly process: HostProcess
+  readonly warnings: string[]
+}
+
+export const upTo = (count: number) => Array.from({ length: count }, (_, index) => index)
+
+export class Cluster {
+  readonly world: World
+  readonly network
+  readonly #hosts = new Map<string, Host>()
+
+  constructor(seed = 1) {
+    this.world = new World({ seed })
+    const random = this.world.random('delays')
+    this.network = this.world.network({ delayMs: () => 0.2 + random() })
+  }
+
+  /** Starts a process, on the host of an earlier one with this name if there was one. Time has to pass meanwhile. */
+  async spawn(name: string, seed?: Member): Promise<Member> {
+    const host = this.#hosts.get(name) ?? new Host(this.world, this.network, `10.0.0.${this.#hosts.size + 1}:7946`)
+    this.#hosts.set(name, host)
+    const process = host.spawn()
+    const warnings: string[] = []
+    const warn = (_: string, fields?: Record<string, unknown>) => void warnings.push(String(fields?.code))
+    const logger = { debug() {}, info() {}, warn, error: warn }
+    const node = await createNode({ name, join: seed ? [seed.node.address] : [], logger, ...process.options })
+    return { node, process, warnings }
+  }
+
+  start(name: string, seed?: Member): Promise<Member> {
+    return this.finish(this.spawn(name, seed))
+  }
+
+  finish<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
+    return finish(this.world, 'a call', promise, limitMs)
+  }
+
+  wait(ms: number): Promise<void> {
+    return advance(this.world, ms)
+  }
+
+  /** Subscribes. Returns the list to which bodies and gaps are added. */
+  async listen({ node }: Member, topic: string, limitMs?: number): Promise<unknown[]> {
+    const heard: unknown[] = []
+    const onGap = ({ member }: { member: string }) => heard.push(`gap of ${member}`)
+    await this.finish(
+      node.topic(topic).subscribe((body) => heard.push(body), { onGap }),
+      limitMs,
+    )
+    return heard
+  }
+
+  publish({ node }: Member, topic: string, body: unknown, limitMs?: number): Promise<void> {
+    return this.finish(node.topic(topic).publish(body), limitMs)
+  }
+
+  isolate(member: Member, from: readonly Member[]): void {
+    for (const { node } of from) this.network.cut(node.address, member.node.address, 'both')
+  }
+}
+
+export async function trio(seed = 1) {
+  const cluster = new Cluster(seed)
+  const a = await cluster.start('a')
+  const b = await cluster.start('b', a)
+  const c = await cluster.start('c', a)
+  await cluster.wait(5000)
+  return { cluster, a, b, c }
+}
