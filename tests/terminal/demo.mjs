@@ -1,7 +1,7 @@
-// The demo as a person has it: in a terminal, by keys. Says a value, kills a member, parts and mends the network, ends with Ctrl-C; nobody
-// may stay behind. Needs `script` of util-linux, which makes the terminal. Ends with "N passed, N failed".
+// Drives the demo in a terminal: sets a value, kills a member, partitions and heals the network, and checks that Ctrl-C leaves no process
+// behind. Then checks the tour's output. Needs util-linux's `script` for the pseudo-terminal. Ends with "N passed, N failed".
 
-import { execFileSync, spawn } from 'node:child_process'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../../scripts/lock.mjs'
@@ -46,11 +46,11 @@ await see('five members see each other', /5 members.*\n(.*\n)*?(.*running.*â— â
 press('v')
 await see('a value reaches all members', /all members have \w+ after/)
 press('k')
-await see('a killed member is found dead', /all members find ada dead after/)
+await see('a killed member is found dead', /all members have declared ada dead after/)
 press('p')
-await see('a cut network separates them', /each side finds the other dead after/)
+await see('a cut network separates them', /each side has declared the other dead after/)
 press('h')
-await see('they find each other again', /all members have found each other after/)
+await see('they find each other again', /the cluster has merged again after/)
 const widest = Math.max(
   ...picture()
     .split('\n')
@@ -67,5 +67,14 @@ const members = () =>
 for (let rounds = 0; rounds < 200 && members().length > 0; rounds++)
   await new Promise((resolve) => setTimeout(resolve, 50))
 check('no member process is left', members().length === 0)
+
+const tour = spawnSync('npm', ['run', '-s', 'demo', '--', '--once'], { cwd: root, encoding: 'utf8' })
+drawn = `\x1b[H${tour.stdout}${tour.stderr}`
+const chapters = tour.stdout.match(/^\d\. .*/gm) ?? []
+check('the tour exits with status 0', tour.status === 0)
+check('the tour begins by starting a cluster', chapters[0] === '1. A cluster starts')
+check('its chapters are numbered in order', chapters.map((title) => title[0]).join('') === '1234567')
+check('it prints durations with units', /declared dan dead after [\d.]+ m?s/.test(tour.stdout))
+check('it prints no field names', !/\b[a-z]+[A-Z]\w*|undefined/.test(tour.stdout))
 console.log(`${passed} passed, ${failed} failed`)
 process.exit(failed === 0 ? 0 : 1)

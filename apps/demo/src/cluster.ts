@@ -41,9 +41,9 @@ const names =
 /** The values are colours, and are shown in them. */
 const values = ['blue', 'green', 'yellow', 'red', 'magenta', 'cyan']
 
-const SIDES_APART = 'each side finds the other dead'
-const TOGETHER = 'all members have found each other'
-const foundDead = (name: string): string => `all members find ${name} dead`
+const SIDES_APART = 'each side has declared the other dead'
+const TOGETHER = 'the cluster has merged again'
+const foundDead = (name: string): string => `all members have declared ${name} dead`
 
 export class Cluster {
   readonly log: EventLog
@@ -107,7 +107,7 @@ export class Cluster {
     process.onExit(() => {
       if (member.condition === 'killed' || this.#isClosed) return
       member.condition = 'killed'
-      this.log.add(`${name} has ended by itself`)
+      this.log.add(`${name} exited unexpectedly`)
     })
     const up = await process.next('up').catch(() => undefined)
     if (!up || (member.condition as string) === 'killed') return
@@ -120,7 +120,7 @@ export class Cluster {
     const others = this.#running().filter((other) => other !== member)
     if (up.report.members.length === 1 && others.length > 0)
       process.tell({ do: 'join', addresses: others.map(({ address }) => address) })
-    this.log.add(`${name} is up${seed ? `, and was told the address of ${seed.name} only` : ', alone'}`)
+    this.log.add(`${name} is up${seed ? ` and joins through ${seed.name}` : ' and starts a new cluster'}`)
     this.log.expect(`all members know ${name}`, () => this.#haveAllStatus(name, 'alive'))
     this.#changed()
     if (this.#pageServer === undefined) void this.#servePage(0)
@@ -132,7 +132,7 @@ export class Cluster {
     if (!member || member.condition === 'killed') return this.#notRunning(name)
     member.condition = 'killed'
     member.statuses.clear()
-    this.log.add(`${name} is killed, and cannot leave`)
+    this.log.add(`${name} is killed without leaving the cluster`)
     this.log.expect(foundDead(name), () =>
       this.#running().every(({ statuses }) => (statuses.get(name) ?? 'dead') === 'dead'),
     )
@@ -151,8 +151,8 @@ export class Cluster {
     setTimeout(() => {
       if (member.condition !== 'stalled') return
       member.condition = 'running'
-      this.log.add(`${name} continues, and tells others that it is alive`)
-      this.log.expect(`all members find ${name} alive`, () => this.#haveAllStatus(name, 'alive'))
+      this.log.add(`${name} resumes and refutes any suspicion`)
+      this.log.expect(`all members see ${name} as alive`, () => this.#haveAllStatus(name, 'alive'))
     }, STALL_MS).unref()
   }
 
@@ -163,7 +163,7 @@ export class Cluster {
     for (const [index, member] of members.entries()) member.side = index < members.length / 2 ? 1 : 2
     this.#cutNetwork()
     const [here, there] = [1, 2].map((side) => members.filter((member) => member.side === side).length)
-    this.log.add(`the network is cut: ${here} members here, ${there} there`)
+    this.log.add(`the network is partitioned into groups of ${here} and ${there}`)
     this.log.forget(TOGETHER)
     this.log.expect(SIDES_APART, () =>
       this.#running().every(({ side, statuses }) =>
@@ -178,7 +178,7 @@ export class Cluster {
     this.log.forget(SIDES_APART)
     for (const member of this.#members) member.side = 0
     this.#cutNetwork()
-    this.log.add('the network works again, and no member is told')
+    this.log.add('the partition heals; the members must detect that themselves')
     this.log.expect(TOGETHER, () => this.#running().every(({ name }) => this.#haveAllStatus(name, 'alive')))
   }
 
@@ -220,14 +220,14 @@ export class Cluster {
     if (status === undefined) statuses.delete(other)
     else statuses.set(other, status)
     if (event === 'suspect' && source === 'probe')
-      this.log.add(`${name} and those it asks get no answer from ${other}: it suspects ${other}`)
+      this.log.add(`${name} suspects ${other}: direct and indirect probes failed`)
     if (event === 'suspect' && source === 'push-pull')
-      this.log.add(`${name} is told that ${other} is dead, and waits for an answer of ${other}`)
+      this.log.add(`${name} hears that ${other} is dead and waits for a refutation`)
     this.#changed()
   }
 
   #notRunning(name: string): void {
-    this.log.add(`${name} is not running: choose another member with the arrows`)
+    this.log.add(`${name} is not running: select another member with the arrow keys`)
   }
 
   /** Tells each member which addresses it cannot reach. */
@@ -257,7 +257,7 @@ export interface LogLine {
   readonly text: string
 }
 
-/** Lines that are kept. */
+/** Maximum number of lines kept in the demo's event log. */
 const MAX_LINES = 100
 
 /** What happened, and how long it took until an expected state was reached. */

@@ -11,13 +11,14 @@ const MAX_NODES = 26
 
 const usage = `npm run demo -- [--nodes N] [--tour] [--once] [--json]
 
-In a terminal: a cluster, each member a process, with keys to kill, stall, part, heal and add.
+In a terminal: runs a cluster with one process per member. Press keys to kill, stall or add
+members, and to partition or heal the network.
 
-  --nodes N   members at the start, 1 to ${MAX_NODES}; default 5
-  --tour      a tour in seven chapters instead; the next two flags, and a demo without a terminal, do the same
-  --once      end after the tour: status 0 if all members agree, else 1
-  --json      one JSON object a line
-  --help      this text
+  --nodes N   initial number of members, 1 to ${MAX_NODES} (default 5)
+  --tour      run a seven-chapter tour instead (implied by --once, --json or no terminal)
+  --once      exit after the tour, with status 0 if all members agree and 1 otherwise
+  --json      print one JSON object per line
+  --help      show this help
 `
 
 const options = parse()
@@ -37,7 +38,7 @@ try {
   const { members, agreed, page } = await runTour(printer)
   process.exitCode = agreed ? 0 : 1
   if (!options.once) {
-    printer.chapter('The cluster keeps running', `${page ? `See ${page}   ` : ''}Ctrl-C ends it.`)
+    printer.chapter('The cluster keeps running', `${page ? `Live page: ${page}   ` : ''}Press Ctrl-C to stop.`)
     members[0]?.on('member', ({ event, name }) =>
       printer.event({ chapter: 'running', what: `${members[0]!.name} reports: ${event} ${name}` }),
     )
@@ -68,7 +69,7 @@ function parse() {
     const { once, json, tour, story } = values
     const nodes = Number(values.nodes)
     if (!(Number.isInteger(nodes) && nodes >= 1 && nodes <= MAX_NODES))
-      throw new Error(`--nodes takes a number from 1 to ${MAX_NODES}, not ${values.nodes}`)
+      throw new Error(`--nodes must be an integer from 1 to ${MAX_NODES}, got ${values.nodes}`)
     if (values.help) {
       process.stdout.write(usage)
       process.exit(0)

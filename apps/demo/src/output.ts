@@ -1,11 +1,31 @@
-/** What the tour prints. */
+/** Formats the tour's output as sentences or as JSON lines. */
 import { styleText } from 'node:util'
+import { duration } from './cluster.ts'
 
-/** An event, with figures. */
+/** Something that happened during the tour, with its measurements. `--json` prints these fields unchanged. */
 export interface TourEvent {
   readonly chapter: string
+  /** The main clause of the sentence. */
   readonly what: string
-  readonly [figure: string]: unknown
+  readonly address?: string
+  /** Number of members that a new member knows, including itself. */
+  readonly knows?: number
+  readonly accuser?: string | undefined
+  readonly afterMs?: number
+  /** Time until the first member noticed. */
+  readonly firstAfterMs?: number | undefined
+  /** Time until the last member noticed. */
+  readonly lastAfterMs?: number
+  /** Time until each member noticed, in ascending order. */
+  readonly eachAfterMs?: readonly number[]
+  readonly messagesReceived?: number
+  readonly bytesReceived?: number
+  /** The ring's instances: a count or a list of names. */
+  readonly instances?: number | string
+  readonly hash?: string
+  /** What is wrong in a member's copy of the ring. */
+  readonly wrong?: string
+  readonly agreed?: boolean
 }
 
 /** Prints events as they happen. */
@@ -14,27 +34,37 @@ export interface Printer {
   event(event: TourEvent): void
 }
 
-/** One JSON object a line, for programs. */
+/** Prints one JSON object per line. */
 export const jsonPrinter = (write: (line: string) => void): Printer => ({
   chapter: (title, explanation) => write(JSON.stringify({ chapter: title, what: 'begins', explanation })),
   event: (event) => write(JSON.stringify(event)),
 })
 
-/** Sentences, for people. */
+/** Prints sentences, with the figures highlighted. */
 export function textPrinter(write: (line: string) => void, hasColours: boolean): Printer {
   const paint = (style: Parameters<typeof styleText>[0], text: string) => (hasColours ? styleText(style, text) : text)
   return {
     chapter: (title, explanation) => write(`\n${paint('bold', title)}\n${paint('dim', `  ${explanation}`)}`),
-    event({ chapter: _chapter, what, ...figures }) {
-      const shown = Object.entries(figures).map(
-        ([name, value]) => `${paint('dim', name)} ${paint('cyan', show(value))}`,
-      )
-      write(`  ${[what, ...shown].join('  ')}`)
-    },
+    event: (event) => write(`  ${describeEvent(event, (text) => paint('cyan', text))}`),
   }
 }
 
-function show(value: unknown): string {
-  if (typeof value === 'number') return Number.isInteger(value) ? String(value) : value.toFixed(1)
-  return typeof value === 'string' ? value : JSON.stringify(value)
+function describeEvent(event: TourEvent, highlight: (text: string) => string): string {
+  const { address, knows, accuser, messagesReceived, bytesReceived, instances, hash, wrong } = event
+  const count = (value: number, noun: string): string =>
+    highlight(`${value.toLocaleString('en-US')} ${noun}${value === 1 ? '' : 's'}`)
+  const lastMs = event.lastAfterMs ?? event.afterMs
+  const firstMs = event.firstAfterMs ?? event.eachAfterMs?.[0]
+  let text = event.what
+  if (address !== undefined) text += ` at ${highlight(address)}`
+  if (knows !== undefined) text += ` and knows ${count(knows, 'member')}`
+  if (accuser !== undefined) text += `, as reported by ${highlight(accuser)}`
+  if (instances !== undefined)
+    text += ` (${typeof instances === 'number' ? count(instances, 'instance') : highlight(instances)}${hash === undefined ? '' : `; hash ${highlight(hash)}`})`
+  if (lastMs !== undefined) text += ` after ${highlight(duration(lastMs))}`
+  if (firstMs !== undefined) text += ` (the first after ${highlight(duration(firstMs))})`
+  if (messagesReceived !== undefined && bytesReceived !== undefined)
+    text += `. In total they received ${count(messagesReceived, 'message')}, ${count(bytesReceived, 'byte')}`
+  if (wrong !== undefined) text += `, which is wrong: ${wrong}`
+  return `${text}.`
 }

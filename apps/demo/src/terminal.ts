@@ -63,7 +63,7 @@ export async function runInTerminal({ nodes, input, output, hasColours }: Termin
   await ended
   clearInterval(timer)
   screen.close()
-  output.write('Ending every member …\n')
+  output.write('Stopping all members …\n')
   await cluster.close()
 }
 
@@ -95,13 +95,13 @@ const signs: Readonly<Record<MemberStatus | 'unknown', readonly [Style, string]>
 }
 
 const keys = [
-  ['↑↓', 'choose'],
+  ['↑↓', 'select'],
   ['k', 'kill'],
   ['s', 'stall'],
-  ['p', 'part'],
+  ['p', 'partition'],
   ['h', 'heal'],
   ['a', 'add'],
-  ['v', 'new value'],
+  ['v', 'value'],
   ['q', 'quit'],
 ] as const
 
@@ -128,13 +128,13 @@ export function frame(scene: Scene, { columns, rows, hasColours }: TerminalSize)
     '',
     paint(
       'dim',
-      `  ${'member'.padEnd(6)} ${'process'.padEnd(9)} ${'value'.padEnd(8)} how the others see it${rest > 0 ? `   (${rest} more)` : ''}`,
+      `  ${'member'.padEnd(6)} ${'process'.padEnd(9)} ${'value'.padEnd(8)} status seen by the others${rest > 0 ? `   (${rest} more)` : ''}`,
     ),
     ...table,
     paint('dim', '─'.repeat(columns)),
     ...log,
     ...Array.from({ length: logRows - log.length }, () => ''),
-    scene.isAutomatic ? paint('dim', 'It runs by itself until you press a key.') : '',
+    scene.isAutomatic ? paint('dim', 'Running automatically until you press a key.') : '',
     help,
   ].map((line) => fit(line, columns))
 }

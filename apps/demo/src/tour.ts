@@ -22,11 +22,11 @@ export interface TourResult {
 
 /** Plays all chapters. The members keep running. */
 export async function runTour(printer: Printer): Promise<TourResult> {
-  await connectionsAlone(printer)
   const cluster = new TourCluster(printer, gossipOnly)
   const page = await start(cluster)
   await registration(cluster)
   await oneChange(cluster)
+  await connectionsAlone(printer)
   await crash(cluster)
   await leaveAndReturn(cluster)
   return { members: cluster.members, agreed: await agreement(cluster), page }
@@ -78,37 +78,12 @@ class TourCluster {
   }
 }
 
-async function connectionsAlone(printer: Printer): Promise<void> {
-  printer.chapter(
-    '1. Connections alone',
-    'Five processes with gossip and probes off. Members tell each other of changes over connections that stay open.',
-  )
-  const cluster = new TourCluster(printer, withoutGossip)
-  try {
-    for (const name of names) await cluster.add(name)
-    await cluster.member('ada').ask({ do: 'register', tokens: TOKENS })
-    const measured = await cluster.spread('bob', { do: 'register', tokens: TOKENS }, ({ instances }) =>
-      instances.some(({ id }) => id === 'bob'),
-    )
-    const reports = await cluster.reports()
-    printer.event({
-      chapter: 'connections',
-      what: 'bob has registered, and all members know it',
-      ...measured,
-      messagesReceived: sum(reports, 'storeMessagesReceived'),
-      bytesReceived: sum(reports, 'storeBytesReceived'),
-    })
-  } finally {
-    await Promise.all(cluster.members.map((member) => member.end()))
-  }
-}
-
 /** Returns the URL of the live page. */
 async function start(cluster: TourCluster): Promise<string | undefined> {
   const { printer } = cluster
   printer.chapter(
-    '2. A cluster starts',
-    'Five processes on loopback. The first is alone; the others are told its address, and learn of the rest from it.',
+    '1. A cluster starts',
+    'Five processes on loopback. The first is the seed: the others join through it and discover each other.',
   )
   const startedAt = now()
   for (const name of names) {
@@ -124,8 +99,8 @@ async function start(cluster: TourCluster): Promise<string | undefined> {
 
 async function registration(cluster: TourCluster): Promise<void> {
   cluster.printer.chapter(
-    '3. A shared ring',
-    `Each member registers itself in a hash ring with ${TOKENS} tokens. Push/pull is off: only changes are sent.`,
+    '2. A shared hash ring',
+    `Each member registers itself in a hash ring with ${TOKENS} tokens. Push/pull is disabled, so only deltas are sent.`,
   )
   const startedAt = now()
   for (const name of names) await cluster.member(name).ask({ do: 'register', tokens: TOKENS })
@@ -142,8 +117,8 @@ async function registration(cluster: TourCluster): Promise<void> {
 
 async function oneChange(cluster: TourCluster): Promise<void> {
   cluster.printer.chapter(
-    '4. Single changes, often',
-    'cleo takes no new work any more. Only its entry in the ring is sent, to each member directly.',
+    '3. A change replicates',
+    'cleo becomes read-only. Only its own ring entry is sent, directly to each member.',
   )
   const before = await cluster.reports()
   const measured = await cluster.spread('cleo', { do: 'set-read-only' }, ({ instances }) =>
@@ -153,24 +128,50 @@ async function oneChange(cluster: TourCluster): Promise<void> {
   const grown = (counter: Counter): number => sum(after, counter) - sum(before, counter)
   cluster.printer.event({
     chapter: 'change',
-    what: 'all members know it',
+    what: 'all members see cleo as read-only',
     ...measured,
     messagesReceived: grown('storeMessagesReceived'),
     bytesReceived: grown('storeBytesReceived'),
   })
 }
 
+/** Uses a second cluster, because gossip and probes cannot be disabled in a running one. */
+async function connectionsAlone(printer: Printer): Promise<void> {
+  printer.chapter(
+    '4. Replication without gossip',
+    'A second, temporary cluster runs with gossip and probes disabled. Changes still replicate over persistent connections.',
+  )
+  const cluster = new TourCluster(printer, withoutGossip)
+  try {
+    for (const name of names) await cluster.add(name)
+    await cluster.member('ada').ask({ do: 'register', tokens: TOKENS })
+    const measured = await cluster.spread('bob', { do: 'register', tokens: TOKENS }, ({ instances }) =>
+      instances.some(({ id }) => id === 'bob'),
+    )
+    const reports = await cluster.reports()
+    printer.event({
+      chapter: 'connections',
+      what: "all members see bob's new ring entry",
+      ...measured,
+      messagesReceived: sum(reports, 'storeMessagesReceived'),
+      bytesReceived: sum(reports, 'storeBytesReceived'),
+    })
+  } finally {
+    await Promise.all(cluster.members.map((member) => member.end()))
+  }
+}
+
 async function crash(cluster: TourCluster): Promise<void> {
   const { printer, members } = cluster
   printer.chapter(
-    '5. A crash',
-    'dan is killed. It does not answer probes, one member suspects it, others confirm that, and all are told.',
+    '5. A member crashes',
+    'dan is killed. A probe fails, one member suspects dan, others confirm the suspicion, and dan is declared dead.',
   )
   const dan = cluster.remove('dan')
   const stops = members.map((member) =>
     member.on('member', ({ event, name, accuser }) => {
       if (name === 'dan' && event === 'suspect')
-        printer.event({ chapter: 'crash', what: `${member.name} is told that dan is suspected`, accuser })
+        printer.event({ chapter: 'crash', what: `${member.name} marks dan as suspect`, accuser })
     }),
   )
   const failures = members.map((member) =>
@@ -180,18 +181,23 @@ async function crash(cluster: TourCluster): Promise<void> {
   await dan.end('SIGKILL')
   const { eachAfterMs, lastAfterMs } = delays(killedAt, await Promise.all(failures))
   for (const stop of stops) stop()
-  printer.event({ chapter: 'crash', what: 'all members find dan dead', firstAfterMs: eachAfterMs[0], lastAfterMs })
+  printer.event({
+    chapter: 'crash',
+    what: 'all members have declared dan dead',
+    firstAfterMs: eachAfterMs[0],
+    lastAfterMs,
+  })
   await until(async () =>
     (await cluster.reports()).every(({ instances }) => instances.every(({ id, healthy }) => id !== 'dan' || !healthy)),
   )
-  printer.event({ chapter: 'crash', what: 'its entry in the ring is unhealthy everywhere', afterMs: now() - killedAt })
+  printer.event({ chapter: 'crash', what: "all members see dan's ring entry as unhealthy", afterMs: now() - killedAt })
 }
 
 async function leaveAndReturn(cluster: TourCluster): Promise<void> {
   const { printer, members } = cluster
   printer.chapter(
-    '6. A member leaves, and returns',
-    'eve leaves the ring, then the cluster. Then a new process starts under its name.',
+    '6. A member leaves and rejoins',
+    'eve leaves the ring, then the cluster. A new process then starts with the same name.',
   )
   const eve = cluster.remove('eve')
   const leaves = members.map((member) =>
@@ -199,14 +205,14 @@ async function leaveAndReturn(cluster: TourCluster): Promise<void> {
   )
   const { at } = await eve.ask({ do: 'leave' })
   const { lastAfterMs } = delays(at, await Promise.all(leaves))
-  printer.event({ chapter: 'return', what: 'all members list eve as left, not as failed', lastAfterMs })
+  printer.event({ chapter: 'return', what: 'all members list eve as left rather than dead', lastAfterMs })
   await eve.end()
   await until(async () => (await cluster.reports()).every(({ instances }) => instances.every(({ id }) => id !== 'eve')))
   const returnedAt = now()
   const { instances } = await cluster.add('eve')
   printer.event({
     chapter: 'return',
-    what: 'eve is back, and got the whole ring when it joined',
+    what: 'eve has rejoined and received the whole ring',
     instances: instances.length,
     afterMs: now() - returnedAt,
   })
@@ -215,7 +221,7 @@ async function leaveAndReturn(cluster: TourCluster): Promise<void> {
 
 async function agreement(cluster: TourCluster): Promise<boolean> {
   const { printer } = cluster
-  printer.chapter('7. Do all members agree?', 'Each member is asked what it knows of the ring.')
+  printer.chapter('7. Do all members agree?', 'Each member reports its copy of the ring.')
   const expectation: Expectation = { living: names.filter((name) => name !== 'dan'), killed: ['dan'] }
   await until(async () => agrees(await cluster.reports(), expectation)).catch(() => {})
   const reports = await cluster.reports()
@@ -223,14 +229,14 @@ async function agreement(cluster: TourCluster): Promise<boolean> {
     const wrong = mistakes(report, expectation)
     printer.event({
       chapter: 'agreement',
-      what: `${report.name} answers`,
+      what: `${report.name} reports its ring`,
       hash: report.hash.slice(0, 16),
       instances: report.instances.map(({ id, healthy }) => (healthy ? id : `${id} (unhealthy)`)).join(' '),
       ...(wrong.length > 0 && { wrong: wrong.join(', ') }),
     })
   }
   const agreed = agrees(reports, expectation)
-  printer.event({ chapter: 'agreement', what: agreed ? 'all agree' : 'they do not agree', agreed })
+  printer.event({ chapter: 'agreement', what: agreed ? 'all members agree' : 'the members do not agree', agreed })
   return agreed
 }
 
@@ -279,7 +285,7 @@ const sum = (reports: readonly MemberReport[], counter: Counter): number =>
 async function until(isTrue: () => Promise<boolean>, timeoutMs = 60_000): Promise<void> {
   const end = now() + timeoutMs
   while (!(await isTrue())) {
-    if (now() > end) throw new Error(`the tour did not go on within ${timeoutMs / 1000} s`)
+    if (now() > end) throw new Error(`the tour made no progress for ${timeoutMs / 1000} s`)
     await new Promise((resolve) => setTimeout(resolve, 25))
   }
 }
