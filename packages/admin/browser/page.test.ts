@@ -89,7 +89,7 @@ describe('a real cluster', () => {
   })
 
   it('is well at a glance: members, ring and keys are there', async () => {
-    await headline(page, 'All 6 members are well')
+    await headline(page, 'All 6 members are healthy')
     const members = page.locator('#members')
     await members.getByRole('row').nth(6).waitFor()
     expect(await members.getByRole('cell', { name: 'alive', exact: true }).count()).toBe(6)
@@ -127,7 +127,7 @@ describe('a real cluster', () => {
     const change = page.locator('#changes li', { hasText: 'settings/search' }).first()
     await change.locator('del', { hasText: '50' }).waitFor()
     expect(await change.locator('ins').allTextContents()).toContain('80')
-    expect(await change.textContent()).toContain('changed elsewhere')
+    expect(await change.textContent()).toContain('changed remotely')
   })
 
   it('tells of a dying member: first the accusation, then the verdict, and who said so', async () => {
@@ -164,8 +164,8 @@ describe('a real cluster', () => {
   it('says that the network may be cut when many are gone at once, and that all is well again', async () => {
     const [here, there] = [all.nodes.slice(0, 2), all.nodes.slice(2, 5)]
     for (const one of here) for (const other of there) all.network.cut(one.address, other.address, 'both')
-    await headline(page, /^[34] of [56] members are out of reach$/)
-    await page.getByText('perhaps the network is cut').waitFor()
+    await headline(page, /^[34] of [56] members are unreachable$/)
+    await page.getByText('suggest a network partition').waitFor()
     await looking.picture('partition', 'dark')
     // Everything is there now: all states, changes with their differences, a timeline.
     await expectAccessible(page)
@@ -173,7 +173,7 @@ describe('a real cluster', () => {
     await page
       .locator('#timeline')
       .getByRole('listitem')
-      .filter({ hasText: /api-[345].*alive after all|api-[345].*joined/ })
+      .filter({ hasText: /api-[345].*refuted the suspicion|api-[345].*joined/ })
       .first()
       .waitFor()
   })
@@ -186,7 +186,7 @@ describe('five hundred members', () => {
     const node = new CrowdedNode()
     await node.register()
     const { page, faults, picture, close } = await look(browser, node)
-    await headline(page, `All ${CROWD} members are well`)
+    await headline(page, `All ${CROWD} members are healthy`)
     expect(await page.locator('#member-rows tr').count()).toBe(CROWD)
     expect(await page.locator('#member-field i').count()).toBe(CROWD)
     // Whatever is put in or taken out of the lists from now on.

@@ -29,7 +29,7 @@ function roundTrips(times: readonly number[]): void {
   const sorted = [...times].sort((left, right) => left - right)
   const at = (share: number) => duration(sorted[Math.ceil(share * sorted.length) - 1] ?? 0)
   say(byId('rtt'), sorted.length === 0 ? '–' : at(0.5))
-  say(byId('rtt-note'), sorted.length === 0 ? 'no member was probed yet' : `median; the slowest ${at(1)}`)
+  say(byId('rtt-note'), sorted.length === 0 ? 'no probes yet' : `median; slowest ${at(1)}`)
 }
 
 function spread({ count: samples, exact, medianMs, p95Ms }: NonNullable<State['node']>['spread']): void {
@@ -37,10 +37,10 @@ function spread({ count: samples, exact, medianMs, p95Ms }: NonNullable<State['n
   say(
     byId('spread-note'),
     samples === 0
-      ? 'no dated change of another member has come yet'
+      ? 'no timestamped remote change yet'
       : samples < 5
         ? samples === 1
-          ? 'as the last change did'
+          ? 'latest change'
           : `median of ${samples}`
         : `median of ${samples}; 95\u202f% in ${exact ? '' : '< '}${duration(Math.max(1, p95Ms))}`,
   )

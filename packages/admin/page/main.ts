@@ -23,7 +23,7 @@ function draw(changed: ReadonlySet<Part>): void {
 }
 
 function connection(isOpen: boolean): void {
-  say(byId('connection'), isOpen ? 'live' : 'no answer; trying again')
+  say(byId('connection'), isOpen ? 'live' : 'disconnected; reconnecting')
   mark(byId('connection'), 'class', isOpen ? 'open' : 'closed')
 }
 

@@ -48,7 +48,7 @@ export function membersView(state: State): () => void {
     })
     say(byId('member-counts'), counts.join(', '))
     field.classList.toggle('crowd', members.length > 150)
-    mark(field, 'aria-label', `A mark for each member: ${counts.join(', ')}`)
+    mark(field, 'aria-label', `Status of each member: ${counts.join(', ')}`)
     showField([...members].sort((left, right) => (left.name < right.name ? -1 : 1)))
     const sought = search.value.trim().toLowerCase()
     const found = members.filter(({ name, addr }) => name.toLowerCase().includes(sought) || addr.startsWith(sought))

@@ -43,7 +43,7 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
       zone,
       ownership,
       colour,
-      condition: isDead ? 'dead' : healthy ? state.toLowerCase() : 'silent',
+      condition: isDead ? 'dead' : healthy ? state.toLowerCase() : 'unhealthy',
       tone: isDead || !healthy ? 'dead' : state === 'ACTIVE' ? 'alive' : 'suspect',
     }
   })

@@ -62,7 +62,7 @@ function summarize(key: string, all: readonly Segment[]): void {
   const summary = [
     counted(all.length, 'instance'),
     ...(zones > 0 ? [counted(zones, 'zone')] : []),
-    ...(gone > 0 ? [`${gone} gone`] : []),
+    ...(gone > 0 ? [`${gone} down`] : []),
   ].join(', ')
   say(byId('ring-summary'), summary)
   byId('rings').classList.toggle('zoneless', zones === 0)

@@ -28,8 +28,8 @@ const verbs: Readonly<Record<TimelineJson['type'], readonly [one: string, many: 
   alive: ['is alive', 'are alive'],
   leave: ['left', 'left'],
   fail: ['is dead', 'are dead'],
-  reap: ['was forgotten', 'were forgotten'],
-  conflict: ['has a name that another member claims', 'have names that others claim'],
+  reap: ['was removed from the list', 'were removed from the list'],
+  conflict: ['has a name conflict', 'have name conflicts'],
 }
 
 /** The timeline, newest first. */
@@ -66,7 +66,7 @@ function entry(event: TimelineJson): Entry {
     type: refuted ? 'refuted' : type,
     at,
     members: [member.name],
-    what: refuted ? 'is alive after all' : verbs[type][0],
+    what: refuted ? 'refuted the suspicion' : verbs[type][0],
     why: reasons(event).join('; '),
   }
 }

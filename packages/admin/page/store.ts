@@ -30,7 +30,7 @@ export function keysView(state: State): () => void {
     const total = state.node?.keyCount ?? keys.length
     say(
       byId('key-counts'),
-      total > keys.length ? `the last ${keys.length} of ${count(total)} to change` : counted(total, 'key'),
+      total > keys.length ? `the ${keys.length} most recently changed of ${count(total)}` : counted(total, 'key'),
     )
     byId('keys').classList.toggle('empty', total === 0)
     show(keys)
@@ -75,13 +75,13 @@ function changeItem({ key, at, origin, deleted, routine, fields, more }: ChangeJ
     {},
     head,
     list,
-    ...(more > 0 ? [element('p', { class: 'quiet' }, `and ${counted(more, 'field')} more`)] : []),
+    ...(more > 0 ? [element('p', { class: 'quiet' }, `and ${counted(more, 'more field')}`)] : []),
   )
 }
 
 const origins: Readonly<Record<string, string>> = {
-  local: 'changed here',
-  remote: 'changed elsewhere',
+  local: 'changed locally',
+  remote: 'changed remotely',
   expiry: 'expired',
 }
 

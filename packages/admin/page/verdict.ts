@@ -35,8 +35,8 @@ export function verdict(
   if (lost >= 2 && lost * 3 >= known)
     return {
       tone: 'bad',
-      headline: `${count(lost)} of ${count(known)} members are out of reach`,
-      detail: `${names([...dead, ...suspect], 6)}. So many at once: perhaps the network is cut, and they see the same of us.${ringFault}`,
+      headline: `${count(lost)} of ${count(known)} members are unreachable`,
+      detail: `${names([...dead, ...suspect], 6)}. This many failures at once suggest a network partition.${ringFault}`,
     }
   if (dead.length > 0)
     return {
@@ -49,13 +49,13 @@ export function verdict(
     return {
       tone: 'warn',
       headline: suspect.length === 1 ? `${suspect[0]} is suspected` : `${count(suspect.length)} members are suspected`,
-      detail: `${suspect.length > 1 ? `${names(suspect, 6)}. ` : reasonFor(events, 'suspect', suspect[0]!)}A member that is alive can still contradict.`,
+      detail: `${suspect.length > 1 ? `${names(suspect, 6)}. ` : reasonFor(events, 'suspect', suspect[0]!)}A live member can still refute the suspicion.`,
     }
   if (node.healthScore > 0)
     return {
       tone: 'warn',
-      headline: 'This node does not keep up',
-      detail: `Its own probes are late or lost (health score ${node.healthScore}); the others look well from here.`,
+      headline: 'This node is falling behind',
+      detail: `Its own probes are late or lost (health score ${node.healthScore}); the other members appear healthy.`,
     }
   if (finding) return { tone: 'warn', headline: finding.summary, detail: advice(node) }
   const missing = missed(members, events, nowMs)
@@ -63,13 +63,13 @@ export function verdict(
     return {
       tone: 'warn',
       headline: missing.length === 1 ? `${missing[0]} is missing` : `${count(missing.length)} members are missing`,
-      detail: `${missing.length === 1 ? 'It' : names(missing, 6)} died within the last hour and did not come back. ${others(alive.length)}`,
+      detail: `${missing.length === 1 ? 'It' : names(missing, 6)} died within the last hour and did not rejoin. ${others(alive.length)}`,
     }
   if (alive.length < 2)
-    return { tone: 'calm', headline: 'Alone, and well', detail: 'There is no other member in this cluster yet.' }
+    return { tone: 'calm', headline: 'Healthy, with no peers', detail: 'There is no other member in this cluster yet.' }
   return {
     tone: 'good',
-    headline: `All ${count(alive.length)} members are well`,
+    headline: `All ${count(alive.length)} members are healthy`,
     detail: 'No member is suspected or missing.',
   }
 }
@@ -97,13 +97,13 @@ function advice({ findings = [] }: NodeJson): string {
 
 const sentence = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}.`
 
-const others = (alive: number): string => `The other ${alive === 1 ? 'one is' : `${count(alive)} are`} well.`
+const others = (alive: number): string => `The other ${alive === 1 ? 'one is' : `${count(alive)} are`} healthy.`
 
 function notJoined({ seeds }: NodeJson, alive: number): Verdict {
   const failed = seeds.find(({ outcome }) => outcome === 'failed')
   return {
     tone: failed ? 'bad' : 'warn',
-    headline: failed ? 'No seed could be joined' : 'Joining …',
-    detail: `${failed?.reason ?? 'Each seed is tried in turn.'}${alive > 1 ? ` ${count(alive)} members are known all the same.` : ''}`,
+    headline: failed ? 'Could not join any seed' : 'Joining …',
+    detail: `${failed?.reason ?? 'Each seed is tried in turn.'}${alive > 1 ? ` This node nevertheless knows ${count(alive)} members.` : ''}`,
   }
 }

@@ -4,12 +4,12 @@ import type { Member, MemberEvent, MemberlistMetrics, MemberProblem, ZoneRouting
 import type { PartitionOwner, PartitionRingEditor, Ring, RingView } from '@hearsay/ring'
 import type { Keyring } from '@hearsay/wire'
 
-/** The result for one configured seed so far. */
+/** The latest result of joining one configured seed. */
 export interface SeedStatus {
   readonly seed: string
   readonly outcome: 'pending' | 'joined' | 'failed'
   readonly reason?: string
-  /** `NAME_IN_USE`: another living member has this node's name. */
+  /** `NAME_IN_USE`: another live member has this node's name. */
   readonly code?: 'NAME_IN_USE'
 }
 
@@ -18,7 +18,7 @@ export type AdminKv = Pick<
   'entries' | 'entry' | 'get' | 'type' | 'foreign' | 'mergeIn' | 'cas' | 'delete' | 'watch' | 'history'
 >
 
-/** A ring at one moment. */
+/** A snapshot of a ring. */
 export type AdminRingView = Pick<RingView, 'wallNow' | 'instances' | 'zones' | 'tokenCount' | 'owner' | 'ownership'>
 
 export interface AdminRing extends Pick<Ring, 'replicas' | 'forget' | 'participation' | 'shutdown'> {
@@ -37,7 +37,7 @@ export interface AdminPartitionRing {
 
 export type AdminKeyring = Pick<Keyring, 'size' | 'keys' | 'fingerprints' | 'add' | 'use' | 'remove'>
 
-/** Counters of the transport since the start. */
+/** Transport counters since startup. */
 export interface TransportCounters {
   readonly packetsSent: number
   readonly packetsReceived: number
@@ -45,13 +45,13 @@ export interface TransportCounters {
   readonly packetBytesReceived: number
   readonly streamsOpened: number
   readonly streamsAccepted: number
-  /** By reason. */
+  /** Dropped packets and streams, by reason. */
   readonly drops: Readonly<Partial<Record<string, number>>>
-  /** Counters of dskit's own transport, by its names. */
+  /** Counters specific to dskit's TCP transport, under dskit's names. */
   readonly detail?: Readonly<Record<string, number>>
 }
 
-/** Counters of the connections that stay open, since the start. */
+/** Counters for persistent connections since startup. */
 export interface MessagingCounters {
   readonly openConnections: number
   readonly messagesSent: number
@@ -60,9 +60,9 @@ export interface MessagingCounters {
   readonly requestsReceived: number
   readonly bytesSent: number
   readonly bytesReceived: number
-  /** By reason. */
+  /** Rejected input and connections that closed early, by reason. */
   readonly drops: ReadonlyMap<string, number>
-  /** By the code of the error. */
+  /** Failed calls, by error code. */
   readonly failures: ReadonlyMap<string, number>
   /** Requests of this member, by name. Nodes of earlier releases do not have it. */
   readonly sentByName?: ReadonlyMap<string, RequestCounts>
@@ -75,7 +75,7 @@ export interface RequestCounts extends HistogramCounts {
   readonly errors: number
 }
 
-/** How long beacons took to arrive. */
+/** Histogram of the propagation delay of beacons. */
 export interface DelayMetrics extends HistogramCounts {
   readonly beaconsPublished: number
   readonly beaconsReceived: number
@@ -86,40 +86,40 @@ export interface AdminNodeMetrics {
   readonly membership: MemberlistMetrics
   readonly transport: TransportCounters
   readonly kv: KvMetrics
-  /** Only where members keep connections open. */
+  /** Present only when the node uses persistent connections. */
   readonly messaging?: MessagingCounters
   /** DNS lookups of seeds. */
   readonly nameLookups?: {
     readonly lookups: number
     readonly failures: number
-    /** By seed: the size of the last answer. */
+    /** Number of results in the latest DNS response, by seed. */
     readonly results: ReadonlyMap<string, number>
   }
-  /** Only where the delay of beacons is measured. */
+  /** Present only when propagation delay is measured. */
   readonly propagationDelay?: DelayMetrics
-  /** Only with zone-aware routing. */
+  /** Present only with zone-aware routing. */
   readonly zoneRouting?: ZoneRoutingMetrics & { readonly zone: string; readonly role: 'member' | 'bridge' }
 }
 
 export interface AdminNode {
   readonly name: string
-  /** `ip:port` that peers use. */
+  /** The advertised address, as `ip:port`. */
   readonly address: string
-  /** Changes at every start. Versions of the store compare only within one. */
+  /** Changes on every start. Store versions are comparable only within one boot ID. */
   readonly bootId: string
-  /** True once a seed was joined, or at once when there are none. */
+  /** True once the node has joined a seed, or immediately if it has no seeds. */
   readonly joined: boolean
   members(): readonly Member[]
   /** Membership events from now on, until `signal` aborts. */
   events(options: { readonly signal: AbortSignal }): AsyncIterable<MemberEvent>
   seeds(): readonly SeedStatus[]
-  /** What an operator has to mend so that other members see this one. Default: nothing is known to be wrong. */
+  /** Problems that an operator must fix before other members can see this one. Default: no known problems. */
   problems?(): readonly MemberProblem[]
   readonly kv: AdminKv
-  /** Whether values of a codec are sent to other members. Default: all are. */
+  /** Whether values with this codec are replicated to other members. Default: all are. */
   sends?(codecId: string): boolean
   readonly keyring: AdminKeyring
-  /** Whether incoming messages must be encrypted, and outgoing ones are, once there is a key. */
+  /** Whether encryption is required for incoming messages and applied to outgoing ones, once a key is installed. */
   readonly encryption: { readonly verifyIncoming: boolean; readonly verifyOutgoing: boolean }
   /** Keys of the rings in the store. */
   rings(): readonly string[]

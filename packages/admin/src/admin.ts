@@ -17,21 +17,21 @@ import { type AdminSystem, hostSystem } from './system.ts'
 
 /** Options of {@link createAdmin}. */
 export interface AdminOptions {
-  /** Bearer token that changes need. Default none: changes are accepted from loopback only. */
+  /** Bearer token required for write requests. Default none: writes are accepted from loopback only. */
   readonly apiToken?: string | undefined
-  /** Names, besides `localhost` and IP addresses, that requests may address the server by. Default none. */
+  /** Host names accepted in the `Host` header, in addition to `localhost` and IP addresses. Default none. */
   readonly allowedHosts?: readonly string[] | undefined
-  /** `/ready` answers 503 until a seed was joined. Default false. */
+  /** Makes `/ready` return 503 until the node has joined a seed. Default false. */
   readonly readyRequiresJoin?: boolean | undefined
-  /** Another reason to answer 503 at `/ready`, in a sentence; `undefined`: there is none. Default: there is none. */
+  /** Extra readiness check. Return a reason to make `/ready` return 503, or `undefined` when ready. Default none. */
   readonly whyNotReady?: (() => string | undefined) | undefined
-  /** The answer to `GET /api/v1/config`: the effective configuration as plain data without secrets. Default: the answer is 404. */
+  /** Returns the body of `GET /api/v1/config`: the effective configuration as plain data, without secrets. Default: the route returns 404. */
   readonly config?: (() => object) | undefined
-  /** Metrics are also told under the names of this program, so that its dashboards and alerts show the node. Default: they are not. */
+  /** Also exports metrics under this program's metric names, so that its dashboards and alerts include the node. Default none. */
   readonly metricsOf?: MetricsProgram | undefined
-  /** The largest request body that is read. Default 1 MiB. */
+  /** Maximum size of a request body. Default 1 MiB. */
   readonly maxBodyBytes?: number | undefined
-  /** Receives internal errors and changes of the encryption keys. Default: errors become warnings of the process. `false`: silence. */
+  /** Logs internal errors and encryption key changes; `false` disables logging. Default: errors are emitted as process warnings. */
   readonly logger?:
     | false
     | {
@@ -39,15 +39,15 @@ export interface AdminOptions {
         info?(message: string, fields?: Readonly<Record<string, unknown>>): void
       }
     | undefined
-  /** Clock and timers. Default: the host's. */
+  /** Clock and timers. Default: the system clock and timers. */
   readonly system?: AdminSystem | undefined
 }
 
-/** The handler. */
+/** The HTTP handler returned by {@link createAdmin}. */
 export interface Admin {
-  /** Answers a request; never rejects. Without `remoteAddress` the caller does not count as local. */
+  /** Handles a request. Never rejects. Without `remoteAddress`, the caller is treated as remote. */
   readonly fetch: (request: Request, info?: ConnectionInfo) => Promise<Response>
-  /** The node is leaving: `/ready` answers 503 from now on, and every event stream ends. */
+  /** Call before the node leaves. Ends all event streams and makes `/ready` return 503. */
   close(): void
 }
 
@@ -55,8 +55,10 @@ export interface Admin {
 const openPaths: ReadonlySet<string> = new Set(['/live', '/ready', '/metrics'])
 
 /**
- * The HTTP API, metrics and pages of a node. `node` may be a function that returns `undefined` while the node is
- * starting: until then `/live` is answered, and everything else with 503. Throws `AdminOptionsError`.
+ * Creates the handler for a node's HTTP API, metrics and pages.
+ *
+ * `node` may be a function that returns `undefined` while the node is starting. Until the node exists, `/live` succeeds and other requests
+ * get 503. Throws `AdminOptionsError` for invalid options.
  */
 export function createAdmin(node: AdminNode | (() => AdminNode | undefined), options: AdminOptions = {}): Admin {
   assertOptions(options, checks, (message) => new AdminOptionsError(message))
@@ -119,11 +121,11 @@ async function answer(
     return await app.fetch(request, { mayWrite: () => checkWrite(request, info, access) })
   } catch (error) {
     if (error instanceof ProblemError) return problemResponse(error)
-    return problemResponse(new ProblemError('internal', 'the request could not be answered'))
+    return problemResponse(new ProblemError('internal', 'the request failed with an internal error'))
   }
 }
 
-/** Options are invalid; the message has all problems. Fix: correct each. */
+/** The options of `createAdmin` are invalid. Fix: correct each problem that the message lists. */
 export class AdminOptionsError extends Error {
   static {
     brandError(AdminOptionsError, 'AdminOptionsError')
@@ -135,9 +137,9 @@ export class AdminOptionsError extends Error {
 
 /** Values are not repeated in messages, since they may be secret. */
 const checks: Checks<AdminOptions> = {
-  apiToken: must('a string of at least one character', (value) => typeof value === 'string' && value !== ''),
+  apiToken: must('a non-empty string', (value) => typeof value === 'string' && value !== ''),
   allowedHosts: must(
-    'a list of names',
+    'an array of host names',
     (value) => Array.isArray(value) && value.every((name) => typeof name === 'string'),
   ),
   readyRequiresJoin: must('true or false', (value) => typeof value === 'boolean'),
@@ -145,6 +147,6 @@ const checks: Checks<AdminOptions> = {
   config: must('a function', (value) => typeof value === 'function'),
   metricsOf: must(metricsPrograms.join(' or '), (value) => metricsPrograms.some((program) => program === value)),
   maxBodyBytes: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
-  logger: must('an object with a function error, or false', (value) => value === false || hasMethods(value, 'error')),
+  logger: must('an object with an error method, or false', (value) => value === false || hasMethods(value, 'error')),
   system: must('a clock with timers', (value) => hasMethods(value, 'wallNowMs', 'every')),
 }

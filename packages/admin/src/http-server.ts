@@ -6,9 +6,9 @@ import { nodeClock } from '@hearsay/runtime'
 import type { Admin } from './admin.ts'
 import { type NodeListener, requestListener } from './node.ts'
 
-/** Connections that are open at once. A further one replaces the one whose client has been silent the longest. */
+/** Maximum number of open HTTP connections. A new connection beyond this replaces the one that has been idle longest. */
 const MAX_CONNECTIONS = 512
-/** Requests that a client may send before it has the answer to an earlier one. With more, its connection is closed. */
+/** Maximum number of pipelined requests on one connection. A client that sends more is disconnected. */
 const MAX_PIPELINED_REQUESTS = 16
 /** How long a client has for reading why its request was refused. */
 const REFUSAL_GRACE_MS = 1000
@@ -16,13 +16,13 @@ const REFUSAL_GRACE_MS = 1000
 const CLOSING_GRACE_MS = 500
 
 export interface HttpServer {
-  /** `http://ip:port`, as bound. */
+  /** The bound address, as `http://ip:port`. */
   readonly url: string
-  /** Stops accepting, gives requests in progress half a second, closes. Idempotent. */
+  /** Stops accepting connections, gives in-flight requests 500 ms to finish, and closes. Idempotent. */
   close(): Promise<void>
 }
 
-/** Listens on `host:port`; port 0 picks a free one. Rejects with the error of the system. */
+/** Listens on `host:port`; port 0 selects a free port. Rejects with the system error if listening fails. */
 export async function serveHttp(host: string, port: number, admin: Pick<Admin, 'fetch'>): Promise<HttpServer> {
   const timeouts = {
     requestTimeout: 30_000,

@@ -5,21 +5,18 @@ import type { Admin } from './admin.ts'
 import { HEARTBEAT_MS, MAX_MISSED_HEARTBEATS } from './http/event-stream.ts'
 import { ProblemError, problemResponse } from './http/requests.ts'
 
-/** A connection without traffic is closed after this time. An event stream always has its heartbeats. */
+/** Idle timeout for connections. Event streams stay open because they send heartbeats. */
 export const IDLE_MS = (MAX_MISSED_HEARTBEATS + 1) * HEARTBEAT_MS
 
 export interface ListenerOptions {
-  /**
-   * The path at which the handler is mounted, such as `/gossip`, if it is still in the URL of requests. Fastify keeps it, Express removes it.
-   * Default none.
-   */
+  /** The mount path, such as `/gossip`, if the framework leaves it in the request URL. Fastify does; Express strips it. Default none. */
   readonly prefix?: string | undefined
 }
 
-/** Answers requests of `node:http`. */
+/** A request listener for `node:http`. */
 export type NodeListener = (request: IncomingMessage, response: ServerResponse) => Promise<void>
 
-/** A listener that passes requests and the address of the peer to the handler. Mount it before body parsers, since it reads the body itself. */
+/** Adapts the handler to `node:http` and passes it the peer's address. Mount it before body parsers, because it reads the body itself. */
 export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: ListenerOptions = {}): NodeListener {
   const listener = getRequestListener(
     (request, env) => {
@@ -32,7 +29,7 @@ export function requestListener(admin: Pick<Admin, 'fetch'>, { prefix = '' }: Li
         problemResponse(
           error instanceof RequestError
             ? new ProblemError('request-malformed', error.message)
-            : new ProblemError('internal', 'the request could not be answered'),
+            : new ProblemError('internal', 'the request failed with an internal error'),
         ),
     },
   )

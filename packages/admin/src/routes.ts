@@ -47,7 +47,7 @@ interface Parts {
 export function router(parts: Parts): Hono<AdminEnv> {
   const app = new Hono<AdminEnv>({ strict: true })
   for (const [path, handlers] of Object.entries(resources(parts))) route(app, path, handlers)
-  app.notFound(({ req }) => problemResponse(new ProblemError('not-found', `there is nothing at ${req.path}`)))
+  app.notFound(({ req }) => problemResponse(new ProblemError('not-found', `no resource at ${req.path}`)))
   app.onError((error, { req }) => {
     if (error instanceof ProblemError) return problemResponse(error)
     parts.options.logger.error('a request failed', {
@@ -56,7 +56,7 @@ export function router(parts: Parts): Hono<AdminEnv> {
       error,
       code: 'HEARSAY_HTTP_REQUEST_FAILED',
     })
-    return problemResponse(new ProblemError('internal', 'the log of the node has more'))
+    return problemResponse(new ProblemError('internal', "see the node's log for details"))
   })
   return app
 }
@@ -66,7 +66,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
   const { maxBodyBytes = DEFAULT_MAX_BODY_BYTES } = options
   const started = (): AdminNode => {
     const node = parts.node()
-    if (!node) throw new ProblemError('not-started', 'ask again in a moment')
+    if (!node) throw new ProblemError('not-started', 'the node is starting; retry in a moment')
     return node
   }
   return {
@@ -140,7 +140,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/api/v1/config': {
       GET: () => {
         const { config } = options
-        if (!config) throw new ProblemError('config-unknown', 'createAdmin has no option config')
+        if (!config) throw new ProblemError('config-unknown', 'createAdmin was called without the config option')
         return Response.json(config())
       },
     },

@@ -1,6 +1,6 @@
 /** Clock and timers of this package: the only place that touches them. */
 
-/** What the handler needs of its host. */
+/** The clock and timers that the handler uses. */
 export interface AdminSystem {
   /** Wall clock, in milliseconds since 1970. */
   wallNowMs(): number

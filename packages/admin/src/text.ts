@@ -19,7 +19,7 @@ export function names(all: readonly string[], shown = 3): string {
   return all.length < 2 ? (all[0] ?? '') : `${all.slice(0, -1).join(', ')} and ${all.at(-1)}`
 }
 
-/** The evidence of an event, in phrases. */
+/** Describes the evidence for a membership event as a list of phrases. */
 export function reasons({ type, evidence, claimedBy }: MembershipEventJson): string[] {
   const { accuser, receivedFrom, confirmedBy = [], source, suspectedForMs, probe } = evidence
   const others = confirmedBy.filter((name) => name !== accuser)
@@ -28,7 +28,7 @@ export function reasons({ type, evidence, claimedBy }: MembershipEventJson): str
   if (others.length > 0) phrases.push(`confirmed by ${names(others)}`)
   if (probe)
     phrases.push(
-      `no answer in ${duration(probe.durationMs)}${probe.relays.length > 0 ? `, nor to ${names(probe.relays)}` : ''}`,
+      `no ack within ${duration(probe.durationMs)}${probe.relays.length > 0 ? `, directly or through ${names(probe.relays)}` : ''}`,
     )
   if (suspectedForMs !== undefined) phrases.push(`suspected for ${duration(suspectedForMs)}`)
   if (source !== 'self' || (type !== 'join' && type !== 'reap')) phrases.push(sources[source])
@@ -38,9 +38,9 @@ export function reasons({ type, evidence, claimedBy }: MembershipEventJson): str
 }
 
 const sources: Readonly<Record<MembershipEventJson['evidence']['source'], string>> = {
-  probe: 'seen by our own probe',
-  gossip: 'heard by gossip',
-  'push-pull': 'learned from a full exchange',
-  'suspicion-timeout': 'it did not contradict in time',
-  self: 'this node itself',
+  probe: "detected by this node's probe",
+  gossip: 'learned through gossip',
+  'push-pull': 'learned through push/pull',
+  'suspicion-timeout': 'suspicion not refuted in time',
+  self: 'reported by this node',
 }

@@ -134,7 +134,7 @@ describe('PUT', () => {
       expect.objectContaining({
         type: 'urn:hearsay:problem:value-invalid',
         path,
-        detail: `${path}: the number ${number} cannot be kept exactly: write it as a string`,
+        detail: `${path}: the number ${number} cannot be represented exactly; send it as a string`,
       }),
     ])
     expect(node.kv.keys()).toEqual([])

@@ -38,14 +38,14 @@ describe('the verdict', () => {
     states.map((status, index) => memberJson(member(`n${index}`, { status })))
 
   it.each([
-    ['All 3 members are well', 'good', members('alive', 'alive', 'alive', 'left'), {}],
-    ['Alone, and well', 'calm', members('alive'), {}],
+    ['All 3 members are healthy', 'good', members('alive', 'alive', 'alive', 'left'), {}],
+    ['Healthy, with no peers', 'calm', members('alive'), {}],
     ['n3 is suspected', 'warn', members('alive', 'alive', 'alive', 'suspect'), {}],
     ['n3 is dead', 'bad', members('alive', 'alive', 'alive', 'dead'), {}],
     ['n1 is dead', 'bad', members('alive', 'dead'), {}],
-    ['2 of 6 members are out of reach', 'bad', members('alive', 'alive', 'alive', 'alive', 'dead', 'suspect'), {}],
+    ['2 of 6 members are unreachable', 'bad', members('alive', 'alive', 'alive', 'alive', 'dead', 'suspect'), {}],
     ['2 members are dead', 'bad', members('alive', 'alive', 'alive', 'alive', 'alive', 'dead', 'dead'), {}],
-    ['This node does not keep up', 'warn', members('alive', 'alive'), { healthScore: 2 }],
+    ['This node is falling behind', 'warn', members('alive', 'alive'), { healthScore: 2 }],
     [
       'This node needs attention',
       'bad',
@@ -54,7 +54,7 @@ describe('the verdict', () => {
     ],
     ['Joining …', 'warn', members('alive'), { joined: false, seeds: [{ seed: 'a', outcome: 'pending' }] }],
     [
-      'No seed could be joined',
+      'Could not join any seed',
       'bad',
       members('alive'),
       { joined: false, seeds: [{ seed: 'a', outcome: 'failed', reason: 'a does not answer' }] },
@@ -75,11 +75,11 @@ describe('the verdict', () => {
   it.each([
     ['n9 is missing', 'warn', happened([1, 'join', 'n9'], [2, 'fail', 'n9'], [3, 'reap', 'n9'])],
     ['2 members are missing', 'warn', happened([2, 'fail', 'n8'], [2, 'fail', 'n9'], [3, 'join', 'n1'])],
-    ['All 2 members are well', 'good', happened([2, 'fail', 'n1'], [3, 'join', 'n1'])],
-    ['All 2 members are well', 'good', happened([2, 'fail', 'n9'], [3, 'join', 'n1'])],
-    ['All 2 members are well', 'good', happened([2, 'leave', 'n9'], [3, 'reap', 'n9'])],
-    ['All 2 members are well', 'good', happened([2, 'fail', 'n9'], [2, 'leave', 'n9'], [3, 'reap', 'n9'])],
-    ['All 2 members are well', 'good', happened([-58, 'fail', 'n9'])],
+    ['All 2 members are healthy', 'good', happened([2, 'fail', 'n1'], [3, 'join', 'n1'])],
+    ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [3, 'join', 'n1'])],
+    ['All 2 members are healthy', 'good', happened([2, 'leave', 'n9'], [3, 'reap', 'n9'])],
+    ['All 2 members are healthy', 'good', happened([2, 'fail', 'n9'], [2, 'leave', 'n9'], [3, 'reap', 'n9'])],
+    ['All 2 members are healthy', 'good', happened([-58, 'fail', 'n9'])],
   ] as const)('%s, after some did not stay', (headline, tone, events) => {
     expect(verdict(node, members('alive', 'alive'), events, 4 * 60_000)).toMatchObject({ headline, tone })
   })
@@ -113,10 +113,14 @@ describe('the timeline', () => {
       event(4, { type: 'reap', evidence: { source: 'self' } }),
     ])
     expect(entries.map(({ members, what, why }) => [...members, what, why])).toEqual([
-      ['n4', 'was forgotten', ''],
-      ['n3', 'is dead', 'accused by a; confirmed by b and c; suspected for 4.2 s; it did not contradict in time'],
-      ['n1', 'is alive after all', 'heard by gossip'],
-      ['n1', 'is suspected', 'accused by a; no answer in 1.0 s, nor to b and c; seen by our own probe'],
+      ['n4', 'was removed from the list', ''],
+      ['n3', 'is dead', 'accused by a; confirmed by b and c; suspected for 4.2 s; suspicion not refuted in time'],
+      ['n1', 'refuted the suspicion', 'learned through gossip'],
+      [
+        'n1',
+        'is suspected',
+        "accused by a; no ack within 1.0 s, directly or through b and c; detected by this node's probe",
+      ],
     ])
   })
 

@@ -195,7 +195,7 @@ describe('/api/v1/rings', () => {
     expect(await ask()).toMatchObject({
       replicas: [one, two],
       maxErrors: 0,
-      why: expect.stringMatching(/next in the ring: i-2; i-3 is passed over because zone a has a replica already$/),
+      why: expect.stringMatching(/next in the ring: i-2; i-3 is skipped because zone a already has a replica$/),
     })
     expect(await ask('&rf=1')).toMatchObject({ replicas: [one], maxErrors: 0 })
   })

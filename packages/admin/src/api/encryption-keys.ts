@@ -4,15 +4,15 @@ import type { AdminNode } from '../admin-node.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 export interface KeysJson {
-  /** The primary, which encrypts, first; then the others, in the order in which they are tried. */
+  /** The primary key, which encrypts, followed by the other keys in the order they are tried for decryption. */
   readonly keys: readonly {
     /** The first 16 hex digits of the key's SHA-256. */
     readonly fingerprint: string
     readonly primary: boolean
   }[]
-  /** Once there is a key, messages that are not encrypted are refused. */
+  /** Whether unencrypted messages are rejected once a key is installed. */
   readonly verifyIncoming: boolean
-  /** Once there is a key, messages are sent encrypted. */
+  /** Whether outgoing messages are encrypted once a key is installed. */
   readonly verifyOutgoing: boolean
 }
 
@@ -38,7 +38,7 @@ export async function changeKeys(node: AdminNode, request: Request, maxBodyBytes
   const key = keyOf(node, action, text)
   if (key) change(node, action, key)
   else if (action === 'use')
-    throw new ProblemError('encryption-key-unknown', 'no key of this node has that fingerprint')
+    throw new ProblemError('encryption-key-unknown', 'this node has no key with that fingerprint')
   return action
 }
 
@@ -49,7 +49,7 @@ function asked(body: unknown): { readonly action: KeyAction; readonly text: stri
   if (entries.length !== 1 || action === undefined || typeof text !== 'string')
     throw new ProblemError(
       'request-invalid',
-      'send an object with exactly one of "add", "use" and "remove", whose value is a string: a key in base64, or, for the last two, a fingerprint',
+      'send an object with exactly one of "add", "use" and "remove"; its value is a base64 key or, for "use" and "remove", a fingerprint',
       { path: '$' },
     )
   return { action, text }
@@ -66,7 +66,8 @@ function keyOf({ keyring }: AdminNode, action: KeyAction, text: string): Uint8Ar
     throw invalidKey(action, `this is not base64${action === 'add' ? '' : ', and not a fingerprint of 16 hex digits'}`)
   const key = Uint8Array.from(Buffer.from(text, 'base64'))
   // The same sizes as in the wire package, from which only types may be imported.
-  if (![16, 24, 32].includes(key.length)) throw invalidKey(action, `a key has 16, 24 or 32 bytes, not ${key.length}`)
+  if (![16, 24, 32].includes(key.length))
+    throw invalidKey(action, `a key must be 16, 24 or 32 bytes long, got ${key.length}`)
   return key
 }
 
@@ -88,6 +89,6 @@ const invalidKey = (action: KeyAction, detail: string) =>
 /** The message of a JSON parser quotes the body, which may be a key. */
 function withoutExcerpt(error: unknown): never {
   if (error instanceof ProblemError && (error.kind === 'json-malformed' || error.kind === 'value-invalid'))
-    throw new ProblemError('json-malformed', 'the body is not JSON in UTF-8', { path: '$' })
+    throw new ProblemError('json-malformed', 'the body is not valid UTF-8 JSON', { path: '$' })
   throw error
 }

@@ -11,9 +11,9 @@ export interface WriteJson {
   readonly key: string
   readonly codec: string
   readonly version: number
-  /** False: the store had all of it already. */
+  /** False if the store already contained everything that was written. */
   readonly changed: boolean
-  /** Present when the value is not sent to other members, since they do not know its codec. */
+  /** Present when the value is not replicated because the other members do not know its codec. */
   readonly staysHere?: true
 }
 
@@ -49,7 +49,7 @@ export async function putValue(
   if (stored?.deleted && !isGone)
     throw new ProblemError(
       'key-buried',
-      `${JSON.stringify(key)} was deleted a moment ago, and a new value would be deleted with it; write again when the key is no longer listed`,
+      `${JSON.stringify(key)} was deleted recently, and its tombstone would delete a new value too; retry when the key is no longer listed`,
     )
   const entry = isGone ? undefined : stored
   const type = typeFor(node, key, entry, new URL(request.url).searchParams.get('codec') ?? stored?.codecId)
@@ -158,7 +158,7 @@ function existing(node: AdminNode, key: string): KvEntry {
   if (foreign)
     throw new ProblemError(
       'value-undeclared',
-      `${JSON.stringify(key)} holds a value of codec ${JSON.stringify(foreign.codecId)}, which is not declared here`,
+      `${JSON.stringify(key)} holds a value with codec ${JSON.stringify(foreign.codecId)}, which is not declared on this node`,
     )
   throw new ProblemError('key-unknown', `there is no key ${JSON.stringify(key)}`)
 }
@@ -167,10 +167,10 @@ function typeFor({ kv }: AdminNode, key: string, entry: KvEntry | undefined, cod
   if (codecId === undefined)
     throw new ProblemError(
       'codec-required',
-      `${JSON.stringify(key)} is a new key: name its codec, as in ?codec=ringDesc`,
+      `${JSON.stringify(key)} is a new key: specify its codec, for example ?codec=ringDesc`,
     )
   const type = kv.type(codecId)
-  if (!type) throw new ProblemError('codec-unknown', `no codec ${JSON.stringify(codecId)} is declared here`)
+  if (!type) throw new ProblemError('codec-unknown', `codec ${JSON.stringify(codecId)} is not declared on this node`)
   if (entry && entry.codecId !== codecId)
     throw new ProblemError('codec-mismatch', `${JSON.stringify(key)} holds a ${entry.codecId}, not a ${codecId}`)
   return type
@@ -199,7 +199,7 @@ function demandPastTimes(ring: unknown, nowMs: number): void {
       for (const [field, time] of Object.entries(Object(entry))) {
         if (!/timestamp$/i.test(field) || !(Number(time) * 1000 > nowMs + MAX_CLOCK_DIFFERENCE_MS)) continue
         const path = `$.${part}[${JSON.stringify(name)}].${field}`
-        const hint = Number(time) > LEAST_MILLISECONDS ? '; it has to be in seconds, not in milliseconds' : ''
+        const hint = Number(time) > LEAST_MILLISECONDS ? '; it must be in seconds, not in milliseconds' : ''
         throw new ProblemError('value-invalid', `${path}: is more than an hour ahead of the clock${hint}`, { path })
       }
 }
@@ -217,7 +217,7 @@ async function replace(node: AdminNode, key: string, type: AnyValueType, state: 
 const lost = (node: AdminNode, key: string): ProblemError => {
   const entry = node.kv.entry(key)
   const now = entry && !entry.deleted ? `it is now ${etagOf(node.bootId, entry.version)}` : 'it does not exist'
-  return new ProblemError('precondition-failed', `${JSON.stringify(key)} is not what was expected: ${now}`)
+  return new ProblemError('precondition-failed', `the precondition on ${JSON.stringify(key)} failed: ${now}`)
 }
 
 const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown }).code
@@ -240,22 +240,22 @@ const translate =
     throw asProblem(error, problemOf)
   }
 
-/** A key as the list shows it. */
+/** An entry in the list of keys. */
 export interface KeyJson {
   readonly key: string
   readonly codec: string
-  /** Comparable until the node restarts. 0 for a value whose codec is not declared here. */
+  /** Comparable until the node restarts. 0 if the value's codec is not declared on this node. */
   readonly version: number
   /** Size of the encoded value in bytes. */
   readonly size: number
   readonly deleted: boolean
-  /** The last change that this node knows of, in ISO 8601. */
+  /** Time of the latest change known to this node, in ISO 8601. */
   readonly updatedAt: string
-  /** False for a value whose codec is not declared here: it is only shown in this list. */
+  /** False if the value's codec is not declared on this node. Such a key is listed but cannot be read. */
   readonly readable: boolean
 }
 
-/** Keys, deleted ones included, in order of their names. */
+/** Lists all keys, including deleted ones, sorted by name. */
 export const keysJson = ({ kv }: Pick<AdminNode, 'kv'>): { readonly keys: readonly KeyJson[] } => ({
   keys: [...kv.entries().map(entryJson), ...kv.foreign().map(foreignJson)].sort((left, right) =>
     left.key < right.key ? -1 : 1,

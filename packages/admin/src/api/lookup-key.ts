@@ -1,7 +1,7 @@
 /** What a lookup asks about: a text, a token, or a tenant's labels hashed as the distributors of Loki and Mimir do. */
 import { ProblemError } from '../http/requests.ts'
 
-/** Longest label set that is parsed, in characters. */
+/** Maximum length of a label set, in characters. */
 const MAX_LABELS_LENGTH = 16_384
 
 type Label = readonly [name: string, value: string]
@@ -12,7 +12,7 @@ const invalid = (detail: string): ProblemError => new ProblemError('query-invali
 export function lookupKey(query: URLSearchParams): string | number {
   const [key, token, labels] = [query.get('key'), query.get('token'), query.get('labels')]
   if ([key, token, labels].filter((each) => each !== null).length !== 1)
-    throw invalid('name the key to look up with exactly one of key, token and labels, as in ?key=job-42')
+    throw invalid('specify exactly one of key, token and labels, for example ?key=job-42')
   if (labels !== null) return labelsToken(query.get('hash'), query.get('tenant'), labels)
   if (query.has('tenant') || query.has('hash')) throw invalid('tenant and hash have no effect without labels')
   if (key !== null) return key

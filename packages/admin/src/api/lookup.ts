@@ -15,13 +15,13 @@ export interface LookupJson {
   readonly owner: string
   /** Healthy replicas in ring order from the key. */
   readonly replicas: readonly ReplicaJson[]
-  /** The place of the key in the ring. Absent for a `key` that is text. */
+  /** The key's position in the ring. Absent when the lookup used the `key` parameter. */
   readonly keyToken?: number
   /** Replicas that cannot serve the operation, in ring order. Absent when all can. */
   readonly skipped?: readonly (ReplicaJson & { readonly reason: string })[]
   /** How many of the healthy replicas may fail without the operation failing. */
   readonly maxErrors: number
-  /** A sentence on the first token and its owner, the replicas after it, and who was passed over. */
+  /** Explains the result: the first token and its owner, the following replicas, and the instances that were skipped. */
   readonly why: string
 }
 
@@ -114,7 +114,7 @@ function why(
   const isSkipped = (instance: InstanceView) => skipped.some((each) => each.id === instance.id)
   const start = isReplica(owner.instance)
     ? first
-    : `${first}, which does not serve because ${isSkipped(owner.instance) ? faultOf(owner.instance) : 'its zone is left out'}`
+    : `${first}, which does not serve because ${isSkipped(owner.instance) ? faultOf(owner.instance) : 'its zone is excluded'}`
   const next = replicas.filter((replica) => replica.id !== id)
   const order = inRingOrder(view.instances, owner.token)
   const last = order.findLastIndex((each) => isReplica(each) || isSkipped(each))
@@ -123,14 +123,14 @@ function why(
     .slice(0, MAX_EXPLAINED)
     .map(
       (each) =>
-        `${each.id} is passed over because ${isSkipped(each) ? faultOf(each) : `zone ${each.zone} has a replica already`}`,
+        `${each.id} is skipped because ${isSkipped(each) ? faultOf(each) : `zone ${each.zone} already has a replica`}`,
     )
-  if (passed.length > MAX_EXPLAINED) reasons.push(`${passed.length - MAX_EXPLAINED} more are passed over`)
+  if (passed.length > MAX_EXPLAINED) reasons.push(`${passed.length - MAX_EXPLAINED} more are skipped`)
   const following = next.length === 0 ? [] : [`next in the ring: ${next.map((replica) => replica.id).join(', ')}`]
   return [start, ...following, ...reasons].join('; ')
 }
 
-/** Instances of which a lookup says why they are no replicas. */
+/** Maximum number of skipped instances that a lookup explains. */
 const MAX_EXPLAINED = 8
 
 /** Instances in the order of their first tokens from `token` on. */

@@ -4,7 +4,7 @@ import type { AdminNode, SeedStatus } from '../admin-node.ts'
 import type { EventLog } from '../http/event-stream.ts'
 import type { AdminSystem } from '../system.ts'
 
-/** A member as the API shows it. */
+/** A member in API responses. */
 export interface MemberJson {
   readonly name: string
   /** IP address, without brackets. */
@@ -12,15 +12,15 @@ export interface MemberJson {
   readonly port: number
   readonly state: Member['status']
   readonly incarnation: number
-  /** Base64. */
+  /** The member's metadata, in base64. */
   readonly meta: string
   /** Version of the membership protocol; 0 when the member did not announce one. */
   readonly protocol: number
-  /** Milliseconds; `null` when it never answered directly, and for the member itself. */
+  /** Round-trip time in milliseconds. `null` for the local member and for members that never acknowledged a direct probe. */
   readonly rttMs: number | null
 }
 
-/** Members by name. */
+/** Converts members to their API form, sorted by name. */
 export const membersJson = (members: readonly Member[]): { readonly members: readonly MemberJson[] } => ({
   members: sortedByName(members).map(memberJson),
 })
@@ -50,13 +50,13 @@ export function splitAddress(address: string): { readonly host: string; readonly
 export const sortedByName = (members: readonly Member[]): readonly Member[] =>
   [...members].sort((left, right) => (left.name < right.name ? -1 : left.name > right.name ? 1 : 0))
 
-/** The answer to `GET /ready`. */
+/** The response body of `GET /ready`. */
 export interface ReadyJson {
   readonly ready: boolean
-  /** A seed was joined, or there are none. */
+  /** Whether the node has joined a seed or has no seeds. */
   readonly joined: boolean
   readonly seeds: readonly SeedStatus[]
-  /** Only if there are some: what has to be mended so that other members see this one. */
+  /** Problems that must be fixed before other members can see this one. Absent when there are none. */
   readonly problems?: readonly MemberProblem[]
 }
 
@@ -80,10 +80,10 @@ export function problemsOf(node: AdminNode): readonly MemberProblem[] | undefine
   return problems.length > 0 ? problems : undefined
 }
 
-/** A membership event as the API shows it. */
+/** A membership event in API responses. */
 export interface MembershipEventJson {
   readonly type: MemberEvent['type']
-  /** When this node noticed, in ISO 8601. */
+  /** When this node observed the event, in ISO 8601. */
   readonly at: string
   readonly member: MemberJson
   /** Which member accused it, which ones confirmed, how this node learned of it, how long the suspicion lasted. */

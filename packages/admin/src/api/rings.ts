@@ -3,7 +3,7 @@ import type { InstanceView, OwnershipShare } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
-/** A ring as the list shows it. */
+/** An entry in the list of rings. */
 export interface RingSummaryJson {
   readonly key: string
   readonly instances: number
@@ -16,14 +16,14 @@ export interface RingSummaryJson {
 
 /** An instance of a ring. */
 export interface InstanceJson extends ReplicaJson {
-  /** Its last heartbeat is recent enough, and its process not known to be dead. */
+  /** Whether its last heartbeat is recent enough and its process is not known to be dead. */
   readonly healthy: boolean
   /** Unix seconds of the last heartbeat. */
   readonly timestamp: number
-  /** Unix seconds; 0 when unknown. */
+  /** Registration time in Unix seconds; 0 when unknown. */
   readonly registeredTimestamp: number
   readonly readOnly: boolean
-  /** Ascending, without those that another instance holds. */
+  /** Its tokens in ascending order, excluding any that another instance owns. */
   readonly tokens: readonly number[]
   /** Share of the whole ring, 0 to 1. */
   readonly ownership: number
@@ -31,11 +31,11 @@ export interface InstanceJson extends ReplicaJson {
   readonly zoneOwnership: number
 }
 
-/** One ring. */
+/** A ring with its instances. */
 export interface RingJson extends Omit<RingSummaryJson, 'instances'> {
   /** The time that heartbeats were compared with, in ISO 8601. */
   readonly at: string
-  /** In order of their ids. */
+  /** The instances, sorted by ID. */
   readonly instances: readonly InstanceJson[]
 }
 
@@ -47,7 +47,7 @@ export const ringsJson = (node: AdminNode): { readonly rings: readonly RingSumma
 /** One ring with its instances. Throws a {@link ProblemError} for a key that is not a ring. */
 export const ringJson = (node: AdminNode, key: string): RingJson => ringViewJson(key, viewOf(node, key))
 
-/** A ring at one moment, with its instances. */
+/** Converts a ring snapshot to its API form. */
 export function ringViewJson(key: string, view: AdminRingView): RingJson {
   const shares = view.ownership()
   return {
@@ -105,7 +105,9 @@ export async function forget(node: AdminNode, key: string, request: Request, max
   const body = await readJson(request, maxBytes)
   const instance = typeof body === 'object' && body !== null && 'instance' in body ? body.instance : undefined
   if (typeof instance !== 'string' || Object.keys(body as object).length !== 1)
-    throw new ProblemError('request-invalid', 'send {"instance": ID}, the id of an instance', { path: '$.instance' })
+    throw new ProblemError('request-invalid', 'the body must be {"instance": ID}, with the ID of an instance', {
+      path: '$.instance',
+    })
   await forgetInstance(node, key, instance, false)
   return new Response(null, { status: 204 })
 }

@@ -25,14 +25,14 @@ export const findingCodes = [
 /** Listed in {@link findingCodes} with the most urgent first. */
 export type FindingCode = (typeof findingCodes)[number]
 
-/** One result of a check. Its texts contain names from the network, unescaped. */
+/** One result of a check. Its texts contain unescaped names received from the network. */
 export interface Finding {
   readonly code: FindingCode
-  /** A `note` is advice: the cluster is healthy with it. */
+  /** A `note` is only advice and does not make the cluster unhealthy. */
   readonly severity: 'error' | 'warning' | 'note'
   /** The key of the ring that it is about. */
   readonly ring?: string
-  /** One sentence, which stays the same for as long as the fault does. */
+  /** A one-sentence summary that stays the same while the fault lasts. */
   readonly summary: string
   /** The evidence, one item a line. */
   readonly details: readonly string[]
@@ -61,7 +61,7 @@ export interface Quorum {
   readonly writes: boolean
 }
 
-/** Lines of evidence in one finding. */
+/** Maximum number of evidence lines in one finding. */
 const MAX_DETAILS = 50
 
 /** The first lines, and the number of the others. */

@@ -57,7 +57,7 @@ function checkSilences({ views, silences }: Survey): Finding[] {
     if (doubts === 0) unreachable.set(name, line)
     // A member that has restarted under a new random suffix is no longer missed.
     else if (!running.has(stableName(name)))
-      down.set(name, `${line}; suspect or dead for ${doubts} of ${counted(views.length, 'member')}`)
+      down.set(name, `${line}; suspect or dead according to ${doubts} of ${counted(views.length, 'member')}`)
   }
   const seeds = silences.filter(({ isSeed, address }) => isSeed && !listed.has(address))
   const seedLine = ({ address, reason }: (typeof seeds)[number]): string => `${address} ${reason}`
@@ -66,11 +66,11 @@ function checkSilences({ views, silences }: Survey): Finding[] {
     findings.push({
       code: 'MEMBERS_DOWN',
       severity: 'error',
-      summary: `${names([...down.keys()])} ${down.size === 1 ? 'is' : 'are'} down: neither the other members nor this machine get an answer`,
+      summary: `${names([...down.keys()])} ${down.size === 1 ? 'is' : 'are'} down: unreachable from the other members and from this machine`,
       members: [...down.keys()],
       details: limited([...down.values()]),
       remedy:
-        'This looks like a crash. Check the process and its host. If it runs, it is cut off from here, too: run doctor on its host.',
+        'This looks like a crash. Check the process and its host. If the process is running, it is also partitioned from this machine: run doctor on its host.',
     })
   if (unreachable.size > 0)
     findings.push({
@@ -80,7 +80,7 @@ function checkSilences({ views, silences }: Survey): Finding[] {
       members: [...unreachable.keys()],
       details: limited([...unreachable.values()]),
       remedy:
-        'Run doctor again in a minute: by then the members have noticed a crash. If nothing changes, open the gossip port to this machine, or raise --timeout.',
+        'Run doctor again in a minute, by which time the members will have detected a crash. If nothing changes, open the gossip port to this machine, or raise --timeout.',
     })
   for (const isRefusal of [true, false]) {
     const group = seeds.filter((seed) => seed.isRefusal === isRefusal)
@@ -94,7 +94,7 @@ function checkSilences({ views, silences }: Survey): Finding[] {
         details: limited(group.map(seedLine)),
         remedy: isRefusal
           ? 'Give it the same cluster_label, keys and TLS settings as the other members, or remove it from the seeds.'
-          : 'Remove a seed from join_members if it is gone for good.',
+          : 'Remove the seed from join_members if it is permanently gone.',
       })
   }
   return findings
@@ -113,7 +113,7 @@ function checkConnections(survey: Survey): Finding[] {
       {
         code: 'CLUSTER_PARTITIONED',
         severity: 'error',
-        summary: `The members form ${groups.length} groups that do not see each other. All of them answer, so this is no crash`,
+        summary: `The members form ${groups.length} groups that do not see each other. All of them respond, so this is a partition and not a crash`,
         members: groups.slice(1).flatMap((group) => group.map(({ name }) => name)),
         details: limited(
           groups.map(
@@ -141,7 +141,7 @@ function checkConnections(survey: Survey): Finding[] {
       members: views.filter((other) => views.some((view) => !sees(view, other))).map(({ name }) => name),
       details: limited(lines),
       remedy:
-        'If this lasts for more than a minute, check the network between these members, and whether they are short of CPU.',
+        'If this lasts for more than a minute, check the network between these members and check them for CPU starvation.',
     },
   ]
 }

@@ -5,7 +5,7 @@ import { hostOf, isIngesterRing, productOf, stableName } from './components.ts'
 import type { RingFacts, Survey } from './facts.ts'
 import { counted, type Finding, groupBy, limited } from './findings.ts'
 
-/** Naming schemes of a ring that are compared in pairs. */
+/** Maximum number of instance naming schemes in a ring that are compared pairwise. */
 const MAX_FAMILIES = 16
 
 export function checkMerge(survey: Survey): readonly Finding[] {
@@ -25,7 +25,7 @@ export function checkMerge(survey: Survey): readonly Finding[] {
       summary: 'Two clusters seem to have merged',
       details: limited(signs),
       remedy:
-        'Give each cluster its own cluster_label, and then forget the foreign instances in each. If this is one cluster, a label ends this finding, too.',
+        'Give each cluster its own cluster_label, then forget the foreign instances in each. If this is really one cluster, setting a label also clears this finding.',
     },
   ]
 }

@@ -25,7 +25,7 @@ function checkMissing({ rings, expectedRings, otherStores, unreadableRings, hasD
       keys.length === 0 ? 'there is no ring at all' : `there ${keys.length === 1 ? 'is' : 'are'} ${names(keys, 10)}`,
     ],
     remedy:
-      'Check that its instances run, and that kvstore.store and kvstore.prefix are the same for them as for its readers. To check a ring in Consul or etcd, pass their file with --config.',
+      'Check that its instances are running and use the same kvstore.store and kvstore.prefix as its readers. To check a ring in Consul or etcd, pass their configuration file with --config.',
   })
   const findings = expectedRings.flatMap((key) => {
     const ring = rings.find((each) => each.key === key)
@@ -73,7 +73,7 @@ function checkStores({ nowMs, views, rings, otherStores, unreadableRings }: Surv
         summary: `${key} is configured for ${store}, but ${names(strays)} ${strays.length === 1 ? 'registers' : 'register'} in memberlist`,
         details: [],
         remedy:
-          'Use the same kvstore.store for this ring on every component. To move a ring without downtime, use the store multi.',
+          'Use the same kvstore.store for this ring on every component. To migrate a ring without downtime, use the multi store.',
       },
     ]
   })
@@ -98,7 +98,7 @@ function checkCopies({ nowMs, views }: Survey, { key, view, entries, heartbeatTi
     const kept = removed.filter(([id]) => copy?.get(id)?.isRemoved === false)
     const faults = [
       lacks.length > 0 && `lacks ${names(lacks.map(({ id }) => id))}`,
-      outdated.length > 0 && `misses the heartbeats of ${names(outdated.map(({ id }) => id))}`,
+      outdated.length > 0 && `has stale heartbeats of ${names(outdated.map(({ id }) => id))}`,
       kept.length > 0 && `missed the removal of ${names(kept.map(([id]) => id))}`,
     ].filter(Boolean)
     return faults.length === 0 ? [] : [{ name, line: `${name} ${faults.join('; ')}` }]
@@ -113,7 +113,7 @@ function checkCopies({ nowMs, views }: Survey, { key, view, entries, heartbeatTi
       members: behind.map(({ name }) => name),
       details: limited(behind.map(({ line }) => line)),
       remedy:
-        'Gossip does not reach these members. Check their network and CPU, and their log for dropped messages. Do not forget instances that others see as healthy.',
+        'Gossip is not reaching these members. Check their network and CPU, and look for dropped messages in their logs. Do not forget instances that other members see as healthy.',
     },
   ]
 }

@@ -63,7 +63,7 @@ function checkHealth(ring: RingFacts, liveMembers: readonly MemberFacts[]): Find
       severity: 'note',
       summary: `${names(restarting.map(({ id }) => id))} shut down cleanly and may be restarting in ${ring.key}`,
       details: [],
-      remedy: `None during a rollout. An instance that stays away for ${RESTART_GRACE_MS / 60_000} minutes is reported as unhealthy.`,
+      remedy: `No action is needed during a rollout. An instance that stays down for ${RESTART_GRACE_MS / 60_000} minutes is reported as unhealthy.`,
     })
   return findings
 }
@@ -78,14 +78,14 @@ const quorumLost = (ring: RingFacts, quorum: Quorum, failing: readonly InstanceV
   severity: 'error',
   summary: `In ${ring.key}, ${describeQuorum(quorum)}`,
   details: [
-    `${ring.view.instances.length - failing.length} of ${counted(ring.view.instances.length, 'instance')} can take writes`,
+    `${ring.view.instances.length - failing.length} of ${counted(ring.view.instances.length, 'instance')} can accept writes`,
     ...limited(failing.map((each) => `${each.id} is ${isStale(ring, each) ? 'unhealthy' : each.state}`)),
     ...assumptions(ring),
   ],
   remedy:
     failing.length === 0
       ? `Start more instances, or lower replication_factor from ${ring.replicationFactor}.`
-      : 'Bring these instances back, or forget those that are gone for good. Pause any rollout until then.',
+      : 'Restart these instances, or forget those that are permanently gone. Pause any rollout until then.',
   quorum,
 })
 
@@ -102,13 +102,14 @@ function instancesUnhealthy(
     return { id, addr, zone, state, heartbeatAgeMs: Math.round(ageOf(ring, instance)), liveMember }
   })
   const lines = instances.map(({ id, addr, state, heartbeatAgeMs, liveMember }) => {
-    const unknown = liveMembers.length === 0 ? 'no member answered that could run it' : 'no live member runs it'
+    const unknown =
+      liveMembers.length === 0 ? 'no member responded, so it is unknown whether one runs it' : 'no live member runs it'
     const member = liveMember === null ? unknown : `its member ${liveMember} is alive`
     return `${id} at ${addr} is ${state}, last heartbeat ${duration(Math.max(0, heartbeatAgeMs))} ago; ${member}`
   })
-  const gone = 'Restart an instance without a live member, or forget it if it is gone for good.'
+  const gone = 'Restart any instance that has no live member, or forget it if it is permanently gone.'
   const stuck =
-    'Where the member is alive, forgetting does not last: check its log and its clock, and that heartbeat_timeout is above its heartbeat_period.'
+    'An instance whose member is alive registers again when forgotten: check its log and its clock, and that heartbeat_timeout exceeds its heartbeat_period.'
   return {
     code: 'INSTANCES_UNHEALTHY',
     severity: 'error',
@@ -131,7 +132,7 @@ export const ringEmpty = ({ key, view }: RingFacts): Finding => ({
   summary: `${key} is empty: no instance holds a token`,
   details: limited(view.instances.map(({ id, state }) => `${id} is ${state} and has no tokens`)),
   remedy:
-    'Start the instances of this ring. If they run, check that their kvstore block names the same store and prefix.',
+    'Start the instances of this ring. If they are running, check that their kvstore block names the same store and prefix.',
 })
 
 function checkAddresses(ring: RingFacts): Finding[] {
@@ -157,7 +158,7 @@ function checkAddresses(ring: RingFacts): Finding[] {
         ),
       ),
       remedy:
-        'One process receives the replicas of all of them. Give each instance its own instance_addr, or forget the entry that is left from an earlier name.',
+        'One process receives the replicas of all of them. Give each instance its own instance_addr, or forget the entry left over from an earlier name.',
     },
   ]
 }
@@ -175,7 +176,7 @@ function checkClocks(ring: RingFacts): Finding[] {
       remedy:
         ahead.length === instances.length
           ? 'Every instance is ahead, so check the clock of this machine first, and then theirs.'
-          : 'Synchronize the clocks of these hosts. Until the date is reached, dskit ignores later changes of these entries and cannot notice a crash.',
+          : 'Synchronize the clocks of these hosts. Until that time is reached, dskit ignores updates to these entries and cannot detect a crash.',
     },
   ]
 }

@@ -22,9 +22,9 @@ function checkCompleteness({ unaskedCount }: Survey): readonly Finding[] {
     {
       code: 'SURVEY_INCOMPLETE',
       severity: 'warning',
-      summary: `${unaskedCount} addresses were not asked, since the cluster lists more members than doctor asks`,
+      summary: `${unaskedCount} addresses were not queried because the cluster exceeds doctor's member limit`,
       details: [],
-      remedy: 'Name the members that matter most as seeds: those are asked first.',
+      remedy: 'Pass the most important members as seeds, which are queried first.',
     },
   ]
 }

@@ -120,7 +120,7 @@ ${messages(node)}
 
 function messages(node: AdminNode): Html {
   const { history } = node.kv
-  if (history.maxBytes === 0) return html`<p>Message history is not kept.</p>`
+  if (history.maxBytes === 0) return html`<p>Message history is disabled.</p>`
   const { sent, received } = history.messages
   return html`<form method="post" action="?deleteMessages=true"><button>Delete all messages</button></form>
 ${messageTable('Received messages', received)}
@@ -163,7 +163,7 @@ export function memberlistView(node: AdminNode, parameters: URLSearchParams): Re
   if (viewMsg) return message(node, viewMsg, format)
   // dskit deletes on GET, which any web page in an operator's browser can send.
   if (parameters.get('deleteMessages') === 'true')
-    throw new ProblemError('method-not-allowed', 'messages are deleted by POST', { allow: ['POST'] }, { allow: 'POST' })
+    throw new ProblemError('method-not-allowed', 'use POST to delete messages', { allow: ['POST'] }, { allow: 'POST' })
   return undefined
 }
 

@@ -3,14 +3,14 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import { ProblemError } from './requests.ts'
 
 export interface AccessOptions {
-  /** Bearer token that changes need. Without one they are accepted from loopback only. */
+  /** Bearer token required for write requests. Without one, writes are accepted from loopback only. */
   readonly apiToken?: string | undefined
-  /** Names, beside `localhost` and IP addresses, by which the server may be addressed. */
+  /** Host names accepted in the `Host` header, in addition to `localhost` and IP addresses. */
   readonly allowedHosts: readonly string[]
 }
 
 export interface ConnectionInfo {
-  /** IP address of the peer of the connection. Unknown does not count as loopback. */
+  /** IP address of the connection's peer. If omitted, the peer is treated as remote. */
   readonly remoteAddress?: string
 }
 
@@ -37,7 +37,7 @@ export function checkHost(request: Request, options: AccessOptions): void {
   if (name !== undefined && (isIpLiteral(name) || name === 'localhost' || isAllowed(name, options))) return
   throw new ProblemError(
     'host-refused',
-    `this server does not answer to the name ${JSON.stringify(name ?? host)}; address it by IP, or allow the name with -server.allowed-hosts`,
+    `the host name ${JSON.stringify(name ?? host)} is not allowed; use an IP address, or allow the name with -server.allowed-hosts`,
   )
 }
 
@@ -59,8 +59,8 @@ export function checkWrite(request: Request, info: ConnectionInfo, options: Acce
     throw new ProblemError(
       'loopback-only',
       forwarded
-        ? 'this request was forwarded; to accept such changes, set a token with -server.api-token-file'
-        : 'to accept changes from other machines, set a token with -server.api-token-file',
+        ? 'this request came through a proxy; to accept such writes, set a token with -server.api-token-file'
+        : 'to accept writes from other machines, set a token with -server.api-token-file',
     )
 }
 
@@ -78,7 +78,8 @@ function checkOrigin(request: Request): void {
   const host = request.headers.get('host') ?? new URL(request.url).host
   // The scheme is not compared, since a proxy in front may use TLS.
   const own = URL.canParse(origin) && canonicalHost(new URL(origin).host) === canonicalHost(host)
-  if (!own) throw new ProblemError('origin-refused', `a page of ${JSON.stringify(origin)} may not change anything here`)
+  if (!own)
+    throw new ProblemError('origin-refused', `cross-origin writes from ${JSON.stringify(origin)} are not allowed`)
 }
 
 const canonicalHost = (host: string): string =>

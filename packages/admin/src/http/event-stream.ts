@@ -3,11 +3,11 @@ import { whenAborted } from '@hearsay/runtime'
 import type { AdminSystem } from '../system.ts'
 import { ProblemError } from './requests.ts'
 
-/** Streams that are open at once, over all resources. */
+/** Maximum number of open event streams, across all routes. */
 export const MAX_STREAMS = 64
-/** A comment is sent this often: it reveals a dead connection, and keeps proxies from closing a live one. */
+/** Interval between heartbeat comments on an event stream. They detect dead connections and stop proxies from closing idle ones. */
 export const HEARTBEAT_MS = 15_000
-/** A stream ends when its reader takes nothing for this many heartbeats although events wait. The reader may connect again and resume. */
+/** A stream is closed when its client reads nothing for this many heartbeats while events are pending. The client can reconnect and resume. */
 export const MAX_MISSED_HEARTBEATS = 4
 
 /** One event of a stream. */
@@ -37,7 +37,10 @@ export class EventStreams {
   respond(request: Request, events: Events): Response {
     if (this.#closed) throw new ProblemError('not-started', 'the node is leaving')
     if (this.#open.size >= MAX_STREAMS)
-      throw new ProblemError('too-many-streams', `${MAX_STREAMS} streams are open, and no more are served`)
+      throw new ProblemError(
+        'too-many-streams',
+        `the limit of ${MAX_STREAMS} open event streams is reached; close one and retry`,
+      )
     // The body of a HEAD is never read, so its stream would never end.
     if (request.method === 'HEAD') return new Response(null, { headers })
     const stop = new AbortController()
@@ -102,7 +105,7 @@ function encoded(event: ServerEvent): Uint8Array {
   return made
 }
 
-/** Events that are kept for readers that resume or are slow. */
+/** Number of events buffered for clients that are slow or resume a stream. */
 export const MAX_KEPT_EVENTS = 1024
 
 /** The event that replaces events that are no longer kept. */

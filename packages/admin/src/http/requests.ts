@@ -26,7 +26,7 @@ export function route(app: Hono<AdminEnv>, path: string, handlers: Handlers): vo
   app.all(path, ({ req }) => {
     throw new ProblemError(
       'method-not-allowed',
-      `${req.path} has ${allow.join(', ')}, not ${req.method}`,
+      `${req.path} does not support ${req.method}; use ${allow.join(', ')}`,
       { allow },
       { allow: allow.join(', ') },
     )
@@ -43,7 +43,7 @@ export function keyOf(url: string, segmentIndex = 4): string {
   }
 }
 
-/** The largest request body, unless `maxBodyBytes` is given. */
+/** Default for `maxBodyBytes`, the maximum size of a request body. */
 export const DEFAULT_MAX_BODY_BYTES = 1024 * 1024
 
 /** A body as parsed JSON. Throws a {@link ProblemError} for one that is too large or not JSON. */
@@ -61,13 +61,14 @@ export async function readJson(request: Request, maxBytes: number): Promise<unkn
   if (changed === undefined) return value
   const { path, number } = changed
   const shown = number.length > 40 ? `${number.slice(0, 40)}…` : number
-  const detail = `${path}: the number ${shown} cannot be kept exactly: write it as a string`
+  const detail = `${path}: the number ${shown} cannot be represented exactly; send it as a string`
   throw new ProblemError('value-invalid', detail, { path })
 }
 
 /** A body as text. Throws a {@link ProblemError} for one that is too large or not UTF-8. */
 export async function readText(request: Request, maxBytes: number): Promise<string> {
-  const tooLarge = () => new ProblemError('body-too-large', `a body may have ${maxBytes} bytes`, { maxBytes })
+  const tooLarge = () =>
+    new ProblemError('body-too-large', `the request body exceeds the limit of ${maxBytes} bytes`, { maxBytes })
   if (Number(request.headers.get('content-length') ?? 0) > maxBytes) throw tooLarge()
   if (!request.body) return ''
   const chunks: Uint8Array[] = []
@@ -101,41 +102,41 @@ export const knowsEtag = (header: string, etag: string | undefined): boolean =>
 
 /** The kinds of problems (RFC 9457), with status and title. The type is `urn:hearsay:problem:` and the name, and never changes. */
 const kinds = {
-  'not-found': { status: 404, title: 'There is no such resource' },
-  'method-not-allowed': { status: 405, title: 'The resource does not have this method' },
-  'host-refused': { status: 421, title: 'This server is not addressed by that name' },
-  'origin-refused': { status: 403, title: 'A page of another origin may not change anything here' },
-  'token-required': { status: 401, title: 'Changes need the bearer token' },
-  'loopback-only': { status: 403, title: 'Changes are accepted from this machine only' },
+  'not-found': { status: 404, title: 'Resource not found' },
+  'method-not-allowed': { status: 405, title: 'Method not allowed' },
+  'host-refused': { status: 421, title: 'Host name not allowed' },
+  'origin-refused': { status: 403, title: 'Cross-origin writes are not allowed' },
+  'token-required': { status: 401, title: 'Writes require the bearer token' },
+  'loopback-only': { status: 403, title: 'Writes are accepted from loopback only' },
   'not-started': { status: 503, title: 'The node is still starting' },
   'too-many-streams': { status: 503, title: 'Too many event streams are open' },
-  'request-malformed': { status: 400, title: 'The request is not well formed' },
-  'path-malformed': { status: 400, title: 'The path is not well encoded' },
-  'query-invalid': { status: 400, title: 'The query is not understood' },
+  'request-malformed': { status: 400, title: 'Malformed request' },
+  'path-malformed': { status: 400, title: 'Invalid percent-encoding in the path' },
+  'query-invalid': { status: 400, title: 'Invalid query' },
   'json-malformed': { status: 400, title: 'The body is not JSON' },
-  'value-invalid': { status: 400, title: 'The body is not a value of this codec' },
-  'codec-unknown': { status: 400, title: 'No such codec is declared here' },
+  'value-invalid': { status: 400, title: 'The body is not a valid value for this codec' },
+  'codec-unknown': { status: 400, title: 'The codec is not declared on this node' },
   'codec-required': { status: 400, title: 'A new key needs ?codec=' },
-  'codec-mismatch': { status: 409, title: 'The key holds a value of another codec' },
+  'codec-mismatch': { status: 409, title: 'The key holds a value with a different codec' },
   'body-too-large': { status: 413, title: 'The body is too large' },
-  'config-unknown': { status: 404, title: 'There is no configuration to show' },
-  'key-unknown': { status: 404, title: 'There is no such key' },
+  'config-unknown': { status: 404, title: 'No configuration is available' },
+  'key-unknown': { status: 404, title: 'Key not found' },
   'key-deleted': { status: 404, title: 'The key was deleted' },
   'key-buried': { status: 409, title: 'The key is still being deleted' },
-  'ring-unknown': { status: 404, title: 'There is no such ring' },
-  'instance-unknown': { status: 404, title: 'There is no such instance in the ring' },
-  'instance-healthy': { status: 409, title: 'The instance lives, and would be back in a moment' },
-  'partition-refused': { status: 400, title: 'The partition cannot be changed so' },
-  'lookup-failed': { status: 409, title: 'The ring has no answer for this key' },
-  'value-undeclared': { status: 409, title: 'The value cannot be read here' },
-  'precondition-failed': { status: 412, title: 'The value has changed meanwhile' },
-  'request-invalid': { status: 400, title: 'The body does not say what to do' },
-  'encryption-key-invalid': { status: 400, title: 'This is not an encryption key' },
-  'encryption-key-unknown': { status: 404, title: 'There is no such encryption key' },
+  'ring-unknown': { status: 404, title: 'Ring not found' },
+  'instance-unknown': { status: 404, title: 'Instance not found in the ring' },
+  'instance-healthy': { status: 409, title: 'The instance is healthy and would register again' },
+  'partition-refused': { status: 400, title: 'The partition change is not allowed' },
+  'lookup-failed': { status: 409, title: 'The ring lookup failed' },
+  'value-undeclared': { status: 409, title: 'This node cannot decode the value' },
+  'precondition-failed': { status: 412, title: 'Precondition failed' },
+  'request-invalid': { status: 400, title: 'Invalid request body' },
+  'encryption-key-invalid': { status: 400, title: 'Invalid encryption key' },
+  'encryption-key-unknown': { status: 404, title: 'Encryption key not found' },
   'encryption-key-primary': { status: 409, title: 'The primary encryption key cannot be removed' },
-  'keyring-full': { status: 409, title: 'The keyring holds its maximum of keys' },
-  'store-full': { status: 507, title: 'The store holds its maximum of keys' },
-  internal: { status: 500, title: 'Something went wrong here' },
+  'keyring-full': { status: 409, title: 'The keyring is full' },
+  'store-full': { status: 507, title: 'The store has reached its key limit' },
+  internal: { status: 500, title: 'Internal error' },
 } as const
 
 export type ProblemKind = keyof typeof kinds

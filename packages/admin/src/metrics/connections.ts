@@ -6,30 +6,30 @@ export const connectionMetrics: readonly Definition[] = [
   gauge('hearsay_connections', 'Open connections to other members', ({ messaging }) => messaging?.openConnections),
   counter(
     'hearsay_connection_bytes_total',
-    'Bytes on these connections, those of the store included',
+    'Bytes on persistent connections, including store replication',
     ({ messaging }) =>
       messaging && byLabel('direction', { sent: messaging.bytesSent, received: messaging.bytesReceived }),
   ),
   counter(
     'hearsay_application_messages_total',
-    'Messages of the application on these connections',
+    'Application messages on persistent connections',
     ({ messaging }) =>
       messaging && byLabel('direction', { sent: messaging.messagesSent, received: messaging.messagesReceived }),
   ),
   counter(
     'hearsay_requests_total',
-    'Requests and notifications of the application',
+    'Application requests and notifications',
     ({ messaging }) =>
       messaging && byLabel('direction', { sent: messaging.requestsSent, received: messaging.requestsReceived }),
   ),
   counter(
     'hearsay_calls_failed_total',
-    'Messages and requests of this member that failed, by the code of the error',
+    'Messages and requests from this member that failed, by error code',
     ({ messaging }) => messaging && eachOf('code', messaging.failures, (count) => count),
   ),
   counter(
     'hearsay_connection_drops_total',
-    'What was refused or ended early here, by reason; in capitals, requests of others that got an error',
+    'Rejected input and early closes, by reason; upper-case reasons are error codes returned to callers',
     ({ messaging }) => messaging && eachOf('reason', messaging.drops, (count) => count),
   ),
 ]

@@ -15,7 +15,7 @@ import { definitionsOf, type MetricsProgram } from './programs.ts'
 import { requestMetrics } from './requests.ts'
 import { ringMetrics } from './rings.ts'
 
-/** What takes metrics: the `Registry` of prom-client, of any copy of it. */
+/** A prom-client `Registry`. It may come from any installed copy of prom-client. */
 export interface MetricRegistry {
   registerMetric(metric: never): void
 }
@@ -75,21 +75,25 @@ const noEvents = { join: 0, leave: 0, fail: 0 }
 const membershipMetrics: readonly Definition[] = [
   gauge(
     `${client}cluster_members_count`,
-    'Members that are alive or suspect, this one included',
+    'Members that are alive or suspect, including this one',
     ({ membership }) => membership.members,
   ),
-  gauge(`${client}cluster_node_health_score`, '0 is healthy', ({ membership }) => membership.healthScore),
+  gauge(
+    `${client}cluster_node_health_score`,
+    'Local health score; 0 is healthy',
+    ({ membership }) => membership.healthScore,
+  ),
   counter(
     `${client}zone_aware_routing_select_nodes_total`,
-    'Rounds in which members were chosen by zone; only with zone-aware routing',
+    'Node selections made by zone-aware routing',
     ({ zoneRouting }) => zoneRouting?.choices,
   ),
   counter(
     `${client}zone_aware_routing_select_nodes_skipped_total`,
-    'Those of them without a filter, because a zone had no living bridge',
+    'Node selections that skipped zone-aware routing because a zone had no live bridge',
     ({ zoneRouting }) => zoneRouting?.skipped,
   ),
-  gauge('hearsay_members', 'Members by state; dead and left ones until they are forgotten', ({ node }) => {
+  gauge('hearsay_members', 'Members by state, including dead and left members until they are reaped', ({ node }) => {
     const counts = { alive: 0, suspect: 0, dead: 0, left: 0 }
     for (const { status } of node.members()) counts[status]++
     return byLabel('state', counts)
@@ -100,21 +104,25 @@ const membershipMetrics: readonly Definition[] = [
   counter('hearsay_messages_sent_total', 'Messages sent, by type', ({ membership }) =>
     byLabel('type', membership.messagesOut),
   ),
-  counter('hearsay_drops_total', 'Input from the network that was refused, by reason', ({ membership }) =>
+  counter('hearsay_drops_total', 'Rejected network input, by reason', ({ membership }) =>
     byLabel('reason', membership.drops),
   ),
   counter(
     'hearsay_drops_by_peer_total',
-    "Input from the network that was refused, by the peer's host and reason; only the hosts refused last",
+    'Rejected network input, by peer host and reason; only the most recent hosts are kept',
     ({ membership }) =>
       Object.entries(membership.dropsByPeer).flatMap(([peer, drops]) =>
         Object.entries(drops).map(([reason, count]): Sample => [{ peer, reason }, count]),
       ),
   ),
-  gauge('hearsay_encryption_keys', 'Encryption keys; 0 while nothing is encrypted', ({ node }) => node.keyring.size),
+  gauge(
+    'hearsay_encryption_keys',
+    'Installed encryption keys; 0 when encryption is disabled',
+    ({ node }) => node.keyring.size,
+  ),
   counter(
     'hearsay_ignored_messages_total',
-    'Messages that were understood and ignored, by cause; reason is the code that the cause had before',
+    'Valid messages that were ignored, by cause; reason is the former code of the cause',
     ({ membership }) => {
       // Both have the same order. A node that was written for an earlier release has no words.
       const causes = Object.keys(membership.ignoredMessages ?? membership.ignored)
@@ -128,56 +136,58 @@ const membershipMetrics: readonly Definition[] = [
   ),
   counter(
     'hearsay_push_pulls_total',
-    'Exchanges of full states: initiated here, served, and failed',
+    'Push/pull exchanges: initiated, served and failed',
     ({ membership: { pushPullsInitiated: initiated, pushPullsServed: served, pushPullsFailed: failed } }) =>
       byLabel('outcome', { initiated, served, failed }),
   ),
   counter(
     'hearsay_refutations_total',
-    'Claims about this member that it contradicted',
+    'Claims about this member that it refuted',
     ({ membership }) => membership.refutations,
   ),
-  gauge('hearsay_relays', 'Pings on behalf of others that are in progress', ({ membership }) => membership.relays),
+  gauge(
+    'hearsay_relays',
+    'Indirect probes in flight on behalf of other members',
+    ({ membership }) => membership.relays,
+  ),
   counter(
     'hearsay_rejoins_total',
-    'Attempts to find lost members again, and how many of them were answered',
+    'Attempts to rejoin lost members, and how many got a response',
     ({ membership: { rejoins } }) => byLabel('outcome', { attempted: rejoins.attempts, answered: rejoins.successes }),
   ),
   counter('dns_lookups_total', 'DNS lookups of seeds such as dns+name:port', ({ nameLookups }) => nameLookups?.lookups),
   counter(
     'dns_failures_total',
-    'Those of them without an answer; that a name does not exist is one',
+    'DNS lookups of seeds that got no response; NXDOMAIN counts as a response',
     ({ nameLookups }) => nameLookups?.failures,
   ),
-  gauge('dns_provider_results', 'Addresses, or services, that the last lookup of a seed found', ({ nameLookups }) =>
+  gauge('dns_provider_results', 'Addresses or services returned by the latest lookup of a seed', ({ nameLookups }) =>
     eachOf('addr', nameLookups?.results ?? [], (count) => count),
   ),
   counter(
     'hearsay_seed_lookups_total',
-    'Lookups of seeds while this member knew no other: all, and those without an address',
+    'Seed lookups while this member was alone: all lookups, and those that returned no address',
     ({ membership }) => byLabel('outcome', { tried: membership.seedLookups, failed: membership.seedLookupFailures }),
   ),
-  gauge('hearsay_broadcasts_waiting', 'Messages that wait to be gossiped, by class', ({ membership }) =>
+  gauge('hearsay_broadcasts_waiting', 'Messages queued for gossip, by class', ({ membership }) =>
     eachOf('class', Object.entries(membership.queued), ({ items }) => items),
   ),
-  gauge(
-    'hearsay_broadcasts_waiting_bytes',
-    'Size of the messages that wait to be gossiped, by class',
-    ({ membership }) => eachOf('class', Object.entries(membership.queued), ({ bytes }) => bytes),
+  gauge('hearsay_broadcasts_waiting_bytes', 'Size of the messages queued for gossip, by class', ({ membership }) =>
+    eachOf('class', Object.entries(membership.queued), ({ bytes }) => bytes),
   ),
   counter(
     'hearsay_process_lag_seconds_total',
-    'Delays of this process that were long enough to affect its failure detector',
+    'Total duration of process pauses long enough to affect failure detection',
     ({ membership }) => membership.lag.totalMs / 1000,
   ),
   gauge(
     'hearsay_process_lag_max_seconds',
-    'The longest of these delays since the start',
+    'Longest process pause since startup',
     ({ membership }) => membership.lag.maxMs / 1000,
   ),
   counter(
     'hearsay_hooks_total',
-    'Hooks and listeners of the application: those that failed, merges refused, and merges not decided in time',
+    'Application hooks and listeners: failures, rejected merges, and merge decisions that timed out',
     ({ membership }) =>
       byLabel('outcome', {
         failed: membership.delegateErrors,
@@ -187,12 +197,12 @@ const membershipMetrics: readonly Definition[] = [
   ),
   counter(
     'hearsay_events_lost_total',
-    'Events that slow readers of the event streams lost',
+    'Events dropped because an event stream consumer was too slow',
     ({ membership }) => membership.eventsLost,
   ),
   counter(
     'hearsay_notifications_hurried_total',
-    'Notifications that were delivered early because too many waited',
+    'Notifications delivered early because too many were queued',
     ({ membership }) => membership.noticesHurried,
   ),
   counter(
@@ -207,7 +217,7 @@ const tracker = 'memberlist_propagation_tracker_'
 const delayMetrics: readonly Definition[] = [
   histogram(
     `${tracker}delay_seconds`,
-    'How long beacons of other members took to arrive',
+    'Propagation delay of beacons from other members',
     ({ propagationDelay }) => propagationDelay && histogramSamples({}, propagationDelay),
   ),
   counter(
@@ -231,68 +241,68 @@ const storeMetrics: readonly Definition[] = [
   ),
   counter(
     `${client}received_broadcasts_invalid_total`,
-    'User messages that are not a pair, have no key, or have an unknown codec',
+    'User messages that are not a key-value pair, have no key, or have an unknown codec',
     ({ kv }) => kv.receivedBroadcastsInvalid,
   ),
   counter(
     `${client}received_broadcasts_dropped_total`,
-    'User messages for which the queue of their key had no room',
+    'User messages dropped because the queue for their key was full',
     ({ kv }) => kv.receivedBroadcastsDropped,
   ),
   counter(`${client}state_pushes_total`, 'Full states received from peers', ({ kv }) => kv.statePushes),
   counter(`${client}state_pushes_bytes_total`, 'Size of the full states received', ({ kv }) => kv.statePushesBytes),
-  counter(`${client}state_pulls_total`, 'Full states made for peers', ({ kv }) => kv.statePulls),
-  counter(`${client}state_pulls_bytes_total`, 'Size of the full states made', ({ kv }) => kv.statePullsBytes),
-  gauge(
-    `${client}messages_in_broadcast_queue`,
-    'Changes that wait to be gossiped: local ones, and those passed on',
-    ({ kv }) => byLabel('queue', { ...kv.messagesInBroadcastQueue }),
+  counter(`${client}state_pulls_total`, 'Full states encoded for peers', ({ kv }) => kv.statePulls),
+  counter(`${client}state_pulls_bytes_total`, 'Size of the full states encoded', ({ kv }) => kv.statePullsBytes),
+  gauge(`${client}messages_in_broadcast_queue`, 'Changes queued for gossip, both local and forwarded', ({ kv }) =>
+    byLabel('queue', { ...kv.messagesInBroadcastQueue }),
   ),
   gauge(
     `${client}messages_in_broadcast_queue_bytes`,
-    'Size of the changes that wait to be gossiped',
+    'Size of the changes queued for gossip',
     ({ kv }) => kv.messagesInBroadcastQueueBytes,
   ),
   counter(
     `${client}messages_to_broadcast_dropped_total`,
-    'Changes that were not gossiped',
+    'Changes dropped instead of being gossiped',
     ({ kv }) => kv.messagesToBroadcastDropped,
   ),
-  counter(`${client}cas_attempt_total`, 'Attempts of compare-and-set', ({ kv }) => kv.casAttempts),
-  counter(`${client}cas_success_total`, 'Successful compare-and-sets', ({ kv }) => kv.casSuccesses),
-  counter(`${client}cas_failure_total`, 'Failed compare-and-sets', ({ kv }) => kv.casFailures),
-  counter('hearsay_store_messages_total', 'Messages between stores over connections', ({ kv }) =>
+  counter(`${client}cas_attempt_total`, 'Compare-and-swap attempts', ({ kv }) => kv.casAttempts),
+  counter(`${client}cas_success_total`, 'Successful compare-and-swap operations', ({ kv }) => kv.casSuccesses),
+  counter(`${client}cas_failure_total`, 'Failed compare-and-swap operations', ({ kv }) => kv.casFailures),
+  counter('hearsay_store_messages_total', 'Store replication messages on persistent connections', ({ kv }) =>
     byLabel('direction', { sent: kv.peerMessagesSent, received: kv.peerMessagesReceived }),
   ),
-  counter('hearsay_store_messages_bytes_total', 'Size of the messages between stores over connections', ({ kv }) =>
-    byLabel('direction', { sent: kv.peerMessagesSentBytes, received: kv.peerMessagesReceivedBytes }),
+  counter(
+    'hearsay_store_messages_bytes_total',
+    'Size of the store replication messages on persistent connections',
+    ({ kv }) => byLabel('direction', { sent: kv.peerMessagesSentBytes, received: kv.peerMessagesReceivedBytes }),
   ),
-  counter('hearsay_store_messages_refused_total', 'Messages of other stores that were not taken', ({ kv }) =>
+  counter('hearsay_store_messages_refused_total', 'Store replication messages that were rejected', ({ kv }) =>
     byLabel('reason', { invalid: kv.peerMessagesInvalid, 'no-room': kv.peerMessagesDropped }),
   ),
   counter(
     'hearsay_store_changes_forgotten_total',
-    'How often the changes for a slow member were forgotten, to be found by a comparison',
+    'Times that the changes queued for a slow peer were discarded and left to anti-entropy',
     ({ kv }) => kv.peerChangesForgotten,
   ),
   counter(
     'hearsay_store_peer_timeouts_total',
-    'How often a peer did not acknowledge or relay changes in time, so that they were rerouted or gossiped',
+    'Times that a peer did not acknowledge or relay changes in time, so they were rerouted or gossiped',
     ({ kv }) => kv.peerTimeouts,
   ),
-  counter('hearsay_store_comparisons_total', 'Comparisons with other stores', ({ kv }) => kv.comparisons),
+  counter('hearsay_store_comparisons_total', 'Anti-entropy comparisons with other stores', ({ kv }) => kv.comparisons),
   counter(
     'hearsay_store_differences_total',
-    'Keys that differed when stores were compared',
+    'Keys that differed in anti-entropy comparisons',
     ({ kv }) => kv.comparedDifferences,
   ),
   gauge(
     'hearsay_store_disagreements',
-    'Keys on which two stores cannot agree, for example since one lacks the value type',
+    'Keys on which two stores cannot converge, for example because one lacks the value type',
     ({ kv }) => kv.disagreements,
   ),
-  gauge('hearsay_store_changes_waiting', 'Changes of other members that wait to be merged', ({ kv }) => kv.inboxPairs),
-  gauge(`${client}kv_store_count`, 'Keys, deleted ones included', ({ kv }) => kv.storeCount),
+  gauge('hearsay_store_changes_waiting', 'Remote changes queued for merging', ({ kv }) => kv.inboxPairs),
+  gauge(`${client}kv_store_count`, 'Keys in the store, including deleted ones', ({ kv }) => kv.storeCount),
   gauge(`${client}kv_store_value_tombstones`, 'Tombstones inside a value', ({ kv }) =>
     eachOf('key', kv.valueTombstones, ({ remainingCount }) => remainingCount),
   ),
@@ -301,17 +311,17 @@ const storeMetrics: readonly Definition[] = [
   ),
   counter(
     `${client}watch_prefix_dropped_notifications`,
-    'Notifications that a slow watcher of a prefix lost',
+    'Notifications dropped because a prefix watcher was too slow',
     ({ kv }) => eachOf('prefix', kv.watchPrefixDroppedNotifications, (count) => count),
   ),
   gauge(
     `${client}pending_key_notifications`,
-    'Keys whose notification waits for the interval',
+    'Keys with a notification pending until the next interval',
     ({ kv }) => kv.pendingKeyNotifications,
   ),
   histogram(
     'kv_request_duration_seconds',
-    'How long edits of the store took; reads are from memory, and not measured',
+    'Duration of store writes; reads are served from memory and not measured',
     ({ kv }) =>
       kv.requests.flatMap(({ operation, statusCode, ...times }) =>
         histogramSamples({ type: 'memberlist', role: 'primary', operation, status_code: `${statusCode}` }, times),
@@ -340,13 +350,13 @@ const transportMetrics: readonly Definition[] = [
   transportCounter('packets_sent_errors_total', 'Packets that could not be sent', (t) =>
     drops(t, 'send-failed', 'write-failed'),
   ),
-  transportCounter('packets_dropped_total', 'Packets for which no writer was free', (t) =>
+  transportCounter('packets_dropped_total', 'Packets dropped because no writer was available', (t) =>
     drops(t, 'no-writer', 'queue-full'),
   ),
   transportCounter('unknown_connections_total', 'Connections that were neither for a packet nor for a stream'),
   transportCounter('sent_bytes_total', 'Bytes sent on all connections'),
   transportCounter('received_bytes_total', 'Bytes received on all connections'),
-  counter('hearsay_transport_drops_total', 'Packets and streams that the transport lost, by reason', ({ transport }) =>
+  counter('hearsay_transport_drops_total', 'Packets and streams dropped by the transport, by reason', ({ transport }) =>
     byLabel('reason', transport.drops),
   ),
 ]

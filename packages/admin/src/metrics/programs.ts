@@ -8,7 +8,7 @@ const prefixes = {
   tempo: { memberlist: 'tempo_', others: 'tempo_' },
 } as const
 
-/** A program whose dashboards are to show a member. */
+/** A program whose metric names the node can also export, so that its dashboards include the node. */
 export type MetricsProgram = keyof typeof prefixes
 export const metricsPrograms = Object.keys(prefixes) as readonly MetricsProgram[]
 

@@ -99,24 +99,24 @@ export const ringMetrics: readonly Definition[] = [
   ),
   counter(
     'ring_member_heartbeats_total',
-    'Heartbeats of this node that a ring stored',
+    'Heartbeats that this node stored in a ring',
     ofParticipation(({ heartbeats }) => heartbeats),
   ),
   counter(
     'member_consul_heartbeats_total',
-    'Heartbeats of this node as an ingester, failed ones included; the store is not Consul, but dskit uses this name for every store',
+    'Ingester heartbeats of this node, including failed ones; dskit uses this name for every store, not only Consul',
     ofParticipation(({ lifecycler, heartbeats, heartbeatFailures }) =>
       lifecycler === 'classic' ? heartbeats + heartbeatFailures : undefined,
     ),
   ),
   gauge(
     'ring_member_tokens_owned',
-    'Tokens that this node has in a ring',
+    'Tokens that this node owns in a ring',
     ofParticipation(({ tokensOwned }) => tokensOwned),
   ),
   gauge(
     'ring_member_tokens_to_own',
-    'Tokens that this node should have in a ring',
+    'Tokens that this node should own in a ring',
     ofParticipation(({ tokensToOwn }) => tokensToOwn),
   ),
   gauge(
@@ -126,7 +126,7 @@ export const ringMetrics: readonly Definition[] = [
   ),
   histogram(
     'shutdown_duration_seconds',
-    'How long this node took to hand over, or to save, its data when it left a ring',
+    'Time that this node took to transfer or flush its data when it left a ring',
     ({ node }) =>
       node.rings().flatMap((name) =>
         node
@@ -141,12 +141,12 @@ export const ringMetrics: readonly Definition[] = [
   ),
   counter(
     'partition_ring_lifecycler_reconciles_total',
-    'Checks of the partitions of a ring: those of this node, and those without an owner',
+    'Partition reconciliations, for the partitions of this node and for those without an owner',
     ofPartitions(({ reconciles }) => [reconciles, reconciles]),
   ),
   counter(
     'partition_ring_lifecycler_reconciles_failed_total',
-    'Those of them that failed',
+    'Partition reconciliations that failed',
     ofPartitions(({ ownedPartitionFailures, otherPartitionsFailures }) => [
       ownedPartitionFailures,
       otherPartitionsFailures,

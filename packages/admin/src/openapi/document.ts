@@ -117,11 +117,11 @@ const lastEventId = header('Last-Event-ID', meaning(text, 'The id of the last ev
 const etag = { ETag: { description: '"bootId-version"', schema: text } }
 const etagAsSent = {
   ETag: {
-    description: 'Only if the key now holds exactly what was sent; otherwise read the value for it',
+    description: 'Present only if the key now holds exactly what was sent; otherwise read the value to get its ETag',
     schema: text,
   },
 }
-const ifMatch = header('If-Match', text, 'Only this version, by its ETag')
+const ifMatch = header('If-Match', text, 'Apply only to the version with this ETag')
 const stream = 'text/event-stream'
 
 /** 16, 24 or 32 bytes. */
@@ -141,11 +141,11 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
   'GET /api/v1/events': {
     id: 'followEvents',
-    summary: 'Membership events with evidence, from now on or from after Last-Event-ID',
+    summary: 'Streams membership events with evidence, starting now or after Last-Event-ID',
     parameters: [lastEventId],
     answers: {
       200: textual(
-        'Events named by their type, with a MembershipEvent each; `lost` with a `count` in place of those that are kept no more',
+        'Events named by type, each with a MembershipEvent; `lost`, with a `count`, replaces events that are no longer buffered',
         stream,
       ),
     },
@@ -153,7 +153,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
   'GET /api/v1/overview': {
     id: 'overview',
-    summary: 'What the live page shows, once or, as events, whenever it changes',
+    summary: 'The data of the live page, as a snapshot or as a stream of updates',
     answers: {
       200: {
         description:
@@ -165,13 +165,13 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
   'GET /api/v1/kv': {
     id: 'listKeys',
-    summary: 'Keys of the store, deleted ones included',
+    summary: 'Keys of the store, including deleted ones',
     answers: { 200: jsonOf('Keys by name', { keys: listOf(ref('Key')) }) },
   },
   'GET /api/v1/kv/{key}': {
     id: 'getValue',
     key: 'A key of the store',
-    summary: 'A value',
+    summary: 'Reads a value',
     parameters: [header('If-None-Match', text)],
     answers: {
       200: json('The value', ref('Value'), { ...etag, 'Hearsay-Codec': { schema: text } }),
@@ -182,11 +182,11 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'PUT /api/v1/kv/{key}': {
     id: 'putValue',
     key: 'A key of the store',
-    summary: 'Merges a value in; with If-Match replaces that version, so that what is absent is removed',
+    summary: 'Merges a value; with If-Match, replaces that version and removes entries that are absent',
     parameters: [
-      query('codec', text, 'What a new key holds, such as ringDesc; may be left out for a key that exists'),
+      query('codec', text, 'Codec of a new key, such as ringDesc; optional for an existing key'),
       ifMatch,
-      header('If-None-Match', text, '*: only if there is no such key'),
+      header('If-None-Match', text, '*: write only if the key does not exist'),
     ],
     body: ref('Value'),
     answers: {
@@ -213,8 +213,8 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
   'GET /api/v1/kv/{key}/watch': {
     id: 'watchValue',
-    key: 'A key of the store, there or not yet',
-    summary: 'A value and its changes',
+    key: 'A key of the store, which need not exist yet',
+    summary: 'Streams a value and its changes',
     parameters: [lastEventId],
     answers: {
       200: textual(
@@ -226,7 +226,7 @@ const operations: Readonly<Record<string, OperationParts>> = {
   },
   'GET /api/v1/rings': {
     id: 'listRings',
-    summary: 'Hash rings that the store knows',
+    summary: 'Hash rings in the store',
     answers: { 200: jsonOf('Rings by key', { rings: listOf(ref('RingSummary')) }) },
   },
   'GET /api/v1/rings/{key}': {
@@ -239,20 +239,24 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'GET /api/v1/rings/{key}/lookup': {
     id: 'lookup',
     key: 'The key of a ring',
-    summary: 'Who holds a key, and why',
+    summary: 'Finds the replicas of a key and explains the result',
     parameters: [
       query('key', text, 'Hashed with 32-bit FNV-1a. Exactly one of key, token and labels is required'),
-      query('token', { ...count, maximum: 2 ** 32 - 1 }, 'A place in the ring, which is not hashed'),
+      query('token', { ...count, maximum: 2 ** 32 - 1 }, 'A position in the ring, used without hashing'),
       query('labels', text, 'A stream or series, such as {app="web"}; needs tenant and hash'),
       query('tenant', text, 'The tenant that the labels belong to'),
-      query('hash', oneOf('loki', 'mimir'), 'Whose hash of tenant and labels to use; op defaults to write-no-extend'),
+      query(
+        'hash',
+        oneOf('loki', 'mimir'),
+        "Which product's hash of tenant and labels to use; op defaults to write-no-extend",
+      ),
       query('op', { ...oneOf('write', 'write-no-extend', 'read', 'reporting'), default: 'write' }),
       query(
         'rf',
         { ...count, minimum: 1, maximum: 99_999 },
-        'Replicas; default: as many as this node reads the ring with',
+        'Replication factor; default: the one that this node uses for the ring',
       ),
-      query('zone-aware', flag, 'Default: if there are zones'),
+      query('zone-aware', flag, 'Default: true if the ring has zones'),
     ],
     answers: { 200: json('Replicas in ring order', ref('Lookup')) },
     problems: ['ring-unknown', 'query-invalid', 'lookup-failed'],
@@ -260,23 +264,24 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'POST /api/v1/rings/{key}/forget': {
     id: 'forgetInstance',
     key: 'The key of a ring',
-    summary: 'Removes an instance that fell silent',
+    summary: 'Removes an instance that has stopped sending heartbeats',
     body: object({ instance: text }),
-    answers: { 204: { description: 'It is gone' } },
+    answers: { 204: { description: 'The instance was removed' } },
     problems: ['ring-unknown', 'request-invalid', 'instance-unknown', 'instance-healthy'],
   },
   'GET /api/v1/keys': {
     id: 'listEncryptionKeys',
     summary: 'Fingerprints of the encryption keys, never the keys',
-    answers: { 200: json('The primary first', ref('Keyring')) },
+    answers: { 200: json('The keyring, with the primary key first', ref('Keyring')) },
   },
   'POST /api/v1/keys': {
     id: 'changeEncryptionKeys',
-    summary: 'Adds a key, makes one the primary, or removes one; keys in base64, the last two also by fingerprint',
+    summary:
+      'Adds a key, makes a key primary, or removes a key; keys are base64, and the last two actions also accept a fingerprint',
     body: {
       oneOf: [object({ add: encryptionKey }), object({ use: keyOrFingerprint }), object({ remove: keyOrFingerprint })],
     },
-    answers: { 200: json('As they are now', ref('Keyring')) },
+    answers: { 200: json('The updated keyring', ref('Keyring')) },
     problems: [
       'request-invalid',
       'encryption-key-invalid',
@@ -288,33 +293,36 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'GET /api/v1/config': {
     id: 'getConfig',
     summary: 'The effective configuration, without secrets',
-    answers: { 200: json('In the form that the program around the node chose', { type: 'object' }) },
+    answers: { 200: json('The configuration, in a format defined by the application', { type: 'object' }) },
     isEarly: true,
     problems: ['config-unknown'],
   },
   'GET /api/v1/openapi.json': {
     id: 'describe',
-    summary: 'This description',
+    summary: 'This OpenAPI document',
     answers: { 200: json('OpenAPI 3.1', { type: 'object' }) },
     isEarly: true,
   },
   'GET /live': {
     id: 'live',
-    summary: 'Whether the process serves',
+    summary: 'Liveness probe: whether the process serves requests',
     isOpen: true,
     isEarly: true,
-    answers: { 200: textual('It does', 'text/plain') },
+    answers: { 200: textual('The process is live', 'text/plain') },
   },
   'GET /ready': {
     id: 'ready',
-    summary: 'Whether the node listens and has tried each seed once',
+    summary: 'Readiness probe: whether the node is listening and has tried each seed once',
     isOpen: true,
     isEarly: true,
-    answers: { 200: json('It has', ref('Ready')), 503: json('Not yet, or not any more', ref('Ready')) },
+    answers: {
+      200: json('The node is ready', ref('Ready')),
+      503: json('The node is not ready yet, or is leaving', ref('Ready')),
+    },
   },
   'GET /metrics': {
     id: 'metrics',
-    summary: "Prometheus metrics, dskit's names among them",
+    summary: "Prometheus metrics, including those with dskit's names",
     isOpen: true,
     isEarly: true,
     answers: { 200: textual('Text format', 'text/plain') },
@@ -335,9 +343,9 @@ export const openapi = {
     title: 'hearsay',
     version: '1',
     description: [
-      'A member of a gossip cluster: who is there, what its store holds, who owns what in its rings.',
-      'Changes need the bearer token where one is set, and are accepted from loopback only where none is.',
-      'Every refusal is `application/problem+json` with a `type` that programs may rely on.',
+      'Inspects and changes a member of a gossip cluster: its member list, its key-value store and its hash rings.',
+      'Writes require the bearer token if one is configured. Otherwise they are accepted from loopback only.',
+      'Every error response is `application/problem+json` with a stable `type`.',
     ].join(' '),
     license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
   },

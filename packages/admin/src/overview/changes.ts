@@ -2,28 +2,28 @@
 import type { KvChange } from '@hearsay/kv'
 import type { AdminKv } from '../admin-node.ts'
 
-/** A larger value is not read when the overview starts, but only as it changes. */
+/** Largest value that the overview reads at startup. Larger values are tracked only through their changes. */
 const MAX_READ_BYTES = 64 * 1024
-/** Fields of one change in the overview. */
+/** Maximum number of fields shown for one change in the overview. */
 export const MAX_SHOWN_FIELDS = 20
-/** Changes in the overview. */
+/** Maximum number of changes in the overview. */
 export const MAX_SHOWN_CHANGES = 60
-/** Fields that are remembered over all keys. The keys that changed longest ago are forgotten first. */
+/** Maximum number of fields that the overview caches across all keys. The least recently changed keys are evicted first. */
 export const MAX_REMEMBERED_FIELDS = 100_000
-/** Keys that are remembered, with or without their fields. Short-lived keys would otherwise add up for ever. */
+/** Maximum number of keys that the overview tracks. Without it, short-lived keys would accumulate forever. */
 export const MAX_REMEMBERED_KEYS = 100_000
-/** Longer strings are cut. */
+/** Strings in the overview are truncated to this length. */
 const MAX_TEXT_LENGTH = 120
-/** Longer lists are shown as their length and a digest. */
+/** Longest array that the overview shows in full. Longer arrays are shown as a length and a digest. */
 const MAX_ITEMS = 8
-/** Delays that the median is made of. */
+/** Number of recent propagation delays used to compute the median. */
 const MAX_DELAYS = 100
 
 /** One field of a change. */
 export interface FieldJson {
-  /** Names with dots between them. */
+  /** Dot-separated path of the field. */
   readonly path: string
-  /** Left out when the field is new. */
+  /** The previous value. Absent when the field is new. */
   readonly before?: string
   readonly after: string
 }
@@ -171,15 +171,15 @@ function digest(items: readonly unknown[]): string {
   return `${items.length} items (${(hash >>> 0).toString(16).padStart(8, '0')})`
 }
 
-/** How long the last changes of other members took to arrive. */
+/** Propagation delay of recent changes from other members. */
 export interface SpreadJson {
-  /** Number of changes with a timestamp; 0: none yet. */
+  /** Number of timestamped changes in the sample. */
   readonly count: number
-  /** Whether the timestamps have milliseconds. Those of rings have seconds, so the true delays may be shorter. */
+  /** Whether the timestamps have millisecond precision. Ring timestamps are in seconds, so the true delays may be shorter. */
   readonly exact: boolean
-  /** Half of the changes took at most this long. */
+  /** Median delay. */
   readonly medianMs: number
-  /** 95 % of the changes took at most this long. */
+  /** 95th percentile of the delay. */
   readonly p95Ms: number
 }
 

@@ -11,26 +11,26 @@ import { type ChangeJson, Changes, Delays, type SpreadJson } from './changes.ts'
 import { type FindingJson, ringFacts, ringFindings } from './ring-findings.ts'
 import { type RingPictureJson, ringPictures } from './ring-picture.ts'
 
-/** A membership event with its place in the log. */
+/** A membership event with its ID in the event log. */
 export interface TimelineJson extends MembershipEventJson {
   readonly id: string
 }
 
-/** Facts about the node that answers. */
+/** Status of the node that serves the request. */
 export interface NodeJson {
   readonly name: string
-  /** `ip:port` that peers use. */
+  /** The advertised address, as `ip:port`. */
   readonly address: string
-  /** A seed was joined, or there are none. */
+  /** Whether the node has joined a seed or has no seeds. */
   readonly joined: boolean
   readonly seeds: readonly SeedStatus[]
-  /** As `/ready` has them. */
+  /** The problems that `/ready` reports. */
   readonly problems?: ReadyJson['problems'] | undefined
   /** Faults of the rings, the most urgent first. Absent when there are none. */
   readonly findings?: readonly FindingJson[] | undefined
   /** 0 is healthy. It rises when this process is too slow. */
   readonly healthScore: number
-  /** Keys of the store, deleted ones included; `keys` has those that changed last. */
+  /** Number of keys in the store, including deleted ones. The overview's `keys` lists only the most recently changed. */
   readonly keyCount: number
   readonly spread: SpreadJson
 }
@@ -45,7 +45,7 @@ export interface TrafficJson {
   readonly bytesOut: number
 }
 
-/** Everything, as it was at one moment. */
+/** A snapshot of everything that the live page shows. */
 export interface OverviewJson {
   readonly node: NodeJson
   readonly members: readonly MemberJson[]
@@ -56,7 +56,7 @@ export interface OverviewJson {
   readonly traffic: readonly TrafficJson[]
 }
 
-/** The lists, and the field that is the key of their items. */
+/** For each list in the overview, the field that identifies its rows. */
 export const rowKeys = {
   members: 'name',
   events: 'id',
@@ -69,25 +69,25 @@ export const rowKeys = {
 /** Name of a list. */
 export type ListName = keyof typeof rowKeys
 
-/** What has changed since the moment before: items that are new or different, and keys of those that are gone. */
+/** Changes since the previous overview: new or changed rows, and the keys of removed rows. */
 export interface UpdateJson extends Partial<OverviewJson> {
   readonly gone?: Readonly<Partial<Record<ListName, readonly string[]>>>
 }
 
-/** The key of an item. */
+/** Returns the key that identifies a row in its list. */
 export const keyOfRow = (list: ListName, row: object): string => String((row as Record<string, unknown>)[rowKeys[list]])
 
 /** How often the overview is made while it has readers. */
 export const TICK_MS = 1000
 /** It continues for this many ticks after the last reader, in case the page is reloaded. */
 const IDLE_TICKS = 60
-/** A reader that is further behind gets the whole overview again. */
+/** Overview updates buffered for slow clients. A client that is further behind receives a full snapshot. */
 const MAX_KEPT_UPDATES = 8
-/** Keys in the overview: those that changed last. */
+/** Maximum number of keys in the overview. The most recently changed keys are shown. */
 export const MAX_SHOWN_KEYS = 100
-/** Membership events in the overview. */
+/** Maximum number of membership events in the overview. */
 export const MAX_SHOWN_EVENTS = 200
-/** Seconds of traffic in the overview. */
+/** Length of the overview's traffic history, in seconds. */
 const MAX_SHOWN_SECONDS = 120
 
 /** Makes the overview of a node each second, once for all readers, until there have been none for a minute. */

@@ -4,12 +4,12 @@ import type { RingFacts } from '../checks/facts.ts'
 import { type Finding, isFault } from '../checks/findings.ts'
 import { checkRings } from '../checks/ring-checks.ts'
 
-/** Rings that are checked each second. */
+/** Maximum number of rings that the overview checks each second. */
 const MAX_CHECKED_RINGS = 256
-/** Findings in the overview. */
+/** Maximum number of findings in the overview. */
 const MAX_SHOWN_FINDINGS = 16
 
-/** A finding without its evidence, which has ages and would change every second. */
+/** A finding without its evidence, which contains ages and would change every second. */
 export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary' | 'remedy'>
 
 /** The rings of a node. One with zones is read as zone-aware, as a lookup reads it. */

@@ -6,22 +6,22 @@ import type { RingFacts } from '../checks/facts.ts'
 
 /** The picture divides the key space into this many pieces: half a degree each. */
 export const PIECES = 720
-/** Rings in the overview. */
+/** Maximum number of rings in the overview. */
 const MAX_SHOWN_RINGS = 16
 
-/** An instance of the picture. */
+/** An instance in the ring diagram. */
 export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state' | 'healthy'> {
   readonly tokens: number
-  /** Share of the ring, or of that of its zone alone if there are zones; 0 to 1. */
+  /** Share of the ring, or of the instance's zone if the ring has zones, from 0 to 1. */
   readonly ownership: number
 }
 
-/** One ring. */
+/** Data for the diagram of one ring. */
 export interface RingPictureJson {
   readonly key: string
-  /** In order of their zones, then of their ids. */
+  /** The instances, sorted by zone and then by ID. */
   readonly instances: readonly RingShareJson[]
-  /** The owners of the 720 pieces, from key 0 on: pairs of an index into `instances` and a number of consecutive pieces. */
+  /** Owners of the 720 segments of the key space, starting at 0: pairs of an index into `instances` and a count of consecutive segments. */
   readonly arcs: readonly (readonly [instance: number, pieces: number])[]
 }
 

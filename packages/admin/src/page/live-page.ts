@@ -21,10 +21,10 @@ const frame = (node: AdminNode, hasConfig: boolean) => html`<header class="top">
 <p id="verdict-detail"></p>
 </div>
 <dl class="numbers">
-<div><dt>Changes arrive in</dt><dd class="value" id="spread">–</dd><dd class="note" id="spread-note"></dd></div>
+<div><dt>Propagation delay</dt><dd class="value" id="spread">–</dd><dd class="note" id="spread-note"></dd></div>
 <div><dt>Round trip</dt><dd class="value" id="rtt">–</dd><dd class="note" id="rtt-note"></dd></div>
-<div><dt>Messages a second</dt><dd class="value" id="messages">–</dd><dd class="note" id="messages-note"></dd>${curve('messages-curve')}</div>
-<div><dt>Traffic a second</dt><dd class="value" id="bytes">–</dd><dd class="note" id="bytes-note"></dd>${curve('bytes-curve')}</div>
+<div><dt>Messages per second</dt><dd class="value" id="messages">–</dd><dd class="note" id="messages-note"></dd>${curve('messages-curve')}</div>
+<div><dt>Traffic per second</dt><dd class="value" id="bytes">–</dd><dd class="note" id="bytes-note"></dd>${curve('bytes-curve')}</div>
 </dl>
 </section>
 ${withoutScript(node)}
@@ -32,21 +32,21 @@ ${withoutScript(node)}
 <div>
 <section id="members" class="card" aria-labelledby="members-title">
 <header><h2 id="members-title">Members</h2><span class="quiet" id="member-counts"></span><label hidden><input id="member-search" type="search" placeholder="Find a member" aria-label="Find a member"></label></header>
-<div id="member-field" role="img" aria-label="A mark for each member"></div>
+<div id="member-field" role="img" aria-label="Status of each member"></div>
 <div class="scroll" tabindex="0" role="group" aria-labelledby="members-title">
 <table>
 <thead><tr><th scope="col">Name</th><th scope="col">State</th><th scope="col" class="wide">Address</th><th scope="col" class="number">Round trip</th></tr></thead>
 <tbody id="member-rows"></tbody>
 </table>
-<p id="member-none" class="none" hidden>No member is called so.</p>
+<p id="member-none" class="none" hidden>No member matches.</p>
 </div>
 </section>
 <section id="rings" class="card" aria-labelledby="rings-title" hidden>
-<header><h2 id="rings-title"><a id="ring-link" href="./">Ring</a></h2><span class="quiet" id="ring-summary"></span><select id="ring-choice" aria-label="Which ring"></select></header>
+<header><h2 id="rings-title"><a id="ring-link" href="./">Ring</a></h2><span class="quiet" id="ring-summary"></span><select id="ring-choice" aria-label="Select a ring"></select></header>
 <div class="ring">
 <figure>
 <svg id="ring-picture" viewBox="-100 -100 200 200" role="img" aria-label="Ring"><g id="ring-drawing"></g><text id="ring-count" y="6"></text><text id="ring-noun" class="noun" y="22"></text></svg>
-<figcaption>Outside, who owns which keys; inside, how much of them in all<span class="zone">, with a circle for each zone</span>.</figcaption>
+<figcaption>Outside: the owner of each key range. Inside: each instance's total share<span class="zone">, with one circle per zone</span>.</figcaption>
 </figure>
 <div class="scroll" tabindex="0" role="group" aria-label="Instances of the ring">
 <table>
@@ -69,11 +69,11 @@ ${withoutScript(node)}
 <div>
 <section id="timeline" class="card" aria-labelledby="timeline-title">
 <header><h2 id="timeline-title">Timeline</h2></header>
-<p id="event-none" class="none">Nothing has happened since this node started.</p>
+<p id="event-none" class="none">No membership events since this node started.</p>
 <div class="scroll" tabindex="0" role="group" aria-labelledby="timeline-title"><ol id="event-rows"></ol></div>
 </section>
 <section id="changes" class="card" aria-labelledby="changes-title">
-<header><h2 id="changes-title">Last changes</h2></header>
+<header><h2 id="changes-title">Recent changes</h2></header>
 <p id="change-none" class="none">No key has changed since this page was opened.</p>
 <div class="scroll" tabindex="0" role="group" aria-labelledby="changes-title"><ol id="change-rows"></ol></div>
 </section>
