@@ -4,15 +4,15 @@ import type { MainIo } from './main.ts'
 import { onSignals, versionLine } from './process.ts'
 import { run } from './run.ts'
 
-/** What the program needs besides streams and signals. */
+/** The I/O of the `hearsay` command. */
 export interface CommandIo extends MainIo {
-  /** Everything on standard input. Default: the process's. */
+  /** Returns all of standard input. Default: reads the process's standard input. */
   readonly stdin?: () => string
-  /** Colours on stdout. Default false. */
+  /** Whether to use colours on stdout. Default false. */
   readonly stdoutColour?: boolean
 }
 
-/** Runs one command. Resolves with the exit status; failures are one sentence on stderr. */
+/** Runs one `hearsay` command and resolves with its exit status. Failures are reported as one line on stderr. */
 export async function command(argv: readonly string[], io: CommandIo): Promise<number> {
   return runCli(argv, {
     stdout: (text) => io.stdout(text),

@@ -21,28 +21,28 @@ import { createLogger } from './log.ts'
 import type { Notify } from './process.ts'
 import { type RingStores, ringStoresOf } from './ring-stores.ts'
 
-/** The line of JSON on stdout that says that the daemon is ready. */
+/** The JSON line that the daemon prints on stdout when it is ready. */
 export interface ReadyLine {
   readonly ready: true
   readonly name: string
   readonly pid: number
-  /** The address that other members use, `ip:port`. */
+  /** The advertised address, as `ip:port`. */
   readonly memberlist: string
-  /** `http://ip:port`, as bound. */
+  /** The bound HTTP address, as `http://ip:port`. */
   readonly http: string
 }
 
-/** What the daemon needs of its process. */
+/** The I/O that the daemon needs from its process. */
 export interface DaemonIo {
-  /** Receives the ready line, with its line end, and nothing else. */
+  /** Receives only the ready line, including its newline. */
   readonly stdout: (text: string) => void
   /** Receives log lines. */
   readonly stderr: (text: string) => void
-  /** Colours in the log's pretty format. Default false. */
+  /** Whether the `pretty` log format uses colours. Default false. */
   readonly colour?: boolean | undefined
-  /** Reports the state to a service manager. Default: there is none. */
+  /** Reports the daemon's state to a service manager. Default none. */
   readonly notify?: Notify | undefined
-  /** Default: the real one. */
+  /** Creates the node. Default: `createNode` from `@hearsay/node`. */
   readonly createNode?: ((options: NodeOptions) => Promise<HearsayNode>) | undefined
 }
 
@@ -50,17 +50,17 @@ export interface DaemonIo {
 export interface Daemon {
   readonly ready: ReadyLine
   readonly node: HearsayNode
-  /** Rejects with a `StartError` when a failure to join must end the daemon; otherwise stays pending. */
+  /** Rejects with a `StartError` if joining fails fatally. Otherwise it never settles. */
   readonly failed: Promise<never>
-  /** Reads the file of encryption keys again. Problems are in the log. */
+  /** Reloads the encryption key file. Problems are logged. */
   reload(): void
-  /** Leaves the cluster, sends waiting changes, closes. Idempotent. */
+  /** Flushes pending changes, leaves the cluster and closes the servers. Idempotent. */
   stop(): Promise<void>
 }
 
 /**
- * Serves HTTP, starts the node, and writes the ready line once the node listens and has tried each seed once. `/live`
- * answers from the beginning, everything else once the node has started. Rejects with a `StartError`, after closing everything.
+ * Starts the HTTP server and the node, and prints the ready line once the node is listening and has tried each seed once. `/live` responds
+ * immediately; the other routes respond once the node has started. On failure, closes everything and rejects with a `StartError`.
  */
 export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
   const { values } = config
@@ -108,7 +108,7 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
     ready,
     node,
     failed: instance ? droppable(Promise.race([failed, instance.failed])) : failed,
-    reload: () => (keyFile ? keyFile.reload() : log.info('there is no file to read again')),
+    reload: () => (keyFile ? keyFile.reload() : log.info('there is no key file to reload')),
     stop() {
       if (!stopping) {
         keyFile?.stop()
@@ -132,7 +132,7 @@ export function loggerOf(config: Config, { stderr, colour = false }: DaemonIo): 
   return log
 }
 
-/** Warns of settings that have no effect, which a shared file usually has, in one line. */
+/** Logs one warning that lists all settings without effect. A file shared with Mimir, Loki or Tempo usually has some. */
 export function warnIgnored({ ignored, values }: Config, log: Logger): void {
   const file = values['config.file'] === '' ? {} : { file: values['config.file'] }
   if (ignored.length > 0)
@@ -143,7 +143,7 @@ export function warnIgnored({ ignored, values }: Config, log: Logger): void {
     })
 }
 
-/** The node's option `onJoinFailed`, and a promise that then rejects if the failure is fatal. */
+/** Returns an `onJoinFailed` callback for the node, and a promise that rejects when the callback reports a fatal failure. */
 export function joinFailure(isFatal: boolean): {
   readonly failed: Promise<never>
   readonly onJoinFailed: (error: NodeError) => void
@@ -161,7 +161,7 @@ async function stop(node: HearsayNode, admin: Admin, http: HttpServer, log: Logg
   try {
     await node.leave()
   } catch (error) {
-    log.warn('could not leave in good order', { error, code: 'HEARSAY_LEAVE_FAILED' })
+    log.warn('could not leave the cluster gracefully', { error, code: 'HEARSAY_LEAVE_FAILED' })
     await node.close()
   }
   await http.close()
@@ -197,11 +197,11 @@ function joinRing(node: HearsayNode, stores: RingStores, { values }: Config, log
   })
   const failed = new Promise<never>((_, reject) => {
     joining.then(
-      () => log.info('in the ring', { ring: key, instance: id }),
+      () => log.info('joined the ring', { ring: key, instance: id }),
       (error: Error & { readonly code?: unknown }) => {
         // The daemon was stopped before the instance had joined.
         if (error.code === 'NOT_JOINED' || error.code === 'CLOSED') return
-        reject(new StartError('NODE_FAILED', `cannot take part in the ring ${key}: ${error.message}`, { cause: error }))
+        reject(new StartError('NODE_FAILED', `cannot join the ring ${key}: ${error.message}`, { cause: error }))
       },
     )
   })
@@ -246,9 +246,9 @@ function tokenGenerator(id: string, values: Config['values']) {
 const transportErrors: Readonly<Record<string, string>> = {
   ADDRESS_IN_USE: 'the port is in use; choose another one with -memberlist.bind-port (0 picks a free one)',
   ADDRESS_NOT_AVAILABLE: 'this machine has no such address; choose another one with -memberlist.bind-addr',
-  PERMISSION_DENIED: 'not permitted; choose a port above 1023 with -memberlist.bind-port',
+  PERMISSION_DENIED: 'permission denied; choose a port above 1023 with -memberlist.bind-port',
   NO_ADVERTISABLE_ADDRESS:
-    'this machine has no address of this IP version that other members could use; listen on both versions with -memberlist.bind-addr=::',
+    'this machine has no address in this IP family that other members could reach; listen on IPv4 and IPv6 with -memberlist.bind-addr=::',
 }
 
 /** An error of `createNode` as one sentence that names the flag to change. */
@@ -267,7 +267,7 @@ export function startError(cause: unknown): StartError {
     return new StartError('CONFIG_INVALID', problemLines(problems.map(flagProblem)).trimEnd(), { cause })
   let sentence = message ?? String(cause)
   if (code === 'DATA_DIR_UNUSABLE' || code === 'DATA_DIR_IN_USE')
-    sentence = `-data-dir: ${message.replace(/^dataDir /, '')}; name another directory`
+    sentence = `-data-dir: ${message.replace(/^dataDir /, '')}; choose another directory`
   else if (code === 'NAME_IN_USE') sentence = `${message} with -memberlist.nodename`
   else if (transportErrors[code])
     sentence = `cannot listen for members${address === undefined ? '' : ` on ${address}`}: ${transportErrors[code]}`

@@ -3,28 +3,23 @@ import { isIPv6 } from 'node:net'
 
 /** Stable codes of {@link StartError}. */
 export type StartErrorCode =
-  /** Another process has the address of the HTTP API. Fix: stop that process, or change `-server.http-listen-port`. */
+  /** The HTTP API's address is in use. Fix: stop the process that uses it, or change `-server.http-listen-port`. */
   | 'HTTP_ADDRESS_IN_USE'
-  /** This host does not have the address of the HTTP API. Fix: change `-server.http-listen-address`. */
+  /** The HTTP API's listen address does not belong to this host. Fix: change `-server.http-listen-address`. */
   | 'HTTP_ADDRESS_NOT_AVAILABLE'
-  /**
-   * The system does not let the process use the port of the HTTP API. Fix: change `-server.http-listen-port` to 1024
-   * or more.
-   */
+  /** The process lacks permission to bind the HTTP API's port. Fix: set `-server.http-listen-port` to 1024 or higher. */
   | 'HTTP_PERMISSION_DENIED'
-  /** The HTTP API cannot be served for another reason. Fix: see the message. */
+  /** The HTTP server failed to start for another reason. Fix: see the message. */
   | 'HTTP_FAILED'
-  /**
-   * The member could not be created. The `cause` is the error of the node or of its transport. Fix: see the message.
-   */
+  /** The node could not be created. `cause` holds the error from the node or its transport. Fix: see the message. */
   | 'NODE_FAILED'
   /** The configuration is invalid. Fix: correct each setting that the message names. */
   | 'CONFIG_INVALID'
 
-/** The daemon cannot start. The message also says what to do. */
+/** The daemon failed to start. The message includes the remedy. */
 export class StartError extends Error {
   readonly code: StartErrorCode
-  /** The exit status: 2 for a wrong configuration, else 1. */
+  /** The exit status: 2 for an invalid configuration, otherwise 1. */
   readonly exitCode: 1 | 2
 
   constructor(code: StartErrorCode, message: string, options?: ErrorOptions) {
@@ -41,7 +36,7 @@ const listenErrors: Readonly<Record<string, readonly [code: StartErrorCode, sent
     'HTTP_ADDRESS_IN_USE',
     'the port is in use; choose another one with -server.http-listen-port (0 picks a free one)',
   ],
-  EACCES: ['HTTP_PERMISSION_DENIED', 'not permitted; choose a port above 1023 with -server.http-listen-port'],
+  EACCES: ['HTTP_PERMISSION_DENIED', 'permission denied; choose a port above 1023 with -server.http-listen-port'],
   EADDRNOTAVAIL: [
     'HTTP_ADDRESS_NOT_AVAILABLE',
     'this machine has no such address; choose another one with -server.http-listen-address',

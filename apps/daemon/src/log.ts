@@ -2,19 +2,19 @@
 import type { Logger } from '@hearsay/node'
 import { timestamp } from './process.ts'
 
-/** In rising importance. */
+/** Log levels, in order of increasing severity. */
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
-/** `logfmt` is `key=value`, `json` one object a line, `pretty` is for people. */
+/** `logfmt` writes `key=value` pairs, `json` writes one object per line, and `pretty` is for reading in a terminal. */
 export type LogFormat = 'logfmt' | 'json' | 'pretty'
 
 export interface LogOptions {
   readonly format: LogFormat
   readonly level: LogLevel
   readonly write: (line: string) => void
-  /** Colours in `pretty`. Default false. */
+  /** Whether the `pretty` format uses colours. Default false. */
   readonly colour?: boolean | undefined
-  /** ISO 8601. Default: the system's clock. */
+  /** Returns the current time in ISO 8601. Default: the system clock. */
   readonly timestamp?: (() => string) | undefined
 }
 
@@ -22,7 +22,10 @@ type Fields = Readonly<Record<string, unknown>>
 
 const levels: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 
-/** A logger for the node and the daemon. No message or field can break a line, or make it throw. */
+/**
+ * Creates a logger for the node and the daemon. It writes exactly one line per event and never throws, whatever the message and fields
+ * contain.
+ */
 export function createLogger(options: LogOptions): Logger {
   const now = options.timestamp ?? timestamp
   const format = formats[options.format]

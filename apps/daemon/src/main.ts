@@ -5,18 +5,18 @@ import { type Daemon, type DaemonIo, runDaemon } from './daemon.ts'
 import { StartError } from './errors.ts'
 import { onSignals, type SignalSource, versionLine } from './process.ts'
 
-/** What the program needs of its process. */
+/** The I/O, signals and environment that {@link main} needs from its process. */
 export interface MainIo extends DaemonIo {
   readonly signals: SignalSource
-  /** Environment variables, which may have settings. Default: none. */
+  /** Environment variables to read settings from. Default: none. */
   readonly environment?: Environment | undefined
-  /** Ends the process at once. */
+  /** Exits the process immediately. */
   readonly exit: (status: number) => void
-  /** Monotonic milliseconds, to recognize a repeated signal. Default: the system's clock. */
+  /** Monotonic clock in milliseconds, used to detect duplicate signals. Default: the system clock. */
   readonly nowMs?: (() => number) | undefined
 }
 
-/** Runs the daemon until a signal ends it. Resolves with the exit status. */
+/** Runs the daemon until a signal stops it. Resolves with the exit status. */
 export async function main(argv: readonly string[], io: MainIo): Promise<number> {
   const request = parseConfig(argv, io.environment)
   switch (request.kind) {

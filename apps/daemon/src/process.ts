@@ -120,12 +120,15 @@ export function serviceManager(socket: string | undefined, complain: (sentence: 
   let hasComplained = false
   const failed = (why: string) => {
     if (!hasComplained)
-      complain(`systemd does not know the state of this service, and may end it: systemd-notify ${why}`)
+      complain(`cannot report the service state to systemd, which may stop the service: systemd-notify ${why}`)
     hasComplained = true
   }
   return (...states) => {
     const child = spawn('systemd-notify', [...states], { stdio: 'ignore' })
     child.on('error', ({ message }) => failed(`cannot be run (${message}); install it, or use Type=exec`))
-    child.on('exit', (status) => status === 0 || failed(`ended with ${status}; does the unit have NotifyAccess=all?`))
+    child.on(
+      'exit',
+      (status) => status === 0 || failed(`exited with status ${status}; check that the unit sets NotifyAccess=all`),
+    )
   }
 }

@@ -17,10 +17,10 @@ export async function run(flags: readonly string[], asJson: boolean, io: MainIo)
   }
   const problems = flags
     .filter((flag) => /^--?server\./.test(flag))
-    .map((flag) => ({ flag: flag.replace(/=.*$/, ''), message: 'hearsay run serves no HTTP; hearsayd does' }))
+    .map((flag) => ({ flag: flag.replace(/=.*$/, ''), message: 'hearsay run has no HTTP server; use hearsayd' }))
   if (request.kind === 'invalid') problems.unshift(...request.problems)
   if (request.kind === 'version')
-    problems.push({ flag: '-version', message: 'belongs to hearsayd; hearsay has --version' })
+    problems.push({ flag: '-version', message: 'is a flag of hearsayd; use hearsay --version' })
   if (problems.length > 0 || request.kind === 'invalid' || request.kind === 'version') {
     io.stderr(problemLines(problems))
     return exitCodes.usage

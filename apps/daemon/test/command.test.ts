@@ -146,7 +146,7 @@ describe('events', () => {
   }
   const join = { ...fail, id: 'x-1', type: 'join', member: { ...b, name: 'c' }, evidence: { source: 'gossip' } }
   const died =
-    '2026-01-01T00:00:03.000Z  fail      b  accused by a, confirmed by c, suspected for 3.0 s, it did not contradict in time\n'
+    '2026-01-01T00:00:03.000Z  fail      b  accused by a, confirmed by c, suspected for 3.0 s, suspicion not refuted in time\n'
 
   it('include the reason for which a member died', async () => {
     answers['GET /api/v1/overview'] = { body: JSON.stringify({ events: [join, fail] }) }
@@ -230,7 +230,7 @@ describe('kv', () => {
     [['members', '--url', 'x'], "unknown option '--url'"],
     [['kv', 'get'], "missing required argument 'key'"],
   ])('%j names the help', async (argv, problem) => {
-    expect(await run(argv)).toEqual({ status: 2, out: '', err: `hearsay: ${problem}\n--help lists what there is\n` })
+    expect(await run(argv)).toEqual({ status: 2, out: '', err: `hearsay: ${problem}\nrun with --help for usage\n` })
   })
 
   it('get of an unknown key says so and ends with 3', async () => {
@@ -369,7 +369,7 @@ describe('an error', () => {
     const { status, err } = await run(['members', '--http', `http://127.0.0.1:${port}`])
     expect(status).toBe(1)
     expect(err).toBe(
-      `hearsay: cannot reach a daemon at http://127.0.0.1:${port} (connection refused); start hearsayd, or say where it is with --http URL\n`,
+      `hearsay: cannot reach a daemon at http://127.0.0.1:${port} (connection refused); start hearsayd, or pass its address with --http URL\n`,
     )
   })
 
@@ -377,13 +377,16 @@ describe('an error', () => {
     answers['GET /api/v1/members'] = { body: '<html>' }
     const { status, err } = await run(['members', '--http', url])
     expect([status, err.split('\n').length]).toEqual([1, 2])
-    expect(err).toContain('is it hearsayd?')
+    expect(err).toContain('check that this is the address of hearsayd')
   })
 
   it('does not mention a key when another program refuses', async () => {
     answers['GET /api/v1/kv/k'] = { status: 404, body: '<html>' }
     const { status, err } = await run(['kv', 'get', 'k', '--http', url])
-    expect([status, err]).toEqual([1, `hearsay: ${url} answered with status 404; is it hearsayd?\n`])
+    expect([status, err]).toEqual([
+      1,
+      `hearsay: ${url} responded with status 404; check that this is the address of hearsayd\n`,
+    ])
   })
 
   it('shows the message of the daemon with control characters escaped', async () => {
@@ -407,7 +410,7 @@ describe('an error', () => {
       const { status, err } = await run(['kv', 'delete', 'k', '--http', url, '--token-file', file])
       return [status, err]
     }
-    expect(await failure('s3cret')).toEqual([1, 'hearsay: this is not the token that the daemon has\n'])
+    expect(await failure('s3cret')).toEqual([1, 'hearsay: the daemon rejected the token; check --token-file\n'])
     expect(await failure('s3cret\ns3cret')).toEqual([2, expect.stringMatching(/^hearsay: --token-file: (?!.*s3cret)/)])
     rmSync(scratch, { recursive: true })
   })
@@ -415,11 +418,11 @@ describe('an error', () => {
   it.each([
     [['members', '--http', 'ftp://x'], /--http/],
     [['lookup', 'r', 'x', '--op', 'fly'], /write, write-no-extend, read, reporting/],
-    [['keys', 'steal'], /add, use and remove/],
+    [['keys', 'steal'], /add, use or remove/],
     [['members', '--nonsense'], /--nonsense/],
     [['dance'], /dance/],
     [['kv', 'get'], /key/],
-    [['kv', 'gte', 'k'], /kv: there is list, get, put, delete, watch, and not gte/],
+    [['kv', 'gte', 'k'], /kv: unknown command gte; use one of list, get, put, delete, watch/],
     [['keygen', '--bytes', '33'], /16, 24, 32/],
     [['members', '--token-file', '/nowhere/at/all'], /--token-file/],
     [['run', '-nonsense'], /-nonsense/],

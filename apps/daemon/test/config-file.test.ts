@@ -185,32 +185,32 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
 })
 
 describe('settings of memberlist in the wrong place', () => {
-  const names = 'this file names no member to join'
+  const names = 'this file lists no members to join'
   it.each([
     [
       'memberlist:\njoin_members: [a:7946]',
-      `2: join_members: has to be indented below memberlist:; as it is, ${names}`,
+      `2: join_members: must be indented under memberlist:; as written, ${names}`,
     ],
     [
       'memberlist:\njoin_members:\n- a:7946',
-      `2: join_members: has to be indented below memberlist:; as it is, ${names}`,
+      `2: join_members: must be indented under memberlist:; as written, ${names}`,
     ],
-    ['cluster_label: a', '1: cluster_label: has to be indented below memberlist:'],
+    ['cluster_label: a', '1: cluster_label: must be indented under memberlist:'],
     [
       'kind: ConfigMap\ndata:\n  memberlist:\n    join_members: [a:7946]',
-      `3: data.memberlist: has to be at the top level of the file; as it is, ${names}`,
+      `3: data.memberlist: must be at the top level of the file; as written, ${names}`,
     ],
     [
       'kind: ConfigMap\ndata:\n  mimir.yaml: |\n    memberlist:\n      join_members: [a:7946]',
-      `3: data.mimir.yaml: is the text of a configuration, which has to be a file of its own; as it is, ${names}`,
+      `3: data.mimir.yaml: contains an embedded configuration, which must be in its own file; as written, ${names}`,
     ],
     [
       `kind: Secret\ndata:\n  mimir.yaml: ${btoa('memberlist:\n  join_members: [a:7946]\n')}`,
-      `3: data.mimir.yaml: is a configuration in base64, which has to be decoded into a file of its own; as it is, ${names}`,
+      `3: data.mimir.yaml: contains a base64-encoded configuration, which must be decoded into its own file; as written, ${names}`,
     ],
     [
       'common:\n  ring:\n    join_members: [a:7946]',
-      `3: common.ring.join_members: has to be below memberlist:; as it is, ${names}`,
+      `3: common.ring.join_members: must be nested under memberlist:; as written, ${names}`,
     ],
   ])('are a problem: %j', (content, problem) => {
     expect(problems(content)).toBe(`x.yaml:${problem}\n`)
@@ -337,12 +337,12 @@ describe('a file', () => {
   )
 
   it.each([
-    ['memberlist:\n\tbind_port: 1\n', 'x.yaml:2: begins with a tab; YAML allows only spaces there\n'],
-    ['{{- if .Values.a }}\na: 1\n', 'x.yaml:1: is a template, which has to be rendered first\n'],
-    ['memberlist:\n  bind_port: 1\n  bind_port: 2\n', 'x.yaml:3: bind_port is twice in the same block\n'],
+    ['memberlist:\n\tbind_port: 1\n', 'x.yaml:2: begins with a tab; YAML must be indented with spaces\n'],
+    ['{{- if .Values.a }}\na: 1\n', 'x.yaml:1: is a template; render it first\n'],
+    ['memberlist:\n  bind_port: 1\n  bind_port: 2\n', 'x.yaml:3: bind_port appears twice in the same block\n'],
     [
       'target: all\n---\nmemberlist:\n  join_members: [a]\n',
-      'x.yaml:3: memberlist: is in a further document, after ---, which is not read; remove the --- before it\n',
+      'x.yaml:3: memberlist: is in a later YAML document, and only the first is read; remove the --- before it\n',
     ],
     [
       'memberlist:\n  join_members:\n    - a: 7946\n',
@@ -379,7 +379,7 @@ describe('a file', () => {
       return request.kind === 'invalid' ? problemLines(request.problems) : request.kind
     }
     expect(told('/nowhere/x.yaml')).toBe('-config.file: there is no file /nowhere/x.yaml\n')
-    expect(told(scratch)).toBe(`-config.file: ${scratch} is a directory; name the file in it\n`)
+    expect(told(scratch)).toBe(`-config.file: ${scratch} is a directory; specify a file\n`)
     expect(told('')).toContain('-config.file: is empty')
   })
 })
@@ -408,7 +408,7 @@ describe('mistakes', () => {
       'x.yaml:3: memberlist.gosip_interval: no such key; did you mean gossip_interval?',
       'x.yaml:4: memberlist.gossip_interval: invalid value "5": a duration needs a unit, such as 5s or 5ms',
       'x.yaml:5: memberlist.join_members: must be a value, not a block of keys',
-      'x.yaml:6: memberlist.node_name: contains a variable; -config.expand-env=true replaces it by its value',
+      'x.yaml:6: memberlist.node_name: contains a variable; set -config.expand-env=true to expand it',
       'x.yaml:7: memberlist.bind_port: invalid value "70000": must be a port from 0 to 65535',
       'x.yaml:8: memberlist.stream_timeout: invalid value "1d": Go\'s durations have no days or weeks; write 24h',
       'x.yaml:9: memberlist.propagation_delay_tracker: must be a block of keys',

@@ -35,7 +35,7 @@ async function run(content: string): Promise<readonly string[]> {
 }
 
 const usual = '# prod\nmemberlist:\n  cluster_label: prod\n  join_members:\n    - 127.0.0.1:1\n'
-const whitespace = /^x\.yaml:\d: has a no-break space .*\(HEARSAY_CONFIG_WHITESPACE\)\n$/
+const whitespace = /^x\.yaml:\d: contains a no-break space .*\(HEARSAY_CONFIG_WHITESPACE\)\n$/
 
 it.each([
   ['CR as its line end', usual.replaceAll('\n', '\r'), /^$/],

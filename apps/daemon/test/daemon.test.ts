@@ -72,7 +72,7 @@ describe('a daemon', () => {
       io.out = ''
       await command(['kv', 'put', codec, JSON.stringify(value), '--codec', codec, '--http', ready.http], io)
       expect(io.out).toContain('version 1')
-      if (io.out.includes('not sent to other members')) told.push(codec)
+      if (io.out.includes('not replicated')) told.push(codec)
     }
     expect(told).toEqual(staying)
   })

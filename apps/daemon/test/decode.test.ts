@@ -194,11 +194,11 @@ describe('wrong arguments', () => {
       status: 2,
       out: '',
       err: [
-        'hearsay: --packet: contradicts --stream and --reply',
+        'hearsay: --packet: cannot be combined with --stream or --reply',
         'hearsay: --framing: must be dskit',
         'hearsay: --key: the key is not base64',
         `hearsay: --key-file: ${keyFile} line 1 has 3 bytes, not 16, 24 or 32`,
-        'hearsay: the hex is not hex at line 1, column 4: "z"',
+        'hearsay: the argument is not hex at line 1, column 4: "z"',
         '',
       ].join('\n'),
     })
@@ -206,12 +206,12 @@ describe('wrong arguments', () => {
 
   it.each([
     [['--file', '/nowhere/at/all'], '--file: /nowhere/at/all cannot be read (ENOENT)'],
-    [['--file', '/nowhere/at/all', '02'], '--file: there are bytes on the command line too'],
+    [['--file', '/nowhere/at/all', '02'], '--file: cannot be combined with hex arguments'],
     [['--key-file', '/nowhere/at/all', '02'], '--key-file: there is no file /nowhere/at/all'],
-    [['--raw', '02'], '--raw: bytes on the command line are hex'],
-    [['-', '02'], '-: stands for all bytes, and there are others'],
-    [['028'], 'the hex has 3 hex digits, an odd number'],
-    [['--label', 'ä'.repeat(128), '02'], '--label: has more than 255 bytes'],
+    [['--raw', '02'], '--raw: cannot be combined with hex arguments'],
+    [['-', '02'], '-: cannot be combined with hex arguments'],
+    [['028'], 'the argument has 3 hex digits, an odd number'],
+    [['--label', 'ä'.repeat(128), '02'], '--label: must be at most 255 bytes'],
     [['--key', key, '--key', key.slice(0, -1), '02'], '--key: key 2 of 2 is not base64'],
     [['--unknown'], "unknown option '--unknown'"],
   ])('%j', async (argv, expected) => {

@@ -98,7 +98,7 @@ it('forgets through a daemon when no seed is given, but not when a connection op
   const forget = ['forget', 'workers', 'gone', '--http', server.url]
   expect(await hearsay(...forget, '--label=prod')).toMatchObject({
     status: 2,
-    err: expect.stringContaining('name a member'),
+    err: expect.stringContaining('specify a member'),
   })
   expect(idsIn(node)).toEqual(['gone'])
   expect(JSON.parse((await hearsay(...forget, '--json')).out)).toEqual({

@@ -133,12 +133,12 @@ describe('problems', () => {
     ['-memberlist.encryption-key=/etc/hearsay/gossip.key', 'the key is not base64'],
     [`-memberlist.encryption-key=${base64(three).replace(/=/g, '')}`, 'the key is not base64'],
     ['-memberlist.encryption-key=c2hvcnQ=', 'the key has 5 bytes, not 16, 24 or 32'],
-    ['-memberlist.encryption-key-file=', 'is empty; leave the flag out if there is no file'],
+    ['-memberlist.encryption-key-file=', 'is empty; omit the flag if there is no file'],
     ['-memberlist.encryption-key-file=/nowhere/at/all', 'there is no file /nowhere/at/all'],
     [`-memberlist.encryption-key-file=${scratch}`, `${scratch} is not a regular file`],
     ['-memberlist.encryption-key-file=/dev/zero', '/dev/zero is not a regular file'],
-    [`-memberlist.encryption-key-file=${base64(one)}`, 'it looks like a key'],
-    ['-memberlist.allowed-cidr=', 'is empty; leave the flag out to allow any'],
+    [`-memberlist.encryption-key-file=${base64(one)}`, 'the name looks like a key'],
+    ['-memberlist.allowed-cidr=', 'is empty; omit the flag to allow any network'],
     ['-memberlist.allowed-cidr=10.0.0.1', '10.0.0.1/32'],
     ['-memberlist.protocol-version=0', 'from 1 to 5'],
   ])('%s is a problem', (argument, message) => {
@@ -157,7 +157,7 @@ describe('problems', () => {
     // One of them once more is none more.
     expect(options(path, `-memberlist.encryption-key=${lines[9]}`).encryptionKeys).toHaveLength(64)
     expect(problems(path, `-memberlist.encryption-key=${base64(one)}`)).toEqual([
-      '-memberlist.encryption-key: there are 65 keys; at most 64 are held',
+      '-memberlist.encryption-key: there are 65 keys; the limit is 64',
     ])
   })
 })
@@ -168,7 +168,7 @@ describe('a file of keys', () => {
     ['with comments only', '# none yet\n\n  # none\n'],
   ])('%s is refused', (name, content) => {
     const path = file(name.replaceAll(' ', '-'), content)
-    expect(readKeyFile(path)).toEqual({ keys: [], problems: [`${path} holds no key`] })
+    expect(readKeyFile(path)).toEqual({ keys: [], problems: [`${path} contains no keys`] })
   })
 
   it('may have a byte order mark, and no line end', () => {
@@ -187,7 +187,7 @@ describe('a file of keys', () => {
     expect([problems.length, problems[7], problems[8]]).toEqual([
       9,
       expect.stringMatching(/ line 8 is not base64$/),
-      expect.stringMatching(/ has 12 more wrong lines$/),
+      expect.stringMatching(/ has 12 more invalid lines$/),
     ])
   })
 

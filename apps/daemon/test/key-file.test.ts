@@ -66,7 +66,7 @@ describe('SIGHUP', () => {
       `-memberlist.encryption-key=${base64(three)}`,
     )
     expect(await keys()).toEqual(names(three, one))
-    expect(lines('encryption is on')).toEqual([expect.stringContaining(`keys=${names(three, one)}`)])
+    expect(lines('encryption is enabled')).toEqual([expect.stringContaining(`keys=${names(three, one)}`)])
     writeFileSync(file, `${base64(two)}\n${base64(one)}\n`)
     io.signals.emit('SIGHUP')
     expect(await keys()).toEqual(names(three, two, one))
@@ -90,7 +90,7 @@ describe('SIGHUP', () => {
   })
 
   it.each([
-    ['is empty', '', 'holds no key'],
+    ['is empty', '', 'contains no keys'],
     ['has a wrong line', `${base64(two)}\n${base64(three)}!\n`, 'line 2 is not base64'],
   ])('keeps the keys when the file %s, and says where', async (_, content, problem) => {
     const file = join(scratch(), 'keys')

@@ -76,7 +76,7 @@ describe('hearsay keys', () => {
 
   it.each([
     [['use', base64(two)], 3, 'hearsay: the key is not in the keyring; add it first\n'],
-    [['use', nameOf(two)], 3, 'hearsay: no key of this node has that fingerprint\n'],
+    [['use', nameOf(two)], 3, 'hearsay: this node has no key with that fingerprint\n'],
     [['remove', base64(one)], 4, 'hearsay: the primary key cannot be removed; use another key first\n'],
     [['add'], 2, 'hearsay: keys: add needs a key, or - to read it from standard input\n'],
     [['add', base64(keyOf('two', 15))], 2, 'hearsay: keys: the key has 15 bytes, not 16, 24 or 32\n'],
@@ -92,7 +92,7 @@ describe('hearsay keys', () => {
 
   it('with a key but no action changes nothing, and does not show the key', async () => {
     const { status, err } = await hearsay(['keys', base64(two)])
-    expect([status, err]).toEqual([2, expect.stringMatching(/^hearsay: keys: .*add, use and remove/)])
+    expect([status, err]).toEqual([2, expect.stringMatching(/^hearsay: keys: .*add, use or remove/)])
     expect(await hearsay(['keys', 'add', base64(two), base64(three)])).toMatchObject({ status: 2, out: '' })
   })
 
@@ -113,10 +113,10 @@ describe('hearsay keys', () => {
   it('says when nothing is encrypted, and when verification is off', async () => {
     await end()
     await start('-memberlist.gossip-verify-incoming=false', '-memberlist.gossip-verify-outgoing=false')
-    expect((await hearsay(['keys'])).out).toBe('no keys: nothing is encrypted\n')
+    expect((await hearsay(['keys'])).out).toBe('no keys: encryption is disabled\n')
     expect((await hearsay(['keys', 'add', base64(one)])).out).toBe(
-      `${table(one)}messages that are not encrypted are accepted, too (-memberlist.gossip-verify-incoming=false)\n` +
-        'sent messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n',
+      `${table(one)}unencrypted messages are also accepted (-memberlist.gossip-verify-incoming=false)\n` +
+        'outgoing messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n',
     )
   })
 
@@ -124,7 +124,7 @@ describe('hearsay keys', () => {
     await end()
     await start()
     expect((await hearsay(['keys', 'add', base64(one)])).out).toBe(
-      `${table(one)}messages of members without this key are refused from now on\n`,
+      `${table(one)}messages from members without this key are now rejected\n`,
     )
     expect((await hearsay(['keys', 'add', base64(two)])).out).toBe(table(one, two))
   })

@@ -43,13 +43,15 @@ describe('without a profile', () => {
     const io = new FakeIo()
     const content = 'ingester: {}\nmemberlist: {tls_enabled: true}\n'
     expect(await main([`-config.file=${file(content)}`], io)).toBe(2)
-    expect(io.err).toMatch(/^-profile: .* add -profile=mimir\n[\s\S]*memberlist\.tls_enabled: needs the transport tcp/)
+    expect(io.err).toMatch(
+      /^-profile: .* add -profile=mimir to join that cluster\n[\s\S]*memberlist\.tls_enabled: needs the transport tcp/,
+    )
   })
 
   it('-config.check and the log say what to add', async () => {
     const io = new FakeIo()
     expect(await main([`-config.file=${file(theirs)}`, '-config.check'], io)).toBe(0)
-    expect(io.err).toMatch(/^the file is one of Mimir, .* add -profile=mimir\n/)
+    expect(io.err).toMatch(/^this is a Mimir, .* add -profile=mimir to join that cluster\n/)
     const running = new FakeIo()
     const content = file('ingester: {}\n')
     const free = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
@@ -57,6 +59,6 @@ describe('without a profile', () => {
     await Promise.race([done, running.until(({ out }) => out !== '')])
     running.signals.emit('SIGTERM')
     expect(await done).toBe(0)
-    expect(running.logLines[0]).toMatch(/add -profile=mimir" .*code=HEARSAY_PROFILE_MISSING$/)
+    expect(running.logLines[0]).toMatch(/add -profile=mimir to join that cluster" .*code=HEARSAY_PROFILE_MISSING$/)
   })
 })

@@ -86,7 +86,7 @@ it('reads the file of a Mimir with TLS without being told the profile', async ()
 })
 
 it.each<[string, () => string[], number, RegExp]>([
-  ['nobody to ask', () => [], 2, /^hearsay: name a member to ask/],
+  ['nobody to ask', () => [], 2, /^hearsay: specify a member to query/],
   ['another label', () => [node.address], 1, /another cluster label/],
   ['no key', () => [node.address, '--label', 'prod'], 1, /encrypts, and no key was given/],
   ['a key that is none', () => [node.address, '--key', 'abcd'], 2, /^hearsay: --key: the key /],

@@ -68,7 +68,7 @@ describe('-ring.key', () => {
     writeFileSync(file, '{"tokens":[1],"instance":"other"}')
     const { io, done } = await start('-ring.key=r', '-ring.instance-id=me', `-ring.tokens-file-path=${file}`)
     expect(await done).toBe(1)
-    expect(io.err).toMatch(/cannot take part in the ring r: me: .*the tokens file belongs to "other", not "me"/)
+    expect(io.err).toMatch(/cannot join the ring r: me: .*the tokens file belongs to "other", not "me"/)
     rmSync(join(file, '..'), { recursive: true })
   })
 

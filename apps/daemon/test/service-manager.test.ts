@@ -48,7 +48,7 @@ describe('the service manager', () => {
   })
 
   it.each([
-    ['exit 1', 'ended with 1; does the unit have NotifyAccess=all?'],
+    ['exit 1', 'exited with status 1; check that the unit sets NotifyAccess=all'],
     ['', 'cannot be run'],
   ])('is reported as unreachable once when systemd-notify is %j', async (script, why) => {
     const complaints: string[] = []

@@ -160,7 +160,7 @@ export async function kvPut(
   const answer = (await response.json()) as WriteJson
   if (view.json) return jsonLine(answer)
   if (!answer.changed) return `${printable(key)}: no change, still version ${answer.version}\n`
-  const note = answer.staysHere ? '; it is not sent to other members, since they do not know its codec' : ''
+  const note = answer.staysHere ? '; it is not replicated, because the other members do not know its codec' : ''
   const etag = response.headers.get('etag')
   const tag = etag === null ? '' : `, tag ${printable(etag)}`
   return `${printable(key)}: version ${answer.version}${tag}${note}\n`
@@ -249,16 +249,18 @@ export async function lookup(
 ): Promise<string> {
   const usage = (message: string) => new CommandError(`lookup: ${message}`, exitCodes.usage)
   if ([key, token, labels].filter((each) => each !== undefined).length !== 1)
-    throw usage('give exactly one of a text, --token and --labels')
+    throw usage('specify exactly one of a key, --token and --labels')
   if ([tenant, hash].some((each) => (each === undefined) !== (labels === undefined)))
-    throw usage(`--tenant, --labels and --hash go together, as in --hash loki --tenant fake --labels '{app="web"}'`)
+    throw usage(
+      `--tenant, --labels and --hash must be used together, for example --hash loki --tenant fake --labels '{app="web"}'`,
+    )
   const query = new URLSearchParams()
   for (const [name, value] of Object.entries({ key, token, tenant, labels, hash, op, rf, 'zone-aware': zoneAware }))
     if (value !== undefined) query.set(name, value)
   const answer = await client.json<LookupJson>(`/api/v1/rings/${encodeURIComponent(ring)}/lookup?${query}`)
   if (view.json) return jsonLine(answer)
   const table = formatTable(answer.replicas, replicaColumns, view.colour)
-  const errors = answer.maxErrors === 0 ? 'all of them are needed' : `${answer.maxErrors} of them may fail`
+  const errors = answer.maxErrors === 0 ? 'all replicas are required' : `${answer.maxErrors} of them may fail`
   const skipped = (answer.skipped ?? []).map(({ id, addr, reason }) =>
     printable(`skipped: ${id} at ${addr}, because ${reason}`),
   )
@@ -282,7 +284,7 @@ export async function keys(
 ): Promise<string> {
   const usage = (message: string) => new CommandError(`keys: ${message}`, exitCodes.usage)
   const known = keyActions.find((each) => each === action)
-  if (known === undefined) throw usage('there is add, use and remove; without any of them the keys are listed')
+  if (known === undefined) throw usage('the action must be add, use or remove; omit it to list the keys')
   if (known === 'list') {
     if (given !== undefined) throw usage('list takes no key')
     return keysText(await client.json<KeysJson>('/api/v1/keys'), view)
@@ -300,17 +302,17 @@ export async function keys(
   })
   // With its first key, a member refuses all members that have none.
   const isFirst = known === 'add' && answer.keys.length === 1 && answer.verifyIncoming && !view.json
-  return keysText(answer, view) + (isFirst ? 'messages of members without this key are refused from now on\n' : '')
+  return keysText(answer, view) + (isFirst ? 'messages from members without this key are now rejected\n' : '')
 }
 
 function keysText(answer: KeysJson, view: View): string {
   if (view.json) return jsonLine(answer)
-  if (answer.keys.length === 0) return 'no keys: nothing is encrypted\n'
+  if (answer.keys.length === 0) return 'no keys: encryption is disabled\n'
   const table = formatTable(answer.keys, [
     { title: 'FINGERPRINT', cell: ({ fingerprint }) => fingerprint },
     { title: 'PRIMARY', cell: ({ primary }) => (primary ? 'yes' : 'no') },
   ])
-  const incoming = 'messages that are not encrypted are accepted, too (-memberlist.gossip-verify-incoming=false)\n'
-  const outgoing = 'sent messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n'
+  const incoming = 'unencrypted messages are also accepted (-memberlist.gossip-verify-incoming=false)\n'
+  const outgoing = 'outgoing messages are not encrypted (-memberlist.gossip-verify-outgoing=false)\n'
   return table + (answer.verifyIncoming ? '' : incoming) + (answer.verifyOutgoing ? '' : outgoing)
 }

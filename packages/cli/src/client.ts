@@ -2,7 +2,7 @@
 import { CommandError, exitCodes } from './errors.ts'
 import { printable } from './output.ts'
 
-/** The largest event of a stream. */
+/** Maximum size of one event in a stream from the daemon. */
 const MAX_EVENT_BYTES = 8 * 1024 * 1024
 /** How long an answer may take. Streams have no limit. */
 const ANSWER_TIMEOUT_MS = 10_000
@@ -49,7 +49,7 @@ export class Client {
     try {
       return (await response.json()) as T
     } catch (error) {
-      const message = `${this.#base} answered with something that is not JSON; is it hearsayd?`
+      const message = `the response from ${this.#base} is not JSON; check that this is the address of hearsayd`
       throw new CommandError(message, exitCodes.failed, { cause: error })
     }
   }
@@ -80,7 +80,7 @@ export class Client {
       }
     } catch (error) {
       if (signal.aborted) return
-      throw error instanceof CommandError ? error : new CommandError(`${this.#base} ended the stream`)
+      throw error instanceof CommandError ? error : new CommandError(`${this.#base} closed the stream`)
     }
   }
 
@@ -88,10 +88,13 @@ export class Client {
     const { status } = response
     const problem = (await response.json().catch(() => ({}))) as { type?: unknown; title?: unknown; detail?: unknown }
     const message = problem.detail ?? problem.title
-    if (message === undefined) return new CommandError(`${this.#base} answered with status ${status}; is it hearsayd?`)
+    if (message === undefined)
+      return new CommandError(
+        `${this.#base} responded with status ${status}; check that this is the address of hearsayd`,
+      )
     const kind = String(problem.type).replace(/^urn:hearsay:problem:/, '')
     const isWrongToken = kind === 'token-required' && this.#token !== undefined
-    const text = isWrongToken ? 'this is not the token that the daemon has' : (remedies.get(kind) ?? message)
+    const text = isWrongToken ? 'the daemon rejected the token; check --token-file' : (remedies.get(kind) ?? message)
     return new CommandError(printable(text), exitCodeOf(status, kind))
   }
 
@@ -99,12 +102,12 @@ export class Client {
     const cause = (error as { cause?: { code?: string; message?: string } }).cause
     const reason =
       (error as Error).name === 'TimeoutError'
-        ? 'no answer in time'
+        ? 'timed out'
         : cause?.code === 'ECONNREFUSED'
           ? 'connection refused'
           : (cause?.code ?? cause?.message ?? (error as Error).message)
     return new CommandError(
-      `cannot reach a daemon at ${this.#base} (${reason}); start hearsayd, or say where it is with --http URL`,
+      `cannot reach a daemon at ${this.#base} (${reason}); start hearsayd, or pass its address with --http URL`,
       exitCodes.failed,
       { cause: error },
     )
@@ -123,11 +126,11 @@ function baseUrl(text: string): string {
 
 /** Problems whose message speaks of the API, in terms of the command. */
 const remedies: ReadonlyMap<string, string> = new Map([
-  ['codec-required', 'the key is new: name its codec with --codec, such as --codec ringDesc'],
-  ['token-required', "changes need the daemon's bearer token: name the file that holds it with --token-file"],
+  ['codec-required', 'the key is new: specify its codec with --codec, for example --codec ringDesc'],
+  ['token-required', "writes require the daemon's bearer token: pass the file that contains it with --token-file"],
   [
     'loopback-only',
-    'the daemon takes changes from its own machine only: run this there, or give the daemon a token (-server.api-token-file)',
+    'the daemon accepts writes only from its own machine: run this command there, or configure a token with -server.api-token-file',
   ],
 ])
 

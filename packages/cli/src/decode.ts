@@ -7,7 +7,7 @@ import { printable } from './output.ts'
 import type { CliIo } from './program.ts'
 import { fileExists } from './system.ts'
 
-/** Bytes of one entry that the JSON shows. */
+/** Maximum number of bytes of one entry shown in the JSON output of `hearsay decode`. */
 const MAX_JSON_BYTES = 4096
 
 /** Options as commander has them. */
@@ -56,20 +56,20 @@ function withFile(hex: readonly string[], flags: DecodeFlags): [hex: readonly st
 }
 
 function* contradictions(hex: readonly string[], flags: DecodeFlags): Generator<string> {
-  if (flags.packet && (flags.stream || flags.reply)) yield '--packet: contradicts --stream and --reply'
-  if (flags.file !== undefined && hex.length > 0) yield '--file: there are bytes on the command line too'
-  if (flags.raw && hex.length > 0 && !isStdin(hex)) yield '--raw: bytes on the command line are hex'
-  if (hex.length > 1 && hex.includes('-')) yield '-: stands for all bytes, and there are others'
+  if (flags.packet && (flags.stream || flags.reply)) yield '--packet: cannot be combined with --stream or --reply'
+  if (flags.file !== undefined && hex.length > 0) yield '--file: cannot be combined with hex arguments'
+  if (flags.raw && hex.length > 0 && !isStdin(hex)) yield '--raw: cannot be combined with hex arguments'
+  if (hex.length > 1 && hex.includes('-')) yield '-: cannot be combined with hex arguments'
   if (flags.framing !== undefined && flags.framing !== 'dskit') yield '--framing: must be dskit'
   if (flags.label !== undefined && Buffer.byteLength(flags.label) > MAX_LABEL_BYTES)
-    yield `--label: has more than ${MAX_LABEL_BYTES} bytes`
+    yield `--label: must be at most ${MAX_LABEL_BYTES} bytes`
 }
 
 const isStdin = (hex: readonly string[]): boolean => hex.length === 1 && hex[0] === '-'
 
 function input(hex: readonly string[], flags: DecodeFlags, io: CliIo, wrong: string[]): Uint8Array | undefined {
   const detect = (read: Input) => (read.ok && !flags.raw ? detectHex(read.bytes) : read)
-  let named = 'the hex'
+  let named = 'the argument'
   let found: Input
   if (flags.file !== undefined) {
     named = `--file: ${flags.file}`
@@ -118,7 +118,7 @@ const toJson = ({ entries, ...dump }: Dump) => ({
   }),
 })
 
-/** The most that is read of a file or of standard input: far more than any packet or push/pull has. */
+/** Maximum input size of `hearsay decode`. It is far above the size of any packet or push/pull. */
 export const MAX_INPUT_BYTES = 64 * 1024 * 1024
 
 /** Bytes, or half a sentence on why there are none. */

@@ -3,19 +3,19 @@
 /** Exit statuses of `hearsay`. */
 export const exitCodes = {
   ok: 0,
-  /** The daemon cannot be reached, or refused. */
+  /** The daemon is unreachable or rejected the request. */
   failed: 1,
-  /** Wrong arguments. */
+  /** Invalid arguments. */
   usage: 2,
   /** The key or ring does not exist. */
   notFound: 3,
-  /** A conditional write lost: the value has changed. */
+  /** Conflict: the value has changed, or the key or instance cannot be removed. */
   conflict: 4,
   /** `doctor` found a fault. */
   findings: 5,
 } as const
 
-/** A failure of `hearsay`. */
+/** A `hearsay` command failed. */
 export class CommandError extends Error {
   readonly exitCode: number
 

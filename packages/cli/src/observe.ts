@@ -80,7 +80,7 @@ function application(seen: Observation): readonly string[] {
       ]),
     ]
   const sizeBytes = seen.serf ? 0 : seen.userState.length
-  return sizeBytes > 0 ? [`and ${sizeBytes} bytes of an application's own, such as an Alertmanager's silences\n`] : []
+  return sizeBytes > 0 ? [`and ${sizeBytes} bytes of application state, such as Alertmanager silences\n`] : []
 }
 
 /** User events of a Serf cluster, oldest first; `undefined` elsewhere. */
@@ -142,7 +142,7 @@ export async function observeCommand({ seeds, config, options }: Connection, vie
     readStored(config),
   ])
   if (!seen && !stored.isConfigured)
-    throw new CommandError('name a member to ask: hearsay observe HOST:PORT', exitCodes.usage)
+    throw new CommandError('specify a member to query: hearsay observe HOST:PORT', exitCodes.usage)
   if (!seen && stored.rings.size === 0 && stored.failures.size > 0)
     throw new CommandError(failureLines(stored).join('; '))
   const observed = { seen, stored, rings: ringsOf(seen, stored, config) }

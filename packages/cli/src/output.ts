@@ -10,7 +10,7 @@ export interface Column<Row> {
   readonly colourOf?: (cell: string) => Colour | undefined
 }
 
-/** A wider cell widens only its own row, not the column. */
+/** Maximum width of a table column. A wider cell affects only its own row. */
 const MAX_WIDTH = 80
 
 const codes: Readonly<Record<Colour, number>> = { red: 31, green: 32, yellow: 33, grey: 90 }
@@ -47,7 +47,7 @@ export function colourOfState(state: string): Colour | undefined {
   return /^left$/i.test(state) ? 'grey' : 'yellow'
 }
 
-/** A string from the network with control characters and line ends escaped, so that it cannot control a terminal. */
+/** Escapes control characters and line breaks, so that text from the network is safe to print in a terminal. */
 export const printable = (value: unknown): string =>
   String(value ?? '').replace(
     /[\p{Cc}\p{Cf}\u2028\u2029]/gu,

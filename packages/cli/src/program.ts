@@ -31,25 +31,25 @@ import { observeCommand } from './observe.ts'
 import { jsonLine, type View } from './output.ts'
 import { randomKey, readStdin } from './system.ts'
 
-/** What the commands need of the program that runs them. */
+/** The I/O and process hooks that {@link runCli} needs from its caller. */
 export interface CliIo {
   readonly stdout: (text: string) => void
   readonly stderr: (text: string) => void
-  /** Everything on standard input. Default: the process's. */
+  /** Returns all of standard input. Default: reads the process's standard input. */
   readonly stdin?: (() => string) | undefined
-  /** Colours on stdout. Default false. */
+  /** Whether to use colours on stdout. Default false. */
   readonly stdoutColour?: boolean | undefined
-  /** Environment variables, which may have settings. Default: none. */
+  /** Environment variables to read settings from. Default: none. */
   readonly environment?: Environment | undefined
   /** The line that `--version` prints. */
   readonly version: string
-  /** Runs a command that has no end of its own, such as `kv watch`, and aborts the signal to stop it. */
+  /** Runs a long-running command such as `kv watch`. Abort the signal to stop the command. */
   readonly untilStopped: (work: (signal: AbortSignal) => Promise<void>) => Promise<void>
-  /** Runs the member of `hearsay run` with the flags of hearsayd. Resolves with the exit status. */
+  /** Implements `hearsay run`: runs a member with hearsayd's flags. Resolves with the exit status. */
   readonly runMember: (flags: readonly string[], asJson: boolean) => Promise<number>
 }
 
-/** Runs one command. Resolves with the exit status; failures are one sentence on stderr. */
+/** Runs one command and resolves with its exit status. Failures are reported as one line on stderr. */
 export async function runCli(argv: readonly string[], io: CliIo): Promise<number> {
   let status: number = exitCodes.ok
   const program = build(io, (code) => {
@@ -79,24 +79,24 @@ type ApiCommand = (client: Client, view: View, args: readonly (string | undefine
 
 function build(io: CliIo, end: (status: number) => void): Command {
   const program = new Command('hearsay')
-    .description('Look at and talk to a hearsay daemon, or run a member in the foreground.')
+    .description('Inspect and control a hearsay daemon, or run a member in the foreground.')
     .version(io.version, '--version', 'print the version')
     .helpOption('-h, --help', 'print this help')
     .exitOverride()
     .configureOutput({ writeOut: io.stdout, writeErr: (text) => io.stderr(text.replace(/^error: /, 'hearsay: ')) })
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()
-    .showHelpAfterError('--help lists what there is')
+    .showHelpAfterError('run with --help for usage')
     .option(
       '--http <url>',
-      "the daemon's HTTP address; also $HEARSAY_HTTP",
+      'HTTP address of the daemon; also $HEARSAY_HTTP',
       io.environment?.HEARSAY_HTTP || 'http://127.0.0.1:8080',
     )
-    .option('--token-file <file>', 'file with the bearer token for changes; also $HEARSAY_TOKEN_FILE')
-    .option('--json', "the API's JSON instead of a table")
+    .option('--token-file <file>', 'file containing the bearer token for writes; also $HEARSAY_TOKEN_FILE')
+    .option('--json', "print the API's JSON instead of a table")
     .addHelpText(
       'after',
-      '\nExit status: 0, 1 for a failure, 2 for wrong arguments, 3 for not found, 4 for a lost write,\n5 for a finding of doctor.',
+      '\nExit status: 0 success, 1 failure, 2 invalid arguments, 3 not found, 4 conflict,\n5 doctor reported a finding.',
     )
   const viewOf = ({ json = false }: GlobalOptions): View => ({ json, colour: io.stdoutColour ?? false })
   const api =
@@ -108,14 +108,14 @@ function build(io: CliIo, end: (status: number) => void): Command {
     }
 
   program
-    .commandsGroup('Ask a daemon:')
+    .commandsGroup('With a daemon:')
     .command('members')
-    .description('the members of the cluster')
+    .description('list the members of the cluster')
     .action(api(members))
   program
     .command('events [member]')
-    .description('what happened to members, or to one, and why')
-    .option('-f, --follow', 'continue with new events')
+    .description('show membership events and their causes')
+    .option('-f, --follow', 'keep streaming new events')
     .action(async (member: string | undefined, { follow }: { follow?: boolean | undefined }, self: Command) => {
       const options = self.optsWithGlobals<GlobalOptions>()
       const client = clientOf(options, io)
@@ -126,32 +126,34 @@ function build(io: CliIo, end: (status: number) => void): Command {
   addKv(program, io, api)
   program
     .command('ring [ring]')
-    .description('the hash rings, or the instances of one')
+    .description('list the hash rings, or the instances of one ring')
     .action(api((client, view, [key]) => (key === undefined ? ringList(client, view) : ringShow(client, key, view))))
   program
     .command('lookup <ring> [text]')
-    .description('the instances that hold a key of a ring, and why')
-    .option('--token <number>', 'a place in the ring, instead of a text to hash')
-    .option('--labels <labels>', 'a stream or series such as {app="web"}, instead of a text')
+    .description('show which instances own a key in a ring, and why')
+    .option('--token <number>', 'look up a ring position instead of hashing a key')
+    .option('--labels <labels>', 'look up a stream or series, such as {app="web"}')
     .option('--tenant <id>', 'the tenant of the labels')
-    .addOption(new Option('--hash <program>', 'whose hash of tenant and labels to use').choices(['loki', 'mimir']))
     .addOption(
-      new Option('--op <operation>', 'kind of operation').choices(['write', 'write-no-extend', 'read', 'reporting']),
+      new Option('--hash <program>', "which product's hash of tenant and labels to use").choices(['loki', 'mimir']),
     )
-    .option('--rf <count>', 'number of replicas')
-    .addOption(new Option('--zone-aware <bool>', 'replicas in different zones').choices(['true', 'false']))
+    .addOption(
+      new Option('--op <operation>', 'operation type').choices(['write', 'write-no-extend', 'read', 'reporting']),
+    )
+    .option('--rf <count>', 'replication factor')
+    .addOption(new Option('--zone-aware <bool>', 'place replicas in different zones').choices(['true', 'false']))
     .action(api((client, view, [ring, key], own: LookupOptions) => lookup(client, ring!, key, own, view)))
   program
     .command('keys')
-    .description('the encryption keys by fingerprint; add, use or remove one')
+    .description('list encryption keys by fingerprint, or add, use or remove one')
     .addArgument(keyAction())
-    .argument('[secret]', 'a key in base64, or - for standard input; a fingerprint is enough to use or remove one')
+    .argument('[secret]', 'a base64 key, or - for standard input; use and remove also accept a fingerprint')
     .action(api((client, view, [action, key]) => keys(client, action!, key, io.stdin ?? readStdin, view)))
 
   program
     .commandsGroup('Without a daemon:')
     .command('run')
-    .description("one member in the foreground, which prints events; takes hearsayd's flags")
+    .description("run a member in the foreground and print its events; takes hearsayd's flags")
     .usage('[--json] [-flag=value ...]')
     .helpOption(false)
     .allowUnknownOption()
@@ -162,18 +164,16 @@ function build(io: CliIo, end: (status: number) => void): Command {
   addClusterCommands(program, io, viewOf, end)
   program
     .command('decode [hex...]')
-    .description(
-      'explain the bytes of a packet or stream: hex, a file, or standard input when there is nothing, or only -',
-    )
-    .option('--file <file>', 'file with the bytes, raw or as hex')
-    .option('--raw', 'the file or standard input is never hex')
-    .option('--packet', 'one datagram (the default)')
-    .option('--stream', 'what the initiator of a stream sent')
-    .option('--reply', 'what the acceptor of a stream answered')
-    .option('--key <base64>', 'key to decrypt with; repeatable', collect)
-    .option('--key-file <file>', 'file with such keys, one a line')
+    .description('decode a packet or stream from hex arguments, a file, or standard input (no argument, or -)')
+    .option('--file <file>', 'read raw or hex bytes from this file')
+    .option('--raw', 'treat the file or standard input as raw bytes, never as hex')
+    .option('--packet', 'the input is one datagram (default)')
+    .option('--stream', "the input is the initiator's side of a stream")
+    .option('--reply', "the input is the acceptor's side of a stream")
+    .option('--key <base64>', 'decryption key; repeatable', collect)
+    .option('--key-file <file>', 'file with one key per line')
     .option('--label <label>', 'the expected label, which is authenticated together with encrypted content')
-    .addOption(new Option('--framing <name>', "dskit: the bytes include the frame of dskit's TCP transport"))
+    .addOption(new Option('--framing <name>', "dskit: the input includes the framing of dskit's TCP transport"))
     .action((hex: string[], _: object, self: Command) => end(decode(hex, self.optsWithGlobals<DecodeFlags>(), io)))
   program
     .command('keygen')
@@ -192,24 +192,24 @@ function build(io: CliIo, end: (status: number) => void): Command {
 }
 
 function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...given: unknown[]) => Promise<void>) {
-  const kv = program.command('kv').description('the key-value store; without a command, its keys')
+  const kv = program.command('kv').description('access the key-value store; lists the keys by default')
   const list = api(kvList)
   kv.helpCommand(true)
     .allowExcessArguments()
     .action((options: object, self: Command) => {
       const names = kv.commands.map((each) => each.name()).join(', ')
       if (self.args.length > 0)
-        throw new CommandError(`kv: there is ${names}, and not ${self.args[0]}`, exitCodes.usage)
+        throw new CommandError(`kv: unknown command ${self.args[0]}; use one of ${names}`, exitCodes.usage)
       return list(options, self)
     })
   kv.command('list').description('keys').action(list)
   kv.command('get <key>')
-    .description('one value, as JSON')
+    .description('print a value as JSON')
     .action(api((client, view, [key]) => kvGet(client, key!, view)))
   kv.command('put <key> [value]')
-    .description('merge a value into the stored one; JSON, from standard input when it is - or left out')
-    .option('--codec <id>', "the value's codec; needed when the key is new")
-    .option('--if-match <tag>', 'replace instead of merging, and only this version')
+    .description('merge a JSON value into the stored one; reads standard input if the value is - or omitted')
+    .option('--codec <id>', 'codec of the value; required for a new key')
+    .option('--if-match <tag>', 'replace the value instead of merging, if its version has this tag')
     .action(
       api((client, view, [key, value], own: PutOptions) => {
         const text = value === undefined || value === '-' ? (io.stdin ?? readStdin)() : value
@@ -220,7 +220,7 @@ function addKv(program: Command, io: CliIo, api: (command: ApiCommand) => (...gi
     .description('mark a key as deleted')
     .action(api((client, view, [key]) => kvDelete(client, key!, view)))
   kv.command('watch <key>')
-    .description('each change, as one JSON object a line')
+    .description('stream changes, one JSON object per line')
     .action(async (key: string, _: object, self: Command) => {
       const client = clientOf(self.optsWithGlobals(), io)
       await io.untilStopped((signal) => kvWatch(client, key, io.stdout, signal))
@@ -235,7 +235,7 @@ function addClusterCommands(
   end: (status: number) => void,
 ): void {
   withConnection(program.command('doctor [seed...]'), '3s')
-    .description('ask every member of a cluster, without becoming one, and report faults with their remedies')
+    .description('query every member of a cluster without joining it, and report faults with their remedies')
     .option('--ring <key>', 'a ring that must exist; repeatable', collect)
     .addHelpText('after', doctorHelp)
     .action(async (seeds: string[], _: object, self: Command) => {
@@ -245,15 +245,15 @@ function addClusterCommands(
       end(status)
     })
   withConnection(program.command('observe [seed...]'), '5s')
-    .description('look into any cluster through one of its members, without becoming one')
+    .description('inspect a cluster through one of its members without joining it')
     .addHelpText('after', observeHelp)
     .action(async (seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions>()
       io.stdout(await observeCommand(connectionOf(seeds, options, io.environment), viewOf(options)))
     })
   withConnection(program.command('forget <ring> <instance> [seed...]'), '3s')
-    .description('remove an instance that is gone for good from a ring; without a seed or --config, through a daemon')
-    .option('--force', 'also an instance that is healthy, or whose member is alive')
+    .description('remove a permanently stopped instance from a ring; uses a daemon unless a seed or --config is given')
+    .option('--force', 'remove the instance even if it is healthy or its member is alive')
     .action(async (ring: string, instance: string, seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions & { readonly force?: boolean }>()
       const request = { ring, instance, force: options.force ?? false }
@@ -270,36 +270,39 @@ const withConnection = (command: Command, timeout: string): Command =>
   command
     .option('--label <label>', 'the cluster label')
     .option('--key <base64>', 'encryption key; repeatable', collect)
-    .option('--key-file <file>', 'file with such keys, one a line')
-    .addOption(new Option('--profile <name>', "hearsayd's profile, for all defaults").choices(profileNames))
+    .option('--key-file <file>', 'file with one key per line')
+    .addOption(new Option('--profile <name>', 'hearsayd profile that supplies the defaults').choices(profileNames))
     .addOption(
-      new Option('--transport <name>', 'how members communicate: tcp as in Mimir, else udp').choices(['udp', 'tcp']),
+      new Option('--transport <name>', 'transport of the cluster: tcp for Mimir, otherwise udp').choices([
+        'udp',
+        'tcp',
+      ]),
     )
-    .option('--config <file>', 'YAML of a member: its seeds, label, keys, TLS, and the settings of its rings')
-    .option('--timeout <duration>', 'for each address', timeout)
+    .option('--config <file>', "a member's YAML file, for its seeds, label, keys, TLS and ring settings")
+    .option('--timeout <duration>', 'timeout for each address', timeout)
 
 const doctorHelp = `
-Nothing is changed, and no member remembers the request. Without --config, rings are
-judged with a heartbeat timeout of one minute and three replicas.
+doctor is read-only and leaves no trace in the member list. Without --config, rings are
+checked with a heartbeat timeout of one minute and a replication factor of 3.
 
 Exit status: 0 when there are only notes, 5 for a finding, 1 when no member answers.`
 
 const observeHelp = `
-Seeds are asked in turn until one answers; they are written as in -memberlist.join.
+Seeds use the syntax of -memberlist.join and are tried in order until one responds.
 
-No member remembers the observer: it asks one of them for its state, and does not
-announce a name. The seed may count a connection, and note it in its debug log.
-A wrong label or key is an error there. Where a ping by UDP is not answered, finding
-out how members communicate may be one, too; --transport avoids that.`
+The observer never appears in the member list: it requests one member's state without
+announcing a name. The seed may count the connection and mention it in its debug log.
+A wrong label or key causes an error in the seed's log. So may transport detection,
+if the seed does not answer a UDP ping; pass --transport to skip it.`
 
 function addCompletion(program: Command, io: CliIo): void {
   program
     .command('completion')
-    .description('print a script that completes hearsay and hearsayd in a shell')
+    .description('print a shell completion script for hearsay and hearsayd')
     .addArgument(new Argument('<shell>', 'name of the shell').choices(shells))
     .addHelpText(
       'after',
-      '\nFor the present shell only:\n  eval "$(hearsay completion bash)"       # or zsh\n  hearsay completion fish | source',
+      '\nTo enable completion in the current shell:\n  eval "$(hearsay completion bash)"       # or zsh\n  hearsay completion fish | source',
     )
     .action((shell: (typeof shells)[number]) => io.stdout(shellScripts[shell]))
   program
@@ -312,7 +315,7 @@ function addCompletion(program: Command, io: CliIo): void {
 
 /** Shells complete the choices. The command checks them itself, since commander would print a key that is in the wrong place. */
 function keyAction(): Argument {
-  const argument = new Argument('[action]', `what to do: ${keyActions.join(', ')}`).default('list')
+  const argument = new Argument('[action]', `one of ${keyActions.join(', ')}`).default('list')
   argument.argChoices = [...keyActions]
   return argument
 }

@@ -68,7 +68,7 @@ function withPrimary({ multi, ...block }: KvstoreSettings, { runtimeConfigFiles 
     const { primary } = readMultiSwitch(runtimeConfigFiles)
     return { ...block, store: primary === multi.secondary ? multi.secondary : multi.primary, isMulti: true }
   } catch (error) {
-    const message = `the runtime configuration names the primary store, and cannot be read: ${(error as Error).message}`
+    const message = `cannot read the runtime configuration, which selects the primary store: ${(error as Error).message}`
     throw new CommandError(printable(message), exitCodes.usage)
   }
 }

@@ -8,18 +8,18 @@ import { isFileOfMimir, isReadForRings, keysOfMimir } from './mimir.ts'
 import { readAtMost } from './system.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 
-/** The largest configuration file that is read: a larger one is most likely the wrong file. */
+/** Maximum size of a configuration file. A larger file is most likely the wrong one. */
 export const MAX_CONFIG_FILE_BYTES = 4 * 1024 * 1024
 
-/** Problems of one file that are shown. */
+/** Maximum number of problems reported for one file. */
 const MAX_SHOWN_PROBLEMS = 50
 
-/** Something in a configuration that is probably a mistake, and does not keep the member from starting. */
+/** A probable mistake in the configuration that does not prevent startup. */
 export interface ConfigWarning {
   readonly code: WarningCode
-  /** The place, the cause and the remedy. */
+  /** The location, the cause and the remedy. */
   readonly message: string
-  /** The flag that it is about. It does not apply when another source sets that flag. */
+  /** The flag concerned. The warning is dropped if another source sets that flag. */
   readonly flag?: string
 }
 
@@ -78,12 +78,12 @@ export function readConfigFile(
   if (hidden > 0) all.splice(MAX_SHOWN_PROBLEMS, hidden, { flag: file, message: `has ${hidden} more problems` })
   const warnings = settings.warnings.slice(0, MAX_SHOWN_PROBLEMS)
   if (oddSpaceLine !== undefined) {
-    const message = `${place(oddSpaceLine, '')}: has a no-break space or an invisible character; it is read as ordinary whitespace here, but not by other programs, so replace it`
+    const message = `${place(oddSpaceLine, '')}: contains a no-break space or an invisible character; hearsay reads it as ordinary whitespace but other programs do not, so replace it`
     warnings.unshift({ code: WHITESPACE_CODE, message })
   }
   const isBlank = (value: Value) => value.kind === 'nothing' || (value.kind === 'block' && value.entries().length === 0)
   if (isBlank(root) || (root.kind === 'block' && root.entries().every(({ value }) => isBlank(value)))) {
-    const message = `${file} sets nothing, so no seeds, label or keys come from it; check the path, and the program that writes the file`
+    const message = `${file} sets nothing, so no seeds, label or keys come from it; check the path and the program that generates the file`
     warnings.push({ code: 'HEARSAY_CONFIG_EMPTY', message })
   }
   const ignored = settings.ignored.filter((path) => !isReadForRings(root, path))
@@ -106,13 +106,13 @@ function readText(file: string): { readonly text: string } | { readonly problem:
     if (error instanceof RangeError) return { problem: `${file} ${error.message}` }
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { problem: `there is no file ${file}` }
-    if (code === 'EISDIR') return { problem: `${file} is a directory; name the file in it` }
+    if (code === 'EISDIR') return { problem: `${file} is a directory; specify a file` }
     if (code === 'ERR_ENCODING_INVALID_ENCODED_DATA') return { problem: `${file} is not UTF-8` }
     return { problem: `cannot read ${file} (${code ?? 'unknown reason'})` }
   }
 }
 
-/** How far before a variable the start of a comment is looked for, so that a very long line is not searched again for each variable. */
+/** How far to search backwards from a variable for the start of a comment. Bounds the work on very long lines with many variables. */
 const MAX_COMMENT_LENGTH = 256
 
 /** A variable without a value and without a default, which was replaced by nothing. */
@@ -252,7 +252,7 @@ function readYaml(text: string): {
       for (const { key } of node.items) {
         if (!isScalar(key) || key.value === '<<') continue
         if (keys.has(key.value))
-          problems.push({ line: lineOf(key.range?.[0]), message: `${key.value} is twice in the same block` })
+          problems.push({ line: lineOf(key.range?.[0]), message: `${key.value} appears twice in the same block` })
         keys.add(key.value)
       }
     },
@@ -261,7 +261,7 @@ function readYaml(text: string): {
   const [ours, ...later] = documents.map(({ contents }) => (isMap(contents) ? contents.items.find(isOurs) : undefined))
   const unread = ours ? undefined : later.find((pair) => pair !== undefined)
   if (unread) {
-    const message = 'memberlist: is in a further document, after ---, which is not read; remove the --- before it'
+    const message = 'memberlist: is in a later YAML document, and only the first is read; remove the --- before it'
     problems.push({ line: lineOf((unread.key as Node).range?.[0]), message })
   }
   return { root: read(document.contents), hasMore, problems, lineOf }
@@ -270,13 +270,13 @@ function readYaml(text: string): {
 const NOT_YAML = 'is not YAML'
 
 function syntaxProblem({ code, message }: { readonly code: string; readonly message: string }, line: string): string {
-  if (/\{\{/.test(line)) return 'is a template, which has to be rendered first'
-  if (code === 'TAB_AS_INDENT') return 'begins with a tab; YAML allows only spaces there'
+  if (/\{\{/.test(line)) return 'is a template; render it first'
+  if (code === 'TAB_AS_INDENT') return 'begins with a tab; YAML must be indented with spaces'
   if (message.includes('call stack')) return 'is nested too deeply'
   return `${NOT_YAML}: ${message.replace(/\s*\n[\s\S]*/, '')}`
 }
 
-/** How deep settings of memberlist are looked for in other blocks. A ConfigMap of Kubernetes has them in `data`. */
+/** Maximum depth at which other blocks are searched for misplaced memberlist settings. A Kubernetes ConfigMap has them under `data`. */
 const MAX_SEARCHED_DEPTH = 3
 
 /** Settings of memberlist somewhere in another block. */
@@ -287,15 +287,15 @@ function misplaced(
 ): { readonly line: number; readonly path: string; readonly what: string } | undefined {
   const isConfiguration = (text: string) => /^[ \t]*(memberlist|join_members)[ \t]*:/m.test(text)
   if (value.kind === 'scalar' && isConfiguration(value.text))
-    return { line, path, what: 'is the text of a configuration, which has to be a file of its own' }
+    return { line, path, what: 'contains an embedded configuration, which must be in its own file' }
   // A Secret of Kubernetes.
   if (value.kind === 'scalar' && isConfiguration(Buffer.from(value.text, 'base64').toString()))
-    return { line, path, what: 'is a configuration in base64, which has to be decoded into a file of its own' }
+    return { line, path, what: 'contains a base64-encoded configuration, which must be decoded into its own file' }
   if (value.kind !== 'block') return undefined
-  if (key === 'memberlist') return { line, path, what: 'has to be at the top level of the file' }
+  if (key === 'memberlist') return { line, path, what: 'must be at the top level of the file' }
   for (const entry of depth > 0 ? value.entries() : []) {
     const inner = `${path}.${entry.key}`
-    if (entry.key === 'join_members') return { line: entry.line, path: inner, what: 'has to be below memberlist:' }
+    if (entry.key === 'join_members') return { line: entry.line, path: inner, what: 'must be nested under memberlist:' }
     const found = misplaced(entry, inner, depth - 1)
     if (found) return found
   }
@@ -342,15 +342,15 @@ function readSettings(
   function complainOfMisplaced(root: Block, entry: Entry): boolean {
     const memberlist = root.keys.get('memberlist')
     if (memberlist === undefined || 'flag' in memberlist) return false
-    const consequence = 'this file names no member to join'
+    const consequence = 'this file lists no members to join'
     const isSetting = (key: string) => memberlist.keys.has(key)
     if (isSetting(entry.key)) {
-      const hint = `has to be indented below memberlist:${entry.key === 'join_members' ? `; as it is, ${consequence}` : ''}`
+      const hint = `must be indented under memberlist:${entry.key === 'join_members' ? `; as written, ${consequence}` : ''}`
       complain(entry.line, entry.key, hint)
       return true
     }
     const found = misplaced(entry, entry.key, MAX_SEARCHED_DEPTH)
-    if (found) complain(found.line, found.path, `${found.what}; as it is, ${consequence}`)
+    if (found) complain(found.line, found.path, `${found.what}; as written, ${consequence}`)
     return found !== undefined
   }
 
@@ -368,7 +368,7 @@ function readSettings(
       meant = ofFlag ?? nearest(block.keys.keys(), key.replaceAll('-', '_'), 3)
       if (meant) return complain(line, path, `no such key; did you mean ${meant}?`)
       if (!path.startsWith('memberlist.')) return complain(line, path, 'no such key')
-      const message = 'no such key; -profile=mimir ignores those that a newer Mimir, Loki or Tempo has'
+      const message = 'no such key; -profile=mimir ignores unknown keys from newer versions of Mimir, Loki or Tempo'
       return void elsewhere.push({ setting: path, problem: { flag: place(line, path), message } })
     }
     ignored.push(path)
@@ -382,7 +382,7 @@ function readSettings(
       if (item.kind === 'nothing') continue
       if (item.kind !== 'scalar') return complain(line, path, `must be a list of plain values${withoutSpace(item)}`)
       if (!missingOn && item.text.includes('${'))
-        return complain(line, path, 'contains a variable; -config.expand-env=true replaces it by its value')
+        return complain(line, path, 'contains a variable; set -config.expand-env=true to expand it')
       texts.push(kind.isBoolean && !item.isQuoted ? plainBoolean(item.text) : item.text)
     }
     const gap = SEED_LISTS.includes(name)
@@ -428,7 +428,7 @@ function gapInSeeds(
     return `the environment has no value for ${names}, ${consequence}; set it`
   }
   if (!missing && seeds.some((seed) => seed.includes('$')))
-    return `contains a variable, ${consequence}; -config.expand-env=true replaces it by its value`
+    return `contains a variable, ${consequence}; set -config.expand-env=true to expand it`
   const isOnPurpose = value.kind === 'scalar' ? value.text === '' : value.kind === 'list' && value.items().length === 0
   if (isOnPurpose || seeds.some((seed) => /[^\s,]/.test(seed))) return undefined
   return `has no value, ${consequence}; list the members to join, or write [] to start alone on purpose`

@@ -37,60 +37,63 @@ import { type ConfiguredKeys, configuredKeys, readToken, withoutKey } from './se
 import { hostName, randomSuffix } from './system.ts'
 import { WHITESPACE_CODE } from './whitespace.ts'
 
-/** The configuration of the daemon, with defaults. */
+/** The daemon's configuration, with defaults applied. */
 export interface Config {
   readonly profile: Profile
   /** Effective values by flag name. */
   readonly values: Values
-  /** The flags that were set, each with the place: `-flag`, `VARIABLE` or `file:line: key`. */
+  /** The flags that were set, and where: `-flag`, `VARIABLE` or `file:line: key`. */
   readonly given: Given
-  /** Flags and keys of a file that were set and have no effect: only Mimir, Loki or Tempo use them. */
+  /** Flags and file keys that were set but have no effect, because only Mimir, Loki or Tempo use them. */
   readonly ignored: readonly string[]
-  /** Whether the file is one of Mimir, Loki or Tempo, and nobody named a profile. */
+  /** Whether the file belongs to Mimir, Loki or Tempo but no profile was selected. */
   readonly lacksProfile?: boolean | undefined
-  /** Probable mistakes in the file, which do not keep the member from starting. */
+  /** Probable mistakes in the file that do not prevent startup. */
   readonly warnings?: readonly ConfigWarning[] | undefined
-  /** How to read the rings of other components, from their blocks in a shared file. */
+  /** Settings for reading other components' rings, taken from their blocks in a shared file. */
   readonly rings: readonly ComponentRing[]
-  /** The `kvstore` blocks that name a store. A ring is in the first one that is for its key, and otherwise in the gossip store. */
+  /** The `kvstore` blocks that select a store. A ring uses the first block that matches its key, or the gossip store if none does. */
   readonly kvstores?: readonly KvstoreSettings[] | undefined
   /** The first of `kvstores` that selects etcd, Consul or `multi`. */
   readonly kvstore?: KvstoreSettings | undefined
-  /** The files whose `multi_kv_config` switches `multi` at run time. Empty without such a store. */
+  /** Files whose `multi_kv_config` reconfigures the `multi` store at run time. Empty if that store is not used. */
   readonly runtimeConfigFiles?: readonly string[] | undefined
-  /** The bearer token that changes need, if there is one. A secret: never print it. */
+  /** The bearer token required for writes, if any. It is a secret: never log it. */
   readonly apiToken: string | undefined
-  /** The encryption keys. Secrets: never print them. */
+  /** The encryption keys. They are secrets: never log them. */
   readonly keys: ConfiguredKeys
 }
 
-/** What a command line asks for. */
+/** The action that a command line requests. */
 export type Request =
   | { readonly kind: 'run'; readonly config: Config }
-  /** Print what would be used, and exit. */
+  /** Print the effective configuration and exit. */
   | { readonly kind: 'check'; readonly config: Config }
   | { readonly kind: 'help'; readonly text: string }
   | { readonly kind: 'version' }
-  /** All problems, not only the first. */
+  /** The configuration is invalid. `problems` lists every problem found. */
   | { readonly kind: 'invalid'; readonly problems: readonly FlagProblem[] }
 
 const intro = `hearsayd: a member of a gossip cluster, with an HTTP API.
 
 Usage: hearsayd [-flag=value | -flag value | --flag=value] ...
 
-  hearsayd -memberlist.join=10.0.0.1                  a member of the cluster of the member at 10.0.0.1
-  hearsayd -profile=mimir -config.file=mimir.yaml     a member of the cluster of a Mimir, Loki or Tempo
-  hearsayd -config.file=hearsay.yaml -config.check    what is wrong, or what would be used
+  hearsayd -memberlist.join=10.0.0.1                  join the cluster through the member at 10.0.0.1
+  hearsayd -profile=mimir -config.file=mimir.yaml     join a Mimir, Loki or Tempo cluster
+  hearsayd -config.file=hearsay.yaml -config.check    validate the configuration and print it
 
-Every flag is also an environment variable, HEARSAY_MEMBERLIST_JOIN for -memberlist.join, and a key of a YAML file,
-which -config.file names. Flags win over variables, variables over the file, the file over the profile.
+Every flag can also be set as an environment variable (HEARSAY_MEMBERLIST_JOIN for -memberlist.join) or in the YAML
+file given by -config.file. Precedence, from highest to lowest: flags, environment variables, file, profile.
 
-Durations are written as 200ms, 30s or 1m30s. Exit status: 0 after leaving, 1 when it cannot start,
-2 for a wrong configuration, 130 when a second signal ends it before it has left.`
+Durations are written as 200ms, 30s or 1m30s. Exit status: 0 after leaving, 1 if startup fails,
+2 for an invalid configuration, 130 if a second signal interrupts the shutdown.`
 
 /**
- * Reads the arguments of `hearsayd`, the environment variables, and the file that either names, in falling precedence. Never throws: problems come
- * back as `invalid`. `-help` and `-version` win over everything else. Default: no environment variables. `usualProfile`: where none is named.
+ * Parses `hearsayd`'s arguments, the environment variables and the configuration file, in decreasing order of precedence. `-help` and
+ * `-version` override everything else. Never throws: problems are returned as an `invalid` request.
+ *
+ * @param environment Environment variables to read. Default: none.
+ * @param usualProfile The profile to use when none is selected.
  */
 export function parseConfig(argv: readonly string[], environment: Environment = {}, usualProfile?: Profile): Request {
   const { request, isRepaired } = readRequest(argv, environment, usualProfile, true)
@@ -101,7 +104,7 @@ export function parseConfig(argv: readonly string[], environment: Environment = 
   const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
   const warning: ConfigWarning = {
     code: WHITESPACE_CODE,
-    message: `settings in the file are not used, since it has no-break spaces or CR as its line end, and a mistake behind them (${flag}: ${message}); correct both, and run -config.check`,
+    message: `some settings in the file are not used: it contains no-break spaces or CR line endings, which hide another error (${flag}: ${message}); fix both, then run -config.check`,
   }
   return { ...literal, config: { ...literal.config, warnings: [warning] } }
 }
@@ -268,7 +271,7 @@ export function readArguments(
 const unexpected = (argument: string, before = ''): string =>
   /^(true|false)$/i.test(argument) && before.startsWith('-')
     ? `unexpected argument; a boolean takes its value only after =, as in ${before}=${argument}`
-    : 'unexpected argument: everything is a flag'
+    : 'unexpected argument: only flags are accepted'
 
 /** The flag that an unknown name resembles. */
 function meantFlag(table: FlagTable, name: string): string | undefined {
@@ -288,9 +291,9 @@ function meantFlag(table: FlagTable, name: string): string | undefined {
 
 /** What is wrong with a flag of Mimir, Loki or Tempo under another profile; `undefined` when they have no such flag. */
 function problemOutsideMimir(name: string, isTypingError: boolean): string | undefined {
-  if (isFlagOfMimir(name)) return 'no such flag; Mimir, Loki or Tempo have it, and -profile=mimir ignores it'
+  if (isFlagOfMimir(name)) return 'no such flag; it belongs to Mimir, Loki or Tempo, and -profile=mimir ignores it'
   if (!name.startsWith('memberlist.') || isTypingError) return undefined
-  return 'no such flag; -profile=mimir ignores those that a newer Mimir, Loki or Tempo has'
+  return 'no such flag; -profile=mimir ignores unknown flags from newer versions of Mimir, Loki or Tempo'
 }
 
 /**
@@ -337,7 +340,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
     [
       isSpread && (!zones.includes(zone) || zones.length > 8),
       'ring.spread-minimizing-zones',
-      `must be one to eight zones, ${JSON.stringify(zone)} among them`,
+      `must list one to eight zones, including ${JSON.stringify(zone)}`,
     ],
     [
       isSpread && values['ring.tokens-file-path'] !== '',
@@ -348,7 +351,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
     ...(given.has('ring.store') ? (config.kvstores?.[0]?.problems ?? []) : []).map(
       (problem) => [true, 'ring.store', problem] as const,
     ),
-    [values['serf.tag'].length > 0 && profile !== 'serf', 'serf.tag', 'belongs to -profile=serf'],
+    [values['serf.tag'].length > 0 && profile !== 'serf', 'serf.tag', 'requires -profile=serf'],
     [
       hasRing && (profile === 'serf' || profile === 'alertmanager'),
       'ring.key',
@@ -362,7 +365,7 @@ function combinationProblems(config: Config): readonly FlagProblem[] {
   ]
 }
 
-/** The options of `createNode`. */
+/** Converts a configuration to options for `createNode`. */
 export const nodeOptions = (config: Config, logger: Logger): NodeOptions => ({ ...optionsOf(config), logger })
 
 /** Each value goes to where its flag says. What is listed here depends on several flags, or has another form in the node's options. */
@@ -416,7 +419,7 @@ function unsupportedSettings(values: Values, given: Given): readonly string[] {
   const lowest = values['memberlist.tls-min-version']
   const cipherSuites = values['memberlist.tls-cipher-suites']
   const missing = unsupportedTls({ cipherSuites, ...(lowest !== '' && { minVersion: tlsVersions[lowest] }) })
-  const version = `${lowest} in ${given.get('memberlist.tls-min-version')} (Node.js speaks only TLS 1.2 and 1.3)`
+  const version = `${lowest} in ${given.get('memberlist.tls-min-version')} (Node.js supports only TLS 1.2 and 1.3)`
   return [
     ...(missing.minVersion ? [version] : []),
     ...missing.cipherSuites.map((name) => `${name} in ${given.get('memberlist.tls-cipher-suites')}`),
@@ -457,11 +460,11 @@ export function flagProblem(problem: { readonly path: string; readonly message: 
   return { flag: flag ? `-${flag}` : path, message: problem.message }
 }
 
-/** One line a problem, for stderr. */
+/** Formats problems for stderr, one per line. */
 export const problemLines = (problems: readonly FlagProblem[]): string =>
   problems.map(({ flag, message }) => `${flag}: ${message}\n`).join('')
 
-export const profileHint = 'the file is one of Mimir, Loki or Tempo: to join their members, add -profile=mimir'
+export const profileHint = 'this is a Mimir, Loki or Tempo configuration file: add -profile=mimir to join that cluster'
 
 /** What the user of a valid configuration should know: the missing profile, probable mistakes, and what has no effect. One line each. */
 export const configNotes = ({ ignored, lacksProfile, warnings = [], kvstores = [] }: Config): string =>
@@ -490,8 +493,8 @@ export function configYaml(config: Config): string {
     node.comment = ` ${place.startsWith(`${file}:`) ? `line ${Number.parseInt(place.slice(file.length + 1), 10)}` : place}`
     document.setIn(path, node)
   }
-  const lines = file === '' ? '' : `\n Line numbers are those of ${file}.`
-  document.commentBefore = ` Valid. All other settings have the defaults of the profile ${config.profile}, which -help lists.${lines}`
+  const lines = file === '' ? '' : `\n Line numbers refer to ${file}.`
+  document.commentBefore = ` Valid. All other settings use the defaults of the ${config.profile} profile; see -help.${lines}`
   return document.toString({ lineWidth: 0, flowCollectionPadding: false })
 }
 

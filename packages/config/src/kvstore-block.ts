@@ -3,7 +3,7 @@ import type { KvstoreSettings, Secret, StoreName } from '@hearsay/ring-stores'
 import { bool, duration, integer, type Kind, list, text } from './flags/kinds.ts'
 import { readAtMost } from './system.ts'
 
-/** The size of a certificate file or a key file of etcd. */
+/** Maximum size of a certificate or key file for etcd. */
 const MAX_PEM_FILE_BYTES = 4 * 1024 * 1024
 
 /** The settings of a block, by the ends of their flags. */
@@ -75,8 +75,7 @@ export function readBlock(
     // A password may contain anything, so only a whole value counts as a variable.
     const hasVariable = /token|password/.test(setting) ? /^\$\{.*\}$/.test(given.text) : given.text.includes('${')
     const reading = kind.read(given.text)
-    if (hasVariable)
-      problems.push(`${given.place} contains a variable; -config.expand-env=true replaces it by its value`)
+    if (hasVariable) problems.push(`${given.place} contains a variable; set -config.expand-env=true to expand it`)
     else if ('value' in reading) return reading.value
     else problems.push(`${given.place} is not a valid ${kind.placeholder}`)
     return undefined

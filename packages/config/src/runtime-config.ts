@@ -6,7 +6,7 @@ import { parseDocument } from 'yaml'
 import { yamlBool } from './kvstore-block.ts'
 import { pollFile, readAtMost } from './system.ts'
 
-/** The size of a runtime configuration file, which also holds the limits of all tenants. */
+/** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
 const MAX_RUNTIME_CONFIG_BYTES = 16 * 1024 * 1024
 /** Interval between checks for a changed file. */
 const POLL_MS = 1000

@@ -5,13 +5,13 @@ import { nodeClock } from '@hearsay/runtime'
 import type { FlagProblem } from './flags/flag.ts'
 import { isRegularFile, pollFile, readAtMost } from './system.ts'
 
-/** The largest file of keys that is read: a larger one is most likely the wrong file. */
+/** Maximum size of a key file. A larger file is most likely the wrong one. */
 export const MAX_KEY_FILE_BYTES = 64 * 1024
 
-/** Wrong lines of a key file that are shown. */
+/** Maximum number of invalid lines reported for a key file. */
 const MAX_SHOWN_LINES = 8
 
-/** A longer token is a mistake: most likely the wrong file. */
+/** Maximum length of the API token. A longer one most likely comes from the wrong file. */
 const MAX_TOKEN_BYTES = 4096
 
 /** How often a key file is read. Watching the file would miss a symbolic link that changes its target. */
@@ -41,7 +41,7 @@ export const keyProblems = (keys: readonly string[]): readonly string[] =>
 export function keysProblem(keys: readonly string[]): string | undefined {
   const problems = keyProblems(keys)
   return problems.length > 0
-    ? `${problems.join('; ')} (hearsay keygen makes a key; a file of keys goes with -memberlist.encryption-key-file)`
+    ? `${problems.join('; ')} (generate a key with hearsay keygen; pass a key file with -memberlist.encryption-key-file)`
     : undefined
 }
 
@@ -55,7 +55,7 @@ export function mergeKeys(...lists: readonly (readonly Uint8Array[])[]): {
   readonly problem?: string
 } {
   const keys = [...new Map(lists.flat().map((key) => [Buffer.from(key).toString('base64'), key])).values()]
-  return keys.length > MAX_KEYS ? { keys: [], problem: `${keys.length} keys; at most ${MAX_KEYS} are held` } : { keys }
+  return keys.length > MAX_KEYS ? { keys: [], problem: `${keys.length} keys; the limit is ${MAX_KEYS}` } : { keys }
 }
 
 /** The keys of a file; or problems that name the file and the line, and show nothing of the content. */
@@ -82,25 +82,25 @@ export function readKeyFile(file: string): KeyFileReading {
     return { keys, problems: [unreadable(file, (error as NodeJS.ErrnoException).code)] }
   }
   const hidden = problems.length - MAX_SHOWN_LINES
-  if (hidden > 0) problems.splice(MAX_SHOWN_LINES, hidden, `${file} has ${hidden} more wrong lines`)
-  if (problems.length === 0 && keys.length === 0) problems.push(`${file} holds no key`)
+  if (hidden > 0) problems.splice(MAX_SHOWN_LINES, hidden, `${file} has ${hidden} more invalid lines`)
+  if (problems.length === 0 && keys.length === 0) problems.push(`${file} contains no keys`)
   return { keys: problems.length > 0 ? [] : keys, problems }
 }
 
 function unreadable(file: string, code = 'unknown reason'): string {
   if (code !== 'ENOENT') return `cannot read ${file} (${code})`
   return keyProblem(file) === undefined
-    ? 'there is no file of this name, and it looks like a key: give a key with -memberlist.encryption-key'
+    ? 'no such file, and the name looks like a key: pass keys with -memberlist.encryption-key'
     : `there is no file ${file}`
 }
 
-/** The configured keys. Secrets: never print them. */
+/** The configured encryption keys. They are secrets: never log them. */
 export interface ConfiguredKeys {
-  /** The key file; `''`: none. */
+  /** Path of the key file, or `''` if there is none. */
   readonly file: string
   readonly ofFlags: readonly Uint8Array[]
   readonly ofFile: readonly Uint8Array[]
-  /** Those of the flags first, without duplicates. */
+  /** All keys without duplicates, with the keys from flags first. */
   readonly all: readonly Uint8Array[]
 }
 
@@ -127,7 +127,7 @@ export function watchKeys(
   { keyring, encryption }: Pick<HearsayNode, 'keyring' | 'encryption'>,
   logger: Logger,
 ): KeyFile | undefined {
-  if (keyring.size > 0) logger.info('encryption is on', { keys: keyring.fingerprints().join(), ...encryption })
+  if (keyring.size > 0) logger.info('encryption is enabled', { keys: keyring.fingerprints().join(), ...encryption })
   return file === '' ? undefined : new KeyFile({ file, flagKeys: ofFlags, keyring, logger }, ofFile)
 }
 
@@ -182,13 +182,13 @@ export class KeyFile {
     const { file, flagKeys, keyring, logger } = this.#options
     const { keys: fileKeys, problems } = readKeyFile(file)
     const merged = mergeKeys(flagKeys, fileKeys)
-    const all = merged.problem === undefined ? problems : [...problems, `${file} brings it to ${merged.problem}`]
+    const all = merged.problem === undefined ? problems : [...problems, `${file} brings the total to ${merged.problem}`]
     const problem = all.join('; ')
     const isNew = isReload || problem !== this.#problem
     this.#problem = problem
     if (problem !== '') {
       if (isNew) {
-        logger.error('the encryption keys stay as they are', {
+        logger.error('could not reload the encryption keys; keeping the current ones', {
           file,
           problem,
           code: 'HEARSAY_KEY_FILE_INVALID',

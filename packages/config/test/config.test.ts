@@ -151,7 +151,7 @@ describe('profiles', () => {
     })
     expect(options().tags).toBeUndefined()
     expect(problems('-serf.tag=role=web', '-ring.key=r')).toEqual([
-      { flag: '-serf.tag', message: 'belongs to -profile=serf' },
+      { flag: '-serf.tag', message: 'requires -profile=serf' },
     ])
     expect(problems('-profile=serf', '-ring.key=r').map(({ flag }) => flag)).toEqual(['-ring.key'])
     expect(problems('-serf.tag=role')).toEqual([{ flag: '-serf.tag', message: expect.stringContaining('name=value') }])

@@ -106,7 +106,7 @@ describe('TLS', () => {
     const request = parseConfig(['transport=tcp', ...given, ...ofMember].map((flag) => `-memberlist.${flag}`))
     expect(request).toMatchObject({ kind: 'run' })
     expect(request.kind === 'run' && request.config.ignored).toEqual([
-      'VersionTLS11 in -memberlist.tls-min-version (Node.js speaks only TLS 1.2 and 1.3)',
+      'VersionTLS11 in -memberlist.tls-min-version (Node.js supports only TLS 1.2 and 1.3)',
       'TLS_RSA_WITH_RC4_128_SHA in -memberlist.tls-cipher-suites',
       'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA in -memberlist.tls-cipher-suites',
     ])

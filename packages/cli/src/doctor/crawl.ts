@@ -16,9 +16,9 @@ import { ringSettings } from '../ring-settings.ts'
 import { wallNow } from '../system.ts'
 import { entriesOf, membersIn, ringsIn } from './member-state.ts'
 
-/** Addresses that one run asks. */
+/** Maximum number of addresses that one run of `doctor` queries. */
 const MAX_ASKED_ADDRESSES = 5000
-/** Requests in flight. Each holds the whole state of a member. */
+/** Maximum number of requests in flight. Each one holds a member's full state in memory. */
 const MAX_CONCURRENT_REQUESTS = 32
 /** Merging as of this time keeps an entry from the future, as dskit does. */
 const END_OF_TIME = asUnixMs(8.64e15)
@@ -120,7 +120,7 @@ class Crawler implements Crawl {
     if (!answer.ok) return fail(answer.reason, answer.isRefusal ?? false)
     const members = membersIn(answer.state)
     if (lead !== 'seed' && !this.#belongs(address, members, answer.state, lead))
-      return fail('is answered by a member of another cluster', true)
+      return fail('belongs to a member of another cluster', true)
     if (this.options.transport === undefined && answer.transport !== 'other')
       this.options = { ...this.options, transport: answer.transport }
     this.#add(address, members, answer.state, !first.ok)

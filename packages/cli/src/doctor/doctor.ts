@@ -13,7 +13,7 @@ export interface DoctorFlags extends ConnectionFlags {
 
 /** Time for gossip to spread a join or a leave before the members are asked again. */
 const SECOND_LOOK_DELAY_MS = 1000
-/** Commands that are suggested for one finding. */
+/** Maximum number of commands suggested for one finding. */
 const MAX_COMMANDS = 50
 
 /** Findings that a member which joins or leaves during the survey can cause. */

@@ -23,7 +23,7 @@ export interface ForgetRequest {
   readonly force: boolean
 }
 
-/** A member answers before it merges what it was sent, so only a later answer confirms the removal. */
+/** Maximum number of attempts to confirm a removal. A member responds before it merges, so only a later response can confirm it. */
 const MAX_ATTEMPTS = 4
 const RETRY_DELAY_MS = 200
 
@@ -117,7 +117,7 @@ async function spreadTombstone(
   if (reason !== undefined)
     throw new CommandError(
       printable(
-        `the removal of ${id} is not confirmed by ${pending.size} of the members: ${reason}. Stop the instance if it runs, and run the command again`,
+        `the removal of ${id} is not confirmed by ${pending.size} of the members: ${reason}. Stop the instance if it is running, then retry`,
       ),
     )
 }

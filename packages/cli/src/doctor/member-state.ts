@@ -6,7 +6,7 @@ import { type RingDesc, ringDesc } from '@hearsay/ring'
 import { decodeRing } from '@hearsay/ring/internal'
 import type { PushPull } from '@hearsay/wire'
 
-/** Rings that are read from one member. */
+/** Maximum number of rings read from one member. */
 const MAX_RINGS = 256
 
 export const membersIn = ({ nodes }: PushPull): readonly MemberFacts[] =>

@@ -13,7 +13,7 @@ import { wallNow } from '../system.ts'
 import { type Crawl, crawl } from './crawl.ts'
 import { entriesOf } from './member-state.ts'
 
-/** Seeds whose failure an error message names. */
+/** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
 
 /** A survey, and the answers that it was made from. */
@@ -60,7 +60,10 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
 
 function noAnswer(seeds: readonly string[], silences: Survey['silences']): CommandError {
   if (seeds.length === 0)
-    return new CommandError('name a member to ask, as HOST:PORT, or pass its file with --config', exitCodes.usage)
+    return new CommandError(
+      'specify a member to query as HOST:PORT, or pass its configuration file with --config',
+      exitCodes.usage,
+    )
   const reasons = silences.slice(0, MAX_NAMED_SEEDS).map(({ address, reason }) => `${address} ${reason}`)
   return new CommandError(
     printable(`no seed answered: ${reasons.join('; ')}. Check the address, and pass the members' --label or --config`),

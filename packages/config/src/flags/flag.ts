@@ -121,9 +121,9 @@ function wrap(text: string): string[] {
   return [...lines, line].map((each) => ' '.repeat(INDENT) + each)
 }
 
-/** Something wrong with one flag or argument; shown as `-flag: message`. */
+/** A problem with one flag or argument, printed as `-flag: message`. */
 export interface FlagProblem {
-  /** With its dash; or the argument as it was given; or another place where the flag was set. */
+  /** The flag including its dash, the argument as it was given, or the location where the setting was made. */
   readonly flag: string
   readonly message: string
 }
@@ -142,7 +142,7 @@ export interface Assignment {
   readonly place?: string
 }
 
-/** The flags that were set, each with the place. */
+/** Maps each flag that was set to where it was set. */
 export type Given = ReadonlyMap<string, string>
 
 /** Environment variables by name, as `process.env` holds them. */

@@ -20,32 +20,34 @@ const profiles = oneOf<Profile>(...profileNames)
 const profileKind: typeof profiles = {
   ...profiles,
   read: (given) =>
-    /^(loki|tempo)$/i.test(given) ? { problem: 'must be mimir for Loki and Tempo, too' } : profiles.read(given),
+    /^(loki|tempo)$/i.test(given)
+      ? { problem: 'must be mimir, which also covers Loki and Tempo' }
+      : profiles.read(given),
 }
 
 const general = flagGroup('General', {
   profile: {
     kind: profileKind,
-    help: 'Preset beneath all other flags: a cluster of our own or of memberlist (lan, wan, local), of Mimir, Loki or Tempo (mimir), of Serf agents, or of Alertmanagers',
+    help: 'Preset that supplies the defaults: lan, wan or local for a hearsay or memberlist cluster, mimir for Mimir, Loki or Tempo, or the presets for Serf and Alertmanager',
   },
   version: { kind: bool, isCommand: true, help: 'Print the version and exit' },
   help: { kind: bool, isCommand: true, help: 'Print this help and exit' },
   'data-dir': {
     kind: text,
     option: 'dataDir',
-    defaultText: 'nothing is kept',
-    help: 'Directory for what must survive a restart: the incarnation, the store, the tokens in a ring; created if it does not exist, and used by one member only',
+    defaultText: 'nothing is persisted',
+    help: 'Directory for state that survives a restart: the incarnation, the store and ring tokens; created if missing, and must not be shared between members',
   },
   'log.format': {
     kind: oneOf('logfmt', 'json', 'pretty'),
     yaml: 'server.log_format',
-    help: 'Format of the log on stderr, one event a line',
+    help: 'Format of the log on stderr, with one event per line',
   },
   'log.level': {
     kind: oneOf('debug', 'info', 'warn', 'error'),
     default: 'info',
     yaml: 'server.log_level',
-    help: 'The least important events that are logged',
+    help: 'Minimum severity to log',
   },
 })
 
@@ -54,22 +56,26 @@ const configuration = flagGroup('Configuration', {
     kind: text,
     yaml: false,
     defaultText: 'none',
-    help: "YAML file with settings, in the structure of Mimir's and Loki's own; flags and environment variables win over it",
+    help: 'YAML configuration file, structured like those of Mimir and Loki; flags and environment variables take precedence',
     check: fileProblem,
   },
   'config.expand-env': {
     kind: bool,
     yaml: false,
-    help: `Replace \${NAME} and \${NAME:default} in the file by environment variables`,
+    help: `Expand \${NAME} and \${NAME:default} in the file from environment variables`,
   },
-  'config.check': { kind: bool, isCommand: true, help: 'Check the configuration, print what would be used, and exit' },
+  'config.check': {
+    kind: bool,
+    isCommand: true,
+    help: 'Validate the configuration, print the effective settings, and exit',
+  },
 })
 
 const server = flagGroup('HTTP server', {
   'server.http-listen-address': {
     kind: text,
     default: '127.0.0.1',
-    help: 'IP address to serve HTTP on; empty for all',
+    help: 'IP address to serve HTTP on; empty for all interfaces',
     check: (value) =>
       value !== '' && value !== 'localhost' && isIP(value) === 0
         ? `must be an IP address, localhost or empty, not ${JSON.stringify(value)}`
@@ -79,12 +85,12 @@ const server = flagGroup('HTTP server', {
   'server.api-token-file': {
     kind: text,
     isGuard: true,
-    help: 'File whose content is the bearer token that changes need; without one, changes are accepted from loopback only',
+    help: 'File containing the bearer token required for writes; without one, writes are accepted from loopback only',
     check: fileProblem,
   },
   'server.allowed-hosts': {
     kind: list,
-    help: 'Names, besides localhost and IP addresses, that requests may address the server by; repeatable',
+    help: 'Host names accepted in the Host header, in addition to localhost and IP addresses; repeatable',
     check: (hosts) => {
       const wrong = hosts.find((host) => !/^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$/.test(host))
       const problem = 'must be host names without scheme and port, not'
@@ -94,9 +100,9 @@ const server = flagGroup('HTTP server', {
   'server.metrics-of': {
     kind: oneOf('none', 'mimir', 'loki', 'tempo'),
     default: 'none',
-    help: 'Tell metrics also under the names of this program, so that its dashboards and alerts show this member',
+    help: "Also export metrics under this program's metric names, so that its dashboards and alerts include this member",
   },
-  'server.ready-requires-join': { kind: bool, help: '/ready answers 503 until this member has joined another one' },
+  'server.ready-requires-join': { kind: bool, help: 'Make /ready return 503 until this member has joined another one' },
 })
 
 /** Mimir's `-ingester.ring.` flags with its defaults, and the key of the ring. */
@@ -104,7 +110,7 @@ const ring = flagGroup('Hash ring', {
   'ring.key': {
     kind: text,
     defaultText: 'none',
-    help: 'Take part in this ring of the key-value store, such as collectors/ring, as ingesters do; reading a ring does not need it',
+    help: 'Key of a ring to join as an ingester does, such as collectors/ring; not needed to read a ring',
   },
   'ring.instance-id': {
     kind: text,
@@ -113,13 +119,13 @@ const ring = flagGroup('Hash ring', {
   },
   'ring.instance-addr': {
     kind: text,
-    defaultText: 'the address that other members use',
+    defaultText: 'the advertised address',
     help: 'IP address of this instance in the ring',
     check: addressProblem,
   },
   'ring.instance-port': {
     kind: port,
-    defaultText: 'the port that other members use',
+    defaultText: 'the advertised port',
     help: 'Port of this instance in the ring',
   },
   'ring.instance-availability-zone': {
@@ -130,16 +136,16 @@ const ring = flagGroup('Hash ring', {
   'ring.num-tokens': {
     kind: integer(0, 65_536),
     default: 128,
-    help: 'Number of tokens; an instance with twice as many holds twice the keys',
+    help: "Number of tokens; an instance's share of the keys is proportional to it",
   },
   'ring.tokens-file-path': {
     kind: text,
     defaultText: 'one in -data-dir, if that is set',
-    help: 'File that keeps the tokens over restarts',
+    help: 'File that persists the tokens across restarts',
   },
   'ring.token-generation-strategy': {
     kind: oneOf('random', 'spread-minimizing'),
-    help: 'How tokens are chosen; spread-minimizing ones follow from the number at the end of the instance ID, and from the zone',
+    help: 'How tokens are generated; spread-minimizing derives them from the zone and the numeric suffix of the instance ID',
   },
   'ring.spread-minimizing-zones': {
     kind: list,
@@ -147,7 +153,7 @@ const ring = flagGroup('Hash ring', {
   },
   'ring.spread-minimizing-join-ring-in-order': {
     kind: bool,
-    help: 'With those: wait, for five minutes at most, until the instance with the number before has joined',
+    help: 'With spread-minimizing tokens, wait up to five minutes for the instance with the previous number to join',
   },
   'ring.heartbeat-period': {
     kind: duration,
@@ -158,25 +164,28 @@ const ring = flagGroup('Hash ring', {
   'ring.heartbeat-timeout': {
     kind: duration,
     default: 60_000,
-    help: 'An instance whose last heartbeat is older gets no keys',
+    help: 'An instance whose last heartbeat is older than this is unhealthy and receives no keys',
     check: zeroProblem,
   },
   'ring.replication-factor': { kind: integer(1, 65_536), default: 3, help: 'Replicas of each key' },
   'ring.zone-awareness-enabled': { kind: bool, help: 'Put the replicas of a key into different zones' },
   'ring.excluded-zones': { kind: list, help: 'Ignore the instances in these zones' },
   'ring.join-after': { kind: duration, help: 'How long to stay PENDING before taking tokens' },
-  'ring.observe-period': { kind: duration, help: 'How long to stay JOINING, to see whether the tokens are kept' },
+  'ring.observe-period': { kind: duration, help: 'How long to stay JOINING to check for token conflicts' },
   'ring.min-ready-duration': {
     kind: duration,
     default: (profile) => (profile === 'mimir' ? 15_000 : 0),
-    help: 'How long the instance must be healthy until /ready answers 200',
+    help: 'How long the instance must be healthy before /ready returns 200',
   },
-  'ring.readiness-check-ring-health': { kind: bool, help: 'All other instances must be healthy, too' },
-  'ring.final-sleep': { kind: duration, help: 'How long to stay LEAVING before the end' },
+  'ring.readiness-check-ring-health': {
+    kind: bool,
+    help: 'Also require all other instances to be healthy before /ready returns 200',
+  },
+  'ring.final-sleep': { kind: duration, help: 'How long to stay LEAVING before exiting' },
   'ring.unregister-on-shutdown': {
     kind: bool,
     default: true,
-    help: 'Remove the instance from the ring when leaving; otherwise it stays, LEAVING, and a restart takes it over',
+    help: 'Remove the instance from the ring on shutdown; otherwise it stays LEAVING until a restart reclaims it',
   },
   'ring.auto-forget-unhealthy-periods': {
     kind: integer(0, 1_000_000),
@@ -186,7 +195,7 @@ const ring = flagGroup('Hash ring', {
   'ring.store': {
     kind: oneOf('memberlist', 'consul', 'etcd', 'multi'),
     yaml: 'ring.kvstore.store',
-    help: 'Where the rings are stored; without this flag, the kvstore blocks in a file of Mimir or Loki decide',
+    help: 'Backend that stores the rings; by default, the kvstore blocks of a Mimir or Loki configuration file select it',
   },
   'ring.instance-interface-names': { kind: list, help: 'Has no effect: see -ring.instance-addr', isIgnored: true },
 })

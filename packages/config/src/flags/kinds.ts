@@ -167,7 +167,7 @@ const unitMs: Readonly<Record<string, number>> = {
   h: 3_600_000,
 }
 
-/** Go's durations are 64-bit nanoseconds: about 292 years. */
+/** Longest duration. Go durations are 64-bit nanosecond counts, which is about 292 years. */
 const MAX_DURATION_MS = 9_223_372_036_854.775
 const part = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 const whole = new RegExp(`^([+-])?(${part.source})+$`)

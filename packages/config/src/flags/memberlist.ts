@@ -18,7 +18,7 @@ import {
 } from './kinds.ts'
 
 const MAX_LABEL_BYTES = 255
-/** A name has at most 255 bytes, and `-memberlist.randomize-node-name` adds a dash and eight digits. */
+/** Maximum length of `-memberlist.nodename`. Names are limited to 255 bytes, and `-memberlist.randomize-node-name` adds nine. */
 const MAX_NAME_BYTES = 255 - 9
 const MAX_COUNT = 1_000_000
 
@@ -36,7 +36,7 @@ export const zeroProblem = (value: number): string | undefined => (value === 0 ?
 
 /** What is wrong with an empty name of a file: most likely a variable that is not set. */
 export const fileProblem = (value: string): string | undefined =>
-  value === '' ? 'is empty; leave the flag out if there is no file' : undefined
+  value === '' ? 'is empty; omit the flag if there is no file' : undefined
 
 const networks: Kind<readonly string[]> = {
   ...list,
@@ -75,7 +75,7 @@ const identity = flagGroup('Identity and addresses', {
     kind: list,
     option: 'bindAddress',
     default: ['0.0.0.0'],
-    help: 'IP addresses to listen on, all on one port; :: is both families; repeatable',
+    help: 'IP addresses to listen on, all with the same port; :: covers IPv4 and IPv6; repeatable',
     check: (addresses) => {
       const wrong = addresses.find((address) => ipProblem(address) !== undefined)
       return wrong === undefined ? undefined : ipProblem(wrong)
@@ -91,32 +91,32 @@ const identity = flagGroup('Identity and addresses', {
     kind: portRange,
     option: 'bindPortRange',
     defaultText: 'none',
-    help: 'Instead of one port: listen on the first free one of these, and join the members on all of them, on this host and on those of the seeds',
+    help: 'Listen on the first free port in this range, and join members on every port in it, on this host and on the seed hosts',
   },
   'memberlist.advertise-addr': {
     kind: text,
     option: 'advertiseAddress',
-    defaultText: 'the bound one, or the one from which the seeds are reached',
-    help: 'IP address that other members use',
+    defaultText: 'the bound address, or the local address used to reach the seeds',
+    help: 'IP address advertised to other members',
     check: addressProblem,
   },
   'memberlist.advertise-port': {
     kind: integer(1, 65_535),
     option: 'advertisePort',
     default: 7946,
-    defaultText: 'the bound one',
-    help: 'Port that other members use',
+    defaultText: 'the bound port',
+    help: 'Port advertised to other members',
   },
   'memberlist.packet-size': {
     kind: integer(512, 65_507),
     option: 'packetSizeBytes',
     defaultText: '1232 with the transport udp, which fits an MTU of 1280',
-    help: 'Bytes up to which packets are filled with gossip',
+    help: 'Maximum size in bytes to which packets are filled with gossip',
   },
   'memberlist.transport': {
     kind: oneOf('tcp', 'udp'),
     option: 'transport',
-    help: 'udp: packets by UDP and streams by TCP, as memberlist does; tcp: everything by TCP, as Mimir, Loki and Tempo do',
+    help: 'udp: packets over UDP and streams over TCP, like memberlist; tcp: everything over TCP, like Mimir, Loki and Tempo',
   },
   'memberlist.cluster-label': {
     kind: text,
@@ -127,12 +127,12 @@ const identity = flagGroup('Identity and addresses', {
   'memberlist.cluster-label-verification-disabled': {
     kind: bool,
     option: 'labelMode',
-    help: 'Accept any label or none: for changing the label of a running cluster',
+    help: 'Accept messages with any label or none; use this while changing the label of a running cluster',
   },
   'memberlist.delegate-protocol': {
     kind: delegateProtocol,
     option: 'delegateProtocol',
-    help: "Versions of the application's own protocol, which every member checks",
+    help: 'Application protocol versions, which every member checks for compatibility',
   },
 })
 
@@ -140,7 +140,7 @@ const serf = flagGroup('Serf', {
   'serf.tag': {
     kind: tags,
     option: 'tags',
-    help: 'With -profile=serf: a tag that serf members shows of this member; repeatable',
+    help: 'With -profile=serf, a tag of this member, as shown by serf members; repeatable',
   },
 })
 
@@ -149,71 +149,71 @@ const joining = flagGroup('Joining and leaving', {
     kind: list,
     option: 'join',
     yaml: 'memberlist.join_members',
-    help: 'Members to join through (seeds): host (at the own port), host:port, dns+host:port, dnssrv+name, dnssrvnoa+name; repeatable',
+    help: "Seeds to join through: host (with this member's port), host:port, dns+host:port, dnssrv+name, dnssrvnoa+name; repeatable",
     check: seedsProblem,
   },
   'memberlist.abort-if-fast-join-fails': {
     kind: bool,
     option: 'requireJoin',
     yaml: 'memberlist.abort_if_cluster_fast_join_fails',
-    help: 'End with status 1 when the first attempt joins too few members',
+    help: 'Exit with status 1 if the first attempt joins too few members',
   },
   'memberlist.abort-if-fast-join-fails-min-nodes': {
     kind: integer(1, MAX_COUNT),
     option: 'joinMinNodes',
     yaml: 'memberlist.abort_if_cluster_fast_join_fails_min_nodes',
-    help: 'How many members the first attempt must join then; this one counts if it is a seed',
+    help: 'Minimum number of members that the first attempt must join; this member counts if it is a seed',
   },
   'memberlist.min-join-backoff': {
     kind: duration,
     option: 'joinRetry.minBackoffMs',
     default: 1000,
-    help: 'Pause after a first attempt that joined no member; it doubles with each further one',
+    help: 'Initial backoff after a failed join attempt; it doubles with each retry',
   },
   'memberlist.max-join-backoff': {
     kind: duration,
     option: 'joinRetry.maxBackoffMs',
     default: (profile) => (profile === 'mimir' ? 60_000 : 10_000),
-    help: 'The longest pause between attempts',
+    help: 'Maximum backoff between join attempts',
   },
   'memberlist.max-join-retries': {
     kind: integer(0, MAX_COUNT),
     option: 'joinRetry.maxRetries',
     default: 10,
-    help: 'Attempts without success until joining has failed, which the log reports; 0: never',
+    help: 'Number of failed attempts after which joining is logged as failed; 0: no limit',
   },
   'memberlist.abort-if-join-fails': {
     kind: bool,
     yaml: 'memberlist.abort_if_cluster_join_fails',
-    help: 'End with status 1 when joining has failed; otherwise there is another attempt every ten seconds',
+    help: 'Exit with status 1 when joining has failed; otherwise keep retrying every ten seconds',
   },
   'memberlist.rejoin-interval': {
     kind: duration,
     option: 'rejoinEveryMs',
-    help: 'Exchange states with the members of -memberlist.join this often; 0: only while no other member is known',
+    help: 'How often to push/pull with the seeds in -memberlist.join; 0: only while no other member is known',
   },
   'memberlist.rejoin-seed-nodes': {
     kind: list,
     option: 'rejoinSeeds',
-    help: 'Use these members for that instead; repeatable',
+    help: 'Seeds to use for rejoining instead of those in -memberlist.join; repeatable',
     check: seedsProblem,
   },
   'memberlist.leave-timeout': {
     kind: duration,
     option: 'goodbyeTimeoutMs',
     default: 20_000,
-    help: 'How long to wait until other members know that this one leaves',
+    help: 'How long to wait for the leave message to reach other members',
   },
   'memberlist.broadcast-timeout-for-local-updates-on-shutdown': {
     kind: duration,
     option: 'flushTimeoutMs',
     default: 10_000,
-    help: 'How long to wait, before that, until changes made here are sent; 0: without limit',
+    help: 'How long to wait for local changes to be sent before leaving; 0: no limit',
   },
   'memberlist.dead-node-reclaim-time': {
     kind: duration,
     option: 'tuning.deadNodeReclaimMs',
-    help: 'After this long another address may take the name of a dead member; 0: only when the member was forgotten',
+    help: "Time after which another address may reuse a dead member's name; 0: only after the member has been reaped",
   },
 })
 
@@ -222,17 +222,17 @@ const gossip = flagGroup('Gossip', {
   'memberlist.gossip-nodes': {
     kind: integer(0, 1000),
     option: 'tuning.gossip.nodes',
-    help: 'How many members to gossip to each time',
+    help: 'Number of members to gossip to in each round',
   },
   'memberlist.gossip-to-dead-nodes-time': {
     kind: duration,
     option: 'tuning.gossip.toTheDeadMs',
-    help: 'How long to gossip to dead members, and then to remember them',
+    help: 'How long to keep gossiping to dead members, and to keep them in the member list',
   },
   'memberlist.retransmit-factor': {
     kind: integer(1, 1000),
     option: 'tuning.gossip.retransmitMultiplier',
-    help: 'How often to send each change, times the logarithm of the cluster size',
+    help: 'Each change is retransmitted this many times the logarithm of the cluster size',
   },
   'memberlist.pullpush-interval': {
     kind: duration,
@@ -243,14 +243,14 @@ const gossip = flagGroup('Gossip', {
   'memberlist.stream-timeout': {
     kind: duration,
     option: 'tuning.streamTimeoutMs',
-    help: 'How long a connection, and each phase of a stream, may take',
+    help: 'Timeout for connecting and for each phase of a stream',
     check: zeroProblem,
   },
-  'memberlist.compression-enabled': { kind: bool, default: true, help: 'Compress what is sent' },
+  'memberlist.compression-enabled': { kind: bool, default: true, help: 'Compress outgoing messages' },
   'memberlist.compression-algorithm': {
     kind: optional(oneOf('lzw', 'snappy'), 'lzw'),
     option: 'compression',
-    help: 'How to compress; snappy only when all members know it',
+    help: 'Compression algorithm; use snappy only if all members support it',
   },
 })
 
@@ -258,28 +258,28 @@ const transport = flagGroup('Transport', {
   'memberlist.packet-dial-timeout': {
     kind: duration,
     option: 'tcp.packetDialTimeoutMs',
-    help: 'With the transport tcp: how long connecting for a packet may take',
+    help: 'With the tcp transport, timeout for connecting to send a packet',
     check: zeroProblem,
   },
   'memberlist.packet-write-timeout': {
     kind: duration,
     option: 'tcp.packetWriteTimeoutMs',
-    help: 'With the transport tcp: how long writing a packet may take; 0: without limit',
+    help: 'With the tcp transport, timeout for writing a packet; 0: no limit',
   },
   'memberlist.max-concurrent-writes': {
     kind: integer(1, 10_000),
     option: 'tcp.maxConcurrentWrites',
-    help: 'With the transport tcp: how many packets of gossip are written at once; probes have their own writers',
+    help: 'With the tcp transport, maximum number of concurrent gossip writes; probes have their own writers',
   },
   'memberlist.acquire-writer-timeout': {
     kind: duration,
     option: 'tcp.acquireWriterTimeoutMs',
-    help: 'With the transport tcp: how long a packet waits for a writer before it is dropped',
+    help: 'With the tcp transport, how long a packet waits for a writer before it is dropped',
   },
   'memberlist.received-messages-queue-size': {
     kind: integer(1, MAX_COUNT),
     option: 'waitingPackets',
-    help: 'Packets that may wait to be handled; further ones are dropped and counted',
+    help: 'Maximum number of received packets queued for processing; the excess is dropped and counted',
   },
   'memberlist.transport-debug': {
     kind: bool,
@@ -294,26 +294,26 @@ const encryption = flagGroup('Encryption', {
     kind: secrets,
     option: 'encryptionKeys',
     isGuard: true,
-    help: 'Key of 16, 24 or 32 bytes in base64 (hearsay keygen makes one); repeatable: the first encrypts, all decrypt. Other users of the machine may see a command line: prefer a file',
+    help: 'Base64 key of 16, 24 or 32 bytes (generate one with hearsay keygen); repeatable: the first encrypts and all decrypt. Prefer a key file, because other users can see the command line',
     check: keysProblem,
   },
   'memberlist.encryption-key-file': {
     kind: text,
     isGuard: true,
-    help: 'File of keys in base64, one a line, after those of -memberlist.encryption-key; read again when it changes and on SIGHUP',
+    help: 'File with one base64 key per line, used after the keys of -memberlist.encryption-key; reloaded when it changes and on SIGHUP',
     check: fileProblem,
   },
   'memberlist.gossip-verify-incoming': {
     kind: bool,
     option: 'gossipVerifyIncoming',
     default: true,
-    help: 'With keys, refuse messages that are not encrypted; false only while a running cluster moves to encryption',
+    help: 'With keys, reject unencrypted messages; set to false only while enabling encryption on a running cluster',
   },
   'memberlist.gossip-verify-outgoing': {
     kind: bool,
     option: 'gossipVerifyOutgoing',
     default: true,
-    help: 'With keys, encrypt what is sent; false only while a running cluster moves to encryption',
+    help: 'With keys, encrypt outgoing messages; set to false only while enabling encryption on a running cluster',
   },
 })
 
@@ -329,8 +329,8 @@ const protocol = flagGroup('Identity and addresses', {
     option: 'allowedCidrs',
     isGuard: true,
     defaultText: 'any',
-    help: 'Networks, such as 10.0.0.0/8, that members must be in; others are refused; repeatable',
-    check: (value) => (value.length === 0 ? 'is empty; leave the flag out to allow any' : undefined),
+    help: 'Accept members only from these networks, such as 10.0.0.0/8; repeatable',
+    check: (value) => (value.length === 0 ? 'is empty; omit the flag to allow any network' : undefined),
   },
 })
 
@@ -347,47 +347,47 @@ const tls = flagGroup('TLS', {
   'memberlist.tls-enabled': {
     kind: bool,
     option: 'tls',
-    help: 'Use TLS between members, either all of them or none; needs -memberlist.transport=tcp. Without it the other TLS flags have no effect',
+    help: 'Use TLS between members; must be the same on all members and requires -memberlist.transport=tcp. Without it the other TLS flags have no effect',
   },
   'memberlist.tls-cert-path': {
     kind: text,
     option: 'tls.certPath',
-    help: 'File of the certificate; certificate, key and authorities are read again when they change',
+    help: 'Certificate file; the certificate, key and CA files are reloaded when they change',
   },
-  'memberlist.tls-key-path': { kind: text, option: 'tls.keyPath', help: 'File of its private key' },
+  'memberlist.tls-key-path': { kind: text, option: 'tls.keyPath', help: 'Private key file for the certificate' },
   'memberlist.tls-ca-path': {
     kind: text,
     option: 'tls.caPath',
     defaultText: 'the roots that Node.js trusts',
-    help: 'File of the authorities that other members are verified against',
+    help: 'CA certificate file used to verify other members',
   },
   'memberlist.tls-server-name': {
     kind: text,
     option: 'tls.serverName',
     defaultText: 'the IP address that is dialled',
-    help: "Name that other members' certificates must have",
+    help: "Server name expected in other members' certificates",
   },
   'memberlist.tls-insecure-skip-verify': {
     kind: bool,
     option: 'tls.insecureSkipVerify',
-    help: 'Accept any certificate of a member that is dialled: then any program can pose as a member',
+    help: 'Skip certificate verification when connecting, which lets any program impersonate a member',
   },
   'memberlist.tls-cipher-suites': {
     kind: list,
     option: 'tls.cipherSuites',
     defaultText: "Node.js's",
-    help: 'Cipher suites of TLS 1.2 and before by their Go names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+    help: 'Cipher suites for TLS 1.2 and earlier, by their Go names, such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
   },
   'memberlist.tls-min-version': {
     kind: optional<keyof typeof tlsVersions | ''>(tlsVersion as Kind<keyof typeof tlsVersions | ''>, ''),
     option: 'tls.minVersion',
     defaultText: 'VersionTLS12',
-    help: 'The lowest version that is accepted',
+    help: 'Minimum TLS version',
   },
   'memberlist.tls-client-auth': {
     kind: oneOf('none', 'require'),
     option: 'tls.clientAuth',
-    help: 'require: a member that dials must show a certificate of an authority in -memberlist.tls-ca-path. Mimir has no such flag: any program can dial its members',
+    help: 'require: a connecting member must present a certificate signed by a CA in -memberlist.tls-ca-path. Mimir has no such flag and accepts connections from any program',
   },
 })
 
@@ -395,7 +395,7 @@ const zones = flagGroup('Zones', {
   'memberlist.zone-aware-routing.enabled': {
     kind: bool,
     option: 'zoneAwareRouting',
-    help: 'Gossip within the own zone; bridges also gossip with the bridges of other zones',
+    help: "Gossip only within this member's zone; bridges also gossip with the bridges of other zones",
   },
   'memberlist.zone-aware-routing.instance-availability-zone': {
     kind: text,
@@ -405,7 +405,7 @@ const zones = flagGroup('Zones', {
   'memberlist.zone-aware-routing.role': {
     kind: oneOf('member', 'bridge'),
     option: 'zoneAwareRouting.role',
-    help: 'member, or bridge: a few bridges for each zone are enough',
+    help: 'member or bridge; a few bridges per zone are enough',
   },
 })
 
@@ -413,26 +413,26 @@ const delays = flagGroup('Propagation delay', {
   'memberlist.propagation-delay-tracker.enabled': {
     kind: bool,
     option: 'propagationDelayTracker',
-    help: 'Measure how long changes take to arrive; members without this flag log an error for each beacon',
+    help: 'Measure propagation delay; members without this flag log an error for each beacon',
   },
   'memberlist.propagation-delay-tracker.beacon-interval': {
     kind: duration,
     option: 'propagationDelayTracker.beaconIntervalMs',
     default: 60_000,
-    help: 'How often, on average, one member of the cluster publishes a beacon',
+    help: 'Average interval between beacons across the whole cluster',
     check: zeroProblem,
   },
   'memberlist.propagation-delay-tracker.beacon-lifetime': {
     kind: duration,
     option: 'propagationDelayTracker.beaconLifetimeMs',
     default: 600_000,
-    help: 'How long until a beacon is deleted',
+    help: 'How long a beacon is kept before it is deleted',
     check: zeroProblem,
   },
   'memberlist.propagation-delay-tracker.log-beacons-latency-longer-than': {
     kind: duration,
     option: 'propagationDelayTracker.logLongerThanMs',
-    help: 'Warn of beacons that took longer than this; 0: never',
+    help: 'Log a warning for beacons that take longer than this to arrive; 0: never',
   },
 })
 
@@ -441,39 +441,39 @@ const store = flagGroup('Key-value store', {
     kind: duration,
     option: 'leftIngestersTimeoutMs',
     default: 300_000,
-    help: 'How long to remember a removed entry of a value; 0: for ever',
+    help: 'How long to keep the tombstone of a removed entry in a value; 0: forever',
   },
   'memberlist.obsolete-entries-timeout': {
     kind: duration,
     option: 'obsoleteEntriesTimeoutMs',
-    help: 'How long to remember a deleted key; 0: for ever',
+    help: 'How long to keep the tombstone of a deleted key; 0: forever',
   },
   'memberlist.notify-interval': {
     kind: duration,
     option: 'notifyIntervalMs',
-    help: 'How long to collect changes before watchers are notified; 0: not at all',
+    help: 'How long to batch changes before notifying watchers; 0: notify immediately',
   },
   'memberlist.processed-messages-queue-size': {
     kind: integer(1, MAX_COUNT),
     option: 'inboxPairsPerKey',
     default: 1024,
-    help: 'Messages of one key that may wait to be merged; further ones are dropped and counted',
+    help: 'Maximum number of messages queued for merging per key; the excess is dropped and counted',
   },
   'memberlist.watch-prefix-buffer-size': {
     kind: integer(1, MAX_COUNT),
     option: 'watchPrefixBufferSize',
     default: 128,
-    help: 'Keys that may wait for one watcher of a prefix',
+    help: 'Maximum number of keys queued for one prefix watcher',
   },
   'memberlist.message-history-buffer-bytes': {
     kind: integer(0, 2 ** 30),
     option: 'messageHistoryBytes',
-    help: 'How many bytes of sent messages, and of received ones, to keep for /memberlist; 0: none',
+    help: 'Bytes of sent messages, and of received messages, to keep for the /memberlist page; 0: none',
   },
   'kv.allow-foreign-codecs': {
     kind: bool,
     option: 'allowForeignCodecs',
-    help: "Send values of codecs that Mimir, Loki and Tempo do not know; each is an error in every Go member's log",
+    help: 'Replicate values whose codecs Mimir, Loki and Tempo do not know; every Go member logs an error for each one',
   },
 })
 
