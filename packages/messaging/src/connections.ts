@@ -179,8 +179,8 @@ export class Connections<Call> {
   }
 
   /** Members from which a call of the application awaits an acknowledgement. */
-  awaited(): string[] {
-    const isAwaited = ({ traffic, calls }: Segment<Call>): boolean => traffic !== 'store' && calls.length > 0
+  awaited(isOfApplication: (call: Call) => boolean): string[] {
+    const isAwaited = ({ traffic, calls }: Segment<Call>): boolean => traffic !== 'store' && calls.some(isOfApplication)
     return Array.from(this.#peers.active()).flatMap(({ name, session }) => (session.has(isAwaited) ? [name] : []))
   }
 

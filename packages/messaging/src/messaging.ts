@@ -357,7 +357,7 @@ export class Messaging {
   unfinished(): Unfinished {
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
-      members: this.#machine.awaited(),
+      members: this.#machine.awaited(({ name }) => name !== SYSTEM_REQUEST),
       requests: this.#requests.count,
       hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread ?? false),
     }

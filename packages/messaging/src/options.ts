@@ -81,6 +81,8 @@ export interface TopicsPort {
 
 /** Whoever waits until a frame was taken. */
 export interface Call {
+  /** The name of the request, if the call is one. */
+  readonly name?: string
   /** Whether it is a message or a notification of the application, whose failures are counted. */
   readonly isMessage?: boolean
   /** Further messages may share this call, and those who sent them get this promise. */

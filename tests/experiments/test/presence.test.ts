@@ -136,6 +136,15 @@ describe('the entries of a member', () => {
     expect(heard).toEqual(['-bob@b'])
   })
 
+  it('are not reported as unfinished work when it leaves while a receiver is paused', async () => {
+    const { cluster, a, b } = await trio(1, { kvTraffic: false })
+    b.process.pause(60_000)
+    room(a).track('late')
+    await cluster.wait(10)
+    await cluster.finish(a.node.leave({ timeoutMs: 2000 }))
+    expect(a.warnings).not.toContain('HEARSAY_LEAVE_CUT_SHORT')
+  })
+
   it('go when it leaves, and leave no timer behind', async () => {
     const { cluster, a, b, c } = await trio()
     room(b).track('late')
