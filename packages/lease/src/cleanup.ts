@@ -23,7 +23,7 @@ export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: 
       if (!(error instanceof LeaseError && error.code === 'STORE_UNUSABLE')) continue
       warnings.warn(
         'clean-up',
-        `unused leases stay in ${store.name}. Do what \`error\` says, or pass \`cleanup: false\` to the store.`,
+        `unused leases cannot be removed from ${store.name}. Apply the remedy in \`error\`, or pass \`cleanup: false\` to the store.`,
         {
           error: error.message,
           code: 'HEARSAY_LEASE_CLEANUP_DENIED',

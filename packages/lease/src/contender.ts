@@ -65,7 +65,7 @@ export const SPREAD_MS = 30 // mutant: spread
 export const HEAD_START_MS = 20 // mutant: head-start
 /** The preferred contender looks so often whether the lease is free, if the store does not tell. */
 const POLL_MS = 1000
-/** Requests to give a lease back. After that it ends by itself. */
+/** Maximum number of attempts to release a lease. After that, the lease is left to expire. */
 const MAX_RELEASES = 2
 
 type Phase =
@@ -164,7 +164,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
   #deadline(now: number): void {
     const request = this.#request
     if (request) {
-      if (now >= request.sentAt + this.#part(TIMEOUT_PART)) this.#failed(new Error('no answer in time'), false, now)
+      if (now >= request.sentAt + this.#part(TIMEOUT_PART)) this.#failed(new Error('the request timed out'), false, now)
       return
     }
     const phase = this.#phase

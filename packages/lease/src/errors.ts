@@ -9,37 +9,32 @@ import {
   throwIfAny,
 } from '@hearsay/runtime/internal'
 
-/** The codes of {@link LeaseError}. They do not change, so programs can branch on them. */
+/** The codes of {@link LeaseError}. They are stable, so programs can branch on them. */
 export type LeaseErrorCode =
-  /** An option or an argument is wrong. Fix: see the message. */
+  /** An option or argument is invalid. Fix: see the message. */
   | 'CONFIG_INVALID'
-  /**
-   * The name of the lease is empty, too long, or not allowed in this store. Fix: use a name that the message allows.
-   */
+  /** The lease name is empty, too long, or not allowed by this store. Fix: use a name that meets the rule in the message. */
   | 'NAME_INVALID'
-  /**
-   * Somebody else had the lease for all of `waitMs`. Nothing was run. Fix: nothing to do: the other one does the
-   * work.
-   */
+  /** Another process held the lease for all of `waitMs`, so the work was not run. Fix: usually nothing, because the holder does the work. */
   | 'HELD'
-  /** The store did not answer for all of `waitMs`, or of `storeTimeoutMs`. Fix: check whether it runs. */
+  /** The store did not respond within `waitMs` or `storeTimeoutMs`. Fix: check that it is running and reachable. */
   | 'STORE_UNREACHABLE'
   /**
-   * The store answers, but cannot keep leases: its table has another shape, or a permission is missing. Fix: do what
-   * the message says.
+   * The store responds but cannot hold leases, for example because of a wrong table schema or a missing permission. Fix: apply the remedy
+   * in the message.
    */
   | 'STORE_UNUSABLE'
   /**
-   * The lease ended while the function ran, and another member may have done the same work. Fix: stop when `signal`
-   * aborts, and write with the fence.
+   * The lease was lost while the work was running, so another process may have done the same work. Fix: stop when `signal` aborts, and
+   * protect writes with the fencing token.
    */
   | 'LOST'
-  /** The signal aborted. Fix: nothing to do. */
+  /** The operation was aborted through its signal. Fix: nothing to do. */
   | 'ABORTED'
-  /** The leases were closed. Fix: nothing to do. */
+  /** `leases.close()` was called. Fix: nothing to do. */
   | 'CLOSED'
 
-/** A lease could not be had or kept. */
+/** A lease could not be acquired or kept. */
 export class LeaseError extends Error {
   static {
     brandError(LeaseError, 'LeaseError')

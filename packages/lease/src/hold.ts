@@ -6,14 +6,17 @@ import type { LeaseState, LeaseStore } from './lease-store.ts'
 import type { LeaseSystem } from './system.ts'
 import { watchLease } from './watch.ts'
 
-/** A lease that this process has. */
+/** A lease that this process holds. */
 export interface HeldLease {
   readonly name: string
-  /** Greater than that of every holder before. Send it along with what you write, so that late writes of a former holder are refused. */
+  /**
+   * The fencing token, greater than that of every previous holder. Send it with each write, so that the target can reject late writes from
+   * a former holder.
+   */
   readonly fence: number
-  /** Aborts before anybody else can have the lease. */
+  /** Aborts before another process can acquire the lease. */
   readonly signal: AbortSignal
-  /** Whether the lease is held now, by the clock. A process that stood still learns it here before `signal` aborts. */
+  /** Whether the lease is still held, checked against the clock. After a process pause, this turns false before `signal` aborts. */
   readonly isHeld: boolean
 }
 
@@ -69,7 +72,10 @@ export class Hold implements HeldLease, AsyncDisposable {
     this.#settings = settings
     this.acquired = droppable(this.#acquiring.promise)
     this.ended = this.#ending.promise
-    this.#obstacle = new LeaseError('STORE_UNREACHABLE', `${store.name} did not answer who has the lease ${name}`)
+    this.#obstacle = new LeaseError(
+      'STORE_UNREACHABLE',
+      `${store.name} did not respond to a request for the lease ${name}`,
+    )
     this.#isTimeUp = waitMs <= 0
     const isBounded = waitMs > 0 && waitMs < Number.POSITIVE_INFINITY
     this.#disarm = isBounded ? system.arm(waitMs, () => this.#timeIsUp()) : () => {}
@@ -112,10 +118,10 @@ export class Hold implements HeldLease, AsyncDisposable {
     return this.#loss
   }
 
-  /** Aborts `signal`, and gives the lease back. */
+  /** Aborts `signal` and releases the lease. */
   release(): Promise<void> {
-    this.interrupt(new LeaseError('ABORTED', `the lease ${this.name} was given back`))
-    this.giveUp(new LeaseError('ABORTED', `nobody waits for the lease ${this.name} any more`))
+    this.interrupt(new LeaseError('ABORTED', `the lease ${this.name} was released`))
+    this.giveUp(new LeaseError('ABORTED', `the wait for the lease ${this.name} was aborted`))
     return this.ended
   }
 
@@ -171,11 +177,11 @@ export class Hold implements HeldLease, AsyncDisposable {
     if (isStarting)
       warnings.warn(
         'starting',
-        `${store.name} has just started and may have forgotten a holder, so it grants no lease for ${Math.ceil(expiresInMs / 1000)} s. Wait, or lower \`durationMs\` in development.`,
+        `${store.name} has just started and may have lost track of a holder, so it grants no lease for ${Math.ceil(expiresInMs / 1000)} s. Wait, or lower \`durationMs\` in development.`,
         { lease: name, code: 'HEARSAY_LEASE_STORE_STARTING' },
       )
     this.#listen()
-    const obstacle = new LeaseError('HELD', `${holder ?? 'another member'} has the lease ${name}`)
+    const obstacle = new LeaseError('HELD', `${holder ?? 'another member'} holds the lease ${name}`)
     onObstacle?.(obstacle, holder)
     this.#wait(obstacle)
   }
@@ -189,7 +195,7 @@ export class Hold implements HeldLease, AsyncDisposable {
       onChange: (state: LeaseState) => this.#driver.input({ kind: 'changed', state }),
       onWatching: (isWatching: boolean) => this.#driver.input({ kind: 'watching', isWatching }),
       onDeaf: ({ message }: LeaseError) =>
-        warnings.warn('deaf', `a lease that is given back stays free for some time: ${message}`, {
+        warnings.warn('deaf', `lease handovers are delayed: ${message}`, {
           lease: name,
           code: 'HEARSAY_LEASE_NOT_WATCHED',
         }),
@@ -221,8 +227,9 @@ export class Hold implements HeldLease, AsyncDisposable {
   #lose(holder: string | undefined): void {
     const { name, store } = this.#settings
     const failure = this.#failure instanceof Error ? `: ${this.#failure.message}` : ''
-    const why = holder === undefined ? `it was not renewed in time in ${store.name}${failure}` : `${holder} has it now`
-    this.#loss ??= new LeaseError('LOST', `the lease ${name} ended: ${why}`)
+    const why =
+      holder === undefined ? `it was not renewed in time in ${store.name}${failure}` : `${holder} now holds it`
+    this.#loss ??= new LeaseError('LOST', `the lease ${name} was lost: ${why}`)
     this.#losing.abort(this.#loss)
     this.interrupt(this.#loss)
   }
@@ -232,12 +239,16 @@ export class Hold implements HeldLease, AsyncDisposable {
     this.#failure = cause
     this.#isOverdue = false
     if (isFinal && !this.isHeld) return this.giveUp(cause as LeaseError)
-    warnings.warn('store', `nobody can get a lease in ${store.name} or keep one: see \`error\`, and whether it runs`, {
-      lease: name,
-      error: String(cause),
-      code: 'HEARSAY_LEASE_STORE_FAILED',
-    })
-    const message = `${store.name} did not answer who has the lease ${name}: ${String(cause)}`
+    warnings.warn(
+      'store',
+      `leases cannot be acquired or renewed in ${store.name}: see \`error\`, and check that the store is running`,
+      {
+        lease: name,
+        error: String(cause),
+        code: 'HEARSAY_LEASE_STORE_FAILED',
+      },
+    )
+    const message = `${store.name} did not respond to a request for the lease ${name}: ${String(cause)}`
     const obstacle = new LeaseError('STORE_UNREACHABLE', message, { cause })
     onObstacle?.(obstacle, undefined)
     this.#wait(obstacle)

@@ -4,7 +4,7 @@ import type { LeaseState, LeaseStore } from './lease-store.ts'
 import type { LeaseSystem } from './system.ts'
 import { watchLease } from './watch.ts'
 
-/** Who has a lease. */
+/** The current holder of a lease and its fencing token. */
 export type LeaseHolder = Pick<LeaseState, 'holder' | 'fence'>
 
 /** Interval between reads while a renewal is outstanding. */

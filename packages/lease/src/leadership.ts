@@ -2,16 +2,17 @@
 import { EventStream, nodeClock, unlessAborted } from '@hearsay/runtime'
 import type { HeldLease, Hold } from './hold.ts'
 
-/** Whether this process leads from now on. */
+/** Emitted when this process gains or loses leadership. */
 export type LeadershipChange =
   | ({ readonly isLeader: true } & Pick<HeldLease, 'fence' | 'signal'>)
   | { readonly isLeader: false; readonly fence?: undefined; readonly signal?: undefined }
 
 /**
- * An async iterator of changes. The first one comes when this process leads for the first time.
+ * An async iterator of leadership changes. The first change is emitted when this process first becomes the leader.
  *
- * In `for await (… of leases.leader(name))` nobody could call `close()`, so leaving that loop releases the lease. An object that is also used in
- * another way leads until `close()`. If that use comes only after the release, the object competes for the lease again.
+ * In `for await (… of leases.leader(name))` there is no reference on which to call `close()`, so leaving the loop releases the lease. If
+ * the object is also used in any other way, it stays in the election until `close()`. If that other use happens only after the release, the
+ * object rejoins the election.
  */
 export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposable {
   readonly name: string
@@ -37,18 +38,18 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     })
   }
 
-  /** Whether this process leads now, by the clock. */
+  /** Whether this process is the leader now, checked against the clock. */
   get isLeader(): boolean {
     this.#keep()
     return this.#hold?.isHeld ?? false
   }
 
-  /** The fencing number of this process; `undefined`: it does not lead. */
+  /** This process's fencing token, or `undefined` if it is not the leader. */
   get fence(): number | undefined {
     return this.isLeader ? this.#hold?.fence : undefined
   }
 
-  /** Begins with the present state if this process leads. */
+  /** Iterates over changes, starting with the current state if this process is the leader. */
   [Symbol.asyncIterator](): AsyncIterableIterator<LeadershipChange> {
     if (this.#hasLoop) this.#keep()
     this.#hasLoop = true
@@ -67,7 +68,7 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     return stream
   }
 
-  /** Lets another member lead, and does not try again. */
+  /** Releases the lease and leaves the election. */
   async close(): Promise<void> {
     this.#closing.abort()
     this.#campaign.abort()

@@ -1,45 +1,45 @@
 /** Where leases are kept. The store decides who has a lease: it needs consensus, or a single primary. */
 
-/** A lease, as its store has it at one moment. */
+/** A snapshot of a lease in its store. */
 export interface LeaseState {
-  /** Who has it; `undefined`: nobody. */
+  /** The current holder, or `undefined` if the lease is free. */
   readonly holder: string | undefined
-  /** The fencing number of the holder: greater than that of every holder before. 0: there was none yet. */
+  /** The holder's fencing token, greater than that of every previous holder. 0 if the lease has never been held. */
   readonly fence: number
-  /** After this time others may take the lease, if it is not renewed. 0 when nobody has it. */
+  /** Time until others may acquire the lease unless it is renewed. 0 if the lease is free. */
   readonly expiresInMs: number
   /**
-   * By the clocks of others the lease has ended already, and one of them may be wrong. Whoever does not want to wait for a holder waits until
-   * `expiresInMs` have passed, since this one is probably gone.
+   * The lease has already expired according to other machines' clocks, which may be wrong. The holder is probably dead, so even a caller
+   * that does not want to wait for a holder waits for `expiresInMs`.
    */
   readonly isOverdue?: boolean
-  /** The store has just started and may have forgotten a holder, so it grants the lease to nobody until `expiresInMs` have passed. */
+  /** The store has just started and may have lost track of a holder, so it grants the lease to no one for `expiresInMs`. */
   readonly isStarting?: boolean
 }
 
-/** What a request to a store is about. */
+/** Fields common to all requests to a store. */
 export interface ReadRequest {
   /** The name of the lease. */
   readonly lease: string
-  /** Aborts when nobody waits for the answer any more. What was sent may still arrive. */
+  /** Aborts when the caller no longer needs the response. A request that was already sent may still take effect. */
   readonly signal: AbortSignal
 }
 
-/** Gives a lease back. */
+/** A request to release a lease. */
 export interface ReleaseRequest extends ReadRequest {
-  /** Who asks. Each attempt to get a lease has a holder of its own, also within one process. */
+  /** Identifies the requester. Every acquisition uses a distinct holder, even within one process. */
   readonly holder: string
 }
 
-/** Asks for a lease. */
+/** A request to acquire a lease. */
 export interface AcquireRequest extends ReleaseRequest {
-  /** The holder has the lease for so long, from the moment at which the store decides. */
+  /** Duration of the lease, measured from the moment the store grants it. */
   readonly durationMs: number
 }
 
-/** Asks for more time. */
+/** A request to extend a lease. */
 export interface RenewRequest extends AcquireRequest {
-  /** The number that came with the lease. */
+  /** The fencing token that was issued with the lease. */
   readonly fence: number
 }
 
@@ -55,26 +55,28 @@ export interface SwapRecordRequest extends ReadRequest {
 }
 
 /**
- * A store of leases. Requests may arrive late, twice, or after a newer one of the same holder. A store rejects with a `LeaseError` of the code
- * `STORE_UNUSABLE` when no later attempt can succeed, as with a table of another shape; after any other error the request is tried again.
+ * A storage backend for leases. It must tolerate requests that are delayed, duplicated or reordered.
+ *
+ * Reject with a `LeaseError` with code `STORE_UNUSABLE` when no retry can succeed, for example because of a wrong table schema. A request
+ * that fails with any other error is retried.
  */
 export interface LeaseStore {
-  /** For messages: `PostgreSQL`. */
+  /** The name used in messages, such as `PostgreSQL`. */
   readonly name: string
   /**
-   * Gives the lease to the holder if nobody else has it, in one atomic step, and returns who has it then. A holder that has it already keeps it for
-   * `durationMs` from now, with the same fence or a greater one.
+   * Atomically grants the lease to `holder` unless someone else holds it, and returns the resulting state. If `holder` already holds it,
+   * extends it to `durationMs` from now, with the same or a greater fencing token.
    */
   acquire(request: AcquireRequest): Promise<LeaseState>
-  /** Extends the lease if the holder still has it, and returns who has it then. The fence stays as it is. */
+  /** Extends the lease if `holder` still holds it, and returns the resulting state. The fencing token does not change. */
   renew(request: RenewRequest): Promise<LeaseState>
-  /** Gives the lease back if the holder has it. */
+  /** Releases the lease if `holder` holds it. */
   release(request: ReleaseRequest): Promise<void>
-  /** Who has the lease. */
+  /** Returns the current state of the lease. */
   read(request: ReadRequest): Promise<LeaseState>
   /**
-   * Calls back with the state of a lease when it begins to listen, and after each change, renewals included. Resolves when `signal` aborts, and
-   * rejects when changes cannot be heard any more. A store that cannot tell of changes leaves this method out.
+   * Calls `onChange` with the initial state and after every change, including renewals. Resolves when `signal` aborts, and rejects when
+   * changes can no longer be received. Omit this method if the store has no change notifications.
    */
   watch?(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void>
   /**
@@ -89,6 +91,6 @@ export interface LeaseStore {
    * the background after the first release. Returns the milliseconds until the next call, or `Infinity` for none.
    */
   removeUnused?(signal: AbortSignal): Promise<number>
-  /** Why this store cannot have a lease of this name; `undefined`: it can. */
+  /** Returns why this store cannot use the lease name, or `undefined` if the name is valid. */
   problemOf?(lease: string): string | undefined
 }

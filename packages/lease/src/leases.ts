@@ -38,41 +38,41 @@ import { tickOf } from './ticks/schedule.ts'
 import { TickRun } from './ticks/tick-run.ts'
 import { Turns } from './turns.ts'
 
-/** A hash ring, as `node.ring(key)` of `@hearsay/node` is one. */
+/** A hash ring, such as the one that `node.ring(key)` returns in `@hearsay/node`. */
 export interface PreferenceRing {
   owner(key: string): { readonly isLocal: boolean } | undefined
 }
 
 /** Options of {@link createLeases}. */
 export interface LeasesOptions {
-  /** Where the leases are kept: `postgresLeases(pool)`, `etcdLeases(client)`, `kubernetesLeases(kubeConfig)` or `redisLeases(client)`. */
+  /** The store for the leases: `postgresLeases(pool)`, `etcdLeases(client)`, `kubernetesLeases(kubeConfig)` or `redisLeases(client)`. */
   readonly store: LeaseStore
-  /** The owner of a lease's name in this ring tries first, so that leases are spread over its members. Default: everybody tries at once. */
+  /** Gives the ring owner of a lease's name a head start, which spreads leases across the members. Default: no process is preferred. */
   readonly ring?: PreferenceRing | undefined
-  /** How this process is called in the store. Default: its host and process id. */
+  /** The name of this process in the store. Default: its host name and process ID. */
   readonly holder?: string | undefined
-  /** When a holder dies, its leases are free after this time. From 1,000 to 3,600,000. Default 10,000. */
+  /** Time after which the leases of a dead holder expire. From 1,000 to 3,600,000. Default 10,000. */
   readonly durationMs?: number | undefined
-  /** Default: warnings of the process. `false`: silence. */
+  /** Receives warnings; `false` disables them. Default: `process.emitWarning`. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
-  /** Clock, timers and random numbers. A test may give others. */
+  /** Replaces the clock, timers and random source, for tests. */
   readonly system?: LeaseSystem | undefined
 }
 
 /** How to wait for a lease. */
 export interface WaitOptions {
   /**
-   * How long to wait while another member has the lease. 0: not at all. Default: for ever. It takes up to `durationMs` longer when the holder seems to
-   * have died: until that is sure.
+   * How long to wait while another process holds the lease; 0 does not wait. If the holder appears to be dead, the call may take up to
+   * `durationMs` longer to confirm that. Default: no limit.
    */
   readonly waitMs?: number | undefined
-  /** Stops waiting. In `run` it aborts the `signal` of the work, too. */
+  /** Aborts the wait. In `run`, it also aborts the `signal` passed to the work. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** Bytes of a lease's name. */
+/** Maximum length of a lease name, in bytes. */
 export const MAX_LEASE_NAME_BYTES = 200
-/** Bytes of the name that a process has in the store. */
+/** Maximum length of the `holder` option, in bytes. */
 export const MAX_HOLDER_BYTES = 200
 /** Default of `durationMs`. */
 const DEFAULT_DURATION_MS = 10_000
@@ -84,7 +84,7 @@ const OPERATIONAL_CODES: readonly string[] = ['STORE_UNREACHABLE', 'LOST', 'ABOR
 const checks: Checks<LeasesOptions> = {
   store: required(
     mustWithoutValue(
-      'a store, as `postgresLeases(pool)` returns one, with the methods acquire, renew, release and read',
+      'a store with the methods acquire, renew, release and read, such as `postgresLeases(pool)`',
       (value) => hasMethods(value, 'acquire', 'renew', 'release', 'read'),
     ),
   ),
@@ -99,7 +99,7 @@ const checks: Checks<LeasesOptions> = {
 }
 
 const waitChecks: Checks<WaitOptions> = {
-  waitMs: must('a number from 0 on', (value) => typeof value === 'number' && value >= 0),
+  waitMs: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
   signal: abortSignal,
 }
 
@@ -131,8 +131,8 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Waits for the lease, does the work, and gives the lease back. Resolves to what the work returns. Rejects with `LOST` if the lease ended before the
-   * work did: its `signal` has aborted then, and another member may have begun.
+   * Waits for the lease, runs `work`, releases the lease, and resolves with the result of `work`. Rejects with `LOST` if the lease was lost
+   * before `work` finished; in that case its `signal` has aborted and another process may have started.
    */
   async run<Result>(
     name: string,
@@ -218,12 +218,12 @@ export class Leases implements AsyncDisposable {
     }
   }
 
-  /** Waits for the lease. It is renewed until `release()`. */
+  /** Waits for the lease and keeps renewing it until `release()` is called. */
   hold(name: string, options: WaitOptions = {}): Promise<HeldLease & Pick<Hold, 'release'> & AsyncDisposable> {
     return this.#acquireUnscoped(name, options)
   }
 
-  /** Leads whenever no other member does, until `close()` or until a `for await` loop that is the only use of the result ends. */
+  /** Joins a leader election. It lasts until `close()`, or until the end of a `for await` loop if that is the only use of the result. */
   leader(name: string): Leadership {
     this.#check(name)
     return new Leadership(name, async (signal) => {
@@ -232,7 +232,7 @@ export class Leases implements AsyncDisposable {
           return await this.#acquireUnscoped(name, { signal })
         } catch (error) {
           if (signal.aborted || this.#closing.signal.aborted) break
-          this.#warnings.warn('leader', 'nobody can lead, because the store cannot keep leases', {
+          this.#warnings.warn('leader', 'no leader can be elected, because the store cannot hold leases', {
             lease: name,
             error: String(error),
             code: 'HEARSAY_LEASE_STORE_UNUSABLE',
@@ -244,7 +244,7 @@ export class Leases implements AsyncDisposable {
     })
   }
 
-  /** Who has the lease now, and then each new holder. `holder` is `undefined` while nobody is known to have it, as after a crash. */
+  /** Yields the current holder of the lease, then each new holder. `holder` is `undefined` while no holder is known, for example after a crash. */
   watch(
     name: string,
     { signal }: { readonly signal?: AbortSignal | undefined } = {},
@@ -260,8 +260,8 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Gives all leases back. It aborts the `signal` of each one, and waits until the work of `run` has ended. What still waits for a lease rejects with
-   * `CLOSED`.
+   * Releases all leases. Aborts the `signal` of each one and waits for work started by `run` to finish. Calls that are still waiting for a
+   * lease reject with `CLOSED`.
    */
   async close(): Promise<void> {
     this.#closing.abort()
@@ -282,10 +282,10 @@ export class Leases implements AsyncDisposable {
     const closed = (): LeaseError =>
       new LeaseError(
         'CLOSED',
-        `the leases were closed while ${name} was waited for: await it before \`close()\` if it has to be done`,
+        `the leases were closed while waiting for ${name}: await the call before \`close()\` if it must complete`,
       )
     const aborted = (): LeaseError =>
-      new LeaseError('ABORTED', `nobody waits for the lease ${name} any more`, { cause: signal?.reason })
+      new LeaseError('ABORTED', `the wait for the lease ${name} was aborted`, { cause: signal?.reason })
     const warnOfDeadlock = waitMs === Number.POSITIVE_INFINITY ? this.#deadlockCheck(name) : undefined
     let { pauseMs, startedAt: turnStartedAt } = this.#turns.next(name, this.#system.now())
     if (pauseMs > 0) await pause(this.#system, pauseMs, signal)
@@ -351,7 +351,7 @@ export class Leases implements AsyncDisposable {
       if (enclosing.includes(holder) || (this.#system.now() >= suspectAt && this.#unscoped.has(holder)))
         this.#warnings.warn(
           `nested ${name}`,
-          `this process waits for the lease ${name} while it holds it. Leases are not reentrant, so awaiting this under the lease never ends. Pass the lease to the inner code, or use another name.`,
+          `this process waits for the lease ${name} while it holds it. Leases are not reentrant, so awaiting this call under the lease deadlocks. Pass the lease to the inner code, or use another name.`,
           { lease: name, code: 'HEARSAY_LEASE_NESTED' },
         )
     }
@@ -364,7 +364,7 @@ export class Leases implements AsyncDisposable {
       if (!hold.loss) return
       disarm = this.#system.arm(this.#durationMs * (1 - RELIABLE_PART), () =>
         this.#logger.warn(
-          'the work under a lease goes on though the lease has ended, and another member may do the same: stop when `signal` aborts',
+          'work is still running after its lease was lost, and another process may be doing the same work: stop when `signal` aborts',
           { lease: hold.name, fence: hold.fence, code: 'HEARSAY_LEASE_OVERRUN' },
         ),
       )
@@ -395,5 +395,5 @@ const isOperational = (error: unknown): boolean =>
     (each) => each instanceof LeaseError && OPERATIONAL_CODES.includes(each.code),
   )
 
-/** Leases in a store that decides who has them. */
+/** Creates a {@link Leases} instance for locks, leader election and scheduled jobs, backed by the given store. */
 export const createLeases = (options: LeasesOptions): Leases => new Leases(options)

@@ -3,9 +3,9 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { type DriverSystem, nodeClock } from '@hearsay/runtime'
 
-/** What leases need of their process. A test has its own. */
+/** The clock, timers and random source that leases use. Tests can replace them. */
 export interface LeaseSystem extends DriverSystem {
-  /** From 0 to below 1, evenly. */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number
   /** Milliseconds since 1970, from which `runOnce` derives its ticks. Default: the clock of the process. */
   wallNow?(): number

@@ -9,11 +9,11 @@ export interface LeaseStoreTest {
   readonly run: () => Promise<void>
 }
 
-/** What the tests need to know of a store. */
+/** Options of {@link leaseStoreTests}. */
 export interface LeaseStoreTestOptions {
-  /** A client of the store. Each call returns another one; all of them share the store. */
+  /** Returns a new client on each call. All clients must share one store. */
   readonly open: () => LeaseStore | Promise<LeaseStore>
-  /** The shortest time for which the store gives a lease. Default 1,000. */
+  /** The shortest lease duration that the store supports. Default 1,000. */
   readonly shortestMs?: number | undefined
 }
 
@@ -34,7 +34,7 @@ async function inTime<T>(leaseMs: number, attempt: () => Promise<T>): Promise<T>
   }
 }
 
-/** The tests of a store. */
+/** Returns the conformance tests for a lease store. Register each one with your test runner. */
 export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptions): readonly LeaseStoreTest[] {
   const { signal } = new AbortController()
   const longMs = 30 * shortestMs
@@ -67,7 +67,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
     })
 
   return [
-    test('gives a free lease, and tells everybody who has it', async (store, lease) => {
+    test('grants a free lease and reports its holder to every client', async (store, lease) => {
       assert.equal((await store.read({ lease, signal })).holder, undefined)
       const state = await store.acquire(ask(lease, 'a'))
       assert.equal(state.holder, 'a')
@@ -80,21 +80,21 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       assert.deepEqual([refused.holder, refused.fence], ['a', state.fence])
       assert.ok(refused.expiresInMs > 0 && refused.expiresInMs <= longMs + 1000, `free in ${refused.expiresInMs} ms`)
     }),
-    test('lets a holder ask twice', async (store, lease) => {
+    test('accepts a repeated acquire from the holder', async (store, lease) => {
       const first = await store.acquire(ask(lease, 'a'))
       const second = await store.acquire(ask(lease, 'a'))
       assert.equal(second.holder, 'a')
       assert.ok(second.fence >= first.fence, `${second.fence} after ${first.fence}`)
     }),
-    test('gives a lease to one of many who ask at once', async (store, lease) => {
+    test('grants a lease to exactly one of many concurrent requests', async (store, lease) => {
       const stores = [store, await open(), await open()]
       const holders = Array.from({ length: 30 }, (_, index) => `holder-${index}`)
       const states = await Promise.all(holders.map((holder, index) => stores[index % 3]!.acquire(ask(lease, holder))))
       const granted = holders.filter((holder, index) => states[index]!.holder === holder)
-      assert.equal(granted.length, 1, `${granted.length} have it`)
+      assert.equal(granted.length, 1, `${granted.length} holders were granted the lease`)
       assert.equal((await store.read({ lease, signal })).holder, granted[0])
     }),
-    test('renews a lease for its holder alone', async (store, lease) => {
+    test('renews a lease only for its holder', async (store, lease) => {
       const fence = await inTime(shortestMs, async () => {
         const { fence } = await store.acquire(ask(lease, 'a', shortestMs))
         const renewed = await store.renew({ ...ask(lease, 'a'), fence })
@@ -108,7 +108,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       const refused = await store.renew({ ...ask(lease, 'b'), fence })
       assert.equal(refused.holder, 'a')
     }),
-    test('gives a lease that has ended to somebody else, with a greater fence', async (store, lease) => {
+    test('grants an expired lease to a new holder, with a greater fence', async (store, lease) => {
       const former = await inTime(shortestMs, () => store.acquire(ask(lease, 'a', shortestMs)))
       const other = await open()
       await expired(other, lease)
@@ -118,9 +118,9 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       const late = await store.renew({ ...ask(lease, 'a'), fence: former.fence })
       assert.deepEqual([late.holder, late.fence], ['b', next.fence])
       await store.release({ lease, holder: 'a', signal })
-      assert.equal((await store.read({ lease, signal })).holder, 'b', 'a former holder gave it back')
+      assert.equal((await store.read({ lease, signal })).holder, 'b', 'a former holder was able to release the lease')
     }),
-    test('has a lease that was given back free at once, and its fences grow for ever', async (store, lease) => {
+    test('frees a released lease immediately, and keeps fences increasing', async (store, lease) => {
       let last = 0
       for (const holder of ['a', 'b', 'a', 'c', 'a']) {
         const { holder: got, fence } = await store.acquire(ask(lease, holder))
@@ -132,13 +132,13 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
         assert.equal((await store.read({ lease, signal })).holder, undefined)
       }
     }),
-    test('does not renew a lease that was given back', async (store, lease) => {
+    test('does not renew a released lease', async (store, lease) => {
       const { fence } = await store.acquire(ask(lease, 'a'))
       await store.release({ lease, holder: 'a', signal })
       assert.notEqual((await store.renew({ ...ask(lease, 'a'), fence })).holder, 'a')
       assert.equal((await store.acquire(ask(lease, 'b'))).holder, 'b')
     }),
-    test('tells of changes, renewals included', async (store, lease) => {
+    test('reports changes, including renewals', async (store, lease) => {
       if (!store.watch) return
       const states: LeaseState[] = []
       const stop = new AbortController()
@@ -149,7 +149,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
           if (last && last.holder === holder && more(last)) return
           await sleep(10)
         }
-        assert.fail(`heard only ${JSON.stringify(states)}`)
+        assert.fail(`received only ${JSON.stringify(states)}`)
       }
       await heard(undefined)
       const other = await open()
@@ -164,7 +164,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       const count = states.length
       await other.acquire(ask(lease, 'b'))
       await sleep(100)
-      assert.equal(states.length, count, 'it goes on after the signal has aborted')
+      assert.equal(states.length, count, 'changes were reported after the signal aborted')
     }),
     test('keeps leases apart, whatever their names', async (store, lease) => {
       const others = [`${lease}.2`, `${lease}-2`, lease.slice(0, -1), `${lease}/Å'"%_\\ 2`, `${lease}:`]
@@ -186,7 +186,7 @@ export function leaseStoreTests({ open, shortestMs = 1000 }: LeaseStoreTestOptio
       assert.equal(await other.readRecord?.({ lease, signal }), longest)
       assert.equal(await other.readRecord?.({ lease: `${lease}-2`, signal }), undefined)
       assert.equal(await other.swapRecord?.({ lease, expected: longest, value: 'three', signal }), 'three')
-      assert.equal(await swap(longest, 'four'), 'three', 'it trusted a value that it had cached')
+      assert.equal(await swap(longest, 'four'), 'three', 'the store compared against a cached value')
     }),
     recordTest('lets one of many concurrent swaps of a record succeed', async (store, lease) => {
       const stores = [store, await open(), await open()]

@@ -51,7 +51,7 @@ describe('run', () => {
     for (const waitMs of [0, 50])
       await expect(two.run('nightly', () => 'never', { waitMs })).rejects.toMatchObject({
         code: 'HELD',
-        message: expect.stringMatching(/^m0_\S+ has the lease nightly$/),
+        message: expect.stringMatching(/^m0_\S+ holds the lease nightly$/),
       })
     const signal = AbortSignal.timeout(20)
     await expect(two.run('nightly', () => 'never', { signal })).rejects.toMatchObject({ code: 'ABORTED' })
@@ -158,7 +158,7 @@ describe('close', () => {
     await two.close()
     await expect(waiting).rejects.toMatchObject({
       code: 'CLOSED',
-      message: expect.stringContaining(': await it before'),
+      message: expect.stringContaining(': await the call before'),
     })
     expect(await changes).toEqual([])
     expect(await holders).toEqual([{ holder: expect.stringMatching(/^m0_/), fence: 1 }])
@@ -305,7 +305,7 @@ describe('wrong use', () => {
     await expect(leases.run('a', () => 1, { waitMs: -1 })).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
     for (const options of [{}, { store, durationMs: 10 }, { store, ring: {} }, { store, duration: 1000 }])
       expect(() => createLeases(options as never)).toThrow(expect.objectContaining({ code: 'CONFIG_INVALID' }))
-    expect(() => createLeases({ store: {} as never })).toThrow(/^leases: store must be a store, as [^;]+$/)
+    expect(() => createLeases({ store: {} as never })).toThrow(/^leases: store must be a store with [^;]+$/)
     expect(() => createLeases({ store, durationMs: 10 })).toThrow('a whole number of milliseconds from 1000 to 3600000')
   })
 
@@ -317,7 +317,7 @@ describe('wrong use', () => {
       [() => redisLeases(Promise.resolve() as never), 'redisLeases: client is a promise: await it first'],
       [
         () => etcdLeases(url as never),
-        'etcdLeases: client must be an object with `endpoints`, or an `Etcd3` of `etcd3`',
+        'etcdLeases: client must be an object with `endpoints`, or an `Etcd3` client from `etcd3`',
       ],
     ] as const
     for (const [make, message] of refusals) expect(make).toThrow(expect.objectContaining({ message }))
@@ -325,7 +325,7 @@ describe('wrong use', () => {
 
   it.each([
     [{ wait: 0 }, 'wait: no such option; there are waitMs, signal'],
-    [{ waitMs: '5' }, 'waitMs must be a number from 0 on, not "5"'],
+    [{ waitMs: '5' }, 'waitMs must be a number of at least 0, not "5"'],
     [{ signal: new AbortController() }, 'signal must be an AbortSignal, not an object'],
     [null, 'options must be an object, not null'],
   ])('does not take the lease with the options %j', async (options, message) => {
@@ -360,7 +360,7 @@ describe('wrong use', () => {
     const options = { waitMs: 50 }
     await expect(member('m0', away, { logger: false }).run('a', () => 1, options)).rejects.toMatchObject({
       code: 'STORE_UNREACHABLE',
-      message: 'the memory of this process did not answer who has the lease a: Error: ECONNREFUSED',
+      message: 'the memory of this process did not respond to a request for the lease a: Error: ECONNREFUSED',
     })
   })
 })

@@ -130,7 +130,7 @@ it('says what to do about a key that holds something else', async () => {
   for (const lease of ['text', 'json'])
     await expect(store.acquire({ ...request, lease })).rejects.toMatchObject({
       code: 'STORE_UNUSABLE',
-      message: `etcd cannot keep the lease hearsay/leases/${lease} (there is something else than a lease): delete this key, or pass another \`prefix\``,
+      message: `etcd cannot keep the lease hearsay/leases/${lease} (the key holds something other than a lease): delete this key, or pass another \`prefix\``,
     })
 })
 
@@ -139,7 +139,7 @@ it('says what to do about a client that was closed, and about a password that et
   closed.close()
   for (const [client, advice] of [
     [closed, 'call `leases.close()` before `client.close()`'],
-    [open({ auth: { username: 'root', password: 'secret' } }), 'leave out `auth`, or enable it in etcd'],
+    [open({ auth: { username: 'root', password: 'secret' } }), 'omit `auth`, or enable authentication in etcd'],
   ] as const)
     await expect(createLeases({ store: etcdLeases(client) }).run('advice', () => 1)).rejects.toMatchObject({
       code: 'STORE_UNUSABLE',

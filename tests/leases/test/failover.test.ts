@@ -73,7 +73,7 @@ async function failOver(
   await write(next.fence, address.port)
   await expect(write(former.fence, address.port)).rejects.toThrow()
   await vi.waitUntil(() => former.signal.aborted, { timeout: durationMs })
-  expect(former.signal.reason).toMatchObject({ code: 'LOST', message: expect.stringMatching(/ has it now$/) })
+  expect(former.signal.reason).toMatchObject({ code: 'LOST', message: expect.stringMatching(/ now holds it$/) })
   await Promise.all([first.close(), second.close()])
 }
 

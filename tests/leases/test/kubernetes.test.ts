@@ -52,7 +52,7 @@ describe('what is wrong', () => {
     for (const name of ['Nightly', 'a_b', '-a', 'a.', 'a..b', 'a/../b', 'é', ' a', 'a\n'])
       expect(problemOf!(name), name).toContain('lower-case letters')
     for (const wrong of [undefined, {}, 'https://127.0.0.1'])
-      expect(() => kubernetesLeases(wrong as never)).toThrow('takes a KubeConfig')
+      expect(() => kubernetesLeases(wrong as never)).toThrow('requires a KubeConfig')
     for (const namespace of ['', 'a/b', 'A', 5 as never])
       expect(() => kubernetesLeases(server.configOf('app'), { namespace })).toThrow('namespace must be')
   })
@@ -209,7 +209,7 @@ describe('a watch', () => {
     // One that ends at once does not lead to a storm. On a busy machine the second one may have lasted long enough.
     const before = watches()
     const ending = setInterval(() => proxy.endWatches(), 5)
-    await expect(Promise.all(watching)).rejects.toThrow('ended a watch at once')
+    await expect(Promise.all(watching)).rejects.toThrow('closed a watch immediately')
     clearInterval(ending)
     expect(watches()).toBeLessThanOrEqual(before + 1)
   })

@@ -146,7 +146,7 @@ describe.concurrent.each([
     const options = { user: 'locked', connection: { application_name: request.lease } }
     const refusal = () => storeOf(connect({ ...options, password: 'wrong' })).read(request)
     // The server reloads its configuration asynchronously.
-    await vi.waitFor(() => expect(refusal()).rejects.toThrow('give the pool the right user'), PATIENTLY)
+    await vi.waitFor(() => expect(refusal()).rejects.toThrow('check the user, password'), PATIENTLY)
     const store = storeOf(connect({ ...options, password: 'right' }))
     const { fence } = await store.acquire(request)
     const terminate = `SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity

@@ -101,7 +101,7 @@ describe('the table', () => {
 
   it('cannot be reached with a wrong user or database', async () => {
     for (const options of [{ user: 'nobody' }, { database: 'nowhere' }])
-      await expect(run(postgresLeases(open(options)))).rejects.toMatchObject(unusable(/give the pool the right user/))
+      await expect(run(postgresLeases(open(options)))).rejects.toMatchObject(unusable(/check the user, password/))
   })
 
   it('cannot be reached without the password, or through a pool that was ended', async () => {
@@ -112,8 +112,8 @@ describe('the table', () => {
     const store = (password?: string) => postgresLeases(open({ user: 'locked', password }))
     // The server reads its file a moment later.
     const refusal = () => store('wrong').read({ lease: 'nightly', signal }).catch(String)
-    await expect.poll(refusal).toMatch(/password authentication failed.*: give the pool the right user, password/)
-    await expect(run(store())).rejects.toMatchObject(unusable(/: give the pool the right user, password and database$/))
+    await expect.poll(refusal).toMatch(/password authentication failed.*: check the user, password/)
+    await expect(run(store())).rejects.toMatchObject(unusable(/: check the user, password and database of the pool$/))
     const pool = poolOf(server.port)
     await pool.end()
     await expect(run(postgresLeases(pool))).rejects.toMatchObject(
@@ -129,7 +129,8 @@ describe('the table', () => {
     ['a view in its place', 'CREATE VIEW misfit AS SELECT 1 AS name'],
   ])('is refused with %s', async (_, sql) => {
     await admin.query(sql)
-    const advice = /^PostgreSQL cannot keep leases in the table misfit \(.+\): it must be as `postgresLeasesSql\(\)`/
+    const advice =
+      /^PostgreSQL cannot keep leases in the table misfit \(.+\): it must match the definition from `postgresLeasesSql\(\)`/
     await expect(run(postgresLeases(open(), { table: 'misfit' }))).rejects.toMatchObject(unusable(advice))
     await admin.query(`DROP ${sql.startsWith('CREATE VIEW') ? 'VIEW' : 'TABLE'} misfit`)
   })
@@ -143,7 +144,7 @@ describe('the table', () => {
     await admin.query('GRANT SELECT, INSERT, UPDATE ON ops.leases TO service')
     expect(await run(store)).toBe('done')
     const elsewhere = postgresLeases(open(), { table: 'nowhere.leases' })
-    await expect(run(elsewhere)).rejects.toMatchObject(unusable(/make its schema first/))
+    await expect(run(elsewhere)).rejects.toMatchObject(unusable(/create its schema first/))
   })
 
   it('refuses names that it cannot keep', async () => {
@@ -219,7 +220,7 @@ describe('a fence', () => {
 
     // The lease was released while the transaction runs. Who gives up waiting does not get the lease later.
     await expect(store.acquire(ask('fenced', 'gone', 1000))).rejects.toThrow(
-      'a transaction of the former holder goes on',
+      'a transaction of the former holder is still open',
     )
     const next = store.acquire(ask('fenced', 'b'))
     expect(await Promise.race([next, sleep(100, 'nobody')])).toBe('nobody')
@@ -246,7 +247,7 @@ describe('a fence', () => {
     await postgresLeases(open()).acquire(ask('elsewhere', 'a'))
     for (const [lease, message] of [
       [{ name: 'in Redis', fence: 1 }, /^the table hearsay_leases has no lease in Redis: pass/],
-      [1, /^the table hearsay_leases has no lease undefined: pass the lease that `run` hands over/],
+      [1, /^the table hearsay_leases has no lease undefined: pass the lease that `run` provides/],
       [Promise.resolve(), /^fencedTransaction: the lease is a promise: await it first$/],
     ] as const)
       await expect(fencedTransaction(open(), lease as HeldLease, async () => {})).rejects.toMatchObject({
@@ -262,7 +263,7 @@ describe('a fence', () => {
       await client.query('SELECT 1')
     }
     await expect(fencedTransaction(open(), { name: 'idle', fence }, work, { idleMs: 100 })).rejects.toThrow(
-      'the server ended the transaction, because it did nothing for 100 ms: do slow work before it, or raise `idleMs`',
+      'the server ended the transaction, because it was idle for 100 ms: do slow work before it, or raise `idleMs`',
     )
   })
 

@@ -117,7 +117,7 @@ describe('Redis', () => {
     await admin.call('ACL', 'SETUSER', 'default', '>right')
     await expect(redisLeases(client).acquire({ ...request, lease: 'password' })).rejects.toMatchObject({
       code: 'STORE_UNUSABLE',
-      message: expect.stringMatching(/: give the client the right user name and password$/),
+      message: expect.stringMatching(/: check the client's user name and password$/),
     })
     await admin.call('ACL', 'SETUSER', 'default', 'nopass')
     client.disconnect()
@@ -156,7 +156,7 @@ describe('Redis', () => {
     await watching
     await expect(redisLeases(silent!).acquire({ ...request, lease: 'silent' })).rejects.toMatchObject({
       code: 'STORE_UNUSABLE',
-      message: expect.stringContaining('allow its user'),
+      message: expect.stringContaining('grant its user'),
     })
     expect(await admin.exists('hearsay:lease:silent')).toBe(0)
     for (const client of [service, silent]) client!.disconnect()
@@ -256,7 +256,7 @@ describe('a Redis that forgets', () => {
     await sleep(2)
     const next = await two!.hold('flushed', { waitMs: 0 })
     expect(next.fence).toBeGreaterThan(taken.fence)
-    await expect.poll(() => taken.signal.reason?.message).toMatch(/has it now$/)
+    await expect.poll(() => taken.signal.reason?.message).toMatch(/now holds it$/)
     await expect.poll(() => client.hget('hearsay:lease:restored', 'fence')).toBe(`${untouched.fence}`)
     expect(untouched.isHeld).toBe(true)
     await Promise.all([one!.close(), two!.close()])

@@ -2,7 +2,7 @@
 import { type EtcdClient, EtcdError, type EtcdErrorCode } from '@hearsay/etcd'
 import type { EtcdAccess } from './etcd-access.ts'
 
-const NEEDS_USER = 'give the store a user whose role may read and write the keys that begin with the `prefix`'
+const NEEDS_USER = 'configure a user whose role can read and write the keys under `prefix`'
 
 const remedies: Readonly<Partial<Record<EtcdErrorCode, string>>> = {
   AUTH_FAILED: NEEDS_USER,

@@ -3,7 +3,7 @@ import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
 import type { EtcdAccess, StoredKey } from './etcd-access.ts'
 
-/** What is used of an `Etcd3` of the package `etcd3`, or of a namespace of it. */
+/** The subset of an `Etcd3` client or namespace from the `etcd3` package that the store uses. */
 export interface EtcdClient {
   readonly prefix: Uint8Array
   readonly kv: {
@@ -27,14 +27,14 @@ export interface EtcdCall {
   readonly deadline: number
 }
 
-/** A key with its value. Revisions and ids are decimal numbers. */
+/** A key and its value. Revisions and IDs are decimal strings. */
 export interface EtcdKey {
   readonly value: Uint8Array
   readonly create_revision: string
   readonly lease: string
 }
 
-/** Keys, as they were at a revision. */
+/** The response to a range request: keys at one revision. */
 export interface EtcdRange {
   readonly header: { readonly revision: string }
   readonly kvs: readonly EtcdKey[]
@@ -50,14 +50,14 @@ export interface EtcdTransaction {
   failure: { request_range: { key: Buffer } }[]
 }
 
-/** What a transaction did. */
+/** The result of a transaction. */
 export interface EtcdOutcome {
   readonly header: { readonly revision: string }
   readonly succeeded: boolean
   readonly responses: readonly { readonly response_range: EtcdRange }[]
 }
 
-/** Messages in both directions. */
+/** A bidirectional stream. */
 export interface EtcdStream<Request, Response> {
   write(request: Request): void
   end(): void
@@ -67,12 +67,12 @@ export interface EtcdStream<Request, Response> {
   on(event: 'end', listener: () => void): unknown
 }
 
-/** Asks for the changes of a key. */
+/** A request to watch a key. */
 export interface EtcdWatchRequest {
   create_request: { key: Buffer; start_revision: string }
 }
 
-/** Changes of a key, or that there will be no more. */
+/** Changes to a watched key, or notice that the watch was canceled. */
 export interface EtcdWatchResponse {
   readonly created: boolean
   readonly canceled: boolean
@@ -84,7 +84,7 @@ export interface EtcdWatchResponse {
 const REQUEST_MS = 15_000
 
 const CIRCUIT_OPEN =
-  '`etcd3` leaves a server alone for five seconds after three errors: pass it `faultHandling: { host: () => noop }`, with `noop` of the package `cockatiel`'
+  'the circuit breaker of `etcd3` blocks a server for five seconds after three errors: pass `faultHandling: { host: () => noop }`, with `noop` from the `cockatiel` package'
 
 /** `etcd3` cannot cancel a request, so only `watch` observes a signal. */
 export function etcd3Access(client: EtcdClient): EtcdAccess {
@@ -186,8 +186,8 @@ export function etcd3Access(client: EtcdClient): EtcdAccess {
     remedyFor(error) {
       const message = messageOf(error)
       if (/permission denied|authentication failed|user name is empty/.test(message))
-        return 'give the client a user whose role may read and write the keys that begin with the `prefix`'
-      if (/authentication is not enabled/.test(message)) return 'leave out `auth`, or enable it in etcd'
+        return 'configure a user whose role can read and write the keys under `prefix`'
+      if (/authentication is not enabled/.test(message)) return 'omit `auth`, or enable authentication in etcd'
       if (/client was already closed/.test(message)) return 'call `leases.close()` before `client.close()`'
       return undefined
     },

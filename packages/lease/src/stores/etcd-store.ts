@@ -17,7 +17,7 @@ import type {
 import type { EtcdAccess, Limits, StoredKey } from './etcd-access.ts'
 import { type WatchedKey, watchWithRenewals } from './etcd-watch.ts'
 
-/** Keys that a process remembers, to save a read when it acquires or releases a lease. */
+/** Maximum number of etcd keys that a process caches to avoid a read when it acquires or releases a lease. */
 const MAX_SEEN_KEYS = 10_000
 /**
  * Time limit of a request, as a part of the lease's duration. It is just below the fifth after which a contender gives up, so that the warning
@@ -30,7 +30,7 @@ const SHORTEST_TIMEOUT_MS = 1500
 /** Separates records from leases below one prefix. The byte 0xff never occurs in UTF-8, so no lease name can collide with a record. */
 const RECORDS = Buffer.from('\xffrecords/', 'latin1')
 
-const NOT_A_LEASE = 'there is something else than a lease'
+const NOT_A_LEASE = 'the key holds something other than a lease'
 
 const free: LeaseState = { holder: undefined, fence: 0, expiresInMs: 0 }
 

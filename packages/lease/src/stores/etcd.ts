@@ -22,14 +22,14 @@ export type {
 
 /** Options of {@link etcdLeases}. */
 export interface EtcdLeasesOptions {
-  /** Beginning of all keys. Default `hearsay/leases/`. */
+  /** Prefix of all keys. Default `hearsay/leases/`. */
   readonly prefix?: string | undefined
 }
 
 /** Options of {@link etcdLeases} when the store makes its own connections. */
 export interface EtcdClusterOptions extends EtcdLeasesOptions, Omit<EtcdClientOptions, 'timeoutMs'> {}
 
-/** Bytes of a prefix in etcd. */
+/** Maximum length of the etcd key prefix, in bytes. */
 const MAX_PREFIX_BYTES = 200
 const DEFAULT_PREFIX = 'hearsay/leases/'
 
@@ -39,14 +39,14 @@ const clusterChecks: Checks<EtcdClusterOptions> = {
   ...checks,
 }
 
-/** Leases in etcd 3.4 or newer. The store fails over between the endpoints, and needs no closing. */
+/** Creates a lease store in etcd 3.4 or newer. It fails over between the endpoints and does not need to be closed. */
 export function etcdLeases(options: EtcdClusterOptions): LeaseStore
-/** Leases in etcd 3.4 or newer, through an `Etcd3` of the package `etcd3`. That client does not fail over from a member that hangs. */
+/** Creates a lease store in etcd 3.4 or newer, using a client from the `etcd3` package. That client does not fail over when a member hangs. */
 export function etcdLeases(client: EtcdClient, options?: EtcdLeasesOptions): LeaseStore
 export function etcdLeases(target: EtcdClusterOptions | EtcdClient, options: EtcdLeasesOptions = {}): LeaseStore {
   if (isOptions(target)) return storeOfCluster({ ...target, ...options })
   const problems = new OptionProblems()
-  const expected = 'an object with `endpoints`, or an `Etcd3` of `etcd3`'
+  const expected = 'an object with `endpoints`, or an `Etcd3` client from `etcd3`'
   requireClient(problems, Object(target).kv ?? target, 'client', ['txn'], expected)
   refuseWrongOptions('etcdLeases', options, checks, problems)
   return new EtcdStore(etcd3Access(target), options.prefix ?? DEFAULT_PREFIX)

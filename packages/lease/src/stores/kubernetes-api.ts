@@ -4,7 +4,7 @@ import { Agent, request as httpsRequest, type RequestOptions } from 'node:https'
 import { unlessAborted, whenAborted } from '@hearsay/runtime'
 import { LeaseError } from '../errors.ts'
 
-/** The parts of `KubeConfig` of `@kubernetes/client-node` that are used. */
+/** The subset of `KubeConfig` from `@kubernetes/client-node` that the store uses. */
 export interface KubeConfigLike {
   getCurrentCluster(): { readonly server: string; readonly proxyUrl?: string | undefined } | null
   getCurrentContext(): string
@@ -32,7 +32,7 @@ export interface ApiAnswer {
   readonly text: string
 }
 
-/** Characters of an answer, and of a line of a watch. The API server keeps no object of more than 1.5 MB. */
+/** Maximum length of a Kubernetes response or watch event, in characters. The API server stores no object larger than 1.5 MB. */
 const MAX_ANSWER_LENGTH = 4_000_000
 const SILENCE_MS = 30_000
 /** An unused connection is kept for so long. The API server closes it after 90 s. */

@@ -15,7 +15,7 @@ import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedN
 
 /** Options of {@link kubernetesLeases}. */
 export interface KubernetesLeasesOptions extends CleanupOptions {
-  /** Where the `Lease` objects are. Default: the namespace of the `KubeConfig`, which is that of the pod within a cluster. */
+  /** Namespace of the `Lease` objects. Default: the namespace of the `KubeConfig`, which inside a cluster is the pod's. */
   readonly namespace?: string | undefined
 }
 
@@ -68,9 +68,9 @@ const FENCE_ANNOTATION = 'hearsay-fence'
 const RECORD_ANNOTATION = 'hearsay-record'
 /** `Lease` objects that one step of the scan for unused leases lists. There is at most one step per second. */
 const LISTED_LEASES_PER_STEP = 250
-/** Leases of which this process remembers since when they have not changed. */
+/** Maximum number of leases for which a process tracks the time of the last change. */
 const MAX_SEEN_LEASES = 10_000
-/** Attempts to write a lease that others write at the same time. */
+/** Maximum number of attempts to write a lease under contention. */
 const MAX_WRITES = 10
 /** The server ends a watch after this time, and the next one begins. */
 const WATCH_SECONDS = 300
@@ -78,7 +78,7 @@ const WATCH_SECONDS = 300
 const SHORTEST_WATCH_MS = 1000
 /** Without the permission to watch, the server is asked again after this time. */
 const REFUSED_MS = 60_000
-/** Characters of the server's explanation in an error. */
+/** Maximum length of the API server's message quoted in an error, in characters. */
 const MAX_SHOWN_LENGTH = 500
 
 /** Parts between dots that begin and end with a letter or a digit. */
@@ -113,7 +113,7 @@ class KubernetesLeases implements LeaseStore {
 
   problemOf(lease: string): string | undefined {
     if (nameFormat.test(lease)) return undefined
-    return 'the name of a lease in Kubernetes must have only lower-case letters, digits, - and ., with a letter or a digit at both ends of each part between dots'
+    return 'a Kubernetes lease name must consist of lower-case letters, digits, - and ., and each dot-separated part must start and end with a letter or digit'
   }
 
   acquire({ lease, holder, durationMs, signal }: AcquireRequest): Promise<LeaseState> {
@@ -269,7 +269,7 @@ class KubernetesLeases implements LeaseStore {
       const path = `${query}&watch=true&allowWatchBookmarks=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${version}`
       const answer = await this.#ask({ method: 'GET', path, signal, silenceMs: (WATCH_SECONDS + 30) * 1000, onLine })
       if (answer.status !== 200) throw failure(answer)
-      if (nodeClock.now() - startedAt < SHORTEST_WATCH_MS) throw new Error('Kubernetes ended a watch at once')
+      if (nodeClock.now() - startedAt < SHORTEST_WATCH_MS) throw new Error('Kubernetes closed a watch immediately')
     }
   }
 
@@ -383,7 +383,7 @@ function isRemovable({ metadata, spec }: LeaseObject): boolean {
 }
 
 const tooManyWrites = (lease: string): Error =>
-  new Error(`others changed the lease ${lease} ${MAX_WRITES} times while this process wrote it`)
+  new Error(`writing the lease ${lease} failed ${MAX_WRITES} times because of concurrent updates`)
 
 const versionOf = (seen: Seen | undefined): number => Number(seen?.object.metadata.resourceVersion ?? 0)
 
@@ -412,7 +412,7 @@ function fenceOf({ metadata, spec }: LeaseObject, last: Seen | undefined): numbe
   if (Number.isSafeInteger(version) && version > 0) return version
   throw new LeaseError(
     'STORE_UNUSABLE',
-    `take another store: this API server has the resource version "${metadata.resourceVersion}", and fences need whole numbers`,
+    `use another store: this API server returned the resource version "${metadata.resourceVersion}", but fencing tokens must be integers`,
   )
 }
 
@@ -433,14 +433,15 @@ function explanation(text: string): string {
 }
 
 /**
- * Leases in Kubernetes, which Go programs may compete for with `leaderelection` of client-go. Takes the `KubeConfig` of `@kubernetes/client-node`.
+ * Creates a lease store in Kubernetes from a `KubeConfig` of `@kubernetes/client-node`. Go programs can compete for the same leases with
+ * client-go's `leaderelection`.
  */
 export function kubernetesLeases(
   config: KubeConfigLike,
   { namespace, cleanup, keepUnusedMs }: KubernetesLeasesOptions = {},
 ): LeaseStore {
   if (typeof (Object(config) as Partial<KubeConfigLike>).applyToHTTPSOptions !== 'function')
-    throw new LeaseError('CONFIG_INVALID', 'kubernetesLeases takes a KubeConfig of @kubernetes/client-node')
+    throw new LeaseError('CONFIG_INVALID', 'kubernetesLeases requires a KubeConfig from @kubernetes/client-node')
   const place = namespace ?? config.getContextObject(config.getCurrentContext())?.namespace ?? 'default'
   if (typeof place !== 'string' || !/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(place))
     throw new LeaseError('CONFIG_INVALID', `namespace must be the name of a namespace, not ${shown(place)}`)

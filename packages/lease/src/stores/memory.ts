@@ -97,5 +97,5 @@ class MemoryLeases implements LeaseStore {
   }
 }
 
-/** Leases in the memory of this process: for tests, where all contenders share it. */
+/** Creates an in-memory lease store for tests, in which all contenders run in one process. */
 export const memoryLeases = (clock: { now(): number } = nodeClock): LeaseStore => new MemoryLeases(clock)

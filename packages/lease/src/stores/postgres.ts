@@ -33,22 +33,22 @@ import { type LeaseRecord, Silence } from './silence.ts'
 
 /** Options of {@link postgresLeases}. */
 export interface PostgresLeasesOptions {
-  /** The table, with its schema if that is not on the search path: `ops.leases`. Default `hearsay_leases`. */
+  /** The table name. Include the schema if it is not on the search path, as in `ops.leases`. Default `hearsay_leases`. */
   readonly table?: string | undefined
-  /** A direct connection for notifications. Without one, waiters poll where the first pool goes through PgBouncer in transaction mode. */
+  /** A pool that connects directly, for notifications. Without one, waiters poll if the main pool goes through PgBouncer in transaction mode. */
   readonly listenPool?: PostgresPool | PostgresJs | undefined
   /** Whether the rows of unused leases are deleted once there are more than 100. Default true. */
   readonly cleanup?: boolean | undefined
   /** The default export of `postgres`, for a bundled application in which the store cannot import that package. */
   readonly postgres?: PostgresJsFactory | undefined
-  /** Receives warnings about the table and the connections. Default: warnings of the process. `false`: silence. */
+  /** Receives warnings about the table and connections; `false` disables them. Default: `process.emitWarning`. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
 /** An acquisition waits for a lock for this part of the lease's duration, which is less than its caller waits for the answer. */
 const LOCK_WAIT_PART = 1 / 10
 const MIN_LOCK_WAIT_MS = 100
-/** Attempts to take a lease that turns out to be free after each one. */
+/** Maximum number of attempts to acquire a lease that is found free again after each failed attempt. */
 const MAX_TAKE_ATTEMPTS = 3
 
 const checks: Checks<PostgresLeasesOptions> = {
@@ -60,8 +60,9 @@ const checks: Checks<PostgresLeasesOptions> = {
 }
 
 /**
- * Leases in a table of PostgreSQL, through a `Pool` of `pg` or an `sql` instance of `postgres`. The table is made on first use, or beforehand with
- * {@link postgresLeasesSql}. The store opens its own connections with the pool's settings, and closes them when the pool is ended.
+ * Creates a lease store in a PostgreSQL table, from a `pg` `Pool` or a `postgres` `sql` instance. The table is created on first use, or in
+ * advance with {@link postgresLeasesSql}. The store opens its own connections with the pool's settings and closes them when the pool is
+ * ended.
  */
 export function postgresLeases(pool: PostgresPool | PostgresJs, options: PostgresLeasesOptions = {}): LeaseStore {
   const problems = new OptionProblems()
@@ -101,7 +102,7 @@ class PostgresLeases implements LeaseStore {
   }
 
   problemOf(lease: string): string | undefined {
-    return lease.includes('\0') ? 'the name of a lease in PostgreSQL must not contain the character 0' : undefined
+    return lease.includes('\0') ? 'a PostgreSQL lease name must not contain a NUL character' : undefined
   }
 
   async acquire(request: AcquireRequest): Promise<LeaseState> {
@@ -162,7 +163,7 @@ class PostgresLeases implements LeaseStore {
       const remedy = mayEvict
         ? ', or another session has locked the table'
         : ', and this role may not terminate it: log in with the same role in all processes, or grant pg_signal_backend'
-      throw new Error(`a transaction of the former holder goes on${remedy}`, { cause })
+      throw new Error(`a transaction of the former holder is still open${remedy}`, { cause })
     }
   }
 

@@ -19,7 +19,7 @@ import * as scripts from './redis-scripts.ts'
 import { type LeaseRecord, Silence } from './silence.ts'
 import { type CleanupOptions, cleanupChecks, keepMsOf, type NameRemover, UnusedNames } from './unused-names.ts'
 
-/** What is used of a `Redis` or a `Cluster` of `ioredis`. */
+/** The subset of an `ioredis` `Redis` or `Cluster` that the store uses. */
 export interface IoredisClient {
   readonly status: string
   readonly options: object
@@ -27,7 +27,7 @@ export interface IoredisClient {
   duplicate(...options: never[]): unknown
 }
 
-/** What is used of a client or a cluster of `redis`. */
+/** The subset of a `redis` client or cluster that the store uses. */
 export interface NodeRedisClient {
   eval(script: string, input: { keys: string[]; arguments: string[] }): Promise<unknown>
   duplicate(): unknown
@@ -35,11 +35,11 @@ export interface NodeRedisClient {
 
 /** Options of {@link redisLeases}. */
 export interface RedisLeasesOptions extends CleanupOptions {
-  /** Beginning of all keys and channels. Default `hearsay:lease:`. */
+  /** Prefix of all keys and channels. Default `hearsay:lease:`. */
   readonly prefix?: string | undefined
 }
 
-/** Bytes of a prefix in Redis. */
+/** Maximum length of the Redis key prefix, in bytes. */
 const MAX_PREFIX_BYTES = 200
 /** Keys that one step of the scan for unused leases looks at. There is at most one step per second. */
 const SCANNED_KEYS_PER_STEP = 1000
@@ -47,8 +47,8 @@ const SCANNED_KEYS_PER_STEP = 1000
 const REMOVED_FENCES = ''
 
 /**
- * Leases in Redis 5 or newer, or in Valkey, through a client of `ioredis` or `redis`. While somebody waits for a lease, one more connection listens for
- * changes.
+ * Creates a lease store in Redis 5 or newer, or in Valkey, from an `ioredis` or `redis` client. While a caller waits for a lease, the store
+ * opens one extra connection for notifications.
  */
 export function redisLeases(client: IoredisClient | NodeRedisClient, options: RedisLeasesOptions = {}): LeaseStore {
   const { prefix = 'hearsay:lease:' } = options
@@ -215,11 +215,11 @@ function explained(error: unknown, key: string, client: IoredisClient | NodeRedi
   // It connects again by itself until somebody closes it.
   if (isIoredis(client) && client.status === 'end') return unusable('call `leases.close()` before `client.quit()`')
   if (text === 'The client is closed') return unusable('call its `connect()` first')
-  if (/\b(NOAUTH|WRONGPASS)\b/.test(text)) return unusable('give the client the right user name and password')
+  if (/\b(NOAUTH|WRONGPASS)\b/.test(text)) return unusable("check the client's user name and password")
   if (/\bNOPERM\b|user executing the script can't|ACL failure/.test(text))
-    return unusable('allow its user the commands, keys and channels that the README of @hearsay/lease lists')
+    return unusable('grant its user the commands, keys and channels listed in the README of @hearsay/lease')
   if (/\bMOVED\b/.test(text)) return unusable('connect with a client for Redis Cluster')
-  if (/unknown command/i.test(text)) return unusable('take Redis 5 or newer, or Valkey')
+  if (/unknown command/i.test(text)) return unusable('use Redis 5 or newer, or Valkey')
   return error
 }
 

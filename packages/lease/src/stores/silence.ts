@@ -16,7 +16,7 @@ export interface LeaseRecord {
   readonly ageMs: number
 }
 
-/** Leases of which a process remembers since when they have not changed. */
+/** Maximum number of leases for which a process tracks the time of the last change. */
 const MAX_SEEN_LEASES = 10_000
 
 /** Remembers since when each lease has not changed. */

@@ -14,13 +14,13 @@ export interface NameRemover {
 export interface CleanupOptions {
   /** Whether the names of unused leases are removed. Default true. */
   readonly cleanup?: boolean | undefined
-  /** A name is removed when nobody has held its lease for this long. At least 1,000. Default 60,000. */
+  /** A name is removed after its lease has been free for this long. At least 1,000. Default 60,000. */
   readonly keepUnusedMs?: number | undefined
 }
 
 /** Default of `keepUnusedMs`. */
 const DEFAULT_KEEP_UNUSED_MS = 60_000
-/** Names that a process remembers for removal. A scan finds the others. */
+/** Maximum number of names that a process tracks for removal. A periodic scan finds the rest. */
 const MAX_UNUSED_NAMES = 100_000
 /** Names that a process checks or removes at the same time. */
 const REMOVAL_CONCURRENCY = 8

@@ -2,7 +2,7 @@
 
 /** Maximum length of a cron expression, in bytes. */
 export const MAX_CRON_BYTES = 500
-/** Days searched for a match. Leap days can be eight years apart. */
+/** Maximum number of days searched for a cron match. Leap days can be eight years apart. */
 const MAX_SEARCHED_DAYS = 8 * 366
 
 /** A day without a change of the UTC offset, in milliseconds. */

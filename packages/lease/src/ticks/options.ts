@@ -49,6 +49,6 @@ export const runOnceChecks: Checks<RunOnceOptions> = {
   ...scheduleChecks,
   onCrash: oneOf('skip', 'retry'),
   onOverlap: oneOf('skip', 'wait'),
-  storeTimeoutMs: must('a number from 0 on', (value) => typeof value === 'number' && value >= 0),
+  storeTimeoutMs: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
   signal: abortSignal,
 }

@@ -26,7 +26,7 @@ export interface TickRecord {
   readonly latest: Claim | undefined
 }
 
-/** Ranges of ticks in the record of a scheduled job. With more, the two that matter least are joined. */
+/** Maximum number of tick ranges in a scheduled job's record. Beyond it, the two least significant ranges are merged. */
 const MAX_TICK_RANGES = 16
 /** A recorded tick that is further ahead of the local clock is reported, and does not supersede earlier ticks. */
 export const MAX_CLOCK_SKEW_MS = 60_000

@@ -34,7 +34,7 @@ export interface TickRunSettings<Value> extends TickStoreSettings {
   runUnder<Result>(hold: Hold, work: () => Promise<Result>): Promise<Result>
 }
 
-/** Attempts to run one tick. A job that crashes its process must not take down every replica in turn. */
+/** Maximum number of attempts to run one tick, so that a job that crashes its process does not take down every replica in turn. */
 const MAX_TICK_ATTEMPTS = 3
 /** First pause between reads of the record while another process has the lease. It doubles up to a third of the lease's duration. */
 const MIN_POLL_MS = 25

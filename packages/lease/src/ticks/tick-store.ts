@@ -50,7 +50,7 @@ export class TickStore {
     const { name, store, storeTimeoutMs } = this.#settings
     return new LeaseError(
       'STORE_UNREACHABLE',
-      `${store.name} did not answer for ${storeTimeoutMs} ms about the job ${name} (${messageOf(cause)}). Check that it runs, or raise \`storeTimeoutMs\`.`,
+      `${store.name} did not respond for ${storeTimeoutMs} ms to requests for the job ${name} (${messageOf(cause)}). Check that it is running, or raise \`storeTimeoutMs\`.`,
       { cause },
     )
   }
@@ -73,12 +73,16 @@ export class TickStore {
       } catch (error) {
         signal.throwIfAborted()
         if (error instanceof LeaseError && error.code === 'STORE_UNUSABLE') throw error
-        const cause = Object(error).name === 'AbortError' ? new Error('no answer in time') : error
-        warnings.warn('ticks', `scheduled jobs are delayed, because ${store.name} fails. Check that it runs.`, {
-          lease,
-          error: String(cause),
-          code: 'HEARSAY_LEASE_TICK_DELAYED',
-        })
+        const cause = Object(error).name === 'AbortError' ? new Error('the request timed out') : error
+        warnings.warn(
+          'ticks',
+          `scheduled jobs are delayed because requests to ${store.name} are failing. Check that it is running.`,
+          {
+            lease,
+            error: String(cause),
+            code: 'HEARSAY_LEASE_TICK_DELAYED',
+          },
+        )
         if (system.now() >= giveUpAt) throw this.unreachable(cause)
         await pause(system, Math.min(nextPauseMs(), giveUpAt - system.now()), signal)
       }

@@ -14,9 +14,9 @@ const KEPT_ROWS = 100
 const RELEASES_PER_SWEEP = 100
 /** A release after this time starts a sweep regardless of the count. */
 const SWEEP_INTERVAL_MS = 60_000
-/** Rows of unused leases that one transaction deletes. */
+/** Maximum number of unused lease rows deleted in one transaction. */
 const MAX_ROWS_PER_BATCH = 1000
-/** Batches of deletions in one sweep. A larger backlog is left to later sweeps. */
+/** Maximum number of delete batches in one sweep. A larger backlog is left to later sweeps. */
 const MAX_BATCHES_PER_SWEEP = 10
 const SWEEP_TIMEOUT_MS = 30_000
 /** A release waits this long for its sweep, so that a script that ends its pool right afterwards still cleans up. */

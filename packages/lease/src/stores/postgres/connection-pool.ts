@@ -3,13 +3,13 @@ import { nodeClock, unlessAborted } from '@hearsay/runtime'
 import { type Connection, ignore } from './connection.ts'
 import { isConnectionUsableAfter } from './errors.ts'
 
-/** Connections that run statements at the same time. */
+/** Maximum number of connections on which the PostgreSQL store runs statements concurrently. */
 const MAX_CONNECTIONS = 4
 /** Connections for statements that are not urgent. An acquisition can wait for a lock, and must not delay a renewal. */
 const MAX_ORDINARY_CONNECTIONS = MAX_CONNECTIONS - 1
 /** An unused connection is closed after this time. */
 const IDLE_MS = 10_000
-/** Connection attempts that nobody waits for any more. They continue, because connecting can take longer than one request may. */
+/** Maximum number of connection attempts that continue after their caller timed out. Connecting can take longer than a request may. */
 const MAX_ABANDONED_CONNECTS = 100
 
 /** Runs statements on at most {@link MAX_CONNECTIONS} connections. */
@@ -81,7 +81,7 @@ export class ConnectionPool {
       return idle.connection
     }
     if (this.#abandoned >= MAX_ABANDONED_CONNECTS)
-      throw new Error(`${MAX_ABANDONED_CONNECTS} attempts to get a connection are still unanswered`)
+      throw new Error(`${MAX_ABANDONED_CONNECTS} connection attempts are still pending`)
     const opening = this.#open()
     try {
       return await unlessAborted(opening, signal)

@@ -1,6 +1,6 @@
 /** The parts of the packages `pg` and `postgres` that the store uses. Neither package is needed to compile against these types. */
 
-/** What is used of a client from the pool of `pg`. */
+/** The subset of a pooled `pg` client that the store uses. */
 export interface PostgresClient {
   query(text: string, values?: unknown[]): Promise<{ readonly rows: readonly unknown[]; readonly command?: string }>
   on(event: 'notification', listener: (message: PostgresNotification) => void): unknown
@@ -17,13 +17,13 @@ export interface PostgresNotification {
   readonly payload?: string | undefined
 }
 
-/** What is used of a `Pool` of `pg`. */
+/** The subset of a `pg` `Pool` that the store uses. */
 export interface PostgresPool {
   connect(): Promise<PostgresClient>
   readonly options?: { readonly max?: number | undefined } | undefined
 }
 
-/** What is used of an `sql` instance of `postgres` (postgres.js). `Transaction` is the `sql` that its `begin` passes on. */
+/** The subset of a `postgres` (postgres.js) `sql` instance that the store uses. `Transaction` is the `sql` that `begin` passes to its callback. */
 export interface PostgresJs<Transaction = unknown> {
   readonly options: object
   begin(mode: string, work: (transaction: Transaction) => Promise<unknown>): Promise<unknown>

@@ -48,13 +48,13 @@ function remedyFor(error: unknown): string | undefined {
   const code = codeOf(error) ?? ''
   const clientMessage = code === '' ? messageOf(error) : ''
   if (code === INSUFFICIENT_PRIVILEGE) return 'grant SELECT, INSERT and UPDATE on it to the role of this service'
-  if (code === INVALID_SCHEMA) return 'make its schema first, or pass another `table`'
+  if (code === INVALID_SCHEMA) return 'create its schema first, or pass another `table`'
   if (error instanceof PoolEndedError || /after calling end on the pool/.test(clientMessage))
     return 'call `leases.close()` before `pool.end()`, and await both'
   if (WRONG_CREDENTIALS.test(code) || /client password must be/.test(clientMessage))
-    return 'give the pool the right user, password and database'
+    return 'check the user, password and database of the pool'
   if (code === UNTRANSLATABLE_CHARACTER) return "use only characters of the database's encoding in names"
   if (WRONG_TABLE.test(code))
-    return 'it must be as `postgresLeasesSql()` makes it; rename the one that is there, or pass another `table`'
+    return 'it must match the definition from `postgresLeasesSql()`; rename the existing table, or pass another `table`'
   return undefined
 }

@@ -18,8 +18,8 @@ const raiseFloor = (table: string, fence: string): string =>
   ON CONFLICT (name) DO UPDATE SET fence = greatest(leases.fence, excluded.fence)`
 
 /**
- * The SQL that lets the store delete the rows of unused leases, for a service that does not own the table. Run it once, as the owner, and grant
- * DELETE on the table. It adds a trigger that keeps fences growing.
+ * Returns the SQL that lets the store delete unused leases when the service does not own the table. Run it once as the owner, and grant
+ * DELETE on the table. It adds a trigger that keeps fencing tokens increasing.
  */
 export function postgresLeasesCleanupSql(table: string = DEFAULT_TABLE): string {
   const parts = partsOf(table)

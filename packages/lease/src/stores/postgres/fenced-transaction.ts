@@ -15,7 +15,7 @@ import { pgTransaction, postgresJsTransaction, resultOf, type Transaction } from
 
 /** Options of {@link fencedTransaction}. */
 export interface FencedTransactionOptions {
-  /** The table of the leases. Default `hearsay_leases`. */
+  /** The lease table. Default `hearsay_leases`. */
   readonly table?: string | undefined
   /** The server ends the transaction when it has been idle for this time. Default 10,000. */
   readonly idleMs?: number | undefined
@@ -23,7 +23,7 @@ export interface FencedTransactionOptions {
   readonly isolation?: 'read committed' | 'repeatable read' | 'serializable' | undefined
 }
 
-/** Attempts to lock the lease's row. Above READ COMMITTED, the lock fails if the row has changed hands since the snapshot. */
+/** Maximum number of attempts to lock the lease's row. Above READ COMMITTED, the lock fails if the holder changed after the snapshot. */
 const MAX_LOCK_ATTEMPTS = 5
 /** Time to find the table, which is necessary only if no store on the same pool has found it. */
 const LOCATE_TIMEOUT_MS = 30_000
@@ -40,8 +40,9 @@ const checks = {
 }
 
 /**
- * Runs a transaction that only the holder of a lease can commit, for data in the same database as the leases. Rejects with `LOST` if another process
- * has had the lease since. Nobody else gets the lease before the transaction has ended: a process that takes over an expired lease terminates it.
+ * Runs a transaction that only the lease holder can commit, for data in the same database as the leases. Rejects with `LOST` if another
+ * process has acquired the lease in the meantime. No other process gets the lease while the transaction is open: one that takes over an
+ * expired lease terminates the transaction first.
  */
 export function fencedTransaction<Sql, Result>(
   pool: PostgresJs<Sql>,
@@ -50,8 +51,9 @@ export function fencedTransaction<Sql, Result>(
   options?: FencedTransactionOptions,
 ): Promise<Result>
 /**
- * Runs a transaction that only the holder of a lease can commit, for data in the same database as the leases. Rejects with `LOST` if another process
- * has had the lease since. Nobody else gets the lease before the transaction has ended: a process that takes over an expired lease terminates it.
+ * Runs a transaction that only the lease holder can commit, for data in the same database as the leases. Rejects with `LOST` if another
+ * process has acquired the lease in the meantime. No other process gets the lease while the transaction is open: one that takes over an
+ * expired lease terminates the transaction first.
  */
 export function fencedTransaction<Client extends PostgresClient, Result>(
   // The second signature of `connect` lets the compiler infer the type of the client.
@@ -106,12 +108,12 @@ export async function fencedTransaction(
     } catch (cause) {
       if (!isLocked && codeOf(cause) === SERIALIZATION_FAILURE && attempt < MAX_LOCK_ATTEMPTS) continue
       if (wasIdle || codeOf(cause) === IDLE_IN_TRANSACTION) {
-        throw new Error(`the server ended the transaction, because it did nothing for ${idleMs} ms: ${IDLE_REMEDY}`, {
+        throw new Error(`the server ended the transaction, because it was idle for ${idleMs} ms: ${IDLE_REMEDY}`, {
           cause,
         })
       }
       if (lease.isHeld === false && TERMINATED.test(String(cause)))
-        throw new LeaseError('LOST', `the lease ${lease.name} ended, and its transaction was terminated`, { cause })
+        throw new LeaseError('LOST', `the lease ${lease.name} was lost, and its transaction was terminated`, { cause })
       // Version 3 of postgres.js drops the reason that the server gives for closing an idle connection.
       if (/CONNECTION_CLOSED/.test(String(cause)) && nodeClock.now() - startedAt >= idleMs)
         throw new Error(
@@ -130,13 +132,13 @@ async function lock({ count }: Transaction, table: string, givenName: string, le
     FROM (SELECT FROM ${table} WHERE name = $1 AND fence = $2 FOR KEY SHARE) AS locked`
   if ((await count(statement, [name, fence])) > 0) return
   if ((await count(`SELECT 1 FROM ${table} WHERE name = $1`, [name])) > 0)
-    throw new LeaseError('LOST', `another process has had the lease ${name} since`)
+    throw new LeaseError('LOST', `another process has acquired the lease ${name} in the meantime`)
   if (lease.isHeld !== true && (await count(mayHaveDeleted(table), [fence])) > 0)
     throw new LeaseError('LOST', `the lease ${name} has ended, and its row was deleted from the table ${givenName}`)
   throw noSuchLease(givenName, lease)
 }
 
 function noSuchLease(table: string, { name }: Fenced): LeaseError {
-  const remedy = 'pass the lease that `run` hands over, and the pool and table of its `postgresLeases`'
+  const remedy = 'pass the lease that `run` provides, and the same pool and table as for `postgresLeases`'
   return new LeaseError('CONFIG_INVALID', `the table ${table} has no lease ${name}: ${remedy}`)
 }

@@ -3,7 +3,7 @@ import { OptionProblems } from '@hearsay/runtime'
 import { LeaseError } from '../../errors.ts'
 
 export const DEFAULT_TABLE = 'hearsay_leases'
-/** PostgreSQL truncates longer identifiers. */
+/** Maximum length of a schema or table name, in bytes. PostgreSQL truncates longer identifiers. */
 const MAX_IDENTIFIER_BYTES = 63
 
 /** Text as an expression. Hexadecimal digits cannot end the literal, whatever the session's encoding and escape settings are. */
@@ -18,9 +18,9 @@ export const textArray = (values: readonly string[]): string => `ARRAY[${values.
 export function partsOf(table: string): readonly string[] {
   const parts = String(table).split('.')
   const problems = new OptionProblems()
-  problems.require(parts.length <= 2, 'table', 'must be a name, or a schema and a name with a dot between them')
+  problems.require(parts.length <= 2, 'table', 'must be a table name or schema.table')
   for (const part of parts) problems.text(part, 'each part of table', 1, MAX_IDENTIFIER_BYTES)
-  problems.require(!table.includes('\0'), 'table', 'must not contain the character 0')
+  problems.require(!table.includes('\0'), 'table', 'must not contain a NUL character')
   const [problem] = problems.all
   if (problem) throw new LeaseError('CONFIG_INVALID', `postgresLeases: ${problem.path} ${problem.message}`)
   return parts

@@ -12,12 +12,15 @@ import {
 } from './errors.ts'
 import { DEFAULT_TABLE, partsOf, quoted, text } from './sql-text.ts'
 
-/** Attempts at a statement while the table is being dropped and created. */
+/** Maximum number of attempts to run a statement while the table is being dropped and recreated. */
 const MAX_ATTEMPTS = 5
-/** Tables of the same name in other schemas that a warning lists. */
+/** Maximum number of same-named tables in other schemas that a warning lists. */
 const MAX_NAMESAKES = 5
 
-/** The SQL that makes the table, for a service that may not make it itself. Its role needs SELECT, INSERT and UPDATE on the table. */
+/**
+ * Returns the SQL that creates the lease table, for a service that is not allowed to create it. The service's role needs SELECT, INSERT and
+ * UPDATE on the table.
+ */
 export const postgresLeasesSql = (table: string = DEFAULT_TABLE): string =>
   // Names are compared by their bytes: an index by the rules of a language breaks when the server's system changes them.
   `CREATE TABLE IF NOT EXISTS ${quoted(partsOf(table))} (
@@ -115,7 +118,7 @@ export class Table {
       const code = codeOf(error)
       if (code === INSUFFICIENT_PRIVILEGE) {
         const remedy = 'let the owner of the database run the SQL that `postgresLeasesSql()` returns'
-        const message = `PostgreSQL does not let this role make the table ${this.givenName}: ${remedy}`
+        const message = `PostgreSQL does not let this role create the table ${this.givenName}: ${remedy}`
         throw new LeaseError('STORE_UNUSABLE', message, { cause: error })
       }
       // These mean that another process created it at the same moment.

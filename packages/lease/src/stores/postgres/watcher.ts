@@ -21,7 +21,7 @@ const RETRY_GAP_MS = 1500
 const TEST_CHANNEL = 'hearsay_test'
 const NO_NOTIFICATIONS =
   'PostgreSQL sends no notifications through this pool, as behind PgBouncer in transaction mode: pass a `listenPool` that connects directly'
-const NO_CONNECTION = 'a pool of one connection has none to hear of changes: allow it two'
+const NO_CONNECTION = 'a pool with one connection has none left for notifications: allow at least two'
 
 /** What a watcher needs from its store. */
 export interface WatcherSettings {
