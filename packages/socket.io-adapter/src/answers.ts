@@ -14,7 +14,7 @@ export const DEFAULT_TIMEOUT_MS = 5000
 /** Time that a question stays open beyond its timeout, so that the asker sees the timeout first. */
 const EXPIRY_MARGIN_MS = 1000
 
-/** Sockets in one message of the answer to `fetchSockets`. The whole answer may exceed the size of a message. */
+/** Maximum number of sockets in one message of a `fetchSockets` response. The response is split because it may exceed the message size limit. */
 const MAX_SOCKETS_PER_PART = 500
 
 /** Broadcast options as JSON. */

@@ -2,8 +2,8 @@
 import type { HearsayNode, Member, NotifyOptions, PlainValue, RequestHandler, RequestOptions } from '@hearsay/node'
 
 /**
- * What an adapter or an emitter needs of a hearsay node. Without `announce`, `members` and `on`, broadcasts may be missed right after a start
- * and while a server is paused.
+ * The subset of a hearsay node that an adapter or emitter uses. Without `announce`, `members` and `on`, broadcasts may be missed right
+ * after startup and while a server is paused.
  */
 export interface ClusterNode
   extends Pick<HearsayNode, 'name' | 'unpublish' | 'published' | 'watchPublished'>,

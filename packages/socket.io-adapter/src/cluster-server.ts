@@ -126,7 +126,7 @@ export class ClusterServer {
 
   /** @param agoMs Time since the last broadcast that may have been lost. */
   #onLoss(member: string, agoMs: number): void {
-    const consequence = this.#reconnectsOnGap ? 'They are made to reconnect.' : 'They have not been told.'
+    const consequence = this.#reconnectsOnGap ? 'They are being forced to reconnect.' : 'They have not been notified.'
     const text = `Socket.IO messages from ${member} were lost, and clients of this server may have missed events. ${consequence}`
     this.#warnings.warn(`gap ${member}`, text, { code: 'HEARSAY_SOCKET_IO_GAP', member })
     this.recovery?.forgetEvents()

@@ -5,7 +5,7 @@
 import type { BroadcastFlags, BroadcastOptions } from 'socket.io-adapter'
 import { Decoder, Encoder, type Packet, PacketType } from 'socket.io-parser'
 
-/** Binary values in one message of a server. Sockets that are fetched may have some each. */
+/** Maximum number of binary attachments in one message between servers. Each fetched socket may contribute several. */
 export const MAX_ATTACHMENTS = 1_048_576
 
 /** A text, and then its binary values. */
@@ -48,7 +48,7 @@ export function decodePacket(parts: EncodedPacket): Packet {
   const decoder = new Decoder({ maxAttachments: MAX_ATTACHMENTS })
   decoder.on('decoded', (packet) => packets.push(packet))
   for (const part of parts) decoder.add(part)
-  if (packets.length !== 1) throw new RangeError('a packet without all of its binary values')
+  if (packets.length !== 1) throw new RangeError('a packet is missing binary attachments')
   return packets[0]!
 }
 
@@ -114,7 +114,7 @@ export function decode(body: Uint8Array): readonly Message[] {
     const kind = bytes[offset]!
     const start = offset + HEADER_BYTES
     offset = start + bytes.readUInt32BE(offset + 1)
-    if (offset > bytes.length) throw new RangeError('a message ends too early')
+    if (offset > bytes.length) throw new RangeError('a message is truncated')
     if (kind === PartKind.target) target = decodeTarget(bytes.toString('utf8', start, offset))
     else if (kind === PartKind.values || kind === PartKind.packet)
       messages.push({
@@ -122,7 +122,7 @@ export function decode(body: Uint8Array): readonly Message[] {
         parts: [bytes.toString('utf8', start, offset)],
       })
     else if (kind <= PartKind.packetBytes) demand(messages.at(-1)).parts.push(bytes.subarray(start, offset))
-    else throw new RangeError('an unknown kind of part')
+    else throw new RangeError('a message part has an unknown type')
   }
   return messages.map(({ target, parts }) =>
     target ? { kind: 'packet', target, packet: parts } : { kind: 'values', values: decodeValues(parts) },
@@ -136,12 +136,12 @@ function decodeTarget(text: string): Target {
 
 export function decodeValues(parts: EncodedPacket): readonly unknown[] {
   const { type, data } = decodePacket(parts)
-  if (type !== PacketType.ACK) throw new TypeError('not a message of a Socket.IO server')
+  if (type !== PacketType.ACK) throw new TypeError('the message is not from a Socket.IO server')
   return data
 }
 
 function demand<T>(before: T | undefined): T {
-  if (before === undefined) throw new RangeError('the part before is missing')
+  if (before === undefined) throw new RangeError('the preceding message part is missing')
   return before
 }
 

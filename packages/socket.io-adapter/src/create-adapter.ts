@@ -12,7 +12,7 @@ interface Namespace {
   readonly server: object
 }
 
-/** The option `adapter` of a Socket.IO server: with it, the server is one with all others of the cluster that have the same `key`. */
+/** Creates the value for a Socket.IO server's `adapter` option. All servers in the cluster with the same `key` then act as one. */
 export function createAdapter(
   node: ClusterNode,
   options: AdapterOptions = {},

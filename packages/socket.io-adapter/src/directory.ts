@@ -9,10 +9,10 @@ import { type Listing, type LocalServer, type Peer, parseListing, publishedForm 
 /** Time for which a `hello` overrides the store. Longer than the interval of the store's repair. */
 const HELLO_VALID_MS = 60_000
 
-/** Time for which the servers of a member that was declared dead still get broadcasts. The node normally refuses them sooner. */
+/** How long the servers of a member that was declared dead remain broadcast targets. The node normally rejects messages to them sooner. */
 const MAX_AWAY_MS = 90_000
 
-/** Time that a new server or emitter waits for other members before it starts without them. */
+/** How long a new server or emitter waits for other members before it starts without them. */
 export const MAX_START_MS = 5000
 
 interface Expiring {

@@ -44,17 +44,17 @@ export class BroadcastOperator<Events extends object = AnyEvents> {
     this.#options = options
   }
 
-  /** Selects the clients in these rooms, in addition to rooms that were named before. */
+  /** Selects the clients in these rooms, in addition to any rooms already selected. */
   to(rooms: Rooms): BroadcastOperator<Events> {
     return this.#with({ rooms: new Set([...this.#options.rooms, ...listOf(rooms)]) })
   }
 
-  /** The same as {@link to}. */
+  /** Alias of {@link to}. */
   in(rooms: Rooms): BroadcastOperator<Events> {
     return this.to(rooms)
   }
 
-  /** Leaves out the clients in these rooms. */
+  /** Excludes the clients in these rooms. */
   except(rooms: Rooms): BroadcastOperator<Events> {
     return this.#with({ except: new Set([...(this.#options.except ?? []), ...listOf(rooms)]) })
   }
@@ -122,7 +122,7 @@ export class Emitter<Events extends object = AnyEvents> extends BroadcastOperato
     this.#outbox = outbox
   }
 
-  /** An emitter for another namespace. */
+  /** Returns an emitter for another namespace. */
   of(nsp: string): Emitter<Events> {
     return new Emitter(this.#node, this.#options, nsp)
   }
@@ -133,7 +133,7 @@ export class Emitter<Events extends object = AnyEvents> extends BroadcastOperato
     send(this.#outbox, this.nsp, MessageType.SERVER_SIDE_EMIT, { packet: [name, ...args] })
   }
 
-  /** Resolves when the servers have everything that was emitted so far. Await it before `node.leave()`. A failure is a warning. */
+  /** Resolves when the servers have received everything emitted so far. Await it before `node.leave()`. Failures are logged as warnings. */
   flush(): Promise<void> {
     return this.#outbox.drain()
   }

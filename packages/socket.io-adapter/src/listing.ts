@@ -4,7 +4,7 @@
  */
 import type { Encoding } from './payload.ts'
 
-/** Socket.IO servers that one member may have. Further ones are not seen. */
+/** Maximum number of Socket.IO servers on one member. Additional servers are ignored. */
 export const MAX_SERVERS_OF_MEMBER = 64
 
 /** What a server can read. `legacy` is the protocol of the first release: JSON, no sequence numbers, and a request for each question. */

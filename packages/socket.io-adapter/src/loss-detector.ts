@@ -9,7 +9,7 @@ import { encodeValues } from './codec.ts'
 import type { Header } from './outbox.ts'
 import type { Reply, Responder } from './replies.ts'
 
-/** Senders whose position is remembered. The one that has been silent longest is forgotten first. */
+/** Maximum number of senders tracked for gap detection. The least recently active sender is evicted first. */
 export const MAX_TRACKED_SENDERS = 4096
 
 /** Allowance for the travel time of a header, so that a broadcast from just before the start of this server is not taken for a loss. */

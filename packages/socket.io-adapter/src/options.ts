@@ -14,30 +14,33 @@ import {
 
 /** Options of {@link createAdapter}. */
 export interface AdapterOptions {
-  /** Socket.IO servers of one cluster belong together when they have the same key. Default: `default`. */
+  /** Servers with the same key form one group, so several applications can share a cluster. Default: `default`. */
   readonly key?: string | undefined
-  /** Gets a warning when messages between servers are lost. Default: warnings of the process; `false`: none. */
+  /** Receives a warning when messages between servers are lost; `false` disables warnings. Default: `process.emitWarning`. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
   /**
-   * When this server has missed broadcasts, close the connections of its clients, so that they reconnect and can reload their state. With
-   * `false` there is only a warning. Default: `true`.
+   * Whether to close client connections when this server has missed broadcasts, so that clients reconnect and can reload their state. With
+   * `false`, only a warning is logged. Default: `true`.
    */
   readonly reconnectClientsOnGap?: boolean | undefined
   /** Number of recent events that are kept for `connectionStateRecovery`. Default: 10,000. */
   readonly maxRecoveryEvents?: number | undefined
-  /** Memory for recent events under `connectionStateRecovery`. Sessions of disconnected clients may take as much again. Default: 32 MiB. */
+  /**
+   * Memory limit for the events kept for `connectionStateRecovery`. Sessions of disconnected clients have a separate limit of the same
+   * size. Default: 32 MiB.
+   */
   readonly maxRecoveryBytes?: number | undefined
 }
 
 /** Options of an {@link Emitter}. */
 export interface EmitterOptions {
-  /** The `key` of the servers that get the events. Default: `default`. */
+  /** The `key` of the servers that receive the events. Default: `default`. */
   readonly key?: string | undefined
-  /** Gets a warning when a server cannot be reached. Default: warnings of the process; `false`: none. */
+  /** Receives a warning when a server is unreachable; `false` disables warnings. Default: `process.emitWarning`. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
-/** The longest `key`. */
+/** Maximum length of the `key` option, in bytes. */
 export const MAX_KEY_BYTES = 200
 
 export const DEFAULT_KEY = 'default'

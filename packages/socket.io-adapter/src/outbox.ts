@@ -15,10 +15,10 @@ const GATHERING_MS = 1
 /** Delay before a server that missed a batch is sent a header, from which it learns of the loss. */
 const LOSS_NOTICE_MS = 1000
 
-/** Size of one event between servers: the limit of a message between members, less room for its header and its rooms. */
+/** Maximum size of one event between servers: the message size limit, minus space for the header and room names. */
 export const MAX_EVENT_BYTES = 20 * 1024 * 1024 - 65_536
 
-/** Memory for messages that wait for the start of their server or emitter. Beyond it, they go to the servers that are known by then. */
+/** Maximum size of the messages buffered while a server or emitter starts. Beyond it, they are sent to the servers known so far. */
 export const MAX_HELD_BYTES = 32 * 1024 * 1024
 
 /** Estimate of the memory that a held message takes besides its content. */
@@ -68,7 +68,7 @@ export class Outbox {
   async introduce(): Promise<void> {
     const missed = await this.#link.directory.introduce()
     if (missed.length === 0 || this.#link.directory.isNodeClosed) return
-    const text = `Socket.IO starts without an answer from ${missed.join(', ')}. Broadcasts from and to them may be missed until they answer.`
+    const text = `Socket.IO is starting without a response from ${missed.join(', ')}. Broadcasts to and from them may be missed until they respond.`
     this.#warnings.warn('start', text, { code: 'HEARSAY_SOCKET_IO_UNREACHED', members: missed })
   }
 
@@ -240,7 +240,7 @@ export class Outbox {
           'a Socket.IO message may be lost, because the node was closed. Leave the cluster after the last emit.'
         return this.#warnOfUnsent(text, error)
       }
-      this.warnOfPeer(peer, 'did not get a message', error)
+      this.warnOfPeer(peer, 'did not receive a message', error)
       this.#noticeLoss(peer)
     }
   }

@@ -150,7 +150,7 @@ export class Questions {
       const code = codeOf(error)
       if (isGone(error) || code === 'CLOSED') return undefined
       if (code === 'TIMEOUT') throw error
-      outbox.warnOfPeer(peer, 'did not answer', error)
+      outbox.warnOfPeer(peer, 'did not respond', error)
       if (code === 'UNREACHABLE' || (code === 'CONNECTION_LOST' && !(await this.#isRunning(peer)))) return undefined
       throw error
     }

@@ -104,7 +104,7 @@ function notify(
   outbox.flush()
   link.node.notify(member, handler, body).catch((error: unknown) => {
     if (isGone(error) || codeOf(error) === 'CLOSED') return
-    outbox.warnOfPeer({ member }, 'did not get an answer', error)
+    outbox.warnOfPeer({ member }, 'did not receive a response', error)
     fail?.(error)
   })
 }
@@ -113,7 +113,7 @@ function encodeAnswer(values: readonly unknown[]): Buffer {
   try {
     return encode(values)
   } catch (cause) {
-    const text = `the answer is no JSON: ${messageOf(cause)}. Does it, or the data of a socket, contain itself?`
+    const text = `the response cannot be encoded as JSON: ${messageOf(cause)}. Check it and socket.data for circular references.`
     throw new TypeError(text, { cause })
   }
 }

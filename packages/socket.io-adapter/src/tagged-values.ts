@@ -3,7 +3,7 @@
  * dates, `undefined`, non-finite numbers, big integers, kinds of binary data, maps and sets. Every array of this form starts with a tag.
  */
 
-/** Nesting depth of a value. It also ends the traversal of a value that contains itself. */
+/** Maximum nesting depth of a value. It also stops the traversal of a circular value. */
 export const MAX_VALUE_DEPTH = 200
 
 const Tag = { array: 0, object: 1, undefined: 2, number: 3, bigint: 4, date: 5, binary: 6, map: 7, set: 8 } as const
@@ -109,5 +109,7 @@ const pairsOf = (items: readonly unknown[]): [unknown, unknown][] =>
 
 function assertDepth(depth: number): void {
   if (depth > MAX_VALUE_DEPTH)
-    throw new RangeError(`a value is nested more than ${MAX_VALUE_DEPTH} levels deep. Does it contain itself?`)
+    throw new RangeError(
+      `a value is nested more than ${MAX_VALUE_DEPTH} levels deep. Check it for circular references.`,
+    )
 }

@@ -24,7 +24,7 @@ it('keeps only the bytes of a view, and keys that have a meaning elsewhere', () 
 it('refuses a value that contains itself, and received values that are too deep or unknown', () => {
   const circular: unknown[] = []
   circular.push(circular)
-  expect(() => toTagged(circular)).toThrow('Does it contain itself?')
+  expect(() => toTagged(circular)).toThrow('Check it for circular references.')
   const depth = MAX_VALUE_DEPTH + 2
   expect(() => fromTagged(JSON.parse(`${'[0,'.repeat(depth)}1${']'.repeat(depth)}`))).toThrow('levels deep')
   expect(() => fromTagged([99])).toThrow('unknown tag')

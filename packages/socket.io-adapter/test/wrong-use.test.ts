@@ -38,6 +38,6 @@ it('says why a server did not answer', async () => {
   two.socket.data = { self: undefined as unknown }
   two.socket.data.self = two.socket.data
   await expect(one.io.fetchSockets()).rejects.toThrow(
-    /^only 0 responses received out of 1: .*Does it, or the data of a socket, contain itself\?$/,
+    /^only 0 responses received out of 1: .*Check it and socket\.data for circular references\.$/,
   )
 })

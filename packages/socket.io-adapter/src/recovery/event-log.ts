@@ -2,7 +2,7 @@
 import { type EncodedPacket, sizeOf } from '../codec.ts'
 import type { Encoding } from '../payload.ts'
 
-/** Senders for which the log remembers the last event that it has dropped. */
+/** Maximum number of senders for which the recovery log tracks the last evicted event. */
 export const MAX_REMEMBERED_SENDERS = 4096
 
 /** Estimate of the memory that an event takes besides its content and its rooms. */

@@ -18,7 +18,7 @@ import { ExpiringTable } from './expiring-table.ts'
 const DEFAULT_MAX_EVENTS = 10_000
 const DEFAULT_MAX_BYTES = 32 * 1024 * 1024
 
-/** Servers whose disconnected clients can be recovered at the same time. */
+/** Maximum number of servers whose disconnected clients can be recovered at the same time. */
 export const MAX_RECOVERABLE_SERVERS = 256
 
 /** Estimate of the memory that a session takes besides its content. */
@@ -263,7 +263,10 @@ export class Recovery {
     if (version <= (this.#sessions.get(item.pid)?.version ?? 0)) return
     const session: StoredSession = { version, server, ...(content && { content: copyOf(content) }) }
     if (this.#sessions.set(item.pid, session, SESSION_OVERHEAD_BYTES + sizeOf(content ?? []), lifetimeMs) > 0)
-      this.#warn('full', 'sessions of disconnected clients were dropped for lack of room. Raise maxRecoveryBytes.')
+      this.#warn(
+        'full',
+        'sessions of disconnected clients were evicted because the memory limit was reached. Raise maxRecoveryBytes.',
+      )
   }
 
   #sendCopy(reply: Reply): void {
