@@ -7,7 +7,6 @@ import { Histogram, isStorePair, PublishedState, storeDelegate } from '@hearsay/
 import {
   type JoinResult,
   type Member,
-  type MemberEvent,
   Memberlist,
   MemberlistError,
   type MemberProblem,
@@ -15,6 +14,13 @@ import {
   type SpreadResult,
   type ZoneRouting,
 } from '@hearsay/membership'
+import {
+  hasTags,
+  type TaggedMember,
+  type TaggedMemberEvent,
+  TaggedMembers,
+  tagsInMeta,
+} from '@hearsay/membership/internal'
 import type { Presence } from '@hearsay/messaging'
 import type { Topic, TopicDefinition } from '@hearsay/messaging/internal'
 import { isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
@@ -24,6 +30,7 @@ import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
 import { messageOf, pick, type RequestDefinition, requestName, TimeLimit, uuid } from '@hearsay/runtime/internal'
+import { decodeTags } from '@hearsay/serf'
 import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
 import type { Keyring } from '@hearsay/wire'
@@ -113,6 +120,7 @@ class ClusterNode implements HearsayNode {
   readonly #settings: Settings
   readonly #transport: Transport
   readonly #memberlist: Memberlist
+  readonly #members: TaggedMembers
   readonly #messages: Messages
   readonly #resolver: CountingResolver
   readonly #seeds: SeedJoiner
@@ -151,6 +159,7 @@ class ClusterNode implements HearsayNode {
       system: { ...system, resolver: this.#resolver },
       ...(this.#dataDir && pick(this.#dataDir, 'incarnationStore')),
     })
+    this.#members = new TaggedMembers(this.#memberlist, otherProgram(settings) === 'serf' ? decodeTags : tagsInMeta)
     const store = this.kv.delegate()
     this.#messages = new Messages(this.#memberlist, {
       payloadError: (payload, isOnConnection) => this.#payloadError(payload, isOnConnection),
@@ -169,13 +178,14 @@ class ClusterNode implements HearsayNode {
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
     this.#listeners = new NodeListeners(this.#memberlist, this.#messages, {
       isOfStore: ({ payload }) => settings.kvTraffic && isStorePair(payload),
+      withTags: (event) => this.#members.event(event),
       unknownEvent: (message) => new NodeError('EVENT_UNKNOWN', message),
     })
     this.#rings = new Rings(this, this.#memberlist, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
     this.#memberlist.on('member', (event) => {
       this.#published.memberChanged()
-      diagnostics['hearsay:member'].publish({ node: this, event })
+      diagnostics['hearsay:member'].publish({ node: this, event: this.#members.event(event) })
     })
     this.kv.on('change', (change) => {
       this.#published.storeChanged(change)
@@ -247,12 +257,16 @@ class ClusterNode implements HearsayNode {
     return kvTraffic && (allowForeignCodecs || dskitCodecIds.includes(codecId))
   }
 
-  members(): readonly Member[] {
-    return this.#memberlist.members()
+  members(): readonly TaggedMember[] {
+    return this.#members.all()
   }
 
-  events(options?: Abortable): AsyncIterableIterator<MemberEvent> {
-    return this.#memberlist.events(options)
+  member(name: string): TaggedMember | undefined {
+    return this.#members.get(name)
+  }
+
+  events(options?: Abortable): AsyncIterableIterator<TaggedMemberEvent> {
+    return this.#members.events(options)
   }
 
   ring(key: string, options: RingOptions = {}): Ring {
@@ -377,6 +391,13 @@ class ClusterNode implements HearsayNode {
   }
 
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult> {
+    if (!this.serf && hasTags(this.#settings))
+      return Promise.reject(
+        new NodeError(
+          'CONFIG_INVALID',
+          'updateMeta would erase the tags of this member. Use publish() for data that changes.',
+        ),
+      )
     return this.#memberlist.updateMeta(withZone(this.#settings, meta), options)
   }
 

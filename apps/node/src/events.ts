@@ -1,7 +1,7 @@
 /** The events of a node: those for listeners, and diagnostics channels. */
 import { channel } from 'node:diagnostics_channel'
 import type { KvChange } from '@hearsay/kv'
-import type { MemberEvent } from '@hearsay/membership'
+import type { TaggedMemberEvent } from '@hearsay/membership/internal'
 import type { GapEvent, NodeMessage, RejoinEvent } from '@hearsay/messaging/internal'
 import type { HearsayNode, SeedStatus } from './node.ts'
 
@@ -13,7 +13,7 @@ export interface NodeEvents {
   /** What another member sent or broadcast. */
   message: NodeMessage
   /** A change of a member, with evidence. */
-  member: MemberEvent
+  member: TaggedMemberEvent
   /** Broadcasts of a member may have been lost. Reload whatever depends on them. */
   gap: GapEvent
   /** This node had been declared dead, and is a member again. */
@@ -27,7 +27,7 @@ export interface Diagnostics {
   /** A node was closed. */
   'hearsay:close': { readonly node: HearsayNode }
   /** A change of a member, as this node saw it. */
-  'hearsay:member': { readonly node: HearsayNode; readonly event: MemberEvent }
+  'hearsay:member': { readonly node: HearsayNode; readonly event: TaggedMemberEvent }
   /** A key of the store has changed. */
   'hearsay:kv': { readonly node: HearsayNode; readonly change: KvChange }
   /** The outcome of joining a seed. */

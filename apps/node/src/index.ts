@@ -60,7 +60,7 @@ export {
   seedProblem,
   type Tuning,
 } from '@hearsay/membership'
-export type { TuningOverrides } from '@hearsay/membership/internal'
+export type { TaggedMember, TaggedMemberEvent, TuningOverrides } from '@hearsay/membership/internal'
 export type {
   Presence,
   PresenceDiff,
@@ -156,6 +156,7 @@ export {
   toldIpProblem,
   unsupportedTls,
 } from '@hearsay/transport'
+export type { MemberTags } from '@hearsay/wire'
 export { cidrProblem, KEY_LENGTHS_BYTES, Keyring, KeyringError, keyFingerprint, MAX_KEYS } from '@hearsay/wire'
 export { createNode } from './create-node.ts'
 export { NodeError, type NodeErrorCode } from './errors.ts'

@@ -5,13 +5,12 @@ import type { NameLookupMetrics } from '@hearsay/discovery/internal'
 import type { KvMetrics, KvStore, PlainArgument, PlainValue } from '@hearsay/kv'
 import type {
   JoinResult,
-  Member,
-  MemberEvent,
   MemberlistMetrics,
   MemberProblem,
   SpreadResult,
   ZoneRoutingMetrics,
 } from '@hearsay/membership'
+import type { TaggedMember, TaggedMemberEvent } from '@hearsay/membership/internal'
 import type { MessagingMetrics } from '@hearsay/messaging'
 import type {
   Abortable,
@@ -64,11 +63,13 @@ export interface HearsayNode extends MemberMessaging {
   /** True once a seed was joined, or from the start when there are no seeds. */
   readonly joined: boolean
   /** All known members, with status and incarnation. */
-  members(): readonly Member[]
+  members(): readonly TaggedMember[]
+  /** Returns a member by name, or `undefined` if it is unknown. Like `members()`, it includes recently dead and departed ones: check `status`. */
+  member(name: string): TaggedMember | undefined
   /** Tags, user events and queries of Serf; only under the profile `serf`. */
   readonly serf: SerfNode | undefined
   /** Membership events from now on, until the node closes or `signal` aborts. */
-  events(options?: Abortable): AsyncIterableIterator<MemberEvent>
+  events(options?: Abortable): AsyncIterableIterator<TaggedMemberEvent>
   readonly kv: KvStore
   /** Whether values of a codec are sent to others: under `mimir` only dskit's own, under `serf` and `alertmanager` none. */
   sends(codecId: string): boolean
@@ -110,7 +111,10 @@ export interface HearsayNode extends MemberMessaging {
   seeds(): readonly SeedStatus[]
   /** What keeps other members from seeing this one, or this one from taking their messages; empty when nothing is known to be wrong. */
   problems(): readonly MemberProblem[]
-  /** Replaces the metadata of this member. Returns whether others have received it within 10 s; they will in any case. */
+  /**
+   * Replaces this member's metadata. The result says whether it was gossiped within 10 s; it spreads in any case. Rejects with CONFIG_INVALID
+   * if the node has `tags`, which it would erase.
+   */
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult>
   metrics(): NodeMetrics
   /**

@@ -19,8 +19,10 @@ import {
 } from '@hearsay/membership'
 import {
   checkEncryptionKeys,
+  checkTags,
   checkZone,
   encryptionOf,
+  ownMeta,
   type TuningOverrides,
   tune,
   withMoves,
@@ -130,8 +132,12 @@ export interface NodeOptions
   readonly gossipVerifyOutgoing?: boolean | undefined
   /** Metadata that other members see, at most 512 bytes. Default empty. */
   readonly meta?: Uint8Array | undefined
-  /** Under the profile `serf`, instead of `meta`: the tags that `serf members` shows, at most 512 bytes in all. Default none. */
-  readonly tags?: Readonly<Record<string, string>> | undefined
+  /**
+   * Plain data that other members read as `member.tags`, such as a role or an HTTP port. Tags are sent in place of `meta`, and may take 512
+   * bytes when encoded. Under the profile `serf` they are the tags that `serf members` shows, and must be strings. Default: none.
+   */
+  // biome-ignore lint/suspicious/noExplicitAny: only `any` admits objects typed by an interface; the values are checked at start
+  readonly tags?: Readonly<Record<string, any>> | undefined
   /**
    * Zone-aware gossip, as in dskit: members gossip within their zone, and a few `bridge`s gossip with other zones. The zone and the role
    * come before `meta`. A zone has at most 16 bytes. Default: none.
@@ -368,7 +374,8 @@ const BRIDGE_PUSH_PULL_NODES = 2
 export function memberlistOptions(settings: Settings, transport: Transport, routing?: ZoneRouting): MemberlistOptions {
   const { tuning, zoneAwareRouting } = settings
   const isBridge = zoneAwareRouting?.role === 'bridge'
-  const meta = otherProgram(settings) === 'serf' ? encodeTags(settings.tags ?? {}) : withZone(settings, settings.meta)
+  const meta =
+    otherProgram(settings) === 'serf' ? encodeTags(settings.tags ?? {}) : withZone(settings, ownMeta(settings))
   return {
     ...pick(
       settings,
@@ -436,7 +443,7 @@ export function checkProgram(problems: OptionProblems, options: NodeOptions): vo
     `must not be true under the profile ${program}, whose members would take the store for their own state`,
   )
   if (program !== 'serf') {
-    problems.require(tags === undefined, 'tags', 'need the profile serf')
+    checkTags(problems, options)
     return
   }
   problems.require(meta === undefined, 'meta', 'is made of tags under the profile serf: use tags')

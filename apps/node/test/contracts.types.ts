@@ -7,12 +7,15 @@ import { z } from 'zod'
 import {
   type Counter,
   counter,
+  createNode,
   defineKey,
   defineRequest,
   type HearsayNode,
   type KeyDefinition,
   type LastWriterMap,
   lastWriterMap,
+  type Member,
+  type MemberEvent,
   orSet,
   type PlainValue,
   type UpdateResult,
@@ -183,4 +186,11 @@ export async function stringNames<Value extends PlainValue>(value: Value): Promi
   expectTypeOf<Parameters<HearsayNode['publish']>>().toEqualTypeOf<[key: string, value: PlainValue]>()
   const _result: UpdateResult = await node.kv.update('hits', counter, (hits) => hits.add(1))
   const _literal: UpdateResult = { changed: false, version: 0, attempts: 1, change: undefined }
+}
+
+export async function tags(address: Address, listener: (event: MemberEvent) => void): Promise<void> {
+  await createNode({ tags: address })
+  expectTypeOf(node.member('a')?.tags.role).toEqualTypeOf<PlainValue | undefined>()
+  node.on('member', ({ member }) => member.tags.role).on('member', listener)
+  expectTypeOf<keyof Member>().exclude<'tags'>().toEqualTypeOf<keyof Member>()
 }

@@ -22,7 +22,7 @@ describe('wrong options', () => {
     ],
     ['what is no signal, bytes, list', { signal: {}, meta: 'zone', values: {} }, ['signal', 'meta', 'values']],
     ['seeds', { join: [''] }, ['join']],
-    ['tags elsewhere', { tags: { role: 'web' } }, ['tags']],
+    ['tags beside meta', { tags: { role: 'web' }, meta: new Uint8Array(1) }, ['tags']],
     ['what agents would misread', { profile: 'serf', kvTraffic: true, meta: new Uint8Array(1) }, ['kvTraffic', 'meta']],
     ['tags that are too long', { profile: 'serf', tags: { note: 'x'.repeat(512) } }, ['tags']],
     ['what Alertmanagers would misread', { profile: 'alertmanager', kvTraffic: true }, ['kvTraffic']],

@@ -4,6 +4,15 @@ export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeD
 export { checkEncryptionKeys, encryptionOf } from './encryption-options.ts'
 export { demandListener } from './events.ts'
 export { type DrivenMachine, type DriverOptions, MembershipDriver, type MembershipHost } from './io/driver.ts'
+export {
+  checkTags,
+  hasTags,
+  ownMeta,
+  type TaggedMember,
+  type TaggedMemberEvent,
+  TaggedMembers,
+  tagsInMeta,
+} from './member-tags.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
 export { clustersMerged, nameInUse } from './own-problems.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'

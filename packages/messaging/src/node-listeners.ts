@@ -1,18 +1,19 @@
 /** The listeners and message iterators of a node. */
 import type { MemberEvent, Memberlist, Message } from '@hearsay/membership'
-import { demandListener } from '@hearsay/membership/internal'
+import { demandListener, type TaggedMemberEvent } from '@hearsay/membership/internal'
 import type { NodeMessage } from './member-calls.ts'
 import type { Messages } from './member-messages.ts'
 import type { DeliveryEvents } from './reports.ts'
 
 interface NodeEvents extends DeliveryEvents {
   message: NodeMessage
-  member: MemberEvent
+  member: TaggedMemberEvent
 }
 
 export interface ListenersOptions {
   /** The application does not get the messages of the store. */
   isOfStore(message: Message): boolean
+  withTags(event: MemberEvent): TaggedMemberEvent
   unknownEvent(message: string): Error
 }
 
@@ -45,7 +46,12 @@ export class NodeListeners {
     if (!added || added.has(listener)) return
     demandListener(listener, type, Object.keys(this.#added))
     const inner = (event: NodeEvents[T]): unknown => {
-      const given = type === 'message' ? this.#message(event as Message) : event
+      const given =
+        type === 'message'
+          ? this.#message(event as Message)
+          : type === 'member'
+            ? this.#options.withTags(event as MemberEvent)
+            : event
       if (given === undefined) return
       if (once) this.remove(type, listener)
       return listener(given as NodeEvents[T])

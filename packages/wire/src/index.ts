@@ -19,6 +19,7 @@ export {
 } from './encryption.ts'
 export * from './label.ts'
 export * from './limits.ts'
+export { decodeMemberTags, encodeMemberTags, type MemberTags } from './member-tags.ts'
 export {
   type Ack,
   type Alive,

@@ -440,6 +440,10 @@ export function decodeZoneMeta(meta: Uint8Array): ZonePlace {
   return { role, zone: isComplete ? text.decode(meta.subarray(HEADER_BYTES, HEADER_BYTES + length)) : '' }
 }
 
+/** Returns the part of the metadata that belongs to the application: all of it, unless it starts with a zone. */
+export const afterZoneMeta = (meta: Uint8Array): Uint8Array =>
+  meta.length >= HEADER_BYTES && meta[0] === VERSION ? meta.subarray(HEADER_BYTES + meta[2]!) : meta
+
 /** Returns whether `zone` is a valid zone name: 1 to 16 bytes. */
 export const isZone = (zone: string): boolean => zone !== '' && utf8.encode(zone).length <= MAX_ZONE_BYTES
 
