@@ -10,6 +10,7 @@ import {
   createNode,
   defineKey,
   defineRequest,
+  defineTopic,
   type HearsayNode,
   type KeyDefinition,
   type LastWriterMap,
@@ -168,6 +169,11 @@ export async function plainData(): Promise<void> {
   defineRequest<Account>('bad')
   // @ts-expect-error: a schema for a Map
   defineRequest('bad', { body: z.map(z.string(), z.string()) })
+  defineTopic<User>('ok')
+  // @ts-expect-error: a Map as the body of a topic
+  defineTopic<Map<string, string>>('bad')
+  // @ts-expect-error: a schema for a Set
+  defineTopic('bad', { body: z.set(z.string()) })
   // @ts-expect-error: a Map value
   defineKey<Map<string, string>>('bad')
   // @ts-expect-error: a schema for a Set

@@ -1,4 +1,5 @@
 /** The public types of topics, and the contract that publishers and subscribers share. */
+import type { PlainData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { assertOptions, type Checks, isStandardSchema, must, type StandardSchema } from '@hearsay/runtime/internal'
 import { invalidArgument } from '../call-errors.ts'
@@ -61,10 +62,10 @@ const definitionChecks: Checks<{ readonly body: StandardSchema }> = {
 }
 
 /** Defines a topic once, for publishers and subscribers. With a schema, bodies are also checked at run time. */
-export function defineTopic<Body = unknown>(name: string): TopicDefinition<Body>
+export function defineTopic<Body extends PlainData<Body> = unknown>(name: string): TopicDefinition<Body>
 export function defineTopic<Input, Body>(
   name: string,
-  schemas: { readonly body: StandardSchema<Input, Body> },
+  schemas: { readonly body: StandardSchema<Input, Body> } & PlainData<Input>,
 ): TopicDefinition<Body, Input>
 export function defineTopic(name: string, schemas?: { readonly body: StandardSchema }): TopicDefinition {
   if (schemas !== undefined) assertOptions(schemas, definitionChecks, invalidArgument)
