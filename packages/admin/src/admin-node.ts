@@ -22,7 +22,7 @@ export type AdminKv = Pick<
 export type AdminRingView = Pick<RingView, 'wallNow' | 'instances' | 'zones' | 'tokenCount' | 'owner' | 'ownership'>
 
 export interface AdminRing extends Pick<Ring, 'replicas' | 'forget' | 'participation' | 'shutdown'> {
-  /** Where the node knows which processes are dead, it tells with `followsMembership`. */
+  /** Returns a snapshot. With `followsMembership`, instances whose process is known to be dead count as unhealthy. */
   view(reading?: {
     readonly followsMembership?: boolean | undefined
     readonly zoneAwareness?: boolean | undefined

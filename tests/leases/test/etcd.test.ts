@@ -39,7 +39,7 @@ it('works as the README shows', async () => {
       clients.push(this)
     }
   }
-  await runSample('etcd with the package etcd3', { '@hearsay/lease': lease, cockatiel, etcd3: { Etcd3: Client } })
+  await runSample('etcd with the etcd3 package', { '@hearsay/lease': lease, cockatiel, etcd3: { Etcd3: Client } })
   expect(Number((await client.kv.range({ key: Buffer.from('x') })).header.revision)).toBeGreaterThan(Number(revision))
 })
 
