@@ -87,8 +87,8 @@ it('reads the file of a Mimir with TLS without being told the profile', async ()
 
 it.each<[string, () => string[], number, RegExp]>([
   ['nobody to ask', () => [], 2, /^hearsay: specify a member to query/],
-  ['another label', () => [node.address], 1, /another cluster label/],
-  ['no key', () => [node.address, '--label', 'prod'], 1, /encrypts, and no key was given/],
+  ['another label', () => [node.address], 1, /different cluster label/],
+  ['no key', () => [node.address, '--label', 'prod'], 1, /encrypts, but no key was given/],
   ['a key that is none', () => [node.address, '--key', 'abcd'], 2, /^hearsay: --key: the key /],
   ['a file that is not there', () => ['--key-file', '/nowhere'], 2, /^hearsay: --key-file: /],
   ['no duration', () => [node.address, '--timeout', '10'], 2, /^hearsay: --timeout: "10" is not a duration/],

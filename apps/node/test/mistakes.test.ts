@@ -201,7 +201,7 @@ it('a seed on this machine without a port, which is the member itself', async ()
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   await start({ bindAddress: '127.0.0.1', bindPort: 27_946, join: ['127.0.0.1'], logger: undefined })
   expect(warned.mock.calls).toEqual([
-    [expect.stringContaining('write HOST:PORT'), expect.objectContaining({ code: 'HEARSAY_SEED_PORT_MISSING' })],
+    [expect.stringContaining('use HOST:PORT'), expect.objectContaining({ code: 'HEARSAY_SEED_PORT_MISSING' })],
   ])
 })
 

@@ -90,11 +90,16 @@ describe('a cluster', () => {
 
 describe('observing fails with a reason:', () => {
   it.each<[string, NodeOptions, ObserveOptions, RegExp]>([
-    ['another label', { label: 'prod' }, {}, /hung up without an answer, as members of another cluster label do/],
-    ['another label by TCP', { label: 'prod', transport: 'tcp' }, { label: 'test' }, /another cluster label/],
-    ['no key', { encryptionKeys: [key(1)] }, {}, /encrypts, and no key was given/],
-    ['another key', { encryptionKeys: [key(1)] }, { encryptionKeys: [key(2)] }, /has another encryption key/],
-    ['a key too many', {}, { encryptionKeys: [key(2)] }, /does not encrypt: leave the key out/],
+    [
+      'another label',
+      { label: 'prod' },
+      {},
+      /closed the connection without replying; it may use a different cluster label/,
+    ],
+    ['another label by TCP', { label: 'prod', transport: 'tcp' }, { label: 'test' }, /different cluster label/],
+    ['no key', { encryptionKeys: [key(1)] }, {}, /encrypts, but no key was given/],
+    ['another key', { encryptionKeys: [key(1)] }, { encryptionKeys: [key(2)] }, /uses a different encryption key/],
+    ['a key too many', {}, { encryptionKeys: [key(2)] }, /does not encrypt: omit the key/],
   ])('%s', async (_, options, ours, reason) => {
     const one = await start({ ...local, ...options, name: 'one' })
     expect(await reasonOf(one.address, ours)).toMatch(reason)
@@ -107,7 +112,7 @@ describe('observing fails with a reason:', () => {
     )
     expect(await reasonOf('nowhere.invalid:1')).toMatch(/the name nowhere\.invalid cannot be resolved/)
     const web = await listening(createHttpServer((_, response) => response.end('hello')))
-    expect(await reasonOf(web)).toMatch(/answers as no member of memberlist does/)
+    expect(await reasonOf(web)).toMatch(/did not reply with the memberlist protocol/)
     const silent = await listening(createServer(() => {}))
     expect(await reasonOf(silent, { timeoutMs: 300 })).toMatch(/did not answer in time/)
   })

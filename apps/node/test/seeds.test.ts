@@ -72,9 +72,9 @@ it('a provider without seeds or without an answer is listed as a failed seed', a
   const error = await failure({ name: 'a', transport, join, requireJoin: true, joinTimeoutMs: 50 })
   expect(error.code).toBe('JOIN_FAILED')
   expect(error.seeds.map(({ reason }) => reason)).toEqual([
-    'silence cannot name seeds: no answer in time',
-    'nobody names no seed',
-    expect.stringContaining('it must give a list of strings'),
+    'silence failed to provide seeds: timed out',
+    'nobody returned no seeds',
+    expect.stringContaining('it must return an array of strings'),
   ])
 })
 
@@ -101,7 +101,7 @@ describe('a file of seeds', () => {
       join: [seedFile('/nowhere/seeds')],
       requireJoin: true,
     })
-    expect(error.message).toMatch(/file \/nowhere\/seeds cannot name seeds: ENOENT/)
+    expect(error.message).toMatch(/file \/nowhere\/seeds failed to provide seeds: ENOENT/)
   })
 
   it('has its new seeds joined at once, also through a symbolic link', async () => {

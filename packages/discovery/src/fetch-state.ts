@@ -180,20 +180,19 @@ function answerOf(result: StreamResult, { encryption }: Question, transport: Fet
   const { message } = result
   if (message.type === 'push-pull') return { ok: true, transport, state: message }
   if (message.type !== 'error') return failed(unknownAnswer)
-  if (encryption.keyring.size > 0 && /encrypt/i.test(message.error))
-    return failed('does not encrypt: leave the key out')
-  return failed(`refuses: ${message.error}`)
+  if (encryption.keyring.size > 0 && /encrypt/i.test(message.error)) return failed('does not encrypt: omit the key')
+  return failed(`rejected the request: ${message.error}`)
 }
 
-const unknownAnswer = 'answers as no member of memberlist does: is something else listening there?'
+const unknownAnswer = 'did not reply with the memberlist protocol: is another program listening there?'
 
 /** What an unreadable answer means. */
 const refusals: Partial<Readonly<Record<Drop['reason'], string>>> = {
-  empty: 'hung up without an answer, as members of another cluster label do',
-  encrypted: 'encrypts, and no key was given',
-  'decrypt-failed': 'has another encryption key, or another cluster label',
-  truncated: 'hung up in the middle of its answer',
-  'too-large': 'has a larger state than is read here',
+  empty: 'closed the connection without replying; it may use a different cluster label',
+  encrypted: 'encrypts, but no key was given',
+  'decrypt-failed': 'uses a different encryption key or a different cluster label',
+  truncated: 'closed the connection in the middle of its reply',
+  'too-large': 'sent a state that exceeds the size limit',
 }
 
 /** Long enough for the other side of the world. */

@@ -4,12 +4,12 @@ import { decodeTextFile } from '@hearsay/runtime/internal'
 import type { SeedProvider } from './seed-list.ts'
 import { pollFile, readStart } from './system.ts'
 
-/** The largest seed file that is read: a larger one is most likely the wrong file. */
+/** Size of a seed file. A larger file is most likely the wrong one. */
 export const MAX_SEED_FILE_BYTES = 4 * 1024 * 1024
 
 /**
- * Seeds from a file in UTF-8 or UTF-16: a list in JSON or YAML, or seeds separated by line ends, spaces, commas or semicolons. A `#` begins
- * a comment. The file is checked for changes every `pollMs`.
+ * Reads seeds from a UTF-8 or UTF-16 file: either a JSON or YAML list, or seeds separated by newlines, spaces, commas
+ * or semicolons. `#` starts a comment. The file is polled for changes every `pollMs`.
  */
 export function fileProvider(path: string, pollMs = 2000): SeedProvider {
   const file = resolve(path)
@@ -28,10 +28,10 @@ function seedsIn(bytes: Uint8Array): string[] {
   if (bytes.length > MAX_SEED_FILE_BYTES)
     throw new RangeError(`the file is larger than ${MAX_SEED_FILE_BYTES} bytes; check its path`)
   const text = decodeTextFile(bytes, { fatal: false }).replace(COMMENTS, '')
-  if (text.includes('\0')) throw new TypeError('the file is not text in UTF-8 or UTF-16; save it as UTF-8')
+  if (text.includes('\0')) throw new TypeError('the file is not UTF-8 or UTF-16 text; save it as UTF-8')
   if (/^[\s[]*\{/.test(text))
     throw new TypeError(
-      'the file has JSON objects; write a list of strings, such as ["10.0.0.5:7946"], or one seed per line',
+      'the file contains JSON objects; use a list of strings, such as ["10.0.0.5:7946"], or one seed per line',
     )
   return text
     .replace(/["'‘’“”\u200b\u2060]/g, '')

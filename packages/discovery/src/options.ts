@@ -3,42 +3,46 @@ import { shown } from '@hearsay/runtime'
 import { type Check, type Checks, count, flag, group, must, number } from '@hearsay/runtime/internal'
 import { isSeedSource, type SeedSource } from './seed-list.ts'
 
-/** Further rounds after a first one that joined no seed. The pauses are random, and twice as long each time. */
+/** Retries after a first round in which no seed was joined, with exponential backoff and jitter. */
 export interface JoinRetry {
-  /** Lower bound of the first pause, above 0. Default 1000. */
+  /** Lower bound of the first backoff delay. Must be above 0. Default 1000. */
   readonly minBackoffMs?: number | undefined
-  /** Upper bound of all pauses. Default: `rejoinIntervalMs`. */
+  /** Upper bound of the backoff delay. Default: `rejoinIntervalMs`. */
   readonly maxBackoffMs?: number | undefined
-  /** Rounds after which joining has failed; 0: never. Default 10. */
+  /** Number of rounds after which joining is reported as failed; 0 means never. Default 10. */
   readonly maxRetries?: number | undefined
 }
 
-/** Which seeds are joined, and how often. */
+/** Which seeds to join, and how often to retry. */
 export interface SeedOptions {
   /**
-   * Members to join; one is enough: `host:port`, `dns+host:port`, `dnssrv+name`, `seedFile(path)`, a function, or a provider of your own.
-   * Names are looked up, and providers asked, before every round. Default: none, a cluster of one.
+   * The seeds to join; one reachable seed is enough. Each is `host:port`, `dns+host:port`, `dnssrv+name`,
+   * `seedFile(path)`, a function or a custom provider. Names are resolved and providers are queried before every round.
+   * Default: none, which starts a cluster of one.
    */
   readonly join?: readonly SeedSource[] | undefined
-  /** How long `createNode` waits for the first round over the seeds. Default 10 000. */
+  /** How long `createNode` waits for the first round of join attempts. Default 10 000. */
   readonly joinTimeoutMs?: number | undefined
-  /** Reject when fewer than `joinMinNodes` could be joined, instead of going on in the background. Default false. */
+  /**
+   * Rejects if fewer than `joinMinNodes` members could be joined, instead of retrying in the background. Default false.
+   */
   readonly requireJoin?: boolean | undefined
   /**
-   * Members that the first round has to reach under `requireJoin`; at least 1. The node itself counts if it is among the seeds, as in
-   * dskit. Default 1.
+   * Number of members that the first round must reach when `requireJoin` is set; at least 1. As in dskit, the node
+   * itself counts if it is among the seeds. Default 1.
    */
   readonly joinMinNodes?: number | undefined
-  /** Further rounds after a first one that joined no seed. */
+  /** Retries after a first round in which no seed was joined. */
   readonly joinRetry?: JoinRetry | undefined
   /**
-   * Pause between rounds over the seeds while no other member is known; 0: no rounds after the first one, and no retries. Default 10 000.
-   * `tuning.rejoin` looks for lost members besides.
+   * Interval between join rounds while no other member is known. 0 disables all rounds after the first, including
+   * retries. Independently of this, `tuning.rejoin` reconnects to lost members. Default 10 000.
    */
   readonly rejoinIntervalMs?: number | undefined
   /**
-   * How often states are exchanged with the seeds, whichever members are known. The first time comes after a random part of it. This joins
-   * two halves of a cluster that have forgotten each other. 0: never. Default 0. In dskit it is `rejoin-interval`.
+   * Interval between push/pulls with the seeds, regardless of which members are known; the first happens after a random
+   * fraction of it. This reunites two halves of a cluster that have forgotten each other. It corresponds to dskit's
+   * `rejoin-interval`, and 0 disables it. Default 0.
    */
   readonly rejoinEveryMs?: number | undefined
   /** The seeds for `rejoinEveryMs`. Default: `join`. */

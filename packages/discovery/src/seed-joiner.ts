@@ -17,21 +17,24 @@ import { defaultPort, parseAddress } from '@hearsay/transport'
 import { type SeedOptions, seedChecks, seedDefaults } from './options.ts'
 import { SeedList, type SeedStatus } from './seed-list.ts'
 
-/** Why joining has failed. */
+/** Describes a failure to join the cluster. */
 export interface JoinFailure {
   readonly code: 'JOIN_FAILED' | 'NAME_IN_USE'
   readonly message: string
-  /** The last outcome of each seed. */
+  /** The latest status of each seed. */
   readonly seeds: readonly SeedStatus[]
 }
 
 /** Options of {@link SeedJoiner}. */
 export interface SeedJoinerOptions extends SeedOptions {
-  /** Called each time that a seed was tried. Default: none. */
+  /** Called after each attempt to join a seed. Default: none. */
   readonly onOutcome?: ((status: SeedStatus) => void) | undefined
-  /** Called once when `joinRetry.maxRetries` rounds have joined no seed. The rounds continue. Default: none. */
+  /**
+   * Called once if no seed has been joined after `joinRetry.maxRetries` rounds. Retries continue afterwards. Default:
+   * none.
+   */
   readonly onFailure?: ((failure: JoinFailure) => void) | undefined
-  /** Default: warnings become warnings of the process. `false`: silence. */
+  /** Receives log messages. `false` disables logging. Default: warnings are emitted as process warnings. */
   readonly logger?: Logger | false | undefined
   /** Clock, timers, random numbers and name resolution. Default: those of Node.js. */
   readonly system?: NodeSystem | undefined
@@ -51,13 +54,13 @@ type Settings = Omit<SeedJoinerOptions, 'logger' | keyof typeof seedDefaults> & 
 
 /** How long a start waits for the addresses of the seeds before it chooses its own address. */
 const SEED_IPS_TIMEOUT_MS = 2000
-/** Seeds whose addresses are looked up for that. */
+/** Seeds that are resolved to choose the advertised address. */
 const MAX_SEEDS_FOR_IPS = 16
 
 /** Within this time after a join, gossip usually tells two members that started together that they have one name. */
 const NAMESAKE_MS = 250
 
-/** Joins the configured seeds, again and again, and remembers the outcome of each. */
+/** Joins the configured seeds, retries as needed, and tracks the status of each. */
 export class SeedJoiner {
   readonly #settings: Settings
   readonly #memberlist: Memberlist
@@ -70,7 +73,7 @@ export class SeedJoiner {
   /** The node itself is one of the seeds, or an address of one. */
   #isSeed = false
 
-  /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists everything that is wrong with the options. */
+  /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
   constructor(memberlist: Memberlist, options: SeedJoinerOptions = {}) {
     assertOptions(options, checks, configError('SeedJoiner'))
     this.#settings = { ...seedDefaults, ...given(options), logger: loggerOf(options.logger) }
@@ -83,8 +86,8 @@ export class SeedJoiner {
   }
 
   /**
-   * True once a seed was joined, or from the start when there are none. A node that is a seed itself is also joined when another member
-   * has joined it, and when there is no other seed.
+   * True once a seed has been joined, or from the start if there are no seeds. A node that is itself a seed also counts
+   * as joined when another member has joined it, or when there is no other seed.
    */
   get joined(): boolean {
     if (!this.#joined && this.#isSeed) {
@@ -95,12 +98,15 @@ export class SeedJoiner {
     return this.#joined
   }
 
-  /** Whether the node is not joined since another living member has its name. */
+  /** Whether the node could not join because another live member has its name. */
   get isNameInUse(): boolean {
     return !this.#joined && this.#seeds.status().some(({ code }) => code === 'NAME_IN_USE')
   }
 
-  /** The last outcome of each seed. One that has failed and is a living member of the same cluster by now counts as joined. */
+  /**
+   * Returns the latest status of each seed. A seed that failed but has since become a live member of the cluster counts
+   * as joined.
+   */
   status(): readonly SeedStatus[] {
     const last = this.#seeds.status()
     if (!this.joined) return last
@@ -111,7 +117,7 @@ export class SeedJoiner {
     )
   }
 
-  /** IP addresses of the seeds, as far as they are found within {@link SEED_IPS_TIMEOUT_MS}. */
+  /** Returns the IP addresses of the seeds that resolve within {@link SEED_IPS_TIMEOUT_MS}. */
   async ips(): Promise<readonly string[]> {
     if (this.#seeds.isEmpty) return []
     const found = new Set<string>()
@@ -128,7 +134,10 @@ export class SeedJoiner {
     return [...found]
   }
 
-  /** Tries every seed once, within `joinTimeoutMs`. Resolves with the failure when `requireJoin` asks for more members than were reached. */
+  /**
+   * Tries every seed once, within `joinTimeoutMs`. Resolves with a failure if `requireJoin` is set and too few members
+   * were reached.
+   */
   async joinFirst(): Promise<JoinFailure | undefined> {
     if (!this.#hasTargets) return
     const reachedCount = await this.#round()
@@ -141,7 +150,7 @@ export class SeedJoiner {
     return problem && { code: 'NAME_IN_USE', message: problem.message, seeds: this.status() }
   }
 
-  /** Starts the rounds in the background, which go on until {@link stop}. */
+  /** Starts the background join rounds, which continue until {@link stop}. */
   start(): void {
     const { rejoinIntervalMs, rejoinEveryMs } = this.#settings
     this.#seeds.watch(() => void this.#round(), this.#stopped.signal)
@@ -150,7 +159,7 @@ export class SeedJoiner {
     if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#regularly()
   }
 
-  /** Ends the rounds, also one that is under way. */
+  /** Stops the background rounds and aborts any round in progress. */
   stop(): void {
     this.#stopped.abort()
   }
@@ -180,7 +189,7 @@ export class SeedJoiner {
         // The others may start later, and join this node.
         if (this.#isSeed) return
         const error = this.#failure()
-        logger?.error('joining has failed; the node runs alone and keeps trying', {
+        logger?.error('joining has failed; the node runs alone and keeps retrying', {
           retries: retry,
           error: error.message,
           code: 'HEARSAY_JOIN_FAILED',
@@ -257,11 +266,14 @@ export class SeedJoiner {
         code: 'HEARSAY_SEED_UNREACHABLE',
       })
     if (isSelf && !this.#memberlist.portRange && thisMachine.test(seed))
-      this.#settings.logger?.warn('a seed without a port is this member itself: write HOST:PORT of another member', {
-        seed,
-        address: this.#memberlist.address,
-        code: 'HEARSAY_SEED_PORT_MISSING',
-      })
+      this.#settings.logger?.warn(
+        'a seed without a port resolves to this member itself: use HOST:PORT of another member',
+        {
+          seed,
+          address: this.#memberlist.address,
+          code: 'HEARSAY_SEED_PORT_MISSING',
+        },
+      )
     list.note(status)
     this.#settings.onOutcome?.(status)
   }

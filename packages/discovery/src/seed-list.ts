@@ -2,34 +2,40 @@
 import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
 
-/** The last outcome of joining a seed. */
+/** The result of the latest attempt to join a seed. */
 export interface SeedStatus {
   readonly seed: string
-  /** `pending` until it was tried once. */
+  /** `pending` until the first attempt has finished. */
   readonly outcome: 'pending' | 'joined' | 'failed'
-  /** Why it failed, in one sentence. */
+  /** One sentence that explains the failure. */
   readonly reason?: string
-  /** `NAME_IN_USE`: another living member has this node's name. */
+  /** `NAME_IN_USE`: another live member has this node's name. */
   readonly code?: 'NAME_IN_USE'
 }
 
-/** Names seeds. It is asked before every round over the seeds, so that its answer may change while the node runs. */
+/** A dynamic source of seeds. It is queried before every join round, so its result may change while the node runs. */
 export interface SeedProvider {
-  /** Its name in `node.seeds()` and in the log, as long as it names no seed. */
+  /** The name shown in `node.seeds()` and in the log while the provider returns no seeds. */
   readonly name: string
   /**
-   * The current seeds, each a string as in `join`. When this throws or rejects, the last ones are tried again. `signal` aborts when the time of
-   * the round is over.
+   * Returns the current seeds, in the string formats of `join`. If it throws or rejects, the previous seeds are used.
+   * `signal` aborts when the round times out.
    */
   seeds(options: { readonly signal: AbortSignal }): readonly string[] | Promise<readonly string[]>
-  /** Optional: calls `changed` when the seeds may be others than before, until `signal` aborts. They are tried at once. */
+  /**
+   * Calls `changed` whenever the seeds may have changed, until `signal` aborts. The new seeds are tried immediately.
+   */
   watch?(changed: () => void, options: { readonly signal: AbortSignal }): void
 }
 
 /**
- * One entry of `join`. A string is a seed itself, and is looked up before every round: `host` (the port that the node itself listens on), `host:port`, `ip:port`,
- * `dns+host:port` (each of its addresses), `dnssrv+_gossip._tcp.name` (each target, and its port), `dnssrvnoa+…` (the same, as Thanos and
- * Mimir write it). A function is a provider without a name.
+ * One entry of `join`: a seed string, a provider, or a function, which acts as an unnamed provider. Strings are
+ * resolved before every round:
+ *
+ * - `host` (with the node's own port), `host:port` or `ip:port`
+ * - `dns+host:port`: every address of the host
+ * - `dnssrv+_gossip._tcp.name`: every SRV target, with its port
+ * - `dnssrvnoa+…`: the same, in the notation of Thanos and Mimir
  */
 export type SeedSource = string | SeedProvider | SeedProvider['seeds']
 
@@ -40,7 +46,7 @@ export const isSeedSource = (source: unknown): source is SeedSource => {
   return typeof source === 'function' || (typeof name === 'string' && typeof seeds === 'function')
 }
 
-/** Seeds beyond this number from one provider are not tried. */
+/** Seeds used from one provider. Further ones are ignored. */
 export const MAX_PROVIDED_SEEDS = 10_000
 
 /** A provider and its last answer. */
@@ -105,15 +111,15 @@ export class SeedList {
       signal.throwIfAborted()
       const seeds = await unlessAborted(Promise.resolve(provider.seeds({ signal })), signal)
       if (!(Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string' && seed !== '')))
-        throw new TypeError('it must give a list of strings')
+        throw new TypeError('it must return an array of strings')
       source.seeds = seeds.slice(0, MAX_PROVIDED_SEEDS)
-      source.problem = seeds.length === 0 ? `${provider.name} names no seed` : undefined
+      source.problem = seeds.length === 0 ? `${provider.name} returned no seeds` : undefined
     } catch (error) {
-      const why = signal.aborted ? 'no answer in time' : messageOf(error)
-      const problem = `${provider.name} cannot name seeds: ${why}`
+      const why = signal.aborted ? 'timed out' : messageOf(error)
+      const problem = `${provider.name} failed to provide seeds: ${why}`
       if (source.problem === problem) return
       source.problem = problem
-      this.#logger?.warn('a provider of seeds has failed; its last seeds are tried', {
+      this.#logger?.warn('a seed provider failed; using its previous seeds', {
         provider: provider.name,
         error: why,
         code: 'HEARSAY_SEED_PROVIDER_FAILED',

@@ -41,8 +41,8 @@ it('reads a JSON list with one seed or none', async () => {
 })
 
 it.each([
-  ['a JSON object', '{"seeds": ["10.0.0.5"]}', /has JSON objects; write a list of strings/],
-  ['a list of objects', '[\n {"Address": "10.0.0.5"}]', /has JSON objects/],
+  ['a JSON object', '{"seeds": ["10.0.0.5"]}', /contains JSON objects; use a list of strings/],
+  ['a list of objects', '[\n {"Address": "10.0.0.5"}]', /contains JSON objects/],
   ['UTF-32', Uint8Array.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0), /save it as UTF-8/],
   ['a huge file', Buffer.alloc(MAX_SEED_FILE_BYTES + 1, 'a'), /is larger than/],
 ])('names the cause for %s', async (_, content, cause) => {

@@ -65,7 +65,7 @@ describe.each<MemberlistVersion>(['v0.5.0', 'v0.7.0'])('members of memberlist %s
 it('hearsay observe names a wrong label, and the asked member logs an error', async () => {
   await using go = await MemberlistPeer.start({ name: 'go-1', label: 'prod' })
   await expect(hearsay('observe', go.address)).rejects.toThrow(
-    /status 1: .* hung up without an answer, as members of another cluster label do/,
+    /status 1: .* closed the connection without replying; it may use a different cluster label/,
   )
   expect(go.complaints().join('\n')).toMatch(/label/)
 })
