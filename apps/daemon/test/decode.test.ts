@@ -96,10 +96,13 @@ describe('garbage', () => {
 
 describe('an encrypted packet', () => {
   it('is recognized without a key, and decrypted with the right one of several', async () => {
-    expect(await decode([sealedAck])).toMatchObject({ status: 1, err: expect.stringContaining('looks encrypted') })
+    expect(await decode([sealedAck])).toMatchObject({
+      status: 1,
+      err: expect.stringContaining('appears to be encrypted'),
+    })
     expect(await decode(['--key', otherKey, sealedAck])).toMatchObject({
       status: 1,
-      err: expect.stringContaining('no installed key'),
+      err: expect.stringContaining('decryption failed with every installed key'),
     })
     const opened = await decode(['--key', otherKey, '--key', key, sealedAck])
     expect(opened).toMatchObject({ status: 0, err: '' })
@@ -134,7 +137,7 @@ it('a wrong label is a problem, and the rest is shown anyway', async () => {
   expect(await decode(['--label', 'test', labelledAck])).toEqual({
     status: 1,
     out: dumpOfLabelledAck,
-    err: 'hearsay: offset 0 (0x0000): it came with the label "prod", but with the label "test" is wanted (label-mismatch)\n',
+    err: 'hearsay: offset 0 (0x0000): received the label "prod", but expected the label "test" (label-mismatch)\n',
   })
   expect(await decode(['--label', 'prod', labelledAck])).toMatchObject({ status: 0 })
 })

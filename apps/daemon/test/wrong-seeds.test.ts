@@ -42,7 +42,7 @@ describe('a seed that does not fit', () => {
       'has the same key and another transport',
       [key(1)],
       [key(1), '-memberlist.transport=tcp'],
-      'SEED refused: the message is not encrypted, which is required here, or it came by another transport',
+      'SEED refused: the message is not encrypted but encryption is required, or the peer uses a different transport',
     ],
     [
       'does not encrypt',

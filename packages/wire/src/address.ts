@@ -4,14 +4,14 @@
 const isMapped = (ip: Uint8Array): boolean =>
   ip.length === 16 && ip[10] === 0xff && ip[11] === 0xff && ip.subarray(0, 10).every((byte) => byte === 0)
 
-/** 4 bytes for IPv4, also if it is given as 16. */
+/** Returns the 4-byte form of an IPv4 or IPv4-mapped address. IPv6 addresses are returned unchanged. */
 export const canonicalIp = (ip: Uint8Array): Uint8Array => (isMapped(ip) ? ip.subarray(12) : ip)
 
-/** 16 bytes for IPv4, as often in Go. IPv6 stays as it is. */
+/** Returns the 16-byte IPv4-mapped form of an IPv4 address, as Go often uses. IPv6 addresses are returned unchanged. */
 export const mappedIp = (ip: Uint8Array): Uint8Array =>
   ip.length === 4 ? Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, ...ip) : ip
 
-/** `10.0.0.1:7946` or `[2001:db8::1]:7946`. Bytes of another length are shown in hex. */
+/** Formats an address as `10.0.0.1:7946` or `[2001:db8::1]:7946`. An `ip` of any other length is shown in hex. */
 export function formatAddress(ip: Uint8Array, port: number): string {
   const canonical = canonicalIp(ip)
   if (canonical.length === 4) return `${canonical[0]}.${canonical[1]}.${canonical[2]}.${canonical[3]}:${port}`
@@ -19,7 +19,10 @@ export function formatAddress(ip: Uint8Array, port: number): string {
   return `?${[...canonical].map((byte) => byte.toString(16).padStart(2, '0')).join('')}:${port}`
 }
 
-/** Whether `text` equals {@link formatAddress}. Called for each ping, so that IPv4 addresses are compared without a new string. */
+/**
+ * Returns whether `text` equals the result of {@link formatAddress}. It runs for every ping, so IPv4 addresses are
+ * compared without allocating a string.
+ */
 export function isAddressText(text: string, ip: Uint8Array, port: number): boolean {
   if (ip.length !== 4) return text === formatAddress(ip, port)
   let at = 0
@@ -47,7 +50,7 @@ function pastDigits(text: string, at: number, value: number): number {
   return read === value && end > at && !isPadded ? end : text.length + 1
 }
 
-/** The inverse of {@link formatAddress}. `undefined`: it is not an IP address with a port. */
+/** The inverse of {@link formatAddress}. Returns `undefined` unless `text` is an IP address with a port. */
 export function parseAddress(text: string): { readonly ip: Uint8Array; readonly port: number } | undefined {
   const match = /^(?:\[([0-9a-f:.]+)\]|([0-9.]+)):(\d{1,5})$/i.exec(text)
   if (!match) return undefined
@@ -56,7 +59,7 @@ export function parseAddress(text: string): { readonly ip: Uint8Array; readonly 
   return ip === undefined || port > 65_535 ? undefined : { ip: canonicalIp(ip), port }
 }
 
-/** The bytes of an IP address without brackets or port. `undefined`: it is not one. */
+/** Parses an IP address without brackets or port. Returns `undefined` if it is invalid. */
 export function parseIp(text: string): Uint8Array | undefined {
   const ip = text.includes(':') ? parseIpv6(text) : parseIpv4(text)
   return ip && canonicalIp(ip)
@@ -116,11 +119,14 @@ interface Network {
   readonly prefixBits: number
 }
 
-/** Networks whose members are accepted. An empty list contains every address. */
+/** An allowlist of networks. An empty list contains every address. */
 export class CidrList {
   readonly #networks: readonly Network[]
 
-  /** Takes `10.0.0.0/8` or `2001:db8::/32`. Throws a `RangeError` for anything else, see {@link cidrProblem}. */
+  /**
+   * Accepts CIDR notation such as `10.0.0.0/8` or `2001:db8::/32`. Throws a `RangeError` for anything else; see
+   * {@link cidrProblem}.
+   */
   constructor(networks: readonly string[]) {
     this.#networks = networks.map((text) => {
       const network = parseCidr(text)
@@ -133,21 +139,21 @@ export class CidrList {
     return this.#networks.length === 0
   }
 
-  /** Whether one of the networks has this address of 4 or 16 bytes. */
+  /** Returns whether any of the networks contains this 4-byte or 16-byte address. */
   contains(ip: Uint8Array): boolean {
     if (this.#networks.length === 0) return true
     const address = canonicalIp(ip)
     return this.#networks.some((network) => covers(network, address))
   }
 
-  /** As {@link contains}, for an address without port. False if it is not an IP address. */
+  /** Like {@link contains}, for an address string without a port. Returns false if it is not an IP address. */
   containsText(ip: string): boolean {
     const address = parseIp(ip)
     return address !== undefined && this.contains(address)
   }
 }
 
-/** What is wrong with a network in CIDR notation, as one sentence. `undefined`: nothing. */
+/** Validates a network in CIDR notation. Returns an error message, or `undefined` if it is valid. */
 export function cidrProblem(text: string): string | undefined {
   const network = parseCidr(text)
   return typeof network === 'string' ? network : undefined
@@ -156,7 +162,8 @@ export function cidrProblem(text: string): string | undefined {
 function parseCidr(text: string): Network | string {
   const [address = '', prefix, ...rest] = text.split('/')
   const ip = parseIp(address)
-  if (ip === undefined) return `${JSON.stringify(text)} is not a network; write it like 10.0.0.0/8 or 2001:db8::/32`
+  if (ip === undefined)
+    return `${JSON.stringify(text)} is not a network; use CIDR notation, such as 10.0.0.0/8 or 2001:db8::/32`
   if (prefix === undefined)
     return `${JSON.stringify(text)} has no prefix length; for one address write ${text}/${8 * ip.length}`
   const bits = Number(prefix)

@@ -17,21 +17,24 @@ import { freshNonce, NONCE_BYTES } from './system.ts'
 
 const VERSION = 1
 
-/** Encrypts the bodies of one direction of a connection. {@link openBody} reads them, too. */
+/** Encrypts the message bodies of one direction of a connection. The output is compatible with {@link openBody}. */
 export class BodySealer {
   /** The nonce of the next body. */
   readonly #nonce = freshNonce()
   #prepared: CipherGCM | undefined
   #preparedKey: Uint8Array | undefined
 
-  /** Optional: does the part of the next {@link seal} that needs no plaintext. */
+  /** Optionally prepares the cipher for the next {@link seal} ahead of time. */
   prepare(key: Uint8Array): void {
     if (this.#prepared && this.#preparedKey === key) return
     this.#prepared = createCipheriv(algorithmFor(key), key, this.#nonce)
     this.#preparedKey = key
   }
 
-  /** Encrypts, and authenticates `aad`, too. The body follows `headerBytes` bytes, which the caller must overwrite. */
+  /**
+   * Encrypts `plaintext` with `aad` as associated data. The result starts with `headerBytes` reserved bytes, which the
+   * caller must overwrite.
+   */
   seal(plaintext: Uint8Array, key: Uint8Array, aad: Uint8Array, headerBytes: number): Uint8Array {
     const target = Buffer.allocUnsafe(headerBytes + plaintext.length + ENCRYPTION_OVERHEAD_BYTES[VERSION])
     target[headerBytes] = VERSION
@@ -49,7 +52,7 @@ export class BodySealer {
   }
 }
 
-/** Decrypts the bodies of one direction of a connection. They may have any nonces. */
+/** Decrypts the message bodies of one direction of a connection. Any nonce is accepted. */
 export class BodyOpener {
   /** The successor of the last nonce. */
   readonly #expectedNonce = new Uint8Array(NONCE_BYTES)
@@ -58,14 +61,17 @@ export class BodyOpener {
   #prepared: DecipherGCM | undefined
   #preparedKey: Uint8Array | undefined
 
-  /** Optional: does the part of the next {@link open} that needs no body, in case it is encrypted with `key`. */
+  /**
+   * Optionally prepares the cipher for the next {@link open} ahead of time, assuming that the body is encrypted with
+   * `key`.
+   */
   prepare(key: Uint8Array): void {
     if (!this.#isCounting || (this.#prepared && this.#preparedKey === key)) return
     this.#prepared = createDecipher(key, this.#expectedNonce)
     this.#preparedKey = key
   }
 
-  /** The same as {@link openBody}. */
+  /** Decrypts a body, like {@link openBody}. */
   open(body: Uint8Array, keys: readonly Uint8Array[], aad: Uint8Array): Uint8Array | undefined {
     const decipher = this.#prepared
     this.#prepared = undefined

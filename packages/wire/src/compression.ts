@@ -10,7 +10,10 @@ import {
 } from '@hearsay/encoding'
 import { type Compressed, compressed, MessageType } from './messages.ts'
 
-/** How messages are compressed. Every member can read `lzw`, but only newer ones of Grafana's fork `snappy`. */
+/**
+ * The compression algorithm. Every member can decode `lzw`; `snappy` needs hearsay or a recent version of Grafana's
+ * memberlist fork.
+ */
 export type Compression = 'lzw' | 'snappy' | 'none'
 
 const algorithms = { lzw: 0, snappy: 1 } as const
@@ -56,5 +59,5 @@ export function expandMessage({ algorithm, data }: Compressed, maxBytes: number)
   const bytes = data ?? new Uint8Array(0)
   if (algorithm === algorithms.lzw) return uncompressLzw(bytes, maxBytes)
   if (algorithm === algorithms.snappy) return uncompressSnappy(bytes, maxBytes)
-  throw new DecodeError('malformed', 0, `compression algorithm ${algorithm} is not known`)
+  throw new DecodeError('malformed', 0, `unknown compression algorithm ${algorithm}`)
 }

@@ -1,24 +1,24 @@
-/** Why bytes from outside were refused. They never cause an exception, and are counted by reason. */
+/** Why received bytes were rejected. Invalid input never throws; it is counted by reason. */
 export type DropReason =
   | 'empty' // no bytes, or none inside a wrapper
-  | 'truncated' // shorter than its own lengths say
-  | 'malformed' // a value of another type or out of range
+  | 'truncated' // shorter than its length fields declare
+  | 'malformed' // a value of the wrong type or out of range
   | 'unknown-type' // a type byte that is unknown, or not allowed here
   | 'label-malformed'
   | 'label-mismatch'
   | 'checksum-mismatch'
-  | 'decrypt-failed' // no installed key fits
+  | 'decrypt-failed' // no installed key decrypts it
   | 'not-encrypted' // plaintext, although encryption is required
   | 'encrypted' // encrypted, but no key is installed
-  | 'compression' // unknown algorithm, or a damaged compressed body
-  | 'too-large' // a declared or actual size above its bound
-  | 'too-many-messages' // the rest of a packet, beyond the bound
-  | 'too-deep' // wrappers nested beyond the bound
+  | 'compression' // unknown algorithm, or a corrupt compressed body
+  | 'too-large' // a declared or actual size above its limit
+  | 'too-many-messages' // the rest of a packet, beyond the limit
+  | 'too-deep' // wrappers nested beyond the limit
   | 'compound-truncated' // the end of a compound, whose first parts were delivered
 
 export interface Drop {
   readonly reason: DropReason
-  /** Offset in the bytes given to the decoder, as exact as it is known. */
+  /** Best-known offset of the problem in the decoder's input. */
   readonly offset: number
   readonly detail: string
 }

@@ -12,19 +12,19 @@ import { MessageType, plainBytes } from './messages.ts'
 import { freshNonce, NONCE_BYTES } from './system.ts'
 
 /**
- * How a member encrypts. To turn on encryption in a running cluster, install the keys with both switches off, then set
- * `verifyOutgoing` at every member, then `verifyIncoming`.
+ * A member's encryption settings. To enable encryption in a running cluster, install the keys with `verifyOutgoing` and
+ * `verifyIncoming` off, then enable `verifyOutgoing` on every member, then `verifyIncoming`.
  */
 export interface Encryption {
-  /** Changes take effect with the next message. While it is empty nothing is encrypted. */
+  /** The keys. Changes take effect with the next message. Nothing is encrypted while the keyring is empty. */
   readonly keyring: Keyring
-  /** Version of the bodies that are sent. Default 1; a member of protocol version 1 sends 0. */
+  /** Encryption version of outgoing messages. Default 1; members with protocol version 1 send 0. */
   readonly version?: EncryptionVersion | undefined
-  /** Refuse messages that are not encrypted. Default true. */
+  /** Reject unencrypted messages. Default true. */
   readonly verifyIncoming?: boolean | undefined
   /** Encrypt outgoing messages. Default true. */
   readonly verifyOutgoing?: boolean | undefined
-  /** Returns 12 bytes, never the same twice. Default: random bytes. For tests that repeat a recording. */
+  /** Returns a unique 12-byte nonce. Intended for tests that reproduce a recording. Default: random bytes. */
   readonly nonce?: (() => Uint8Array) | undefined
 }
 
@@ -47,27 +47,27 @@ export function sealing(encryption: Encryption | undefined): Sealing | undefined
 export const requiresEncryption = (encryption: Encryption | undefined): boolean =>
   encryption !== undefined && encryption.keyring.size > 0 && encryption.verifyIncoming !== false
 
-/** The most that encryption adds to a packet. */
+/** Returns the maximum number of bytes that encryption adds to a packet. */
 export function encryptionOverheadBytes(encryption: Encryption | undefined): number {
   if (!encryption || encryption.keyring.size === 0 || encryption.verifyOutgoing === false) return 0
   return ENCRYPTION_OVERHEAD_BYTES[encryption.version ?? 1]
 }
 
-/** Lengths of keys: AES-128, AES-192, AES-256. */
+/** Valid key lengths, for AES-128, AES-192 and AES-256. */
 export const KEY_LENGTHS_BYTES: readonly number[] = [16, 24, 32]
 
 /** Stable codes of {@link KeyringError}. */
 export type KeyringErrorCode =
-  /** A key does not have 16, 24 or 32 bytes. Fix: make one with `randomBytes(32)`. */
+  /** A key is not 16, 24 or 32 bytes long. Fix: generate one with `randomBytes(32)`. */
   | 'KEY_LENGTH'
   /** The key is not in the keyring. Fix: `add` it first. */
   | 'UNKNOWN_KEY'
   /** The primary key cannot be removed. Fix: `use` another one first. */
   | 'PRIMARY_KEY'
-  /** The keyring is full. Fix: remove keys that no member uses any more. */
+  /** The keyring is full. Fix: remove keys that are no longer in use. */
   | 'TOO_MANY_KEYS'
 
-/** Misuse of a keyring. */
+/** An invalid keyring operation. */
 export class KeyringError extends Error {
   static {
     brandError(KeyringError, 'KeyringError')
@@ -83,9 +83,11 @@ export class KeyringError extends Error {
 }
 
 /**
- * The keys of a cluster. The primary key encrypts, and all keys decrypt. An empty keyring means that nothing is encrypted.
+ * A cluster's encryption keys. The primary key encrypts, and every key can decrypt. An empty keyring disables
+ * encryption.
  *
- * To replace a key in a running cluster, `add` the new one at every member, then `use` it everywhere, then `remove` the old one.
+ * To rotate a key in a running cluster, `add` the new key on every member, then `use` it on every member, then `remove`
+ * the old one.
  */
 export class Keyring {
   static {
@@ -103,12 +105,12 @@ export class Keyring {
     return this.#keys.length
   }
 
-  /** The key that encrypts; `undefined` when the keyring is empty. Read only. */
+  /** The key used for encryption, or `undefined` if the keyring is empty. Do not modify it. */
   get primary(): Uint8Array | undefined {
     return this.#keys[0]
   }
 
-  /** All keys, the primary key first. Read only. */
+  /** Returns all keys, primary key first. Do not modify them. */
   keys(): readonly Uint8Array[] {
     return this.#keys
   }
@@ -118,7 +120,7 @@ export class Keyring {
     return this.#keys.map(keyFingerprint)
   }
 
-  /** Adds a copy of a key, unless it is known. In an empty keyring it becomes the primary key. */
+  /** Adds a copy of a key, unless it is already present. The first key added becomes the primary key. */
   add(key: Uint8Array): void {
     checkKeyLength(key)
     if (this.#has(key)) return
@@ -127,13 +129,13 @@ export class Keyring {
     this.#keys = [...this.#keys, Uint8Array.from(key)]
   }
 
-  /** Makes a known key the primary key. Throws `UNKNOWN_KEY`. */
+  /** Makes an installed key the primary key. Throws `UNKNOWN_KEY`. */
   use(key: Uint8Array): void {
     if (!this.#has(key)) throw new KeyringError('UNKNOWN_KEY', 'the key is not in the keyring; add it first')
     this.#keys = [...this.#keys.filter((each) => equalBytes(each, key)), ...this.#others(key)]
   }
 
-  /** Removes a key, if it is there. Throws `PRIMARY_KEY`. */
+  /** Removes a key if it is present. Throws `PRIMARY_KEY`. */
   remove(key: Uint8Array): void {
     const { primary } = this
     if (primary && equalBytes(primary, key))
@@ -141,7 +143,7 @@ export class Keyring {
     this.#keys = this.#others(key)
   }
 
-  /** Replaces all keys at once. The first one becomes the primary key. Throws as the constructor. */
+  /** Replaces all keys atomically. The first becomes the primary key. Throws the same errors as the constructor. */
   replace(keys: readonly Uint8Array[]): void {
     this.#keys = new Keyring(keys).#keys
   }
@@ -155,17 +157,17 @@ export class Keyring {
   }
 }
 
-/** Identifies a key without showing it: the first 16 hex digits of its SHA-256. */
+/** Identifies a key without revealing it: the first 16 hex digits of its SHA-256 hash. */
 export const keyFingerprint = (key: Uint8Array): string => createHash('sha256').update(key).digest('hex').slice(0, 16)
 
 function checkKeyLength({ length }: Uint8Array): void {
   if (!KEY_LENGTHS_BYTES.includes(length))
-    throw new KeyringError('KEY_LENGTH', `a key has ${KEY_LENGTHS_BYTES.join(', ')} bytes, not ${length}`)
+    throw new KeyringError('KEY_LENGTH', `a key must have 16, 24 or 32 bytes, not ${length}`)
 }
 
 /* Encrypted bodies. */
 
-/** 0 pads the plaintext to blocks of 16 bytes, 1 does not. Every member can read both. */
+/** Version 0 pads the plaintext to 16-byte blocks; version 1 does not. Every member can decrypt both. */
 export type EncryptionVersion = 0 | 1
 
 export const NONCE_OFFSET = 1
@@ -173,7 +175,7 @@ export const CIPHERTEXT_OFFSET = NONCE_OFFSET + NONCE_BYTES
 export const TAG_BYTES = 16
 const BLOCK_BYTES = 16
 
-/** The most that a version adds to the plaintext, which is also the size of its smallest body. */
+/** The maximum overhead of each encryption version, which is also the size of its smallest body. */
 export const ENCRYPTION_OVERHEAD_BYTES: Readonly<Record<EncryptionVersion, number>> = {
   0: CIPHERTEXT_OFFSET + BLOCK_BYTES + TAG_BYTES,
   1: CIPHERTEXT_OFFSET + TAG_BYTES,
@@ -182,7 +184,7 @@ export const ENCRYPTION_OVERHEAD_BYTES: Readonly<Record<EncryptionVersion, numbe
 export const bodySize = (plaintextBytes: number, version: EncryptionVersion): number =>
   CIPHERTEXT_OFFSET + plaintextBytes + (version === 0 ? paddingFor(plaintextBytes) : 0) + TAG_BYTES
 
-/** Encrypts. `aad` is authenticated, too. A nonce must never be used twice with the same key. */
+/** Encrypts a message body with `aad` as associated data. Never reuse a nonce with the same key. */
 export function sealBody(
   plaintext: Uint8Array,
   key: Uint8Array,
@@ -214,8 +216,8 @@ export function sealInto(
 }
 
 /**
- * Decrypts with the key that fits. `undefined`: none of `keys` does, or the body is too short, of an unknown version, or padded
- * beyond its own length, which crashes Go.
+ * Decrypts a message body, trying each key. Returns `undefined` if no key works, or if the body is too short, has an
+ * unknown version, or declares more padding than its length (which crashes Go's memberlist).
  */
 export function openBody(body: Uint8Array, keys: readonly Uint8Array[], aad: Uint8Array): Uint8Array | undefined {
   const version = body[0]
@@ -286,7 +288,7 @@ export function sealFrame(message: Uint8Array, label: string, seal: Sealing): Ui
   return frame
 }
 
-/** Whether this is an encrypted message that peers refuse, since it is too large. */
+/** Returns whether `bytes` is an encrypted stream message that peers would reject as too large. */
 export const isFrameTooLarge = (bytes: Uint8Array): boolean =>
   bytes[0] === MessageType.encrypt && bytes.length - FRAME_HEADER_BYTES > MAX_FRAME_BYTES
 

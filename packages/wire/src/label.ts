@@ -5,22 +5,24 @@ import { MAX_LABEL_BYTES } from './limits.ts'
 import { MessageType } from './messages.ts'
 
 /**
- * Which labels are accepted. `strict`: only the own one. `stripped-by-proxy`: none, since a proxy checks and removes it. `ignore`:
- * any or none, to change the label of a running cluster.
+ * Which labels are accepted. `strict`: only the member's own label. `stripped-by-proxy`: no label, because a proxy
+ * checks and removes it. `ignore`: any label or none, for changing the label of a running cluster.
  */
 export type LabelMode = 'strict' | 'stripped-by-proxy' | 'ignore'
 
 const encoded = new Map<string, Uint8Array>()
 const noBytes = new Uint8Array(0)
 
-/** The header for a label, which is empty for the empty label. Throws a `RangeError` for a label above 255 bytes. */
+/**
+ * Encodes the label header, which is empty for an empty label. Throws a `RangeError` for a label longer than 255 bytes.
+ */
 export function labelHeader(label: string): Uint8Array {
   if (label === '') return noBytes
   let header = encoded.get(label)
   if (!header) {
     const text = encodeText(label)
     if (text.length > MAX_LABEL_BYTES)
-      throw new RangeError(`a label has at most ${MAX_LABEL_BYTES} bytes, not ${text.length}`)
+      throw new RangeError(`a label must have at most ${MAX_LABEL_BYTES} bytes, not ${text.length}`)
     header = Uint8Array.of(MessageType.hasLabel, text.length, ...text)
     // A process has one label, or a few. Those of peers get here only where any is accepted.
     if (encoded.size > 64) encoded.clear()
@@ -35,13 +37,13 @@ export const labelBytes = (label: string): Uint8Array => (label === '' ? noBytes
 /** Bytes that a label adds to a packet. */
 export const labelOverheadBytes = (label: string): number => labelHeader(label).length
 
-/** The label at the start of some bytes. */
+/** The result of reading a label header. */
 export type LabelRead =
   | { readonly kind: 'label'; readonly label: Uint8Array; readonly sizeBytes: number }
   | { readonly kind: 'need-more' }
   | { readonly kind: 'malformed'; readonly drop: Drop }
 
-/** Without a header the label is empty. */
+/** Reads the label header at the start of `bytes`. The label is empty if there is no header. */
 export function readLabel(bytes: Uint8Array): LabelRead {
   if (bytes.length === 0) return { kind: 'need-more' }
   if (bytes[0] !== MessageType.hasLabel) return { kind: 'label', label: noBytes, sizeBytes: 0 }
@@ -56,17 +58,17 @@ export function readLabel(bytes: Uint8Array): LabelRead {
   return { kind: 'label', label: bytes.subarray(2, 2 + length), sizeBytes: 2 + length }
 }
 
-/** Why a received label is refused; `undefined` when it is accepted. */
+/** Returns why a received label is rejected, or `undefined` if it is accepted. */
 export function checkLabel(received: Uint8Array, ours: string, mode: LabelMode): Drop | undefined {
   if (mode === 'ignore') return undefined
   const wanted = mode === 'strict' ? labelBytes(ours) : noBytes
   if (equalBytes(received, wanted)) return undefined
-  return { reason: 'label-mismatch', offset: 0, detail: `it came ${named(received)}, but ${named(wanted)} is wanted` }
+  return { reason: 'label-mismatch', offset: 0, detail: `received ${named(received)}, but expected ${named(wanted)}` }
 }
 
 /** @deprecated Use {@link checkLabel}. */
 export const judgeLabel = checkLabel
 
 function named(label: Uint8Array): string {
-  return label.length === 0 ? 'without a label' : `with the label ${JSON.stringify(new TextDecoder().decode(label))}`
+  return label.length === 0 ? 'no label' : `the label ${JSON.stringify(new TextDecoder().decode(label))}`
 }

@@ -9,7 +9,7 @@ import { ByteReader, ByteWriter, textSize } from '@hearsay/encoding'
 import { bytesSize, textFieldSize, uintSize } from '@hearsay/encoding/internal'
 import { type BodyCodec, type Bytes, bodyCodec, VERSIONS_BYTES, type Versions } from './schema.ts'
 
-/** The number of each message, which is its first byte. */
+/** Message type numbers. The type is the first byte of a message. */
 export const MessageType = {
   ping: 0,
   indirectPing: 1,
@@ -32,13 +32,16 @@ export const MessageType = {
 export interface Ping {
   readonly type: 'ping'
   readonly seqNo: number
-  /** The member that is asked; empty for any. A member with another name ignores the ping. */
+  /** Name of the target, or empty for any member. A member with a different name ignores the ping. */
   readonly node: string
-  /** Where the ack goes: 4 or 16 bytes. `null` or port 0: to the source of the datagram. */
+  /**
+   * The address to send the ack to, 4 or 16 bytes. If it is `null` or the port is 0, the ack goes to the datagram's
+   * source.
+   */
   readonly sourceAddress: Bytes
   readonly sourcePort: number
   readonly sourceNode: string
-  /** Our own field, not memberlist's: asks to keep the stream open, see {@link MAX_HELLO_BYTES}. It has no meaning in packets. */
+  /** A hearsay extension that requests a persistent stream; see {@link MAX_HELLO_BYTES}. Ignored in packets. */
   readonly connection?: Uint8Array
 }
 
@@ -67,7 +70,7 @@ export interface IndirectPing {
   readonly target: Bytes
   readonly port: number
   readonly node: string
-  /** Whether a nack is to be sent when the target does not answer. */
+  /** Whether to reply with a nack if the target does not respond. */
   readonly nack: boolean
   readonly sourceAddress: Bytes
   readonly sourcePort: number
@@ -90,12 +93,12 @@ export const indirectPing = bodyCodec(
   },
 )
 
-/** Answers a ping, with its number. */
+/** Acknowledges the ping with the same sequence number. */
 export interface Ack {
   readonly type: 'ack'
   readonly seqNo: number
   readonly payload: Bytes
-  /** Our own field, not memberlist's: the stream stays open, as {@link Ping.connection} has asked. */
+  /** A hearsay extension that accepts the persistent stream requested by {@link Ping.connection}. */
   readonly connection?: Uint8Array
 }
 
@@ -109,7 +112,7 @@ export const ack = bodyCodec(
     connection === null ? { type: 'ack', seqNo, payload } : { type: 'ack', seqNo, payload, connection },
 )
 
-/** Answers an indirect ping whose target has not answered. */
+/** Reports that the target of an indirect ping did not respond. */
 export interface Nack {
   readonly type: 'nack'
   readonly seqNo: number
@@ -120,7 +123,7 @@ export const nack = bodyCodec(
   (seqNo): Nack => ({ type: 'nack', seqNo }),
 )
 
-/** A member does not answer. */
+/** Announces that a member is suspected of having failed. */
 export interface Suspect {
   readonly type: 'suspect'
   readonly incarnation: number
@@ -128,7 +131,7 @@ export interface Suspect {
   readonly from: string
 }
 
-/** A member is dead, or has left if `from` equals `node`. */
+/** Announces that a member is dead, or that it has left if `from` equals `node`. */
 export interface Dead {
   readonly type: 'dead'
   readonly incarnation: number
@@ -152,17 +155,17 @@ export const dead = bodyCodec(
   (from, incarnation, node): Dead => ({ type: 'dead', incarnation, node, from }),
 )
 
-/** A member is alive. */
+/** Announces that a member is alive. */
 export interface Alive {
   readonly type: 'alive'
   readonly incarnation: number
   readonly node: string
-  /** 4 or 16 bytes. Sent on exactly as received, since Go compares the bytes. */
+  /** 4 or 16 bytes. Forwarded exactly as received, since Go compares addresses bytewise. */
   readonly address: Bytes
-  /** 0: the port on which the receiver listens itself. */
+  /** The member's port. 0 means the port that the receiver listens on. */
   readonly port: number
   readonly meta: Bytes
-  /** `null` when fewer than six bytes arrived. Six bytes are always sent. */
+  /** `null` if fewer than six version bytes were received. Six bytes are always sent. */
   readonly versions: Versions | null
 }
 
@@ -180,7 +183,7 @@ export const alive = bodyCodec(
   },
 )
 
-/** Bytes of the application. */
+/** An opaque application message. */
 export interface User {
   readonly type: 'user'
   readonly payload: Uint8Array
@@ -198,9 +201,12 @@ export interface PushPull {
   readonly join: boolean
   readonly nodes: NodeStates
   readonly userState: Uint8Array
-  /** In a request: the answer needs no user state. In an answer: it was left out for that. Other implementations ignore it. */
+  /**
+   * In a request, says that the reply needs no user state. In a reply, says that the user state was omitted for that
+   * reason. Other implementations ignore it.
+   */
   readonly membersOnly?: boolean
-  /** The clock of the sender, in whole seconds since 1970. Other implementations neither send it nor read it. */
+  /** The sender's clock, in whole Unix seconds. Other implementations neither send nor read it. */
   readonly clock?: number
 }
 
@@ -259,33 +265,36 @@ export const nodeState = bodyCodec(
   },
 )
 
-/** The entries of a push/pull, in order. An array will do. Other implementations create each entry when it is read. */
+/**
+ * The entries of a push/pull, in order. An array satisfies this interface; other implementations decode each entry
+ * lazily.
+ */
 export interface NodeStates extends Iterable<NodeState> {
   readonly length: number
-  /** Entries with all combinations of state and versions that occur. Default: all entries. */
+  /** A subset of the entries that covers every combination of state and versions. Default: all entries. */
   readonly kinds?: Iterable<NodeState>
-  /** The entry of a member. Default: iterate. */
+  /** Looks up a member's entry. Default: a linear search. */
   entryOf?(name: string): NodeState | undefined
   /**
-   * Calls `visitor` with each entry in order, except for those that `known.repeats`, and returns the number of these. Strings of
-   * known names are reused as long as both are in the same order. Default: iterate.
+   * Calls `visitor` with each entry in order, skips those for which `known.repeats` is true, and returns the number
+   * skipped. Known name strings are reused while both lists are in the same order. Default: plain iteration.
    */
   visit?(known: KnownNames, visitor: (node: NodeState) => void): number
 }
 
-/** Names by number. */
+/** An index of known member names. */
 export interface KnownNames {
-  /** Negative for an unknown name. */
+  /** Returns the index of a name, or a negative number if it is unknown. */
   find(name: string): number
   name(index: number): string | undefined
   /**
-   * Whether this member is already known to be alive, at this address of four bytes (a view) and with this incarnation. Called for
-   * entries with short metadata and the versions of the previous entry. Default: no.
+   * Returns whether this member is already known to be alive at this 4-byte address (a view) with this incarnation.
+   * Called for entries with short metadata and the same versions as the previous entry. Default: false.
    */
   repeats?(index: number, address: Uint8Array, port: number, incarnation: number): boolean
 }
 
-/** The receiver of a stream could not read the request. */
+/** Reports that the receiver of a stream could not decode the request. */
 export interface ErrorReply {
   readonly type: 'error'
   readonly error: string
@@ -310,16 +319,16 @@ export const compressed = bodyCodec(
   (algorithm, data): Compressed => ({ algorithm, data }),
 )
 
-/** The messages of packets, apart from those that wrap others. */
+/** The messages that a packet can carry, excluding wrappers. */
 export type PacketMessage = Ping | IndirectPing | Ack | Nack | Suspect | Dead | Alive | User
 
-/** The messages of streams, apart from those that wrap others. */
+/** The messages that a stream can carry, excluding wrappers. */
 export type StreamMessage = Ping | Ack | PushPull | User | ErrorReply
 
 type Without<Message, Left extends keyof Message> = Omit<Message, Left> & Partial<Pick<Message, Left>>
 type Source = 'sourceAddress' | 'sourcePort' | 'sourceNode'
 
-/** A message without the fields that are mostly empty. */
+/** A message in which the fields that are usually empty are optional. */
 export type MessageDraft =
   | Without<Ping, Source>
   | Without<IndirectPing, Source | 'nack'>
@@ -464,7 +473,7 @@ export function decodeMessage(bytes: Uint8Array, start = 0, end: number = bytes.
   return byNumber[type]?.read(new ByteReader(bytes, start + 1, end))
 }
 
-/** Bytes of a name on the wire. */
+/** Returns the encoded length of a name, in bytes. */
 export const nameSize = (name: string): number => textSize(name)
 
 /** A plain `Uint8Array` of the same memory, if `bytes` is a Node.js Buffer. */

@@ -36,15 +36,15 @@ import {
   plainBytes,
 } from './messages.ts'
 
-/** The label and encryption of packets. */
+/** Label and encryption settings for packets. */
 export interface Seal {
-  /** The label of the cluster. Default: none. */
+  /** The cluster label. Default: none. */
   readonly label?: string | undefined
-  /** The keys, and whether they are used. Default: nothing is encrypted. */
+  /** Encryption settings. Default: nothing is encrypted. */
   readonly encryption?: Encryption | undefined
 }
 
-/** Adds label and encryption to an encoded packet. */
+/** Encrypts an encoded packet and prepends the label header, as configured. */
 export function sealPacket(payload: Uint8Array, { label = '', encryption }: Seal = {}): Uint8Array {
   const header = labelHeader(label)
   const seal = sealing(encryption)
@@ -56,7 +56,7 @@ export function sealPacket(payload: Uint8Array, { label = '', encryption }: Seal
   return packet
 }
 
-/** The plaintext of a packet (a view), or why it was refused. */
+/** The plaintext of a packet (a view), or the reason it was rejected. */
 export type Opened = { readonly ok: true; readonly payload: Uint8Array } | { readonly ok: false; readonly drop: Drop }
 
 export interface OpenOptions extends Seal {
@@ -74,7 +74,7 @@ export function openPacket(
   const bytes = plainBytes(datagram)
   const read = readLabel(bytes)
   if (read.kind === 'malformed') return { ok: false, drop: read.drop }
-  if (read.kind === 'need-more') return refused('label-malformed', datagram.length, 'the label header is cut short')
+  if (read.kind === 'need-more') return refused('label-malformed', datagram.length, 'the label header is truncated')
   const drop = checkLabel(read.label, label, labelMode)
   if (drop) return { ok: false, drop }
   const { sizeBytes } = read
@@ -82,7 +82,7 @@ export function openPacket(
   const keys = encryption?.keyring.keys() ?? []
   if (keys.length === 0)
     return looksEncrypted(body)
-      ? refused('encrypted', sizeBytes, 'it looks encrypted, and no key is installed here')
+      ? refused('encrypted', sizeBytes, 'the packet appears to be encrypted, but no key is installed')
       : { ok: true, payload: body }
   let payload = openBody(body, keys, labelBytes(label))
   // The label is authenticated. While a cluster changes it, members encrypt under the old and the new one.
@@ -90,8 +90,12 @@ export function openPacket(
   if (payload) return { ok: true, payload }
   if (!requiresEncryption(encryption)) return { ok: true, payload: body }
   return looksPlain(body)
-    ? refused('not-encrypted', sizeBytes, 'it is not encrypted, which is required here')
-    : refused('decrypt-failed', sizeBytes, 'no installed key fits: another key, another label, or damaged bytes')
+    ? refused('not-encrypted', sizeBytes, 'the packet is not encrypted, but encryption is required')
+    : refused(
+        'decrypt-failed',
+        sizeBytes,
+        'decryption failed with every installed key: wrong key, wrong label, or corrupt data',
+      )
 }
 
 function refused(reason: DropReason, offset: number, detail: string): Opened {
@@ -114,17 +118,17 @@ const isStruct = (header: number): boolean =>
 const isMapWithKey = (body: Uint8Array): boolean =>
   body[1]! >> 4 === 0x8 && body[2]! >= 0xa4 && body[2]! <= 0xac && body[3]! >= 0x41 && body[3]! <= 0x5a
 
-/** How a packet is encoded. */
+/** Options for encoding a packet. */
 export interface PacketOptions {
-  /** How messages are compressed. Default `none`. */
+  /** The compression algorithm. Default `none`. */
   readonly compression?: Compression | undefined
-  /** Only for a receiver whose `protocolMax` is at least 5. Default false. */
+  /** Adds a CRC-32 checksum. Use it only if the receiver's `protocolMax` is at least 5. Default false. */
   readonly checksum?: boolean | undefined
 }
 
 /**
- * Encodes messages as one packet, compressed if that makes it smaller. Throws a `RangeError` for no messages, for more than 255,
- * and for one above 65,535 bytes together with others.
+ * Encodes messages as one packet, compressed if that makes it smaller. Throws a `RangeError` if there are no messages,
+ * more than 255, or several of which one exceeds 65,535 bytes.
  */
 export function encodePacket(
   parts: readonly Part[],
@@ -137,17 +141,17 @@ export function encodePacket(
 }
 
 export interface PacketLimits {
-  /** For all compressed parts together. Default 40 MiB. */
+  /** Maximum total decompressed size of all compressed parts. Default 40 MiB. */
   readonly maxDecompressedBytes?: number | undefined
-  /** Messages and drops. Default and at most 32,768. */
+  /** Maximum number of messages and drops, at most 32,768. Default 32,768. */
   readonly maxMessages?: number | undefined
 }
 
-/** The messages of a packet, whose byte fields are views, and what was refused. */
+/** The decoded messages and the drops of a packet. Byte fields are views of the packet. */
 export interface DecodedPacket {
   readonly messages: readonly PacketMessage[]
   readonly drops: readonly Drop[]
-  /** Bytes that compressed parts have expanded to, or at most so many if they could not be read. */
+  /** Total decompressed size of the compressed parts, or an upper bound if they could not be decoded. */
   readonly expandedBytes?: number
 }
 
@@ -248,20 +252,22 @@ class PacketDecoder implements DecodedPacket {
 }
 
 /**
- * A message to be sent. Its exact size is known before it is encoded, which happens once, when {@link bytes} is first read. The
- * simulator passes messages by reference and never encodes them.
+ * An outgoing message. Its exact size is known without encoding it; it is encoded once, when {@link bytes} is first
+ * read. The simulator passes messages by reference and never encodes them.
  */
 export class Part {
   readonly message: PacketMessage
   #sizeBytes = -1
   #bytes: Uint8Array | undefined
 
-  /** Takes a message with all its fields, as decoded ones are. See {@link of} for others. */
+  /** Takes a message with all fields set, such as a decoded one. Use {@link of} to omit empty fields. */
   constructor(message: PacketMessage) {
     this.message = message
   }
 
-  /** Takes a message without its empty fields: `Part.of({ type: 'ping', seqNo: 1, node: 'api-1' })`. */
+  /**
+   * Creates a part from a message whose empty fields are omitted: `Part.of({ type: 'ping', seqNo: 1, node: 'api-1' })`.
+   */
   static of(draft: MessageDraft): Part {
     return new Part(completed(draft))
   }
@@ -272,7 +278,7 @@ export class Part {
     return this.#sizeBytes
   }
 
-  /** The encoded message, type byte first. Read only. */
+  /** The encoded message, starting with its type byte. Do not modify it. */
   get bytes(): Uint8Array {
     this.#bytes ??= encodeMessage(this.message)
     return this.#bytes
@@ -282,13 +288,13 @@ export class Part {
 /* Compounds: a type byte, the number of parts, their lengths, and the parts. */
 
 export const COMPOUND_HEADER_BYTES = 2
-/** Bytes of the length of one part. */
+/** Size of the length field of one part in a compound message. */
 export const COMPOUND_PART_BYTES = 2
 
 /** Throws a `RangeError` unless there are 1 to 255 parts of at most 65,535 bytes. Returns a read-only view of a shared block. */
 export function encodeCompound(parts: readonly Part[]): Uint8Array {
   if (parts.length === 0 || parts.length > MAX_COMPOUND_PARTS)
-    throw new RangeError(`a compound has 1 to ${MAX_COMPOUND_PARTS} parts, not ${parts.length}`)
+    throw new RangeError(`a compound message must have 1 to ${MAX_COMPOUND_PARTS} parts, not ${parts.length}`)
   // All parts are encoded first, since that writes into the same block.
   let size = COMPOUND_HEADER_BYTES + COMPOUND_PART_BYTES * parts.length
   for (const { bytes } of parts) {
@@ -346,7 +352,7 @@ export function splitCompound(
   return undefined
 }
 
-/** The type byte and the CRC-32 in front of a packet. */
+/** Size of the checksum header of a packet: a type byte and a CRC-32. */
 export const CHECKSUM_BYTES = 5
 
 export function withChecksum(message: Uint8Array): Uint8Array {

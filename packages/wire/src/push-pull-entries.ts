@@ -215,20 +215,20 @@ const isSame = (bytes: Uint8Array, at: number, versions: Versions): boolean =>
 const ENTRY_BYTES = 128
 
 /**
- * Entries to be sent, which are encoded when they are added. This takes less time than keeping an object for each of thousands of
- * members. Iterating gives what the receiver will get: unknown versions are zeros.
+ * Outgoing push/pull entries, encoded as they are added, which is faster than keeping an object for each of thousands
+ * of members. Iteration yields what the receiver will decode, so unknown versions appear as zeros.
  */
 export class PackedStates implements NodeStates {
   #words: Words
   #end = 0
   #length = 0
 
-  /** `count`: how many entries to expect. */
+  /** `count` is the expected number of entries. */
   constructor(count: number) {
     this.#words = wordsOf(new Uint8Array(count * ENTRY_BYTES))
   }
 
-  /** Encodes entries, unless they are. */
+  /** Encodes `entries`, or returns them as they are if they are already packed. */
   static of(entries: NodeStates): PackedStates {
     if (entries instanceof PackedStates) return entries
     const states = new PackedStates(entries.length)
@@ -247,12 +247,12 @@ export class PackedStates implements NodeStates {
     return this.#length
   }
 
-  /** The encoded entries. Read only. */
+  /** The encoded entries. Do not modify them. */
   get bytes(): Uint8Array {
     return this.#words.bytes.subarray(0, this.#end)
   }
 
-  /** Byte fields are views. */
+  /** Decodes the entries. Byte fields are views of the encoded buffer. */
   *[Symbol.iterator](): Generator<NodeState, void> {
     const reader = new ByteReader(this.bytes)
     while (reader.remaining > 0) yield nodeState.read(reader)
@@ -266,7 +266,7 @@ export class PackedStates implements NodeStates {
   }
 }
 
-/** While both sides have a different order, only one name in so many is looked up. */
+/** While the two member lists are in a different order, only one in this many names is looked up. */
 const MISSES_PER_SEARCH = 16
 
 /**

@@ -30,7 +30,7 @@ import { MAX_HELLO_BYTES } from './limits.ts'
 /** Raw bytes, or `null` for Go's nil. */
 export type Bytes = Uint8Array | null
 
-/** The versions of a member, which are six bytes on the wire. */
+/** A member's protocol and delegate versions, encoded as six bytes. */
 export interface Versions {
   readonly protocolMin: number
   readonly protocolMax: number
@@ -42,7 +42,7 @@ export interface Versions {
 
 export const VERSIONS_BYTES = 6
 
-/** What memberlist announces by default. */
+/** The versions that memberlist announces by default. */
 export const defaultVersions: Versions = {
   protocolMin: 1,
   protocolMax: 5,
@@ -52,7 +52,7 @@ export const defaultVersions: Versions = {
   delegateCurrent: 0,
 }
 
-/** Writes six bytes at `at`. For `null` they are zeros, since fewer bytes crash some Go peers. */
+/** Writes the six version bytes at offset `at`. `null` is written as zeros, since fewer bytes crash some Go peers. */
 export function putVersions(target: Uint8Array, at: number, versions: Versions | null): number {
   if (versions === null) target.fill(0, at, at + VERSIONS_BYTES)
   else {
@@ -66,7 +66,7 @@ export function putVersions(target: Uint8Array, at: number, versions: Versions |
   return at + VERSIONS_BYTES
 }
 
-/** Reads the six bytes from `start` on. `null`: there are fewer. */
+/** Decodes the six version bytes at offset `start`. Returns `null` if there are fewer. */
 export function decodeVersions(bytes: Uint8Array | null, start = 0): Versions | null {
   if (bytes === null || bytes.length < start + VERSIONS_BYTES) return null
   return {
@@ -356,7 +356,7 @@ function readHello(reader: ByteReader): Bytes {
   const start = reader.offset
   const hello = readBytes(reader)
   if (hello === null || hello.length <= MAX_HELLO_BYTES) return hello
-  throw new DecodeError('malformed', start, `${hello.length} bytes; at most ${MAX_HELLO_BYTES} are allowed`)
+  throw new DecodeError('malformed', start, `a hello of ${hello.length} bytes; the limit is ${MAX_HELLO_BYTES}`)
 }
 
 /** Reads a value. Throws `DecodeError`. */

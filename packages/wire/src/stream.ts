@@ -48,24 +48,24 @@ import { type BodyCodec, MapProgress } from './schema.ts'
 /** A large message is compressed only if its beginning becomes smaller. */
 const SAMPLE_BYTES = 64 * 1024
 
-/** How a message is encoded for a stream. */
+/** Options for encoding a stream message. */
 export interface StreamOptions {
-  /** How the message is compressed. Default `none`. */
+  /** The compression algorithm. Default `none`. */
   readonly compression?: Compression | undefined
   /**
-   * `always`: even if that makes the message larger, as HashiCorp's memberlist does. `if-smaller`, the default, as Grafana's fork
-   * does, and only if the first 64 KiB become smaller.
+   * When to compress. `always` compresses even if the message grows, like HashiCorp's memberlist. `if-smaller` (the
+   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink.
    */
   readonly when?: 'always' | 'if-smaller' | undefined
-  /** Authenticated when the message is encrypted. Its header is not written here. Default none. */
+  /** The cluster label, used as associated data for encryption. The label header is not written. Default none. */
   readonly label?: string | undefined
-  /** The keys, and whether they are used. Default: nothing is encrypted. */
+  /** Encryption settings. Default: nothing is encrypted. */
   readonly encryption?: Encryption | undefined
 }
 
 /**
- * Encodes a message for a stream. The caller has to send `labelHeader(label)` in front of a request. A reply has no label header,
- * but the label is authenticated in it, too.
+ * Encodes a message for a stream. The caller must send `labelHeader(label)` before a request. A reply has no label
+ * header, but still authenticates the label when encrypted.
  */
 export function encodeStreamMessage(message: StreamMessage, options: StreamOptions = {}): Uint8Array {
   const compact = encodeCompact(message, options)
@@ -153,7 +153,7 @@ function failure(reason: DropReason, offset: number, detail: string, answer = fa
 }
 
 const above = (most: number, offset: number, what: string): StreamResult =>
-  failure('too-large', offset, `${what}; at most ${most} are allowed`)
+  failure('too-large', offset, `${what}; the limit is ${most}`)
 
 const allowedTypes: Readonly<Record<StreamRole, ReadonlySet<number>>> = {
   acceptor: new Set([MessageType.ping, MessageType.user, MessageType.pushPull]),
@@ -252,7 +252,11 @@ class MessageReader {
       this.offset = reader.offset
       if (nodes.length === nodeCount) break
       if (this.#unusualNodes >= MAX_UNUSUAL_NODE_STATES)
-        return failure('too-large', this.offset, `more than ${MAX_UNUSUAL_NODE_STATES} entries in an unusual form`)
+        return failure(
+          'too-large',
+          this.offset,
+          `more than ${MAX_UNUSUAL_NODE_STATES} entries with a non-canonical encoding`,
+        )
       nodes.add(this.#bounded(nodeState, reader, MAX_NODE_STATE_BYTES))
       // An entry of the usual form comes here if it arrived in pieces.
       if (entryEnd(wordsOf(reader.bytes), this.offset, reader.offset) < 0) this.#unusualNodes++
@@ -274,24 +278,24 @@ class MessageReader {
 }
 
 export interface StreamLimits {
-  /** Bytes of all compressed parts together. Default 40 MiB. */
+  /** Maximum total decompressed size of all compressed parts. Default 40 MiB. */
   readonly maxDecompressedBytes?: number | undefined
-  /** Bytes of the application's state in a push/pull. Default 64 MiB. */
+  /** Maximum size of the application state in a push/pull. Default 64 MiB. */
   readonly maxUserStateBytes?: number | undefined
-  /** Entries of a push/pull. Default 1,048,576. */
+  /** Maximum number of entries in a push/pull. Default 1,048,576. */
   readonly maxNodeStates?: number | undefined
 }
 
 export interface StreamReaderOptions {
   /** The acceptor reads requests, which have a label; the initiator reads replies, which have none. */
   readonly role: StreamRole
-  /** The label of the cluster. Default: none. */
+  /** The cluster label. Default: none. */
   readonly label?: string | undefined
   /** Which labels are accepted. Default `strict`. */
   readonly labelMode?: LabelMode | undefined
-  /** The keys. Default: encrypted messages are refused. */
+  /** Encryption settings. Default: encrypted messages are rejected. */
   readonly encryption?: Encryption | undefined
-  /** What one message may have. */
+  /** Size limits for the message. */
   readonly limits?: StreamLimits | undefined
 }
 
@@ -301,10 +305,10 @@ const MAX_WRAPPER_BYTES = MAX_COMPRESSED_BYTES + MAX_SMALL_MESSAGE_BYTES
 /** Memory of one decoded entry of a push/pull, about. On the wire it may be a single byte. */
 const NODE_STATE_MEMORY_BYTES = 256
 
-/** Reads one message from the pieces of a stream. */
+/** Incrementally decodes one message from the chunks of a stream. */
 export class StreamReader {
   readonly #options: StreamReaderOptions
-  /** What an encrypted answer has to authenticate: the label of the request. */
+  /** The label of the request, which an encrypted reply must authenticate. */
   label: string
   #bytes = new Uint8Array(0)
   #length = 0
@@ -324,7 +328,7 @@ export class StreamReader {
     this.#labelRead = options.role === 'initiator'
   }
 
-  /** Adds a copy of the next piece. */
+  /** Appends a copy of the next chunk. */
   push(chunk: Uint8Array): void {
     if (this.#result.kind !== 'need-more' || this.#ended) return
     const needed = this.#length + chunk.length
@@ -341,27 +345,27 @@ export class StreamReader {
     this.#length = needed
   }
 
-  /** The bytes behind the message that came before {@link next} returned it. A view. */
+  /** A view of the bytes that followed the message and were pushed before {@link next} returned it. */
   get rest(): Uint8Array {
     return this.#bytes.subarray(this.#end, this.#length)
   }
 
-  /** Whether a push/pull is being received, neither encrypted nor compressed. */
+  /** Whether an unencrypted, uncompressed push/pull is being received. */
   get isPushPullUnderWay(): boolean {
     return this.#message?.isPushPull ?? false
   }
 
-  /** Memory that the unfinished message takes, about. Streams together can be bounded by it. */
+  /** Approximate memory held for the incomplete message. Use it to enforce a limit across streams. */
   get heldBytes(): number {
     return this.#bytes.length + NODE_STATE_MEMORY_BYTES * (this.#message?.nodes.length ?? 0)
   }
 
-  /** The peer has finished sending. */
+  /** Signals that the peer has finished sending. */
   end(): void {
     this.#ended = true
   }
 
-  /** The message, if it is complete. Never throws. */
+  /** Returns the message if it is complete, or else the current state. Never throws. */
   next(): StreamResult {
     if (this.#result.kind === 'need-more') this.#result = this.#read()
     if (this.#result.kind === 'need-more' && this.#ended) this.#result = this.#cutShort()
@@ -382,7 +386,7 @@ export class StreamReader {
       return failure(
         'not-encrypted',
         this.#offset,
-        'the message is not encrypted, which is required here, or it came by another transport',
+        'the message is not encrypted but encryption is required, or the peer uses a different transport',
         true,
       )
     if (type === MessageType.compress) return this.#readCompressed()
@@ -405,8 +409,7 @@ export class StreamReader {
 
   #readFrame(keys: readonly Uint8Array[]): StreamResult {
     const at = this.#offset
-    if (keys.length === 0)
-      return failure('encrypted', at, 'the message is encrypted, and no key is installed here', true)
+    if (keys.length === 0) return failure('encrypted', at, 'the message is encrypted, but no key is installed', true)
     const available = this.#length - at
     if (available < FRAME_HEADER_BYTES) return needMore
     const bodyBytes = frameBodyBytes(this.#bytes.subarray(at))
@@ -414,7 +417,7 @@ export class StreamReader {
       return failure(
         'too-large',
         at,
-        `an encrypted message of ${bodyBytes} bytes; at most ${MAX_FRAME_BYTES} are allowed`,
+        `an encrypted message of ${bodyBytes} bytes; the limit is ${MAX_FRAME_BYTES}`,
         true,
       )
     if (available < FRAME_HEADER_BYTES + bodyBytes) return needMore
@@ -427,7 +430,12 @@ export class StreamReader {
       this.label = label
     }
     if (!message)
-      return failure('decrypt-failed', at, 'no installed key fits: another key, another label, or damaged bytes', true)
+      return failure(
+        'decrypt-failed',
+        at,
+        'decryption failed with every installed key: wrong key, wrong label, or corrupt data',
+        true,
+      )
     if (message.length === 0) return failure('empty', at, 'the encrypted message is empty', true)
     const reader = new ByteReader(message)
     if (message[0] !== MessageType.compress) return this.#readWhole(reader, 'encrypted')
@@ -486,7 +494,7 @@ export class StreamReader {
     const result = new MessageReader(this.#options).read(reader)
     if (result.kind === 'message') return result
     const { reason, detail } =
-      result.kind === 'failed' ? result.drop : ({ reason: 'truncated', detail: 'it ends too early' } as const)
+      result.kind === 'failed' ? result.drop : ({ reason: 'truncated', detail: 'unexpected end of data' } as const)
     return failure(reason, this.#offset, `inside the ${wrapped} message: ${detail}`)
   }
 

@@ -1,7 +1,7 @@
 /** The only source of random numbers in this package. */
 import { randomFillSync } from 'node:crypto'
 
-/** Bytes of a nonce. */
+/** Length of a nonce, in bytes. */
 export const NONCE_BYTES = 12
 
 /** Nonces that are created at once, since a call for each takes as long as the encryption. */

@@ -40,8 +40,8 @@ describe('a list of networks', () => {
     ['10.0.0.0/', 'from 0 to 32'],
     ['10.0.0.0/8/8', 'from 0 to 32'],
     ['10.0.0.0/-1', 'from 0 to 32'],
-    ['10.0.0/8', 'write it like 10.0.0.0/8'],
-    ['', 'write it like 10.0.0.0/8'],
+    ['10.0.0/8', 'use CIDR notation, such as 10.0.0.0/8'],
+    ['', 'use CIDR notation, such as 10.0.0.0/8'],
   ])('refuses %s and says how to write it', (text, advice) => {
     expect(cidrProblem(text)).toContain(advice)
     expect(() => new CidrList([text])).toThrow(RangeError)

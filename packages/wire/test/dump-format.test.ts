@@ -68,7 +68,7 @@ describe('a printed dump', () => {
     expect(printed(packet)[1]).toBe('0002  a4 4e 6f 64 65 a8 1b 5b    Node "\\u{1b}[\\u{a}\\"\\\\\\xff\\u{9b}"')
     expect(
       explain(concatBytes([labelHeader('\u007f'), fromHex(ackHex)]), { label: 'x', labelMode: 'strict' }),
-    ).toContain('with the label "\\u{7f}", but')
+    ).toContain('received the label "\\u{7f}", but')
   })
 })
 
@@ -107,7 +107,7 @@ describe('a difference', () => {
     const text = describePacketDifference(wrapped(ackHex), wrapped(ackHex.replace(/2a$/, 'ff')))
     expect(text).toContain('in compress > Buf')
     expect(text).toMatch(/^- 000b .* SeqNo 42$/m)
-    expect(text).toMatch(/^! offset 17 \(0x0011\) of what is expanded: .* \(malformed\)$/m)
+    expect(text).toMatch(/^! offset 17 \(0x0011\) of the expanded data: .* \(malformed\)$/m)
   })
 
   it('may be that one ends early, or that there is none', () => {

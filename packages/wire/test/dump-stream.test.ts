@@ -19,7 +19,7 @@ describe('streams', () => {
     expect(lines(dump)).toEqual([
       '0 label "prod"',
       '6 frame encrypted, 195 bytes',
-      '11 authenticated beside it these 5 bytes and the label "prod"',
+      '11 associated data these 5 bytes and the label "prod"',
       '11 encrypted version 1',
       '12 nonce',
       '24 ciphertext 166 bytes',
@@ -65,7 +65,7 @@ describe('streams', () => {
       '0 user',
       '2 UserMsgLen 3',
       '14 payload 3 bytes |abc|',
-      '17 behind it 2 bytes, not read',
+      '17 trailing data 2 bytes, not read',
     ])
     const error = encodeStreamMessage({ type: 'error', error: 'no such key' }, { compression: 'none' })
     expect(values(dumpStream(error, { role: 'initiator' }), 'Error')).toEqual(['"no such key"'])

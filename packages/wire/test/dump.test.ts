@@ -120,7 +120,7 @@ describe('packets', () => {
     const six = aliveHex.replace('a40a000001', 'b020010db8000000000000000000000001')
     expect(values(dumpPacket(fromHex(six)), 'Addr')).toEqual(['2001:db8::1'])
     expect(values(dumpPacket(fromHex(aliveHex.replace('a40a000001', 'a30a0000'))), 'Addr')).toEqual([
-      '3 bytes, no IP address',
+      '3 bytes, not an IP address',
     ])
     expect(values(dumpPacket(fromHex(aliveHex.replace('a44d657461c0', 'a44d657461a0'))), 'Meta')).toEqual(['empty'])
     expect(values(dumpPacket(fromHex(aliveHex.replace('a6010502000000', 'a3010502'))), 'Vsn')).toEqual([
@@ -137,8 +137,8 @@ describe('packets', () => {
       '0 nack',
       '2 "Zone" unknown, ignored (3 bytes of value)',
       '10 SeqNo 1',
-      '17 SeqNo 2 (again: this one counts)',
-      '24 behind it 2 bytes, ignored',
+      '17 SeqNo 2 (duplicate: this one is used)',
+      '24 trailing data 2 bytes, ignored',
     ])
     expect(dump.problems).toEqual([])
   })

@@ -7,35 +7,38 @@ import type { DropReason } from '../drop.ts'
 import type { LabelMode } from '../label.ts'
 import { type BodyCodec, type Bytes, type Field, readValue, type Versions } from '../schema.ts'
 
-/** Entries of one dump. Later bytes are still checked for problems. */
+/** Entries in one dump. Later bytes are still checked for problems. */
 export const MAX_DUMP_ENTRIES = 20_000
-/** Problems of one dump. */
+/** Problems listed in one dump. */
 export const MAX_DUMP_PROBLEMS = 1000
 
-/** One part of the bytes. */
+/** One field or section of the dumped bytes. */
 export interface DumpEntry {
-  /** Where it begins in the `layer`, or else in the given bytes. */
+  /** Start offset within `layer`, or within the input if there is no layer. */
   readonly offset: number
-  /** With the entries inside it, except for those of other layers. */
+  /** Size including nested entries, except those in other layers. */
   readonly sizeBytes: number
-  /** How deep it is nested, from 0 on. */
+  /** Nesting depth, starting at 0. */
   readonly depth: number
   readonly name: string
-  /** For people, with control characters escaped; empty where the name is enough. */
+  /** Human-readable value with control characters escaped. Empty if the name says enough. */
   readonly value: string
-  /** The bytes (a view) that belong to no other entry: those of all entries of a layer are the whole layer. Headings have none. */
+  /**
+   * A view of the bytes that belong to this entry alone. Together, the entries of a layer cover all of its bytes.
+   * Absent for headings.
+   */
   readonly bytes?: Uint8Array
-  /** Which decrypted or decompressed bytes it is in: `decrypted`, `expanded`, `expanded 2`, … */
+  /** The decrypted or decompressed buffer that contains the entry: `decrypted`, `expanded`, `expanded 2`, … */
   readonly layer?: string
 }
 
-/** Why bytes would be refused, also by dskit's TCP transport. */
+/** Why bytes would be rejected, including the reasons of dskit's TCP transport. */
 export type DumpReason = DropReason | 'frame-malformed' | 'digest-mismatch'
 
-/** A part that a member would refuse. */
+/** A part of the input that a member would reject. */
 export interface DumpProblem {
   readonly reason: DumpReason
-  /** As for {@link DumpEntry}, as exact as it is known. */
+  /** Best-known offset of the problem, interpreted as in {@link DumpEntry}. */
   readonly offset: number
   readonly layer?: string
   readonly detail: string
@@ -44,29 +47,31 @@ export interface DumpProblem {
 export interface Dump {
   readonly kind: 'packet' | 'stream'
   readonly sizeBytes: number
-  /** In the order of the bytes. An entry comes before those inside it. */
+  /** The entries in byte order. A parent precedes its nested entries. */
   readonly entries: readonly DumpEntry[]
-  /** Entries beyond {@link MAX_DUMP_ENTRIES}. */
+  /** Number of entries omitted beyond {@link MAX_DUMP_ENTRIES}. */
   readonly omittedEntries: number
-  /** Empty if a member with the same settings accepts all bytes. */
+  /** Empty if a member with the same settings would accept the whole input. */
   readonly problems: readonly DumpProblem[]
-  /** Problems beyond {@link MAX_DUMP_PROBLEMS}. */
+  /** Number of problems omitted beyond {@link MAX_DUMP_PROBLEMS}. */
   readonly omittedProblems: number
 }
 
-/** Options of all dumps. */
+/** Options common to all dump functions. */
 export interface DumpOptions {
-  /** The label of the receiver, which is authenticated in encrypted messages. Default: the label that is found. */
+  /**
+   * The receiver's label, which is the associated data of encrypted messages. Default: the label found in the input.
+   */
   readonly label?: string | undefined
   /** Which labels are accepted. Default `ignore`. */
   readonly labelMode?: LabelMode | undefined
-  /** Keys for decryption, the primary key first. Default none. A wrong length throws `KeyringError`. */
+  /** Decryption keys, primary key first. A key of invalid length throws a `KeyringError`. Default none. */
   readonly keys?: readonly Uint8Array[] | undefined
-  /** Whether plaintext is a problem if there are keys. Default true, as for a member. */
+  /** Whether to report plaintext as a problem when keys are given. Default true, as for a member. */
   readonly verifyIncoming?: boolean | undefined
-  /** `dskit`: the bytes are those of dskit's TCP transport, with its own header and digest. Default none. */
+  /** Use `dskit` for input captured from dskit's TCP transport, which adds its own header and digest. Default none. */
   readonly framing?: 'none' | 'dskit' | undefined
-  /** Default 40 MiB, as for a member. */
+  /** Maximum size of decompressed data. Default 40 MiB, as for a member. */
   readonly maxDecompressedBytes?: number | undefined
 }
 
@@ -230,7 +235,7 @@ function dumpField<Body extends object>(pen: Pen, reader: ByteReader, codec: Bod
   }
   const value = readValue(reader, field.type)
   const text = pen.sheet.isFull ? '' : valueText(field, value, reader, valueStart)
-  pen.entry(start, reader.offset, field.key, seen.has(field.key) ? `${text} (again: this one counts)` : text)
+  pen.entry(start, reader.offset, field.key, seen.has(field.key) ? `${text} (duplicate: this one is used)` : text)
   seen.add(field.key)
 }
 
@@ -260,7 +265,7 @@ function numberText(key: string, value: number | boolean): string {
 
 // Values as strings for people, in which control characters are escaped.
 
-/** Bytes of a value that are shown. */
+/** Bytes of a value shown in a dump. */
 export const MAX_PREVIEW_BYTES = 48
 
 /** `1 byte`, `2 bytes`. */
@@ -297,7 +302,7 @@ export function preview(bytes: Bytes): string {
 /** An IP address without its port. */
 export function ipText(ip: Bytes): string {
   if (ip === null || ip.length === 0) return preview(ip)
-  if (ip.length !== 4 && ip.length !== 16) return `${bytesText(ip.length)}, no IP address`
+  if (ip.length !== 4 && ip.length !== 16) return `${bytesText(ip.length)}, not an IP address`
   const text = formatAddress(ip, 0).replace(/^\[?(.*?)\]?:0$/, '$1')
   return ip.length === 16 && canonicalIp(ip).length === 4 ? `${text} (in 16 bytes)` : text
 }

@@ -6,7 +6,7 @@ import { dumpPacket, type PacketDumpOptions } from './packet.ts'
 import { dumpStream } from './stream.ts'
 
 export interface FormatOptions {
-  /** Use the colours of a terminal. Default false. */
+  /** Use ANSI terminal colours. Default false. */
   readonly colour?: boolean | undefined
   /** List the problems after the entries. Default true. */
   readonly problems?: boolean | undefined
@@ -14,12 +14,15 @@ export interface FormatOptions {
 
 const BYTES_A_ROW = 8
 const ROW_WIDTH = 3 * BYTES_A_ROW - 1
-/** Rows of one entry. Further bytes are counted. */
+/** Rows shown for one dump entry. Further bytes are only counted. */
 const MAX_ROWS = 4
 
 const styles = { offset: '2', name: '1', layer: '36', problem: '31' } as const
 
-/** Lines such as `0000  f4 04 70 72 6f 64        label "prod"`, indented by depth, with a heading for each other layer. */
+/**
+ * Formats a dump as lines such as `0000  f4 04 70 72 6f 64        label "prod"`, indented by depth, with a heading for
+ * each additional layer.
+ */
 export function formatDump(dump: Dump, { colour = false, problems = true }: FormatOptions = {}): string {
   const paint = painter(colour)
   const lines: string[] = []
@@ -40,7 +43,7 @@ export function formatDump(dump: Dump, { colour = false, problems = true }: Form
 }
 
 export function formatProblem({ reason, offset, layer, detail }: DumpProblem): string {
-  const place = layer === undefined ? '' : ` of what is ${layer}`
+  const place = layer === undefined ? '' : ` of the ${layer} data`
   return `offset ${offset} (0x${hexOffset(offset)})${place}: ${detail} (${reason})`
 }
 
@@ -84,20 +87,20 @@ function hexRows(bytes: Uint8Array): string[] {
 
 /** Entries shown before and behind a difference. */
 const CONTEXT_ENTRIES = 2
-/** Entries shown of each side of a difference. */
+/** Entries shown for each side of a difference. */
 const MAX_DIFFERING_ENTRIES = 40
 
 export interface ExplainOptions extends PacketDumpOptions {
-  /** Default: the first of these for which the bytes have no problem, else `packet`. */
+  /** How to interpret the bytes. Default: the first kind that decodes without problems, or else `packet`. */
   readonly kind?: 'packet' | 'request' | 'reply' | undefined
 }
 
-/** The dump of a packet or a stream as lines. */
+/** Dumps a packet or stream and formats it as text. */
 export const explain = (bytes: Uint8Array, options: ExplainOptions = {}): string => formatDump(dumpAny(bytes, options))
 
 /**
- * The first different byte of two packets or stream messages, and the entries around it: `-` for the expected and `+` for the actual
- * ones. Empty when the bytes are equal. For messages of failing tests.
+ * Describes the first byte at which two packets or stream messages differ, with the surrounding entries: `-` for
+ * expected and `+` for actual. Returns an empty string if they are equal. Intended for test failure messages.
  */
 export function describePacketDifference(
   expected: Uint8Array,

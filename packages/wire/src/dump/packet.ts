@@ -26,9 +26,9 @@ import {
 export type PacketDumpOptions = DumpOptions
 
 /**
- * Explains a datagram, whatever its bytes are. The problems are what `openPacket` and `decodePacket` refuse with the same settings,
- * but they stop at the first problem, and this continues where it can. Throws `KeyringError` for keys of a wrong length, and a
- * `RangeError` for a label above 255 bytes.
+ * Annotates a datagram, which may be malformed. It reports the same problems as `openPacket` and `decodePacket` with
+ * the same settings, but continues after a problem where possible. Throws a `KeyringError` for a key of invalid length,
+ * and a `RangeError` for a label longer than 255 bytes.
  */
 export function dumpPacket(bytes: Uint8Array, options: PacketDumpOptions = {}): Dump {
   const settings = {
@@ -72,7 +72,7 @@ function dumpDatagram(pen: Pen, start: number, end: number, settings: Settings):
   else dumpSealed(pen, header.end, end)
 }
 
-/** Lengths of parts that are shown. */
+/** Part lengths listed for a compound message in a dump. */
 const MAX_LISTED_LENGTHS = 16
 
 /** Dumps the plaintext of one packet, with one bound for all its compressed messages. */
@@ -125,7 +125,7 @@ class PayloadWalk {
       return pen.refuse('unknown-type', start, end, `messages of type ${typeText(type)} are not allowed in packets`)
     const name = typeNames.get(type)!.replace('P', ' p')
     const { body } = dumpBody(pen, reader, codec, { start, name, value: place })
-    pen.deeper().rest(reader.offset, end, 'behind it', `${bytesText(end - reader.offset)}, ignored`)
+    pen.deeper().rest(reader.offset, end, 'trailing data', `${bytesText(end - reader.offset)}, ignored`)
     if (body.type === 'indirect-ping' && body.target?.length !== 4 && body.target?.length !== 16)
       pen.problem('malformed', start, 'an indirect ping whose target is not an IP address')
   }
@@ -161,14 +161,14 @@ class PayloadWalk {
       reader.skip(length)
       this.#message(inner, at, reader.offset, nesting + 1, part)
     }
-    inner.rest(reader.offset, end, 'behind them', `${bytesText(reader.remaining)}, ignored`)
+    inner.rest(reader.offset, end, 'trailing data', `${bytesText(reader.remaining)}, ignored`)
   }
 
   #compressed(pen: Pen, reader: ByteReader, nesting: number, place: string): void {
     const start = reader.offset - 1
     const { body } = dumpBody(pen, reader, compressed, { start, name: 'compress', value: place })
     const inner = pen.deeper()
-    inner.rest(reader.offset, reader.end, 'behind it', `${bytesText(reader.remaining)}, ignored`)
+    inner.rest(reader.offset, reader.end, 'trailing data', `${bytesText(reader.remaining)}, ignored`)
     const inside = expand(inner, start, body, this.#expandableBytes)
     if (inside === undefined) return
     this.#expandableBytes -= inside.bytes.length
@@ -266,7 +266,7 @@ function dumpPacketFrame(pen: Pen, inside: (start: number, end: number) => void)
   if (!isConnection(pen, PACKET_CONNECTION, 'packet')) return
   const addressEnd = 2 + (bytes[1] ?? 0)
   if (bytes.length < addressEnd)
-    return pen.refuse('frame-malformed', 1, bytes.length, 'the address is missing or cut short')
+    return pen.refuse('frame-malformed', 1, bytes.length, 'the address is missing or truncated')
   const from = bytes.subarray(2, addressEnd)
   pen.entry(1, addressEnd, 'from', quotedBytes(from))
   if (parseAddress(decodeText(from)) === undefined) pen.problem('frame-malformed', 1, 'the address is not ip:port')

@@ -29,13 +29,14 @@ import { bytesText, type Dump, type DumpOptions, dumpBody, type Pen, preview, qu
 import { dumpLabel, dumpSealed, dumpStreamFrame, expand, openWith, typeText } from './packet.ts'
 
 export interface StreamDumpOptions extends DumpOptions {
-  /** `acceptor`, the default, for requests, which may have a label; `initiator` for replies, which have none. */
+  /** `acceptor` (the default) for requests, which may have a label, or `initiator` for replies, which have none. */
   readonly role?: StreamRole | undefined
 }
 
 /**
- * Explains one direction of a connection, whatever its bytes are. The problems are those for which `StreamReader` fails with the
- * same settings. Throws `KeyringError` for keys of a wrong length, and a `RangeError` for a label above 255 bytes.
+ * Annotates one direction of a stream, which may be malformed. It reports the problems that make a `StreamReader` with
+ * the same settings fail. Throws a `KeyringError` for a key of invalid length, and a `RangeError` for a label longer
+ * than 255 bytes.
  */
 export function dumpStream(bytes: Uint8Array, options: StreamDumpOptions = {}): Dump {
   const { role = 'acceptor', framing = 'none' } = options
@@ -74,7 +75,7 @@ class StreamWalk {
       pen.problem(
         'not-encrypted',
         messageStart,
-        'the message is not encrypted, which is required here, or it came by another transport',
+        'the message is not encrypted but encryption is required, or the peer uses a different transport',
       )
     this.#message(pen, messageStart, end)
   }
@@ -98,8 +99,7 @@ class StreamWalk {
 
   #frame(pen: Pen, start: number, end: number): void {
     const bodyStart = start + FRAME_HEADER_BYTES
-    if (this.#keys.length === 0)
-      pen.problem('encrypted', start, 'the message is encrypted, and no key is installed here')
+    if (this.#keys.length === 0) pen.problem('encrypted', start, 'the message is encrypted, but no key is installed')
     if (bodyStart > end)
       return pen.refuse('truncated', start, end, 'the stream ended inside the header of a frame', end)
     const sizeBytes = frameBodyBytes(pen.bytes.subarray(start))
@@ -113,24 +113,28 @@ class StreamWalk {
         'too-large',
         bodyStart,
         end,
-        `an encrypted message of ${sizeBytes} bytes; at most ${MAX_FRAME_BYTES} are allowed`,
+        `an encrypted message of ${sizeBytes} bytes; the limit is ${MAX_FRAME_BYTES}`,
         start,
       )
     const bodyEnd = bodyStart + sizeBytes
     if (bodyEnd > end)
-      return inner.refuse('truncated', bodyStart, end, `${sizeBytes} bytes wanted, ${end - bodyStart} are there`, end)
+      return inner.refuse('truncated', bodyStart, end, `expected ${sizeBytes} bytes, found ${end - bodyStart}`, end)
     const header = pen.bytes.subarray(start, bodyStart)
     const named = this.#label.length === 0 ? 'no label' : `the label ${quotedBytes(this.#label)}`
-    inner.entry(bodyStart, bodyStart, 'authenticated beside it', `these ${FRAME_HEADER_BYTES} bytes and ${named}`)
+    inner.entry(bodyStart, bodyStart, 'associated data', `these ${FRAME_HEADER_BYTES} bytes and ${named}`)
     dumpSealed(inner, bodyStart, bodyEnd)
-    pen.rest(bodyEnd, end, 'behind it', `${bytesText(end - bodyEnd)}, not read`)
+    pen.rest(bodyEnd, end, 'trailing data', `${bytesText(end - bodyEnd)}, not read`)
     if (this.#keys.length > 0) this.#opened(inner, start, pen.bytes.subarray(bodyStart, bodyEnd), header)
   }
 
   #opened(pen: Pen, start: number, body: Uint8Array, header: Uint8Array): void {
     const opened = openWith(body, this.#keys, concatBytes([header, this.#label]))
     if (!opened)
-      return pen.problem('decrypt-failed', start, 'no installed key fits: another key, another label, or damaged bytes')
+      return pen.problem(
+        'decrypt-failed',
+        start,
+        'decryption failed with every installed key: wrong key, wrong label, or corrupt data',
+      )
     const inside = pen.layer('decrypted', opened.plaintext, opened.by)
     if (inside.bytes.length === 0) return pen.problem('empty', start, 'the encrypted message is empty')
     this.#message(inside, 0, inside.bytes.length)
@@ -141,7 +145,7 @@ class StreamWalk {
     const reader = new ByteReader(pen.bytes, start + 1, end)
     try {
       const { body } = dumpBody(pen, reader, compressed, { start, name: 'compress' })
-      pen.rest(reader.offset, end, 'behind it', `${bytesText(end - reader.offset)}, not read`)
+      pen.rest(reader.offset, end, 'trailing data', `${bytesText(end - reader.offset)}, not read`)
       this.#expand(pen.deeper(), start, body)
     } catch (error) {
       if (!(error instanceof DecodeError)) throw error
@@ -173,7 +177,7 @@ function dumpStreamBody(pen: Pen, start: number, end: number, role: StreamRole):
     else if (type === MessageType.error && role === 'initiator')
       dumpBody(pen, reader, errorReply, { start, name: 'error' })
     else return pen.refuse('unknown-type', start, end, `messages of type ${typeText(type)} are not allowed here`)
-    pen.rest(reader.offset, end, 'behind it', `${bytesText(reader.remaining)}, not read`)
+    pen.rest(reader.offset, end, 'trailing data', `${bytesText(reader.remaining)}, not read`)
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error
     // A member would not wait for the end of such a long message.
@@ -221,7 +225,7 @@ function dumpPushPull(pen: Pen, reader: ByteReader, unit: Unit): void {
 
 /** The rest of a message is not read, because what it announces at `offset` exceeds a limit. */
 function refuseRest(pen: Pen, reader: ByteReader, offset: number, what: string, limit: number): void {
-  pen.deeper().refuse('too-large', reader.offset, reader.end, `${what}; at most ${limit} are allowed`, offset)
+  pen.deeper().refuse('too-large', reader.offset, reader.end, `${what}; the limit is ${limit}`, offset)
   reader.offset = reader.end
 }
 
@@ -231,6 +235,7 @@ function dumpOpaque(pen: Pen, reader: ByteReader, sizeBytes: number, name: strin
   const isWhole = sizeBytes <= reader.remaining
   reader.offset = isWhole ? start + sizeBytes : reader.end
   const bytes = pen.bytes.subarray(start, reader.offset)
-  pen.deeper().rest(start, reader.offset, name, isWhole ? preview(bytes) : `cut short after ${preview(bytes)}`)
-  if (!isWhole) pen.problem('truncated', reader.end, `${what} of ${sizeBytes} bytes, ${bytes.length} are there`)
+  pen.deeper().rest(start, reader.offset, name, isWhole ? preview(bytes) : `truncated after ${preview(bytes)}`)
+  if (!isWhole)
+    pen.problem('truncated', reader.end, `${what} of ${sizeBytes} bytes, but only ${bytes.length} are present`)
 }
