@@ -38,7 +38,7 @@ it('serf keys changes the keys only where all messages have to be encrypted', ()
   const install = { action: 'install', key: new Uint8Array(32) } as const
   expect(changeKeys(new Keyring(), true, install, undefined)).toEqual({ problem: 'encryption is not enabled' })
   const keyring = new Keyring([key])
-  expect(changeKeys(keyring, false, install, undefined).problem).toContain('only changed by hand')
+  expect(changeKeys(keyring, false, install, undefined).problem).toContain('cannot be changed remotely')
   expect(changeKeys(keyring, true, { action: 'remove', key }, undefined).problem).toContain('primary')
   expect(changeKeys(keyring, true, { action: 'install', key: key.subarray(1) }, undefined).problem).toContain('bytes')
   expect(keyring.keys()).toEqual([key])

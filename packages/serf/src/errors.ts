@@ -2,16 +2,19 @@ import { brandError } from '@hearsay/runtime/internal'
 
 /** Stable codes of {@link SerfError}. */
 export type SerfErrorCode =
-  /** A tag is not a string, or all tags together have more than 512 bytes. Fix: correct or shorten the tags. */
+  /** A tag value is not a string, or the encoded tags exceed 512 bytes. Fix: correct or shorten the tags. */
   | 'TAGS_INVALID'
-  /** A user event has no name, or too many bytes; the message has the limit. Fix: name it, or send less. */
+  /**
+   * A user event has no name, or exceeds the size limit given in the message. Fix: name the event, or send a smaller
+   * payload.
+   */
   | 'EVENT_INVALID'
-  /** An answer to a query has more bytes than can be sent. Fix: answer with less. */
+  /** A query response exceeds the size limit. Fix: send a smaller response. */
   | 'RESPONSE_TOO_LARGE'
-  /** The events are not connected with a member yet. Fix: give `delegate()` to a `Memberlist` first. */
+  /** The `Serf` instance is not attached to a member yet. Fix: pass `delegate()` to `Memberlist.use` first. */
   | 'NO_HOST'
 
-/** The caller passed something wrong. Never thrown because of received bytes. */
+/** An invalid call to the Serf API. Never thrown because of received data. */
 export class SerfError extends Error {
   static {
     brandError(SerfError, 'SerfError')

@@ -1,24 +1,24 @@
 /** Bounds on messages from other members, and on what is remembered of them. */
 
-/** Bytes of all tags: the bound of memberlist's metadata. */
+/** Total size of the encoded tags, which is memberlist's metadata limit. */
 export const MAX_TAGS_BYTES = 512
-/** Bytes of a user event that is sent, as in Serf by default. */
+/** Size of an outgoing user event, as in Serf's default configuration. */
 export const MAX_SENT_EVENT_BYTES = 512
-/** Bytes of an answer to a query, with its header, as in Serf by default. */
+/** Size of a query response including its header, as in Serf's default configuration. */
 export const MAX_SENT_RESPONSE_BYTES = 1024
-/** Members through which an answer is relayed: as many as an agent can ask for. */
+/** Members through which a query response is relayed: the most that an agent can request. */
 export const MAX_RELAYS = 255
-/** Payload of a received user event or query: the most that any agent can be configured to send. */
+/** Payload size of a received user event or query: the most that an agent can be configured to send. */
 export const MAX_RECEIVED_PAYLOAD_BYTES = 9 * 1024
 /** @deprecated Use {@link MAX_RECEIVED_PAYLOAD_BYTES}. */
 export const MAX_HEARD_PAYLOAD_BYTES = MAX_RECEIVED_PAYLOAD_BYTES
-/** Logical times whose events, or queries, are remembered, as in Serf. */
+/** Lamport times for which events or queries are remembered for deduplication, as in Serf. */
 export const MAX_REMEMBERED_TIMES = 512
-/** Remembered events, or queries, of one logical time. */
+/** Events or queries remembered per Lamport time. */
 export const MAX_REMEMBERED_PER_TIME = 16
-/** Members whose last intent is remembered. The oldest one is removed first. */
+/** Members whose latest intent is remembered. The oldest is evicted first. */
 export const MAX_INTENTS = 65_536
-/** Nested containers in an unknown field. */
+/** Nesting depth of containers in an unknown field. */
 export const MAX_DEPTH = 8
-/** Values in all maps and arrays of a message. */
+/** Total values in the maps and arrays of one message. */
 export const MAX_VALUES = 2 ** 19

@@ -22,54 +22,54 @@ import {
 import type { Drop } from '@hearsay/wire'
 import { MAX_DEPTH, MAX_VALUES } from './limits.ts'
 
-/** A member has joined. */
+/** Announces that a member has joined. */
 export interface JoinIntent {
   readonly time: number
   readonly node: string
 }
 
-/** A member is about to leave, or an operator has removed it. */
+/** Announces that a member is leaving, or that an operator has removed it. */
 export interface LeaveIntent {
   readonly time: number
   readonly node: string
-  /** Remove it from the list of members at once. */
+  /** Whether to remove the member from the member list immediately. */
   readonly prune: boolean
 }
 
-/** A message of an application to all members. */
+/** An application message to all members. */
 export interface UserEvent {
   readonly name: string
   readonly payload: Uint8Array
 }
 
-/** A user event as it is sent. */
+/** The wire form of a user event. */
 export interface EventMessage extends UserEvent {
   readonly time: number
-  /** Of several events with this name, members may report only the last one. */
+  /** Whether receivers may coalesce events with this name and report only the latest. */
   readonly coalesce: boolean
 }
 
-/** A question to all members, who answer to the sender. */
+/** A request to all members, which respond directly to the sender. */
 export interface Query {
   readonly time: number
   readonly id: number
   /** The name of the sender. */
   readonly source: string
-  /** 4 or 16 bytes. */
+  /** The sender's IP address, 4 or 16 bytes. */
   readonly address: Uint8Array
   readonly port: number
-  /** Which members have to answer: see `matchesQuery`. */
+  /** Selects the members that must respond; see `matchesQuery`. */
   readonly filters: readonly Uint8Array[]
-  /** Sum of {@link QUERY_FLAGS}. */
+  /** A bitmask of {@link QUERY_FLAGS}. */
   readonly flags: number
-  /** How many other members should relay each answer. */
+  /** Number of other members that should relay each response. */
   readonly relayFactor: number
   readonly timeoutNs: number
   readonly name: string
   readonly payload: Uint8Array
 }
 
-/** An answer to a query, or an acknowledgement. */
+/** A response to a query, or its acknowledgement. */
 export interface QueryResponse {
   readonly time: number
   readonly id: number
@@ -79,23 +79,26 @@ export interface QueryResponse {
   readonly payload: Uint8Array
 }
 
-/** `ack`: an acknowledgement is wanted, or this is one. `isPrivate`: do not send the query on. */
+/**
+ * Query flags. `ack` requests an acknowledgement or marks a response as one. `isPrivate` prevents the query from being
+ * rebroadcast.
+ */
 export const QUERY_FLAGS = { ack: 1, isPrivate: 2 } as const
 
-/** A message to send on to another member. */
+/** A message to forward to another member. */
 export interface Relay {
   readonly to: string
   readonly message: Uint8Array
 }
 
-/** The state of a member in a push/pull. */
+/** The Serf state that a member sends in a push/pull. */
 export interface SharedState {
   readonly time: number
-  /** The time of the last intent about each member, or 0. */
+  /** The Lamport time of the latest intent for each member, or 0. */
   readonly statusTimes: ReadonlyMap<string, number>
   readonly left: readonly string[]
   readonly eventTime: number
-  /** Recent events by their time. */
+  /** Recent events, grouped by Lamport time. */
   readonly events: readonly { readonly time: number; readonly events: readonly UserEvent[] }[]
   readonly queryTime: number
 }
@@ -108,11 +111,11 @@ export interface SerfMessages {
   readonly query: Query
   readonly response: QueryResponse
   readonly relay: Relay
-  /** Answers about name conflicts and keys, which are not decoded. */
+  /** Name conflict and key responses, which are not decoded. */
   readonly other: { readonly typeByte: number }
 }
 
-/** Any message: `{ type: 'join', time, node }` and so on. */
+/** Any Serf message, such as `{ type: 'join', time, node }`. */
 export type SerfMessage = {
   [Type in keyof SerfMessages]: { readonly type: Type } & SerfMessages[Type]
 }[keyof SerfMessages]
@@ -252,7 +255,7 @@ export function decodeTyped<T>(kind: Kind<T>, from: Uint8Array): T | undefined {
 
 const event = record<UserEvent>({ name: ['Name', text], payload: ['Payload', bytes] })
 
-/** In the order of their type bytes. */
+/** The message kinds, in the order of their type bytes. */
 const kinds = {
   leave: record<LeaveIntent>({ time: ['LTime', uint], node: ['Node', text], prune: ['Prune', bool] }),
   join: record<JoinIntent>({ time: ['LTime', uint], node: ['Node', text] }),
@@ -316,7 +319,7 @@ export function encodeRelay({ source, address, port }: Query, answer: Uint8Array
   return concatBytes([header, answer])
 }
 
-/** A message, or why the bytes were refused. */
+/** A decoded message, or the reason the bytes were rejected. */
 export type Decoded = { readonly ok: true; readonly message: SerfMessage } | { readonly ok: false; readonly drop: Drop }
 
 /** Decodes a user message, or the state of a push/pull. Never throws. Byte fields are views of `from`. */
@@ -337,5 +340,5 @@ function read(from: Uint8Array): SerfMessage {
   if (type !== undefined) return { type, ...kinds[type].read(reader) } as SerfMessage
   if (otherTypes.includes(typeByte)) return { type: 'other', typeByte }
   if (typeByte === RELAY) return { type: 'relay', ...relayHeader.read(reader), message: from.subarray(reader.offset) }
-  throw new DecodeError('malformed', 0, from.length === 0 ? 'no bytes' : `${typeByte} is not a message type of Serf`)
+  throw new DecodeError('malformed', 0, from.length === 0 ? 'no bytes' : `${typeByte} is not a Serf message type`)
 }

@@ -8,8 +8,9 @@ const names = list(text)
 const tagFilter = record({ tag: ['Tag', text], expression: ['Expr', text] })
 
 /**
- * Whether a member has to answer a query, by its name and tags. Regular expressions come from peers, and unlike Go's they may take
- * very long here. So one with groups, or with more than one repetition apart from a `.*` at either end, never matches.
+ * Returns whether a query's filters match a member's name and tags. Regular expressions come from peers and, unlike in
+ * Go, can backtrack catastrophically. An expression therefore never matches if it has groups, or more than one
+ * repetition other than a leading or trailing `.*`.
  */
 export function matchesQuery(
   { filters }: Pick<Query, 'filters'>,
@@ -37,7 +38,7 @@ function matches(expression: string, value: string): boolean {
   }
 }
 
-/** A change of the keys, which an operator starts with `serf keys`. */
+/** A keyring operation that an operator starts with `serf keys`. */
 export interface KeyRequest {
   readonly action: 'install' | 'use' | 'remove' | 'list'
   /** Empty for `list`. */
@@ -45,13 +46,13 @@ export interface KeyRequest {
 }
 
 export interface KeyAnswer {
-  /** Why it failed; `undefined` if it succeeded. */
+  /** The reason for the failure, or `undefined` on success. */
   readonly problem?: string | undefined
   /** For `list`: the keys, the primary key first. */
   readonly keys?: readonly Uint8Array[]
 }
 
-/** Keys of one answer, which has to fit into a packet. */
+/** Keys listed in one response, which must fit in a packet. */
 const MAX_ANSWERED_KEYS = 16
 
 const KEY_REQUEST = 7

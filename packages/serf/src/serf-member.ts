@@ -121,7 +121,7 @@ export class SerfMember implements SerfNode {
   /** An answer that gets lost is only logged: the member that asked may ask again. */
   #send(to: string, payload: Uint8Array): void {
     this.#memberlist.send(to, payload, { reliable: false }).catch((error: Error) => {
-      this.#logger?.debug('an answer could not be sent', { to, error: error.message })
+      this.#logger?.debug('a query response could not be sent', { to, error: error.message })
     })
   }
 
@@ -130,7 +130,10 @@ export class SerfMember implements SerfNode {
       try {
         listener(event)
       } catch (error) {
-        this.#logger?.error('a listener has thrown', { error: messageOf(error), code: 'HEARSAY_SERF_LISTENER_FAILED' })
+        this.#logger?.error('a Serf listener threw an error', {
+          error: messageOf(error),
+          code: 'HEARSAY_SERF_LISTENER_FAILED',
+        })
       }
   }
 }
@@ -146,7 +149,8 @@ export function changeKeys(
   logger: ProblemLogger | undefined,
 ): KeyAnswer {
   if (keyring.size === 0) return { problem: 'encryption is not enabled' }
-  if (!isVerified) return { problem: 'what is not encrypted is accepted here: keys are only changed by hand' }
+  if (!isVerified)
+    return { problem: 'this member accepts unencrypted messages, so its keys cannot be changed remotely' }
   if (action === 'list') return { keys: keyring.keys() }
   try {
     if (action === 'install') keyring.add(key)

@@ -27,12 +27,12 @@ import type { Tags } from './tags.ts'
 /** The prefix of queries that agents send to each other, which the application does not get. */
 const INTERNAL_QUERY = '_serf_'
 
-/** A query of another member. */
+/** A query received from another member. */
 export interface ReceivedQuery {
   readonly name: string
   readonly payload: Uint8Array
   readonly from: string
-  /** Sends the answer. Throws `RESPONSE_TOO_LARGE` when it would not arrive. */
+  /** Sends the response. Throws `RESPONSE_TOO_LARGE` if it exceeds the size limit. */
   respond(payload: Uint8Array): void
 }
 
@@ -42,28 +42,31 @@ export type HeardQuery = ReceivedQuery
 export interface SerfOptions {
   /** The member's name in the cluster. */
   readonly name: string
-  /** The current tags, which queries can be filtered by. Default: none. */
+  /** Returns the current tags, against which query filters are matched. Default: none. */
   readonly tags?: (() => Tags) | undefined
-  /** Sends a packet to a member, by name. */
+  /** Sends a packet to the named member. */
   readonly send: (to: string, payload: Uint8Array) => void
-  /** The longest payload that `send` takes. Default {@link MAX_SENT_RESPONSE_BYTES}, as for agents. */
+  /** Returns the largest payload that `send` accepts. Default {@link MAX_SENT_RESPONSE_BYTES}, as for Serf agents. */
   readonly maxSentBytes?: (() => number) | undefined
   /**
-   * Picks live members other than `source`, at random, that relay a copy of an answer to it; none when there are fewer than `count`. Default:
-   * answers are not relayed.
+   * Picks `count` random live members other than `source` to relay a copy of a response to it, or none if there are
+   * fewer than `count`. Default: responses are not relayed.
    */
   readonly relays?: ((count: number, source: string) => readonly string[]) | undefined
-  /** Called once for each user event since the first join. */
+  /** Called once for each user event sent after the first join. */
   readonly onEvent?: ((event: UserEvent) => void) | undefined
-  /** Gets each query that is meant for this member. */
+  /** Called for each query that matches this member. */
   readonly onQuery?: ((query: ReceivedQuery) => void) | undefined
-  /** An operator changes the encryption keys of the cluster. Default: do not answer. */
+  /**
+   * Handles an operator's request to list or change the cluster's encryption keys. Default: such requests are not
+   * answered.
+   */
   readonly onKeys?: ((request: KeyRequest) => KeyAnswer) | undefined
 }
 
 const isSameEvent = (a: UserEvent, b: UserEvent): boolean => a.name === b.name && equalBytes(a.payload, b.payload)
 
-/** Does no I/O: messages arrive and leave through {@link Serf.delegate}. */
+/** Serf's protocol logic. It does no I/O: messages are received and sent through {@link Serf.delegate}. */
 export class Serf {
   readonly #options: SerfOptions
   readonly #clock = new LamportClock()
@@ -82,7 +85,7 @@ export class Serf {
     this.#options = options
   }
 
-  /** For `memberlist.use(serf.delegate())`. */
+  /** Returns the delegate to pass to `memberlist.use()`. */
   delegate(): SerfDelegate {
     return {
       attach: (host) => {
@@ -95,8 +98,8 @@ export class Serf {
   }
 
   /**
-   * Sends a user event to all other members. `coalesce`: of several events with this name, they may report only the last one. Throws
-   * `EVENT_INVALID` for an event without a name or above 512 bytes.
+   * Sends a user event to all other members. With `coalesce`, receivers may report only the latest of several events
+   * with this name. Throws `EVENT_INVALID` if the name is empty or the event exceeds 512 bytes.
    */
   event(name: string, payload: Uint8Array = new Uint8Array(0), { coalesce = true } = {}): void {
     const event = {
@@ -111,7 +114,7 @@ export class Serf {
     if (message.length > MAX_SENT_EVENT_BYTES)
       throw new SerfError(
         'EVENT_INVALID',
-        `the event takes ${message.length} bytes; agents send at most ${MAX_SENT_EVENT_BYTES}`,
+        `the event is too large: ${message.length} bytes, and the limit is ${MAX_SENT_EVENT_BYTES}`,
       )
     this.#eventClock.tick()
     this.#events.isNews({ name, payload: event.payload }, event.time, this.#eventClock.now)
@@ -119,8 +122,8 @@ export class Serf {
   }
 
   /**
-   * Announces that this member is about to leave, so that agents show it as left instead of failed. Resolves when it was sent often
-   * enough, or when there are no other members. Leave the memberlist afterwards.
+   * Broadcasts a leave intent, so that agents show this member as left instead of failed. Resolves when the intent has
+   * been gossiped, or when there are no other members. Call `memberlist.leave()` afterwards.
    */
   leave(): Promise<void> {
     this.#isLeaving = true
@@ -217,7 +220,7 @@ export class Serf {
     if (answer.length > maxBytes)
       throw new SerfError(
         'RESPONSE_TOO_LARGE',
-        `the answer takes ${answer.length} bytes; at most ${maxBytes} can be sent`,
+        `the response is too large: ${answer.length} bytes, and the limit is ${maxBytes}`,
       )
     send(source, answer)
     if (relayFactor === 0 || !relays) return
@@ -272,7 +275,7 @@ export class Serf {
 
   /** `payload`: the bytes of the message. */
   #broadcast(message: SerfMessage, payload: Uint8Array, onFinished?: () => void): void {
-    if (!this.#host) throw new SerfError('NO_HOST', 'use delegate() first')
+    if (!this.#host) throw new SerfError('NO_HOST', 'call memberlist.use(serf.delegate()) first')
     // A newer intent about a member replaces an older one in the queue.
     const isIntent = message.type === 'join' || message.type === 'leave'
     const key = isIntent ? `serf/intent/${message.node}` : `serf/${this.#keyCount++}`
@@ -280,31 +283,34 @@ export class Serf {
   }
 }
 
-/** The part of `Memberlist` that is used. */
+/** The subset of `Memberlist` that Serf uses. */
 export interface SerfHost {
   broadcast(item: SerfBroadcast): void
-  /** Other members that are alive or suspect. */
+  /** Returns the names of the other alive or suspect members. */
   memberNames(): readonly string[]
 }
 
-/** A message for all members. */
+/** A message to gossip to all members. */
 export interface SerfBroadcast {
-  /** A newer message replaces one with the same key in the queue. */
+  /** A newer message replaces a queued one with the same key. */
   readonly key: string
   readonly names: readonly string[]
   readonly version: number
   readonly class: 'user'
   readonly payload: Uint8Array
-  /** The message was sent often enough, or was replaced. */
+  /** Called when the message has been fully transmitted or was replaced. */
   readonly onFinished?: () => void
 }
 
 export interface SerfDelegate {
   attach(host: SerfHost): void
-  /** `payload` is valid during the call. */
+  /** Receives a user message. `payload` is valid only during the call. */
   onMessage(payload: Uint8Array): void
   localState(): Uint8Array
-  /** `state` is valid during the call. `source.member` is set if this member started the push/pull. */
+  /**
+   * Merges a peer's state. `state` is valid only during the call. `source.member` is set if this member initiated the
+   * push/pull.
+   */
   mergeRemoteState(state: Uint8Array, join: boolean, source: { readonly member?: string | undefined }): void
 }
 

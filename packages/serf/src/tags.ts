@@ -9,18 +9,24 @@ export type Tags = Readonly<Record<string, string>>
 const TAGS = 0xff
 const tagMap = mapOf(text)
 
-/** Encodes tags in the order of their names. Throws `TAGS_INVALID` for a value that is not a string, and above 512 bytes. */
+/** Encodes tags, sorted by name. Throws `TAGS_INVALID` if a value is not a string or the result exceeds 512 bytes. */
 export function encodeTags(tags: Tags): Uint8Array {
   const wrong = Object.entries(tags).find(([name, value]) => name === '' || typeof value !== 'string')
   if (wrong)
-    throw new SerfError('TAGS_INVALID', `a tag needs a name and a string, not ${JSON.stringify(wrong.join('='))}`)
+    throw new SerfError('TAGS_INVALID', `a tag needs a name and a string value, not ${JSON.stringify(wrong.join('='))}`)
   const meta = encodeTyped(TAGS, tagMap, new Map(Object.entries(tags).sort(([a], [b]) => (a < b ? -1 : 1))))
   if (meta.length > MAX_TAGS_BYTES)
-    throw new SerfError('TAGS_INVALID', `the tags take ${meta.length} bytes; at most ${MAX_TAGS_BYTES} are allowed`)
+    throw new SerfError(
+      'TAGS_INVALID',
+      `the tags are too large: ${meta.length} bytes, and the limit is ${MAX_TAGS_BYTES}`,
+    )
   return meta
 }
 
-/** Never throws. As in Serf, metadata in another form is the tag `role`. A damaged map is empty. */
+/**
+ * Decodes tags from member metadata. As in Serf, metadata in any other format becomes the `role` tag. A malformed map
+ * yields no tags. Never throws.
+ */
 export function decodeTags(meta: Uint8Array): Tags {
   if (meta[0] !== TAGS) return { role: decodeText(meta) }
   return Object.fromEntries(decodeTyped(tagMap, meta) ?? [])
