@@ -41,7 +41,7 @@ describe('a value with more parts than can be read', () => {
 
   it('is refused in a register', () => {
     const list = new Array<number>(MAX_VALUE_FIELDS + 1).fill(1)
-    expect(() => register.empty().set(list)).toThrow(`more than ${MAX_VALUE_FIELDS} properties and list elements`)
+    expect(() => register.empty().set(list)).toThrow(`more than ${MAX_VALUE_FIELDS} properties and array elements`)
     expect(() => register.empty().set(list.slice(1))).not.toThrow()
   })
 

@@ -68,7 +68,7 @@ export class Scan {
   /** One value of any kind. The cases are in the order of the MessagePack specification. */
   value(depth: number) {
     const at = this.offset
-    if (--this.#fieldsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_FIELDS} properties and list elements`)
+    if (--this.#fieldsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_FIELDS} properties and array elements`)
     const token = this.#uint(1)
     if (token <= 0x7f || token >= 0xe0) return
     if (token <= 0x8f) return this.#map(token & 0x0f, depth)
@@ -164,7 +164,7 @@ export class Scan {
   }
 
   #countObject(): void {
-    if (--this.#objectsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_OBJECTS} objects, lists, dates and byte arrays`)
+    if (--this.#objectsLeft < 0) throw this.#tooLarge(`${MAX_VALUE_OBJECTS} objects, arrays, dates and byte arrays`)
   }
 
   #extension(length: number): void {
