@@ -1,6 +1,7 @@
 /** The handlers of one member, and the memory that their unfinished calls may take. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime'
+import type { BatchClock } from './batch-clock.ts'
 import { type HandlerError, InvalidBody, invalidArgument, tooLong } from './call-errors.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame } from './frames.ts'
@@ -127,7 +128,7 @@ export interface HandlersHost<Source> {
   /** A call has finished after its handler returned, so there may be room for a notification. */
   finished(): void
   readonly counters: Pick<Counters, 'drop' | 'handled'>
-  readonly system: { now(): number }
+  readonly clock: BatchClock
 }
 
 export class Handlers<Source extends { readonly member: string }> {
@@ -228,10 +229,10 @@ export class Handlers<Source extends { readonly member: string }> {
   /** Never throws or rejects. `name` is as it arrives from another member. */
   call(name: string, body: Body, context: Answering, isNotification: boolean): Outcome | Promise<Outcome> {
     const registered = this.#registered.get(name)
-    const { counters, system } = this.#host
+    const { counters, clock } = this.#host
     if (registered) registered.histogram ??= counters.handled.of(name)
     const histogram = registered ? registered.histogram : counters.handled.of(name && OTHER_REQUESTS)
-    const call = { name, context, isNotification, histogram, startMs: system.now() }
+    const call = { name, context, isNotification, histogram, startMs: clock.recent() }
     if (!registered)
       return this.#refuse(call, 'NO_HANDLER', `there is no handler for ${shown(name)}: call handle() with this name`)
     if (this.#isFull(registered, body.bytes)) {
@@ -239,9 +240,12 @@ export class Handlers<Source extends { readonly member: string }> {
       registered.isOverloaded = true
       return this.#refuse(call, 'TOO_MANY_REQUESTS', `${registered.count} earlier calls have not finished`)
     }
+    // The handler may call others on this member.
+    clock.invalidate()
     try {
       const answer = registered.handler(body, context)
       if (!isThenable(answer)) return this.#checked(call, answer)
+      clock.invalidate()
       return this.#await(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
     } catch (error) {
       return this.#threw(call, error)
@@ -279,7 +283,7 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   #measure({ histogram, startMs }: Call, hasFailed: boolean): void {
-    histogram?.record(this.#host.system.now() - startMs, hasFailed)
+    histogram?.record(this.#host.clock.now() - startMs, hasFailed)
   }
 
   #threw(call: Call, error: unknown): Refusal {

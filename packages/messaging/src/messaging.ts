@@ -1,6 +1,7 @@
 /** `Messaging`: messages and requests between the members of a cluster. It runs the connections of one member. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
+import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Connections } from './connections.ts'
 import { MessagingError } from './errors.ts'
@@ -55,6 +56,7 @@ export class Messaging {
   readonly #receiver: Receiver<Session<Call>>
   readonly #requests: Requests
   readonly #localTurns: LocalTurns
+  readonly #clock: BatchClock
   /** `undefined`: the packets of membership need no connections. */
   readonly #packets: PacketCarrier | undefined
   readonly #gathered = new GatheredMessages()
@@ -78,6 +80,7 @@ export class Messaging {
     this.#options = options
     this.#system = system
     this.#localTurns = new LocalTurns(system)
+    this.#clock = new BatchClock(system)
     const perform = (effect: ConnectionsEffect<Call>): void => {
       this.#isPerforming = true
       try {
@@ -89,7 +92,7 @@ export class Messaging {
     this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(this.#machine, { perform }, system)
     const handlers: Handlers<Session<Call>> = new Handlers({
       counters,
-      system,
+      clock: this.#clock,
       answer: (session, frame) => {
         this.#hasAnswered = true
         this.#input({ kind: 'answer', session, frame: this.#kept(frame) })
@@ -106,7 +109,7 @@ export class Messaging {
       isPaused: () => this.#machine.isPaused,
     })
     this.#requests = new Requests({
-      ...{ name, handlers, counters, system, localTurns: this.#localTurns },
+      ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
       send: (member, frame, call) => this.#queue(member, frame, call),
       cancel: (member, id) => this.#input({ kind: 'cancel', member, id }),
       hasSessions: (member) => this.#machine.hasSessions(member),
@@ -595,8 +598,10 @@ export class Messaging {
     const { session, frames } = arrived
     session.address = remote
     this.#hasAnswered = false
+    this.#clock.setInBatch(true)
     for (const frame of frames) {
       if (this.#closed) return
+      if (frame.kind !== 'request' && frame.kind !== 'answer') this.#clock.invalidate()
       if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
       else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
       else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, session.member))
@@ -606,6 +611,7 @@ export class Messaging {
         this.#receiver.receive(session, frame)
       }
     }
+    this.#clock.setInBatch(false)
     // The other side can work on these answers while the next batch is read.
     if (this.#hasAnswered) this.#input({ kind: 'flush' })
   }

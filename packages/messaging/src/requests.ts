@@ -1,6 +1,7 @@
 /** The requests of one member that wait for an answer: their numbers, timeouts and cancellation. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown, whenAborted } from '@hearsay/runtime'
+import type { BatchClock } from './batch-clock.ts'
 import { abortedBy, failureError, invalidArgument } from './call-errors.ts'
 import { MessagingError } from './errors.ts'
 import type { AnswerFrame, FailureFrame, RequestFrame } from './frames.ts'
@@ -43,6 +44,7 @@ export interface RequestsHost {
   sharedError(key: string, make: () => MessagingError): MessagingError
   readonly handlers: Pick<Handlers<never>, 'call'>
   readonly localTurns: LocalTurns
+  readonly clock: BatchClock
   readonly counters: Pick<Counters, 'fail' | 'sent'>
   readonly system: Pick<MessagingSystem, 'arm' | 'now'>
 }
@@ -169,7 +171,7 @@ export class Requests {
     asked.stopListening?.()
     if (!this.#slots.remove(member, id)) this.sendWaiting(member) // mutant: next-request
     const hasFailed = outcome instanceof MessagingError
-    this.#host.counters.sent.of(asked.name)?.record(this.#host.system.now() - asked.startMs, hasFailed)
+    this.#host.counters.sent.of(asked.name)?.record(Math.max(0, this.#host.clock.recent() - asked.startMs), hasFailed)
     if (!hasFailed) return asked.caller.answered(outcome)
     this.#host.counters.fail(outcome.code)
     asked.caller.failed(outcome)

@@ -38,6 +38,32 @@ it('durations fall into cumulative buckets whose bounds are inclusive', async ()
   }
 })
 
+it('a handler is not charged for other work in its batch, or between batches', async () => {
+  const system = { ...nodeSystem, now: () => nowMs }
+  const spend = <T>(durationMs: number, result: T): T => {
+    nowMs += durationMs
+    return result
+  }
+  const c = members.add('c', { system, onMessages: () => spend(1000, undefined) })
+  c.handle('sync', (body) => spend(1, body))
+  c.handle('async', async (body) => spend(1000, body))
+  c.handle('nested', async (body) => spend(1000, c.request('c', 'sync', body)))
+  const sync = () => a.request('c', 'sync', text(''))
+  await sync()
+  nowMs += 1000
+  await Promise.all([
+    sync(),
+    sync(),
+    a.send('c', text('x')),
+    sync(),
+    a.request('c', 'async', text('')),
+    sync(),
+    a.request('c', 'nested', text('')),
+    sync(),
+  ])
+  expect(c.metrics().handledByName.get('sync')).toMatchObject({ count: 7, sumSeconds: 0.007 })
+})
+
 it('each outcome is counted once', async () => {
   b.handle('fine', (body) => body)
   b.handle('throws', () => expect.fail())
