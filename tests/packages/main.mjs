@@ -20,6 +20,7 @@ import { checkRegistry } from './registry.mjs'
 import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
 import { checkStored, checkTogether, installEarlier } from './together.mjs'
+import { checkTracing } from './tracing.mjs'
 
 /** A PUT that makes a new key is answered with 201 (RFC 9110, 9.3.4). It was 200. */
 const correctResults = (code) =>
@@ -53,6 +54,8 @@ try {
   await checkTypes(folder)
   const installInto = await checkAlone(join(work, 'alone'), folder, packages)
   await checkNames(join(work, 'names'), installInto)
+  installInto(join(work, 'traced'), '@hearsay/node')
+  await checkTracing(join(work, 'traced'), '@hearsay/node alone')
   await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
   await checkUse(folder, packages, programs)
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
