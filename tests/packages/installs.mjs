@@ -14,6 +14,7 @@ import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from './check.mjs'
 import { checkNext } from './next.mjs'
 import { fetchNode } from './stranger.mjs'
+import { checkTracing } from './tracing.mjs'
 
 /** Two members on loopback that find, ask and tell each other. */
 const cluster = `import { createNode, orSet } from '@hearsay/node'
@@ -92,6 +93,7 @@ try {
       const { version } = published(root).find((each) => each.name === '@hearsay/node')
       if (locked.version !== version) throw new Error(`the lockfile has the version ${locked.version}, not ${version}`)
     })
+  for (const name of ['npm', 'pnpm']) await checkTracing(join(work, name, 'traced'), `from a git URL with ${name}`)
 
   for (const { name, version } of published(root).filter((each) => each.name !== '@hearsay/node'))
     await check(`${name} installs alone from its branch`, () => {

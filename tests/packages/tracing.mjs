@@ -37,7 +37,8 @@ export async function checkTracing(folder, layout) {
   for (const file of ['traced.mjs', 'traced.cjs'])
     await check(`${layout}: a trace continues in ${file}`, () => run(process.execPath, [file], folder))
   await check(`${layout}: a trace continues in a bundle`, () => {
-    const js = "import { createRequire as createOwnRequire } from 'node:module'; const require = createOwnRequire(import.meta.url);"
+    const js =
+      "import { createRequire as createOwnRequire } from 'node:module'; const require = createOwnRequire(import.meta.url);"
     const files = { absWorkingDir: folder, entryPoints: ['traced.mjs'], outfile: 'bundle.mjs' }
     buildSync({ ...files, bundle: true, platform: 'node', format: 'esm', banner: { js } })
     run(process.execPath, ['bundle.mjs'], folder)
