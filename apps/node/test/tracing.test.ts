@@ -9,6 +9,7 @@ import {
   type SpanProcessor,
 } from '@opentelemetry/sdk-trace-node'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { defineRequest } from '../src/index.ts'
 import { soon, start } from './nodes.ts'
 
 function registerSdk(...more: SpanProcessor[]) {
@@ -151,6 +152,64 @@ it('a span processor that throws fails no request', async () => {
   const { a, b } = await pair()
   b.handle('echo', (body) => body)
   expect(await Promise.all([a.request('b', 'echo', 1), a.request('b', 'echo', 2)])).toEqual([1, 2])
+})
+
+it('a body or an answer that its schema rejects fails the span', async () => {
+  const spans = registerSdk()
+  const { a, b } = await pair()
+  const never = {
+    '~standard': { version: 1, vendor: 'test', validate: () => ({ issues: [{ message: 'no' }] }) },
+  } as const
+  b.handle(defineRequest('body', { body: never }), () => {})
+  b.handle('answer', () => 1)
+  await expect(a.request('b', 'body')).rejects.toThrow()
+  await expect(a.request('b', defineRequest('answer', { answer: never }), undefined)).rejects.toThrow()
+  const errors = (kind: SpanKind) => spans(kind).map(({ attributes }) => attributes['error.type'])
+  expect(errors(SpanKind.CLIENT)).toEqual(['BODY_INVALID', 'ANSWER_INVALID'])
+  expect(errors(SpanKind.SERVER)).toEqual(['BODY_INVALID', undefined])
+})
+
+describe('a topic', () => {
+  it('continues the trace of each message in each listener, also from its queue', async () => {
+    const { a, b } = await pair()
+    const seen: Record<string, unknown[]> = { a: [], b: [] }
+    for (const node of [a, b])
+      await node.topic('news').subscribe(async (_body, { headers }) => {
+        await new Promise(setImmediate)
+        seen[node.name]!.push({ ...active(), tenant: headers.tenant })
+      })
+    const spans = registerSdk()
+    const users = ['one', 'two']
+    const parents = await Promise.all(
+      users.map((user) => inTrace(user, () => a.topic('news').publish(1, { headers: { tenant: user } }))),
+    )
+    await soon(() => expect(spans(SpanKind.CONSUMER).length).toBe(4))
+    const expected = parents.map(({ traceId }, at) => ({ traceId, user: users[at], tenant: users[at] }))
+    expect(seen).toMatchObject({ a: expected, b: expected })
+    const attributes = { 'messaging.system': 'hearsay', 'messaging.destination.name': 'news' }
+    expect(spans(SpanKind.PRODUCER)).toMatchObject(
+      parents.map(({ spanId }) => ({ name: 'publish', attributes, parentSpanContext: { spanId } })),
+    )
+    for (const producer of spans(SpanKind.PRODUCER)) {
+      const { spanId } = producer.spanContext()
+      const children = spans(SpanKind.CONSUMER).filter(({ parentSpanContext }) => parentSpanContext?.spanId === spanId)
+      expect(children).toMatchObject(Array(2).fill({ name: 'process', attributes }))
+    }
+  })
+
+  it('records the failures of listeners and publishers, and delivers a message without room for the trace context', async () => {
+    const spans = registerSdk()
+    const { a, b } = await pair()
+    await b.topic('news').subscribe((_body, { headers }) => Promise.reject(new RangeError(Object.keys(headers).join())))
+    await a.topic('news').publish(1, { headers: { big: 'x'.repeat(16 * 1024 - 3) } })
+    const status = { code: SpanStatusCode.ERROR, message: 'big' }
+    await soon(() => expect(spans(SpanKind.CONSUMER)).toMatchObject([{ status }]))
+    expect(a.metrics().messaging.drops.get('trace-headers-invalid')).toBe(1)
+    await a.close()
+    // Not awaited: tracing must not turn it into an unhandled rejection.
+    void a.topic('news').publish(2)
+    await soon(() => expect(spans(SpanKind.PRODUCER)[1]?.attributes['error.type']).toBe('CLOSED'))
+  })
 })
 
 it('the API without an SDK adds no headers', async () => {

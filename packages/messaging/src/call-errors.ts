@@ -97,4 +97,6 @@ export function assertValidRequestName(name: unknown): void {
  * The schema of a request rejected its body. This is not a `MessagingError`, so that it cannot be confused with a BODY_INVALID that a
  * handler got from a request of its own.
  */
-export class InvalidBody extends Error {}
+export class InvalidBody extends Error {
+  readonly code = 'BODY_INVALID'
+}

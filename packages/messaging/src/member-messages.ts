@@ -34,6 +34,7 @@ import type {
 import { MessageReaders } from './message-readers.ts'
 import { Messaging } from './messaging.ts'
 import { ReceivedMessage } from './node-message.ts'
+import type { OpenSpan } from './opentelemetry.ts'
 import type { Call } from './options.ts'
 import { Presences } from './presence/presences.ts'
 import type { ReceivedMessages } from './received-messages.ts'
@@ -171,7 +172,8 @@ export class Messages {
       const encoded = encodePooledBody(body)
       const asking = new Asking<Answer>(to, this.#failed, isRequestDefinition(request) ? request : undefined)
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
-      this.messaging.ask(to, name, outgoing?.body ?? encoded, options, outgoing?.caller(asking) ?? asking)
+      asking.span = outgoing?.span
+      this.messaging.ask(to, name, outgoing?.body ?? encoded, options, asking)
       return asking.promise
     } catch (mistake) {
       return Promise.reject(mistake)
@@ -385,6 +387,7 @@ class Retaining extends Sending {
 class Asking<Answer> extends Pending<Answer> implements Caller {
   readonly #failed: (asking: Asking<Answer>, error: MessagingError) => void
   readonly #definition: RequestDefinition | undefined
+  span: OpenSpan | undefined
 
   constructor(
     to: string,
@@ -400,20 +403,26 @@ class Asking<Answer> extends Pending<Answer> implements Caller {
     try {
       const decoded = decodeBody(answer)
       if (this.#definition) void this.#parse(this.#definition, decoded)
-      else this.settle(decoded as Answer)
+      else this.#succeed(decoded)
     } catch (cause) {
       this.failed(new MessagingError('ANSWER_INVALID', `the answer of ${this.to} cannot be read`, { cause }))
     }
   }
 
   failed(error: MessagingError): void {
+    this.span?.fail(error)
     this.#failed(this, error)
+  }
+
+  #succeed(answer: unknown): void {
+    this.span?.end()
+    this.settle(answer as Answer)
   }
 
   async #parse({ parseAnswer }: RequestDefinition, answer: unknown): Promise<void> {
     try {
       const parsed = parseAnswer(answer, this.to)
-      this.settle((isThenable(parsed) ? await parsed : parsed) as Answer)
+      this.#succeed(isThenable(parsed) ? await parsed : parsed)
     } catch (error) {
       this.failed(error as MessagingError)
     }

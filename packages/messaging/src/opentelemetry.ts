@@ -14,6 +14,7 @@ import type {
   TextMapSetter,
   TracerProvider,
 } from '@opentelemetry/api'
+import { isThenable } from './handlers.ts'
 import type { MessageHeaders } from './headers.ts'
 
 const API_KEY: unique symbol = Symbol.for('opentelemetry.js.api.1')
@@ -81,9 +82,26 @@ export class OpenSpan {
     return headers
   }
 
-  /** Calls a function with this span active. */
-  run<T>(call: () => T): T {
-    return this.#sdk.context ? this.#sdk.context.with(this.#context, call) : call()
+  /** Calls a function with this span active, and ends the span with its outcome. */
+  run<T>(call: () => T | Promise<T>): T | Promise<T> {
+    const succeed = (result: T): T => {
+      this.end()
+      return result
+    }
+    const fail = (error: unknown): never => {
+      this.fail(error)
+      throw error
+    }
+    // A lazy thenable, such as a query builder, starts its work in `then`.
+    const start = (): T | Promise<T> => {
+      const result = call()
+      return isThenable(result) ? Promise.resolve(result).then(succeed, fail) : succeed(result)
+    }
+    try {
+      return this.#sdk.context ? this.#sdk.context.with(this.#context, start) : start()
+    } catch (error) {
+      return fail(error)
+    }
   }
 
   /** Ends the span with the status ERROR. Never throws. */

@@ -1,15 +1,14 @@
 /** The spans of requests and notifications, which follow OpenTelemetry's semantic conventions for RPC. */
-import { type Body, isThenable, type RequestBody, type RequestHandler } from './handlers.ts'
+import type { Body, RequestBody, RequestHandler } from './handlers.ts'
 import type { MessageHeaders } from './headers.ts'
 import { OpenSpan, registeredSdk, type Sdk, spanKinds } from './opentelemetry.ts'
 import type { Call, RetainedCall } from './options.ts'
 import { requestHeaders } from './request-headers.ts'
-import type { Caller } from './requests.ts'
 
 /** A request or notification that has headers, a CLIENT span, or both. */
 export class OutgoingCall {
   readonly body: RequestBody
-  readonly #span: OpenSpan | undefined
+  readonly span: OpenSpan | undefined
 
   /** Returns `undefined` if the call needs neither. Throws for invalid headers. `drops` counts trace headers that cannot be sent. */
   static start(
@@ -34,28 +33,12 @@ export class OutgoingCall {
 
   private constructor(body: RequestBody, span: OpenSpan | undefined) {
     this.body = body
-    this.#span = span
-  }
-
-  /** Wraps the caller of a request, so that the span ends with the answer. */
-  caller(caller: Caller): Caller {
-    const span = this.#span
-    if (span === undefined) return caller
-    return {
-      answered: (answer) => {
-        span.end()
-        caller.answered(answer)
-      },
-      failed: (error) => {
-        span.fail(error)
-        caller.failed(error)
-      },
-    }
+    this.span = span
   }
 
   /** Wraps the call of a notification, so that the span ends with the acknowledgement. The result has no promise, so it is not batched. */
   call(call: Call | RetainedCall): Call | RetainedCall {
-    const span = this.#span
+    const span = this.span
     const resolve = (): void => {
       span?.end()
       call.resolve()
@@ -78,25 +61,8 @@ export const tracedHandler =
   (body, context) => {
     const sdk = registeredSdk()
     if (sdk === undefined) return handler(body, context)
-    return runInSpan(startSpan(sdk, name, context.from, context.headers), handler, body, context)
+    return startSpan(sdk, name, context.from, context.headers).run(() => handler(body, context))
   }
-
-function runInSpan(span: OpenSpan, handler: RequestHandler, ...call: Parameters<RequestHandler>): Body | Promise<Body> {
-  const succeed = (answer: Body): Body => {
-    span.end()
-    return answer
-  }
-  const fail = (error: unknown): never => {
-    span.fail(error)
-    throw error
-  }
-  try {
-    const answer = span.run(() => handler(...call))
-    return isThenable(answer) ? answer.then(succeed, fail) : succeed(answer)
-  } catch (error) {
-    return fail(error)
-  }
-}
 
 /** Starts a SERVER span if headers were received, and a CLIENT span otherwise. */
 function startSpan(sdk: Sdk, name: string, peer: string, received?: MessageHeaders): OpenSpan {

@@ -6,9 +6,11 @@ import { Format } from '../frames.ts'
 import { isThenable } from '../handlers.ts'
 import { CONSUMER_STALL_MS } from '../inbox.ts'
 import type { Counters } from '../metrics.ts'
+import { registeredSdk } from '../opentelemetry.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
 import type { TimeSlice } from './time-slice.ts'
+import { callInSpan } from './tracing.ts'
 
 /** Publishers of a topic are paused while the queue of one of its subscriptions takes more memory than this. */
 export const TOPIC_PAUSE_BYTES = 1024 * 1024
@@ -164,7 +166,8 @@ export class Subscriber {
     const listener = this.#listener
     this.#host.counters.topicMessagesDelivered++
     try {
-      const result = listener(body, context)
+      const sdk = registeredSdk()
+      const result = sdk ? callInSpan(sdk, listener, body, context) : listener(body, context)
       return isThenable(result) ? result : undefined
     } catch (error) {
       return void this.#host.reports.listenerFailed(error)

@@ -18,6 +18,7 @@ import { type Body, isThenable } from '../handlers.ts'
 import { encodeHeaders } from '../headers.ts'
 import type { Messaging } from '../messaging.ts'
 import type { Counters } from '../metrics.ts'
+import { registeredSdk } from '../opentelemetry.ts'
 import type { TopicsPort } from '../options.ts'
 import type { MessagingSystem } from '../system.ts'
 import {
@@ -34,6 +35,7 @@ import { Publisher } from './publisher.ts'
 import { Routes } from './routes.ts'
 import type { TopicReports } from './subscriber.ts'
 import { Subscriptions } from './subscriptions.ts'
+import { PublishSpan } from './tracing.ts'
 import { decodeUpdate, Interest, UPDATE_FORMAT, UpdateFlag } from './wire.ts'
 
 const publishChecks: Checks<PublishOptions> = {
@@ -139,10 +141,15 @@ export class Topics implements TopicsPort {
       const sizeBytes = encoded.bytes.length + (headers?.length ?? 0)
       if (sizeBytes > MAX_BODY_BYTES) throw new MessagingError('TOO_LARGE', tooLong({ length: sizeBytes }))
       const mustQueue = isAsync || (this.#validating.size > 0 && this.#validating.has(topic))
+      const sdk = registeredSdk()
+      const span = sdk && new PublishSpan(sdk, topic)
+      const traced = span?.headers(options?.headers, MAX_BODY_BYTES - encoded.bytes.length)
+      if (span && !traced) this.#messaging.refuse('trace-headers-invalid')
       const sent = mustQueue
-        ? this.#sendLater(topic, encoded, headers, validation)
-        : this.#send(topic, encoded, headers)
-      return signal ? abortable(sent, signal) : sent
+        ? this.#sendLater(topic, encoded, traced ?? headers, validation)
+        : this.#send(topic, encoded, traced ?? headers)
+      const result = signal ? abortable(sent, signal) : sent
+      return span ? span.endWith(result) : result
     } catch (mistake) {
       return Promise.reject(mistake)
     }

@@ -1,0 +1,54 @@
+/** The spans of topic messages, which follow OpenTelemetry's semantic conventions for messaging. */
+import { droppable } from '@hearsay/runtime'
+import { MessagingError } from '../errors.ts'
+import { encodeHeaders, type MessageHeaders } from '../headers.ts'
+import { OpenSpan, type Sdk, spanKinds } from '../opentelemetry.ts'
+import type { TopicContext, TopicListener } from './definition.ts'
+
+/** The topic is not part of the span's name, since there may be one for each user. */
+const attributesOf = (topic: string, name: string, type: string): Record<string, string> => ({
+  'messaging.system': 'hearsay',
+  'messaging.destination.name': topic,
+  'messaging.operation.name': name,
+  'messaging.operation.type': type,
+})
+
+/** The PRODUCER span of one message. */
+export class PublishSpan {
+  readonly #span: OpenSpan
+
+  constructor(sdk: Sdk, topic: string) {
+    const attributes = attributesOf(topic, 'publish', 'send')
+    this.#span = new OpenSpan(sdk, 'publish', { kind: spanKinds.producer, attributes })
+  }
+
+  /** Encodes the headers of the application with the trace context. Returns `undefined` if they are invalid or exceed `roomBytes`. */
+  headers(own: MessageHeaders | undefined, roomBytes: number): Uint8Array | undefined {
+    try {
+      const bytes = encodeHeaders({ ...own, ...this.#span.headers() })
+      return bytes.length <= roomBytes ? bytes : undefined
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Mirrors the promise of the call, and ends the span with it. As without tracing, only mistakes of the caller count as unhandled. */
+  endWith(sent: Promise<void>): Promise<void> {
+    const result: Promise<void> = sent.then(
+      () => this.#span.end(),
+      (error: unknown) => {
+        this.#span.fail(error)
+        if (error instanceof MessagingError && error.code !== 'BODY_INVALID') droppable(result)
+        throw error
+      },
+    )
+    return result
+  }
+}
+
+/** Calls a listener in a CONSUMER span. */
+export function callInSpan(sdk: Sdk, listener: TopicListener, body: unknown, context: TopicContext): unknown {
+  const attributes = { ...attributesOf(context.topic, 'process', 'process'), 'hearsay.peer': context.from }
+  const span = new OpenSpan(sdk, 'process', { kind: spanKinds.consumer, attributes }, context.headers)
+  return span.run(() => listener(body, context))
+}
