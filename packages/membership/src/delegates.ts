@@ -132,12 +132,12 @@ export function callGuarded<Argument, Result>(
   }
 }
 
-/** The delegates of a member. What any of them throws goes to `failed`, and no further. */
+/** Dispatches hook calls to a member's delegates. Exceptions are passed to `failed` and do not propagate. */
 export class Delegates {
   readonly #all: Delegate[] = []
   readonly #failed: (error: unknown) => void
 
-  /** `failed` may throw itself, to end a simulation. */
+  /** `failed` may itself throw, which a simulation uses to end the run. */
   constructor(failed: (error: unknown) => void, all: readonly Delegate[] = []) {
     this.#failed = failed
     this.#all.push(...all)
@@ -147,17 +147,17 @@ export class Delegates {
     this.#all.push(delegate)
   }
 
-  /** Gives them their host: once, before any other hook. */
+  /** Passes the host to every delegate. Called once, before any other hook. */
   attach(host: DelegateHost): void {
     this.#each((delegate) => delegate.attach?.(host))
   }
 
-  /** Whether any of them has a hook. */
+  /** Returns whether any delegate implements `hook`. */
   has(hook: keyof Delegate): boolean {
     return this.#all.some((delegate) => delegate[hook] !== undefined)
   }
 
-  /** The hooks that a machine calls. `maxPingBytes`: room for `pingPayload`. */
+  /** Returns the hooks for the state machine. `maxPingBytes` is the size limit of `pingPayload`. */
   hooks(maxPingBytes: number): MachineHooks {
     return {
       ...(this.has('alive') ? { alive: (member: Member) => this.believes(member) } : {}),
@@ -170,17 +170,17 @@ export class Delegates {
     }
   }
 
-  /** `payload` is lent. */
+  /** Delivers a user message. `payload` is valid only during the call. */
   message(payload: Uint8Array, source: MessageSource): void {
     this.#each((delegate) => delegate.onMessage?.(payload, source))
   }
 
-  /** `state` is lent. */
+  /** Delivers a peer's application state. `state` is valid only during the call. */
   remoteState(state: Uint8Array, join: boolean, source: MessageSource): void {
     this.#each((delegate) => delegate.mergeRemoteState?.(state, join, source))
   }
 
-  /** `payload` is theirs. */
+  /** Reports an acknowledged probe. The delegates may keep `payload`. */
   pinged(member: Member, rttMs: number, payload: Uint8Array): void {
     this.#each((delegate) => delegate.onPing?.(member, rttMs, payload))
   }
@@ -189,12 +189,12 @@ export class Delegates {
     this.#each((delegate) => delegate.conflict?.(member, claimedBy))
   }
 
-  /** The state of the first delegate that has any. */
+  /** Returns the first non-empty application state. */
   localState(join: boolean): Uint8Array {
     return this.#first((delegate) => delegate.localState?.(join))
   }
 
-  /** The metadata of the first delegate that has any; `undefined` when none has. Throws `META_TOO_LONG`. */
+  /** Returns the metadata of the first delegate that provides any, or `undefined`. Throws `META_TOO_LONG`. */
   meta(): Uint8Array | undefined {
     const meta = this.#first((delegate) => delegate.meta?.())
     if (meta.length > MAX_META_BYTES)
@@ -205,7 +205,7 @@ export class Delegates {
     return meta.length > 0 ? meta : undefined
   }
 
-  /** The ping payload of the first delegate that has any. More than `maxBytes` counts as nothing. */
+  /** Returns the first non-empty ping payload. A payload larger than `maxBytes` is treated as empty. */
   pingPayload(maxBytes: number): Uint8Array {
     const payload = this.#first((delegate) => delegate.pingPayload?.())
     if (payload.length <= maxBytes) return payload
@@ -213,7 +213,7 @@ export class Delegates {
     return noBytes
   }
 
-  /** Whether every delegate believes that the member is alive. */
+  /** Returns whether every delegate accepts an alive message about `member`. */
   believes(member: Member): boolean {
     return this.#all.every((delegate) => {
       if (!delegate.alive) return true
@@ -224,7 +224,7 @@ export class Delegates {
     })
   }
 
-  /** Whether every delegate lets these members be merged. They are asked one after the other, until one refuses. */
+  /** Returns whether every delegate approves merging these members. They are asked in order until one vetoes. */
   async takes(members: readonly Member[], request: MergeRequest): Promise<boolean> {
     for (const delegate of this.#all) {
       if (!delegate.merge) continue
@@ -279,33 +279,42 @@ export const delegateHost = (
   sendPacket: (to, payload) => input({ kind: 'send', request: NO_REQUEST, to, payload, reliable: false }),
 })
 
-/** What the machine calls while it handles an input. Hooks are synchronous and must not throw. Those that only inform are effects. */
+/**
+ * Hooks that the machine calls while handling an input. They must be synchronous and must not throw. Pure notifications
+ * are effects instead.
+ */
 export interface MachineHooks {
-  /** Whether an `alive` message may be believed. Called for each one, also for stale ones; never for the local member. */
+  /**
+   * Returns whether to accept an `alive` message. Called for every such message, including stale ones, but never for
+   * the local member.
+   */
   readonly alive?: (candidate: Member) => boolean
   /** Payload of an ack. */
   readonly ackPayload?: () => Uint8Array
-  /** Emit `ping-complete`. Default false. */
+  /** Whether to emit `ping-complete` effects. Default false. */
   readonly tellsPings?: boolean
-  /** Whether a member needs no state of the application in periodic push/pulls. Default: each does. */
+  /**
+   * Returns whether application state can be omitted from periodic push/pulls with a member. Default: it is always
+   * sent.
+   */
   readonly keepsUp?: (member: string) => boolean
-  /** Whether a join exchanges the application's state with each seed. Default: with one of each cluster. */
+  /** Returns whether a join exchanges application state with every seed. Default: with one seed per cluster. */
   readonly needsState?: () => boolean
-  /** Emit `merge-ask` before the members of a join exchange are merged. Default false. */
+  /** Whether to emit `merge-ask` before merging a peer's members during a join. Default false. */
   readonly asksBeforeMerge?: boolean
 }
 
-/** What {@link MergeDecisions} needs. */
+/** Options of {@link MergeDecisions}. */
 export interface MergeDecisionsOptions {
   readonly delegates: Pick<Delegates, 'takes'>
   readonly counters: Pick<Counters, 'mergeTimeouts' | 'mergeVetoes'>
   readonly system: Pick<System, 'arm'>
-  /** How long a decision may take. */
+  /** Timeout for a decision. */
   readonly timeoutMs: number
   readonly answer: (ask: number, accept: boolean) => void
 }
 
-/** Asks delegates whether to merge the members that the other side of a join knows. Every question is answered once. */
+/** Asks the delegates whether to merge a peer's members during a join. Every request is answered exactly once. */
 export class MergeDecisions {
   readonly #options: MergeDecisionsOptions
   /** Cancels the timer of each question. Bounded by the push/pulls that may run at once. */
@@ -315,7 +324,7 @@ export class MergeDecisions {
     this.#options = options
   }
 
-  /** No answer in time is a veto. */
+  /** Requests a decision. A timeout counts as a veto. */
   ask(ask: number, members: readonly Member[], from: string): void {
     const { delegates, counters, system, timeoutMs } = this.#options
     const disarm = system.arm(timeoutMs, () => {
@@ -326,7 +335,7 @@ export class MergeDecisions {
     void delegates.takes(members, { join: true, from }).then((accept) => this.#settle(ask, accept))
   }
 
-  /** Forgets all questions. */
+  /** Discards all pending requests. */
   stop(): void {
     for (const disarm of this.#waiting.values()) disarm()
     this.#waiting.clear()

@@ -110,7 +110,7 @@ export class PeerTally {
   }
 }
 
-/** Counts what becomes {@link MemberlistMetrics}. */
+/** Accumulates the counters of {@link MemberlistMetrics}. */
 export class Counters {
   packetsIn = 0
   packetsOut = 0
@@ -142,7 +142,7 @@ export class Counters {
     this.lag.maxMs = Math.max(this.lag.maxMs, lagMs)
   }
 
-  /** The numbers as they are now. There is no machine before the start. */
+  /** Returns the current values. `machine` is `undefined` before the start. */
   snapshot(machine: Machine | undefined): MemberlistMetrics {
     const { messagesIn, messagesOut, drops, dropsByPeer, ignored, events, lag, ...numbers } = this
     const ignoredMessages = ignored.snapshot()

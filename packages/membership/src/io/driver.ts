@@ -12,39 +12,42 @@ export interface System extends DriverSystem {
   afterIo(callback: () => void): void
 }
 
-/** The machine, as the driver needs it. */
+/** The part of the state machine that the driver uses. */
 export interface DrivenMachine {
   handle(input: Input, now: number): readonly Effect[]
   nextDeadline(): Deadline | undefined
 }
 
-/** Carries out the effects, and knows what has arrived. */
+/** Performs the machine's effects, and reports inbound activity. */
 export interface MembershipHost {
-  /** Carries out one effect. What this leads to comes back as further inputs. */
+  /** Performs one effect. Any results are fed back as further inputs. */
   perform(effect: Effect): void
-  /** Grows with everything that arrives: packets, connections, chunks, ends. */
+  /** A counter that increases with every inbound packet, connection, chunk or end of stream. */
   readonly activity: number
-  /** Bytes that arrived since the start. */
+  /** Total bytes received. */
   readonly receivedBytes: number
   /** Whether the transport has packets queued that take further turns of the event loop to read. */
   readonly hasBacklog?: boolean
 }
 
-/** Is told of what should not happen. */
+/** Receives the driver's reports of faults, overload and lag. */
 export interface DriverWatcher {
-  /** The machine, or one of the effects of `input`, threw an error: a bug of ours. Everything else goes on. */
+  /** Called when the machine or an effect of `input` throws, which indicates a bug in hearsay. The driver continues. */
   readonly fault: (error: unknown, input: Input) => void
-  /** A packet was refused, because too many wait. */
+  /** Called when a packet is dropped because the inbound queue is full. */
   readonly overload: () => void
-  /** The process was so late to look at its timers or sockets. */
+  /** Called when the event loop was blocked for `lagMs`. */
   readonly lag?: (lagMs: number) => void
 }
 
-/** How inputs are taken. */
+/** Options for how the driver processes inputs. */
 export interface DriverOptions {
-  /** Read all that has arrived before a member is judged. Default true; memberlist does not. */
+  /**
+   * Whether to read all pending input before suspecting a member or declaring it dead, which memberlist does not do.
+   * Default true.
+   */
   readonly drainsBeforeVerdicts?: boolean | undefined
-  /** Packets that may wait. Default {@link WAITING_PACKETS_LIMIT}. */
+  /** Size of the inbound packet queue. Default {@link WAITING_PACKETS_LIMIT}. */
   readonly waitingPackets?: number | undefined
 }
 
@@ -75,7 +78,7 @@ interface Drain {
   quietRounds: number
 }
 
-/** Drives one member. */
+/** Runs the state machine of one member. */
 export class MembershipDriver extends Driver<Input, Effect> {
   declare protected readonly machine: DrivenMachine
   declare protected readonly handler: MembershipHost
@@ -90,7 +93,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
   /** What had arrived by then has been handled. */
   #drainedUpTo = Number.NEGATIVE_INFINITY
 
-  /** Draining delays a verdict by at most a quarter of `probeTimeoutMs`. */
+  /** Draining pending input delays a suspicion or death by at most a quarter of `probeTimeoutMs`. */
   constructor(
     machine: DrivenMachine,
     host: MembershipHost,
@@ -106,7 +109,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
     this.#waitingPacketsLimit = waitingPackets
   }
 
-  /** Hands an input in. From inside an effect, or behind a long burst of packets, it waits its turn. */
+  /** Submits an input. It is queued if submitted from within an effect or behind a long burst of packets. */
   override input(input: Input): void {
     if (input.kind === 'packet' && !this.isStopped) {
       if (this.#waitingPackets >= this.#waitingPacketsLimit) return this.#watcher.overload()
@@ -115,7 +118,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
     super.input(input)
   }
 
-  /** Takes only so many packets before the rest of the process runs. */
+  /** Limits the number of packets handled before yielding to the event loop. */
   protected override mayTake(input: Input): boolean {
     if (input.kind !== 'packet') return true
     // Ask early, so that there is usually room again before it is used up.

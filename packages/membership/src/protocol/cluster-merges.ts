@@ -17,12 +17,12 @@ const LEAST_SHARE = 0.25
 /** Member names listed in a cluster merge warning. */
 const MAX_NAMED = 5
 
-/** Another cluster that has become one with that of the local member. */
+/** Another cluster that has merged with the local member's. */
 export interface OtherCluster {
   readonly memberCount: number
-  /** Some of its members. */
+  /** A sample of its member names. */
   readonly members: readonly string[]
-  /** Either cluster has just started, so that this is most likely as it should be. */
+  /** Whether either cluster has just started, in which case the merge is most likely intended. */
   readonly isStarting: boolean
 }
 

@@ -12,32 +12,38 @@ import { Reachability } from './reachability.ts'
 import { LocalHealth, Suspicions } from './suspicion.ts'
 import type { Tuning } from './tuning.ts'
 
-/** What a machine is made from. */
+/** Options of the state machine. */
 export interface MachineOptions {
   readonly self: {
     readonly name: string
-    /** 4 or 16 bytes, in the same form as long as the name is used. */
+    /** The local IP address, 4 or 16 bytes. Keep the same form for as long as the name is in use. */
     readonly address: Uint8Array
     readonly port: number
     readonly meta: Uint8Array
     readonly versions: Versions
   }
-  /** What port 0 in a message stands for. Default: the port of the local member. */
+  /** The port that replaces port 0 in a message. Default: the port of the local member. */
   readonly bindPort?: number | undefined
-  /** Whether an endpoint, `ip:port` in canonical form, also leads to the local member. Default: none does. */
+  /** Returns whether a canonical `ip:port` is another address of the local member. Default: none is. */
   readonly isOwnEndpoint?: ((endpoint: string) => boolean) | undefined
-  /** Whether members may have an address of 4 or 16 bytes, and alive messages come from it. Default: all may. */
+  /**
+   * Returns whether a 4-byte or 16-byte address is allowed as a member's address or as the source of an alive message.
+   * Default: all are.
+   */
   readonly isAllowed?: ((ip: Uint8Array) => boolean) | undefined
-  /** Whether received messages are authenticated. Called each time, since keys change. Default: they are not. */
+  /**
+   * Returns whether received messages are authenticated. Called every time, since keys can change. Default: they are
+   * not.
+   */
   readonly isAuthenticated?: (() => boolean) | undefined
   readonly tuning: Tuning
   readonly packet: PacketSpace
   readonly initialIncarnation: number
   /** Unix time minus the monotonic time of the inputs, in milliseconds. Default 0. */
   readonly wallOffsetMs?: (() => number) | undefined
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   readonly random: () => number
-  /** The application's part of a push/pull. Called whenever one is sent. */
+  /** Returns the application state. Called whenever a push/pull is sent. */
   readonly localState: (join: boolean) => Uint8Array
   readonly hooks?: MachineHooks | undefined
   /** Limits the targets of gossip and periodic push/pulls. Default: all members. */
@@ -45,9 +51,12 @@ export interface MachineOptions {
   readonly policy?: Some<Policy> | undefined
   /** Only for experiments. */
   readonly research?: Some<Research> | undefined
-  /** Makes the table of members, which contains the local member. Default: {@link PeerColumns}. */
+  /** Creates the member table, which must contain the local member. Default: {@link PeerColumns}. */
   readonly table?: ((self: PeerRecord) => PeerTable) | undefined
-  /** Whether to announce the local member at the start. Default true; false when the others in the table know it already. */
+  /**
+   * Whether to announce the local member at the start. Pass false if the other members in the table already know it.
+   * Default true.
+   */
   readonly announce?: boolean | undefined
 }
 

@@ -1,6 +1,6 @@
 /** What the machine waits for: the next time of each kind of deadline, and heaps for kinds with many entries. */
 
-/** Kinds of deadlines. Of those that are due at the same time, the first in this list comes first. */
+/** The kinds of deadlines. Deadlines that expire at the same time fire in this order. */
 export const deadlineOrder = {
   'probe-deadline': 0,
   suspicion: 1,
@@ -28,7 +28,7 @@ export type DeadlineReason = keyof typeof deadlineOrder
 /** The number of a kind of deadline. */
 export type DeadlineKind = (typeof deadlineOrder)[DeadlineReason]
 
-/** When something is due, in monotonic milliseconds, and why. */
+/** A deadline in monotonic milliseconds, and its purpose. */
 export interface Deadline {
   readonly at: number
   readonly reason: DeadlineReason

@@ -31,13 +31,13 @@ export const MAX_BURST_BYTES = 20 * 1024
  */
 const SMALL_CLUSTER = 9
 
-/** What a packet can hold. */
+/** The size limits of a packet. */
 export interface PacketSpace {
   /** The transport's packet budget, in bytes. */
   readonly budgetBytes: number
   /** Size up to which messages are combined in a packet, at most `budgetBytes`. Only a single message exceeds it. Default `budgetBytes`. */
   readonly fillBytes?: number | undefined
-  /** What label and encryption add, in bytes. Called for each packet, since keys change. */
+  /** Returns the label and encryption overhead in bytes. Called for each packet, since keys can change. */
   readonly overheadBytes: () => number
 }
 

@@ -6,13 +6,16 @@ import type { OtherCluster } from './cluster-merges.ts'
 import type { Member, MemberEvent } from './members.ts'
 import type { Reach } from './reachability.ts'
 
-/** Identifies a stream. The machine chooses positive numbers for outgoing ones, the driver negative ones for incoming ones. */
+/**
+ * Identifies a stream. The machine assigns positive IDs to outbound streams, and the driver negative IDs to inbound
+ * ones.
+ */
 export type ExchangeId = number
 
-/** Identifies a command of the application. The driver chooses it and gets it back in `settle`. */
+/** Identifies an application command. The driver assigns it and receives it back in `settle`. */
 export type RequestId = number
 
-/** What can happen to the machine. */
+/** The inputs of the state machine. */
 export type Input =
   /** The first input. Announces the local member and starts the periodic work. */
   | { readonly kind: 'start' }
@@ -57,9 +60,9 @@ export type SeedOutcome =
       readonly address: string
       readonly ok: false
       readonly reason: string
-      /** The address is the local member's own. */
+      /** Set if the address is the local member's own. */
       readonly isSelf?: true
-      /** The address of another living member that has the local member's name, if that is the reason. */
+      /** The address of another live member with the local member's name, if that caused the failure. */
       readonly nameHolder?: string
     }
 
@@ -85,7 +88,7 @@ export type { PushPull }
 
 /** Inputs that come from the application. */
 export type Command =
-  /** Exchange states with these endpoints. */
+  /** Performs a push/pull with each of these endpoints. */
   | { readonly kind: 'join'; readonly request: RequestId; readonly addresses: readonly string[] }
   | { readonly kind: 'leave'; readonly request: RequestId; readonly timeoutMs: number }
   /** Come back after `leave`. */
@@ -111,14 +114,14 @@ export type Command =
 /** Why a message was ignored. */
 export type IgnoreReason = string
 
-/** What the machine asks for. The driver does it in order. */
+/** The effects of the state machine, which the driver performs in order. */
 export type Effect =
   /** Send these parts in one packet. They fit, with label and encryption. */
   | {
       readonly kind: 'send-packet'
       readonly to: string
       readonly parts: readonly Part[]
-      /** Whether to add a checksum: the recipient understands it. */
+      /** Whether to add a checksum. Set only if the recipient supports it. */
       readonly checksum: boolean
       readonly lane: 'probe' | 'gossip'
     }

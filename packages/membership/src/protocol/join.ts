@@ -100,7 +100,7 @@ const JITTER = 0.2
 /** Failed members remembered for rejoining, as a multiple of the peak member count. */
 const CONTACTS_PER_MEMBER = 2
 
-/** Counts since the start. */
+/** Cumulative counts of rejoin attempts. */
 export interface RejoinCounts {
   readonly attempts: number
   readonly successes: number

@@ -25,7 +25,7 @@ import { probeSuspect } from './suspicion.ts'
 
 const nothing: readonly Effect[] = []
 
-/** One member's side of the protocol. */
+/** The membership protocol of one member, as a state machine without I/O. */
 export class Machine {
   // What every input needs comes first, so that it shares few cache lines.
   readonly #context: Context
@@ -103,12 +103,12 @@ export class Machine {
     return out.drain()
   }
 
-  /** When the input `{ kind: 'deadline' }` is due next, and why. */
+  /** Returns when the next `{ kind: 'deadline' }` input is due, and why. */
   nextDeadline(): Deadline | undefined {
     return this.#phase === 'running' ? this.#context.deadlines.next : undefined
   }
 
-  /** All records, also those of dead and left members until they are removed. */
+  /** Returns all records, including dead and left members until they are reaped. */
   members(): Member[] {
     const { table } = this.#context
     return Array.from(indices(table), (peer) => snapshot(table, peer))
@@ -125,7 +125,7 @@ export class Machine {
     return snapshot(table, table.selfIndex)
   }
 
-  /** Whether the local member has announced that it leaves. */
+  /** Whether the local member has announced its leave. */
   get hasLeft(): boolean {
     return this.#localMember.hasLeft
   }
@@ -138,37 +138,37 @@ export class Machine {
     return names
   }
 
-  /** Members that are alive or suspect, with the local one. */
+  /** Returns the number of alive or suspect members, including the local one. */
   memberCount(): number {
     return this.#context.table.liveCount
   }
 
-  /** All records, with those of dead and left members. */
+  /** Number of records, including dead and left members. */
   get recordCount(): number {
     return this.#context.table.size
   }
 
-  /** Only to be read, and only between two inputs. */
+  /** The member table. It is read-only, and may be read only between inputs. */
   get table(): PeerTable {
     return this.#context.table
   }
 
-  /** 0 is healthy. */
+  /** Lifeguard's local health score. 0 is healthy. */
   get healthScore(): number {
     return this.#context.health.score
   }
 
-  /** Bytes of the longest message of the application that fits a packet. */
+  /** Size of the largest user message that fits in a packet. */
   get maxPacketPayloadBytes(): number {
     return this.#context.out.maxPartBytes - 1
   }
 
-  /** What waits to be gossiped. */
+  /** Returns the depth of the gossip queue for each broadcast class. */
   queueDepths(): Readonly<Record<BroadcastClass, QueueDepth>> {
     return this.#context.queue.depths()
   }
 
-  /** Refutations and rejoins since the start, and current relays. */
+  /** Returns the cumulative refutation and rejoin counts, and the number of indirect pings in flight. */
   counts(): { readonly refutations: number; readonly relays: number; readonly rejoins: RejoinCounts } {
     return {
       refutations: this.#localMember.refutations,

@@ -44,7 +44,7 @@ export function snapshot(table: PeerTable, index: PeerIndex): Member {
   }
 }
 
-/** Takes about 180 bytes for each member, with a name of 24 and metadata of 64 bytes. */
+/** A column-oriented member table. It uses about 180 bytes per member with a 24-byte name and 64 bytes of metadata. */
 export class PeerColumns implements PeerTable {
   readonly selfIndex: PeerIndex
   readonly #names: NameIndex

@@ -207,8 +207,9 @@ export function* indices(table: PeerTable): Generator<PeerIndex, void> {
 const INDICES = 2 ** 21
 
 /**
- * Members that are alive or suspect, ordered in a circle by a hash of their endpoints. Tables with the same members give the
- * same circle; each number gives another one. It does not follow later changes of the table.
+ * The alive and suspect members, in a circular order given by a hash of their endpoints. Tables with the same members
+ * produce the same circle, and each circle number produces a different order. It does not reflect later changes to the
+ * table.
  */
 export class Circle {
   readonly #number: number
@@ -224,7 +225,10 @@ export class Circle {
     this.#positions.sort()
   }
 
-  /** The next `count` members after the local member of a table with the same members. There must be as many others. */
+  /**
+   * Returns the `count` members that follow the local member of `table`, which must have the same members and at least
+   * `count` peers.
+   */
   after(table: PeerTable, count: number): PeerIndex[] {
     const positions = this.#positions
     const own = this.#positionOf(table, table.selfIndex)

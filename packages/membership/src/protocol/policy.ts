@@ -118,7 +118,7 @@ export const completePolicy = (policy: Some<Policy> = improved): Policy =>
     ? (policy as Policy)
     : { ...improved, ...given(policy) }
 
-/** Changes that only experiments make, to measure the failure detectors of the SWIM and Lifeguard papers. */
+/** Switches that experiments use to measure the failure detectors of the SWIM and Lifeguard papers. */
 export interface Research {
   /**
    * The local health score of `memberlist`, that of the Lifeguard `paper`, or none. In the paper it also scales the probe timeout,
@@ -127,9 +127,12 @@ export interface Research {
   readonly localHealth: 'memberlist' | 'paper' | 'off'
   /** The suspicion timeout is the minimum from the start. */
   readonly fixedSuspicion: boolean
-  /** A ping to a suspect carries the accusation. */
+  /** Whether a ping to a suspect carries the accusation (Lifeguard's buddy system). */
   readonly buddy: boolean
-  /** Confirmations that take the timeout to its minimum. `undefined`: the suspicion multiplier minus 2. */
+  /**
+   * Number of confirmations at which the timeout reaches its minimum. `undefined` means the suspicion multiplier minus
+   * 2.
+   */
   readonly expectedConfirmations: number | undefined
   /** All members probe at multiples of the interval. */
   readonly synchronousPhases: boolean

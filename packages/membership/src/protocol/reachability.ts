@@ -2,8 +2,9 @@
 import type { Outbox } from './gossip.ts'
 
 /**
- * How other members see the local one. `no-packets`: their connections arrive, their packets do not. `unreachable`: nothing arrives, though
- * they answer. `unknown`: they answer, and do not have it in their lists.
+ * The local member's reachability. `no-packets`: connections from peers arrive, but their packets do not.
+ * `unreachable`: peers reply, but nothing that they initiate arrives. `unknown`: peers reply, but do not list this
+ * member.
  */
 export type Reach = 'reached' | 'no-packets' | 'unreachable' | 'unknown'
 

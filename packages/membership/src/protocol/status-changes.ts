@@ -451,7 +451,10 @@ const suspected = (accuser: string, source: Source, suspicion: Suspicion | undef
     ? { source, accuser }
     : { source, accuser, confirmedBy: suspicion.confirmedBy, suspectedForMs: now - suspicion.startedAtMs }
 
-/** What a message does to a record. `bury`: the member becomes dead or left. `note`: only its incarnation is remembered. */
+/**
+ * The effect of a message on a record. `bury`: the member becomes dead or left. `note`: only its incarnation is
+ * remembered.
+ */
 export type Verdict = 'accept' | 'suspect' | 'confirm' | 'bury' | 'note' | 'stale'
 
 /**
