@@ -20,26 +20,31 @@ import {
   sealPacket,
 } from '@hearsay/wire'
 
-/** What surrounds packets and streams. Takes room in a packet, also where messages travel by reference. */
+/**
+ * The label, encryption and compression of packets and streams. Their overhead counts towards the packet size even when
+ * messages are passed by reference.
+ */
 export interface Envelope {
-  /** Default: none. */
+  /** The cluster label. Default: none. */
   readonly label?: string
-  /** Default: nothing is encrypted. */
+  /** Encryption settings. Default: nothing is encrypted. */
   readonly encryption?: Encryption
-  /** Of bytes only. Default `lzw`, as in memberlist. */
+  /** Applies only with the `bytes` option. Default `lzw`, as in memberlist. */
   readonly compression?: Compression
 }
 
 export interface Codec {
-  /** What label and encryption add to a packet. */
+  /** Bytes that label and encryption add to a packet. */
   readonly overheadBytes: number
-  /** Bytes that were made. */
+  /** Total bytes encoded. */
   readonly madeBytes: number
-  /** At the sender: what goes over the network, if it is not the parts themselves. */
+  /** Encodes a packet at the sender. Returns `undefined` if the parts are passed by reference. */
   pack(parts: readonly Part[], checksum: boolean): Uint8Array | undefined
-  /** At the receiver: the messages in it. */
+  /** Decodes a packet's messages at the receiver. */
   unpack(parts: readonly Part[], bytes: Uint8Array | undefined): readonly PacketMessage[]
-  /** Called at the sender; the result is called at the receiver, which has that role. */
+  /**
+   * Encodes a stream message at the sender. The returned function decodes it at the receiver, which has the given role.
+   */
   stream(message: StreamMessage, role: StreamRole): () => StreamMessage
 }
 
@@ -98,9 +103,9 @@ export class ByteCodec implements Codec {
 
   unpack(_parts: readonly Part[], bytes: Uint8Array | undefined): readonly PacketMessage[] {
     const opened = openPacket(bytes!, { ...this.#seal, labelMode: 'strict' })
-    if (!opened.ok) throw new Error(`a packet of ours does not open: ${opened.drop.detail}`)
+    if (!opened.ok) throw new Error(`a simulated packet cannot be opened: ${opened.drop.detail}`)
     const { messages, drops } = decodePacket(opened.payload)
-    if (drops.length > 0) throw new Error(`a packet of ours cannot be read: ${drops[0]!.detail}`)
+    if (drops.length > 0) throw new Error(`a simulated packet cannot be decoded: ${drops[0]!.detail}`)
     return messages
   }
 
@@ -117,7 +122,7 @@ export class ByteCodec implements Codec {
       reader.push(bytes.subarray(0, half))
       reader.push(bytes.subarray(half))
       const result = reader.next()
-      if (result.kind !== 'message') throw new Error(`a stream of ours cannot be read: ${result.kind}`)
+      if (result.kind !== 'message') throw new Error(`a simulated stream cannot be decoded: ${result.kind}`)
       return result.message
     }
   }

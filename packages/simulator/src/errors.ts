@@ -1,23 +1,24 @@
 /** Misuse of the simulator. */
 import { brandError } from '@hearsay/runtime/internal'
 
-/** What went wrong, for programs. */
+/** Stable codes of {@link SimulatorError}. */
 export type SimulatorErrorCode =
-  /** A delay or a time is not a number, or cannot be reached. Fix: correct it. */
+  /** A delay or time is not a number, or is out of range. Fix: correct the value. */
   | 'BAD_TIME'
-  /** The world was run from inside one of its own events. Fix: run it from outside. */
+  /** The world was run from inside one of its own events. Fix: run it only from outside an event. */
   | 'RUNNING'
-  /** A condition did not become true in time. Fix: wait longer, or find out why. */
+  /**
+   * A condition was not met within the time limit. Fix: raise the limit, or find out why the condition does not hold.
+   */
   | 'TIMED_OUT'
-  /** An option makes no sense; the message says which. Fix: correct it. */
+  /** An option is invalid; the message names it. Fix: correct the option. */
   | 'BAD_OPTION'
   /**
-   * A member is in a state in which it cannot do what was asked; the message names it. Fix: change the order of the
-   * calls.
+   * The operation is not allowed in the member's current state; see the message. Fix: change the order of the calls.
    */
   | 'BAD_STATE'
 
-/** Thrown for misuse only: whatever members do to each other is no exception. */
+/** An invalid use of the simulator. Simulated faults never cause this error. */
 export class SimulatorError extends Error {
   static {
     brandError(SimulatorError, 'SimulatorError')

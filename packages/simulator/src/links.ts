@@ -2,17 +2,17 @@
 import type { Given } from '@hearsay/runtime'
 import type { SimNode } from './node.ts'
 
-/** What happens at random on the way from one member to another. */
+/** The random behaviour of the link from one member to another. */
 export interface LinkOptions {
-  /** One way, for packets and pieces of streams. */
+  /** One-way latency of packets and stream chunks. */
   readonly delay?: DelayModel | undefined
   /** Probability that a packet is lost. */
   readonly loss?: number | undefined
   /** Probability that a packet that is not lost arrives twice. */
   readonly duplicate?: number | undefined
-  /** Probability that a packet is held back, so that later ones overtake it. */
+  /** Probability that a packet is delayed so that later ones overtake it. */
   readonly reorder?: number | undefined
-  /** The longest time for that, in milliseconds. */
+  /** Maximum extra delay of a reordered packet, in milliseconds. */
   readonly reorderByMs?: number | undefined
 }
 
@@ -26,15 +26,15 @@ export const Blockade = { cut: 1, refuse: 2, stall: 4 } as const
 /** The same bits once more for plans of faults: the end of a fault does not undo what was done by hand. */
 const PLANNED_SHIFT = 3
 
-/** What plans of faults do to a directed pair, on top of how it was set. */
+/** The faults that plans apply to a directed link, in addition to its options. */
 export interface LinkFaults {
-  /** At least this share. */
+  /** Minimum packet loss probability. */
   readonly loss: number
   readonly duplicate: number
   readonly reorder: number
-  /** Everything takes about this much longer. */
+  /** Approximate additional latency. */
   readonly extraMs: number
-  /** Bits of {@link Blockade}. */
+  /** A bitmask of {@link Blockade}. */
   readonly blocked: number
 }
 
@@ -168,16 +168,16 @@ function worse(link: Link, { loss, duplicate, reorder, extraMs }: LinkFaults): L
 const isSame = (a: LinkFaults, b: LinkFaults): boolean =>
   (Object.keys(a) as (keyof LinkFaults)[]).every((name) => a[name] === b[name])
 
-/** A random delay, in milliseconds. */
+/** Draws a random delay, in milliseconds. */
 export type DelayModel = (random: () => number) => number
 
-/** Always the same. */
+/** A constant delay. */
 export const fixed =
   (ms: number): DelayModel =>
   () =>
     ms
 
-/** Anything from `fromMs` to below `toMs`. */
+/** A delay distributed uniformly in [`fromMs`, `toMs`). */
 export const uniform =
   (fromMs: number, toMs: number): DelayModel =>
   (random) =>
@@ -191,8 +191,8 @@ const Z99 = 2.3263478740408408
 const ROUNDING = 2 ** 20
 
 /**
- * Log-normal, as delays on a real network are: by its median and the bound of its slowest hundredth (on a local network, 0.25 and 1 ms).
- * Interpolated from a table.
+ * A log-normal delay, as on real networks, defined by its median and 99th percentile (0.25 and 1 ms on a local
+ * network). Interpolated from a table.
  */
 export function logNormal({ medianMs, p99Ms }: { readonly medianMs: number; readonly p99Ms: number }): DelayModel {
   const sigma = Math.log(p99Ms / medianMs) / Z99

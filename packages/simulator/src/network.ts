@@ -10,10 +10,10 @@ import { demandOptions, linkChecks } from './options.ts'
 import type { Life } from './process.ts'
 import type { Task, World } from './world.ts'
 
-/** One copy of one packet on its way. The objects are used again: there are millions of packets. */
+/** One copy of a packet in flight. Instances are pooled, since a run sends millions of packets. */
 export class PacketFlight implements Task {
   from: SimNode | undefined
-  /** Where it came from: the sender may have moved when it arrives. */
+  /** The source endpoint. The sender may have moved by the time the packet arrives. */
   source: Port | undefined
   to: Port | undefined
   parts: readonly Part[] = noParts
@@ -25,12 +25,12 @@ export class PacketFlight implements Task {
     this.#network = network
   }
 
-  /** It arrives. */
+  /** Delivers the packet. */
   fire(): void {
     this.#network.land(this)
   }
 
-  /** Drops references, so that the objects can be freed. */
+  /** Clears references so that their targets can be garbage-collected. */
   clear(): void {
     this.from = this.source = this.to = this.bytes = undefined
     this.parts = noParts
@@ -44,9 +44,9 @@ export interface Port {
   readonly id: number
   readonly endpoint: string
   life: Life | undefined
-  /** Number of the first name whose card shows it; -1 for none. */
+  /** Index of the first member name registered at this endpoint, or -1 for none. */
   name: number
-  /** Numbers of further names; there are hardly ever any. */
+  /** Indices of any further names, which are rare. */
   readonly otherNames: number[]
 }
 
@@ -86,32 +86,35 @@ export class Ports {
   }
 }
 
-/** The options of all links, unless some are set for a pair. */
+/** The default options of all links. */
 export interface NetworkOptions extends LinkOptions {
-  /** Packets that may wait for a member that does not run; further ones are lost. Default 512, as many small ones as Linux keeps. */
+  /**
+   * Size of the receive queue of a stalled member; further packets are lost. Default 512, about as many small packets
+   * as Linux buffers.
+   */
   readonly receiveQueue?: number | undefined
 }
 
-/** What members sent, and what became of it. */
+/** Counts the packets and streams that members sent, by outcome. */
 export class NetworkCounts {
-  /** Packets. */
+  /** Packets sent. */
   sent = 0
-  /** Their bytes before compression, with label and encryption. */
+  /** Bytes sent, before compression and including label and encryption overhead. */
   bytes = 0
   lost = 0
   cut = 0
   duplicated = 0
   reordered = 0
   delivered = 0
-  /** Arrived where no process listened. */
+  /** Packets that arrived where no process was listening. */
   nobody = 0
-  /** Lost because too many waited for a member that did not run; also counted as lost. */
+  /** Packets dropped because a stalled member's receive queue was full. Also counted as lost. */
   overflow = 0
   streamsOpened = 0
   streamsAnswered = 0
   streamsRefused = 0
   streamsFailed = 0
-  /** Streams that met a cut. */
+  /** Streams that encountered a cut link. */
   streamsCut = 0
   /** Streams on which data did not get through. */
   streamsStalled = 0
@@ -127,7 +130,7 @@ const byDefault: Link = {
   reorderByMs: 10,
 }
 
-/** Carries packets, and knows which members can reach each other. Streams ask it. */
+/** Delivers packets, and tracks which members can reach each other by packet or stream. */
 export class Network {
   readonly counts = new NetworkCounts()
   readonly receiveQueue: number
@@ -139,7 +142,7 @@ export class Network {
   readonly #links: Links
   readonly #idle: PacketFlight[] = []
 
-  /** Made by a cluster, of whose members `nodes` is the list. */
+  /** Created by a cluster; `nodes` is its member list. */
   constructor(
     world: World,
     observers: Observers,
@@ -156,53 +159,56 @@ export class Network {
     this.#links = new Links({ ...byDefault, ...link })
   }
 
-  /** Sets the share of packets that is lost. The rule of a pair counts first, then the sender's, then the receiver's. */
+  /**
+   * Sets the packet loss probability. A rule for a pair takes precedence over the sender's rule, which takes precedence
+   * over the receiver's.
+   */
   setLoss(from: Ends, to: Ends, loss: number): void {
     this.setLink(from, to, { loss })
   }
 
-  /** Changes the given options of some links. With `all`, this includes members that come later. */
+  /** Updates the given options of some links. `all` includes members that are added later. */
   setLink(from: Ends, to: Ends, options: LinkOptions): void {
     demandOptions(options, linkChecks)
     this.#links.set(from, to, given(options))
   }
 
-  /** Lets nothing through from some to others: packets are lost, streams wait. One way. */
+  /** Cuts links in one direction. Packets are lost and streams stall. */
   cut(from: Ends, to: Ends): void {
     this.#block(from, to, Blockade.cut, true)
   }
 
-  /** Undoes `cut`. */
+  /** Reverts `cut`. */
   mend(from: Ends, to: Ends): void {
     this.#block(from, to, Blockade.cut, false)
   }
 
-  /** Lets members reach only those of their own group. Members in no group form one together. */
+  /** Partitions the network, so that members reach only their own group. Unlisted members form one further group. */
   partition(groups: readonly (readonly SimNode[])[]): void {
     this.#links.partition(groups)
   }
 
-  /** Ends the partition and every cut. What a plan of faults cuts lasts as long as the plan says. */
+  /** Removes the partition and all cuts. Cuts made by a fault plan last as long as the plan specifies. */
   heal(): void {
     this.#links.heal()
   }
 
-  /** Refuses streams from some to others. */
+  /** Refuses stream connections from `from` to `to`. */
   refuseStreams(from: Ends, to: Ends): void {
     this.#block(from, to, Blockade.refuse, true)
   }
 
-  /** Lets streams from some to others open, but no data through in that direction. */
+  /** Lets streams from `from` to `to` connect, but blocks their data in that direction. */
   stallStreams(from: Ends, to: Ends): void {
     this.#block(from, to, Blockade.stall, true)
   }
 
-  /** Undoes `refuseStreams` and `stallStreams`. What waited goes on. */
+  /** Reverts `refuseStreams` and `stallStreams`. Blocked data is then delivered. */
   freeStreams(from: Ends, to: Ends): void {
     this.#block(from, to, Blockade.refuse | Blockade.stall, false)
   }
 
-  /** Replaces what plans of faults do to a pair, on top of how it is set. */
+  /** Replaces the faults that plans apply to a link, in addition to its options. */
   setFaults(from: SimNode, to: SimNode, faults: LinkFaults): void {
     this.#links.setFaults(from.index, to.index, faults)
   }
@@ -212,12 +218,12 @@ export class Network {
     this.setFaults(from, to, faults)
   }
 
-  /** The port of an endpoint, whether a process listens there or not. */
+  /** Returns the port for an endpoint, whether or not a process listens there. */
   port(endpoint: string): Port {
     return this.ports.at(endpoint)
   }
 
-  /** Sends one packet from the life of a member. */
+  /** Sends one packet from a member's process. */
   send(from: Life, to: Port, parts: readonly Part[], checksum: boolean): void {
     const { counts } = this
     const sizeBytes = packetBytes(parts, checksum, this.#codec.overheadBytes)
@@ -241,7 +247,7 @@ export class Network {
     this.#launch(from, to, link, parts, bytes, sizeBytes)
   }
 
-  /** A packet arrives. */
+  /** Delivers a packet to its destination. */
   land(flight: PacketFlight): void {
     const { counts } = this
     const { from, to } = flight
@@ -265,7 +271,7 @@ export class Network {
     this.release(flight)
   }
 
-  /** The input that a packet is. The flight is free afterwards. */
+  /** Converts a packet to a machine input and releases the flight. */
   read(flight: PacketFlight): Input {
     const messages = this.#codec.unpack(flight.parts, flight.bytes)
     const source = flight.source!
@@ -274,7 +280,7 @@ export class Network {
     return { kind: 'packet', from: source.endpoint, messages }
   }
 
-  /** Keeps a flight that is over for another packet. */
+  /** Returns a finished flight to the pool. */
   release(flight: PacketFlight): void {
     flight.clear()
     this.#idle.push(flight)
@@ -288,7 +294,7 @@ export class Network {
     return this.#links.isBlocked(from.index, to.index, bit)
   }
 
-  /** Draws how long one piece of a stream takes. */
+  /** Draws the latency of one stream chunk. */
   streamDelayMs(from: SimNode, to: SimNode | undefined): number {
     return this.#links.between(from, to).delay(from.chance)
   }

@@ -7,43 +7,46 @@ import type { LifecycleStep } from './observer.ts'
 import type { Life, SimProcess, Stage } from './process.ts'
 import { Clock, TICKS_PER_MS } from './world.ts'
 
-/** The process runs, stands still or is gone; or the member has left. */
+/** Whether the process is running, stalled or crashed, or the member has left. */
 export type NodeState = 'up' | 'stalled' | 'crashed' | 'left'
 
-/** How a member comes back. */
+/** Options of {@link SimNode.restart}. */
 export interface RestartOptions {
-  /** `lower`: 1, as without memory; `same`: its last one; `higher`: one more. */
+  /**
+   * The incarnation after the restart. `lower`: 1, as if nothing was persisted. `same`: the previous one. `higher`: the
+   * previous one plus 1.
+   */
   readonly incarnation: 'lower' | 'same' | 'higher'
   readonly address: 'same' | 'new'
-  /** Members that it joins at once. Default: none. */
+  /** Members to join immediately. Default: none. */
   readonly seeds?: readonly SimNode[] | undefined
 }
 
 export interface Birth {
   readonly port: Port
   readonly incarnation: number
-  /** Counts the restarts. */
+  /** Number of restarts. */
   readonly life: number
-  /** It is part of a formed cluster and knows all others. */
+  /** Whether it belongs to a formed cluster and already knows all other members. */
   readonly isFormed: boolean
 }
 
-/** What a cluster does for one of its members. */
+/** The services that a cluster provides to its members. */
 export interface Maker {
   readonly stage: Stage
   make(node: SimNode, clock: Clock, birth: Birth): Life
-  /** A free endpoint. */
+  /** Allocates an unused endpoint. */
   freshPort(): Port
 }
 
 /** How long `leave` and `updateMeta` wait until the news has spread. */
 const SPREAD_TIMEOUT_MS = 5000
 
-/** Made by a cluster; see `Cluster.form` and `Cluster.add`. */
+/** A simulated member, created by `Cluster.form` or `Cluster.add`. */
 export class SimNode {
   readonly index: number
   readonly name: string
-  /** Random numbers for what it sends. */
+  /** The random source for the network behaviour of its outgoing traffic. */
   readonly chance: () => number
   readonly #maker: Maker
   /** The world's own until its rate is changed. */
@@ -82,7 +85,7 @@ export class SimNode {
     return this.#life.port.endpoint
   }
 
-  /** Of its current process, or the last one. */
+  /** The state machine of the current process, or of the last one. */
   get machine(): Machine {
     return this.#life.machine
   }
@@ -94,7 +97,7 @@ export class SimNode {
     return this.machine.self.status === 'left' ? 'left' : 'up'
   }
 
-  /** Counts restarts. */
+  /** Number of restarts. */
   get life(): number {
     return this.#lives
   }
@@ -103,23 +106,26 @@ export class SimNode {
     return this.#clock.rate
   }
 
-  /** The process, while there is one. */
+  /** The current process, or `undefined` if there is none. */
   get running(): Life | undefined {
     return this.#life.isRunning ? this.#life : undefined
   }
 
-  /** Gives the machine an input; while the process is stalled, it waits. Throws `BAD_STATE` without a process. */
+  /**
+   * Submits an input to the machine. It is queued while the process is stalled. Throws `BAD_STATE` if no process is
+   * running.
+   */
   input(input: Input): void {
     const life = this.#required()
     life.deliver(() => life.turn.input(input))
   }
 
-  /** Exchanges states with these members. */
+  /** Joins these members with a push/pull. */
   join(targets: readonly SimNode[]): void {
     this.input({ kind: 'join', request: ++this.#lastRequest, addresses: targets.map((target) => target.endpoint) })
   }
 
-  /** Announces its departure, and goes on answering until it retires. */
+  /** Announces a graceful leave. The member keeps responding until `retire`. */
   leave(): void {
     this.input({ kind: 'leave', request: ++this.#lastRequest, timeoutMs: SPREAD_TIMEOUT_MS })
     this.#tell('leave')
@@ -129,14 +135,14 @@ export class SimNode {
     this.input({ kind: 'update-meta', request: ++this.#lastRequest, meta, timeoutMs: SPREAD_TIMEOUT_MS })
   }
 
-  /** Ends without leaving: packets to it vanish, streams are refused. Does nothing without a process. */
+  /** Stops without leaving: packets to it are lost and streams are refused. Does nothing if no process is running. */
   crash(): void {
     if (!this.#life.isRunning) return
     this.#end()
     this.#tell('crash')
   }
 
-  /** Ends after it has left. Does nothing without a process. */
+  /** Stops the process after it has left. Does nothing if no process is running. */
   retire(): void {
     if (!this.#life.isRunning) return
     this.#life.turn.input({ kind: 'stop' })
@@ -145,14 +151,14 @@ export class SimNode {
     this.#tell('retire')
   }
 
-  /** Starts a new process; one that still runs crashes first. */
+  /** Starts a new process, crashing the current one first if it is still running. */
   restart({ incarnation, address, seeds }: RestartOptions): void {
     this.crash()
     const last = this.machine.self.incarnation
     const next = { lower: 1, same: last, higher: last + 1 }[incarnation]
     const port = address === 'new' ? this.#maker.freshPort() : this.#life.port
     if (port.life !== undefined)
-      throw new SimulatorError('BAD_STATE', `${port.endpoint} belongs to ${port.life.node.name} now`)
+      throw new SimulatorError('BAD_STATE', `${port.endpoint} is now in use by ${port.life.node.name}`)
     this.#lives++
     this.#hasRetired = false
     this.#life = this.#maker.make(this, this.#clock, { port, incarnation: next, life: this.#lives, isFormed: false })
@@ -162,7 +168,9 @@ export class SimNode {
     if (seeds && seeds.length > 0) this.join(seeds)
   }
 
-  /** Its event loop stands still: what arrives waits, timers are late. A second stall may make it longer. */
+  /**
+   * Blocks the event loop, so that inbound traffic is queued and timers fire late. A second stall may extend the first.
+   */
   stall(durationMs: number): void {
     const life = this.#required()
     const { world } = this.#maker.stage
@@ -176,13 +184,13 @@ export class SimNode {
     world.post(durationMs, () => this.#resume(until))
   }
 
-  /** Runs its monotonic clock at `rate` times the speed of the world, unless a fault sets another rate. */
+  /** Runs the monotonic clock at `rate` times world speed, unless a fault overrides the rate. */
   setClockRate(rate: number): void {
     this.#ownRate = soundRate(rate)
     this.#retime()
   }
 
-  /** Sets the rate at which a plan of faults runs its clock; `undefined`: the fault is over. */
+  /** Sets the clock rate on behalf of a fault plan. `undefined` ends the fault. */
   setClockFault(rate: number | undefined): void {
     this.#faultRate = rate === undefined ? undefined : soundRate(rate)
     this.#retime()
@@ -219,7 +227,7 @@ export class SimNode {
   }
 
   #required(): Life {
-    if (!this.#life.isRunning) throw new SimulatorError('BAD_STATE', `${this.name} does not run`)
+    if (!this.#life.isRunning) throw new SimulatorError('BAD_STATE', `${this.name} is not running`)
     return this.#life
   }
 
@@ -230,21 +238,21 @@ export class SimNode {
   }
 }
 
-/** The application's part of a member. */
+/** Application hooks of a simulated member. */
 export interface NodeHooks {
   /**
-   * Makes what rides on a process of the member, as `Memberlist.use` would before its start. Called for each process, at
-   * the start and at each restart, since memory goes with a process; what it is to find again, the caller keeps. A founder's
-   * metadata is `meta` of the options: everybody knows it already.
+   * Creates the delegates of a process, like calls to `Memberlist.use` before `start`. Called at the start and at every
+   * restart, since a process loses its memory; the caller must keep any state that should survive. Members created by
+   * `form` use the `meta` option as their metadata, since all peers already know it.
    */
   readonly delegates?: ((process: SimProcess) => readonly Delegate[]) | undefined
-  /** Its part of a push/pull, when no delegate has one. Default: nothing. */
+  /** Returns the application state for a push/pull when no delegate has any. Default: empty. */
   readonly localState?: ((join: boolean) => Uint8Array) | undefined
-  /** Gets all effects of the machine. */
+  /** Called for every effect of the machine. */
   readonly onEffect?: ((effect: Effect) => void) | undefined
 }
 
 function soundRate(rate: number): number {
   if (rate > 0 && rate < Number.POSITIVE_INFINITY) return rate
-  throw new SimulatorError('BAD_OPTION', `a clock cannot run ${rate} times as fast`)
+  throw new SimulatorError('BAD_OPTION', `invalid clock rate: ${rate}`)
 }

@@ -3,34 +3,34 @@ import type { Effect, Input } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
 import type { SimNode } from './node.ts'
 
-/** What happened to the process of a member. */
+/** A lifecycle event of a member's process. */
 export type LifecycleStep = 'start' | 'crash' | 'restart' | 'stall' | 'resume' | 'leave' | 'retire'
 
 /**
- * What became of a packet. Each is `sent`; then each copy is `lost`, at random or because the queue of the receiver
- * was full, `cut`, `delivered`, or finds `nobody` at its address. `duplicated`: a second copy is sent.
+ * What happened to a packet. Every packet is first `sent`, and `duplicated` if a second copy is made. Each copy is then
+ * `lost` (at random or to a full receive queue), `cut`, `delivered`, or finds `nobody` at its address.
  */
 export type PacketFate = 'sent' | 'lost' | 'cut' | 'duplicated' | 'delivered' | 'nobody'
 
 /**
- * What became of a stream. `opened` once the connection stands; `cut` and `stalled` when for the first time something did
- * not get through; last of all `answered`, or `refused`, or `failed` for whatever reason.
+ * What happened to a stream: `opened` once it is connected, `cut` or `stalled` the first time data does not get
+ * through, and finally `answered`, `refused`, or `failed` for any other reason.
  */
 export type StreamFate = 'opened' | 'refused' | 'cut' | 'stalled' | 'answered' | 'failed'
 
-/** Gets everything, synchronously and in order. All times are those of the world. */
+/** Receives all simulation events, synchronously and in order. All times are world times. */
 export interface Observer {
   beforeInput?(node: SimNode, input: Input, now: number): void
-  /** Before the effects are performed. */
+  /** Called after an input is handled, before its effects are performed. */
   afterInput?(node: SimNode, input: Input, effects: readonly Effect[], now: number): void
   lifecycle?(node: SimNode, what: LifecycleStep, now: number): void
   packet?(from: SimNode, to: SimNode | undefined, fate: PacketFate, parts: readonly Part[], now: number): void
   stream?(from: SimNode, to: SimNode | undefined, fate: StreamFate, now: number): void
-  /** The run is over. */
+  /** Called when the run ends. */
   end?(now: number): void
 }
 
-/** Observers by what they listen to, so that the others cost nothing. */
+/** Dispatches each event only to the observers that implement its callback. */
 export class Observers implements Required<Observer> {
   readonly #by: Readonly<Record<keyof Observer, Observer[]>> = {
     beforeInput: [],

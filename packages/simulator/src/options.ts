@@ -93,7 +93,7 @@ export const nodeChecks: Checks<NodeOptions> = {
 }
 
 const ofOne: Check = (problems, _value, path) =>
-  problems.require(false, path, 'is for one member, and founders are many')
+  problems.require(false, path, 'applies to a single member, and form() creates several')
 
 export const formChecks: Checks<NodeOptions> = { ...commonChecks, name: ofOne, address: ofOne, incarnation: ofOne }
 

@@ -21,10 +21,10 @@ import { type Clock, type Task, TICKS_PER_MS, type World } from './world.ts'
 
 /** What all processes of a cluster share. */
 export interface Stage extends StreamGround {
-  /** Shows the world's time. */
+  /** A clock that shows world time. */
   readonly clock: Clock
   readonly trace: Trace
-  /** Packets that turns refused because too many waited. */
+  /** Counts a packet that a driver dropped because its queue was full. */
   overload(): void
 }
 
@@ -33,10 +33,10 @@ export interface LifeOptions {
   readonly node: SimNode
   readonly clock: Clock
   readonly port: Port
-  /** Makes its machine. Called last in the constructor. */
+  /** Creates the process's state machine. Called at the end of the constructor. */
   readonly machine: (life: Life) => Machine
   readonly probeTimeoutMs: number
-  /** Reads what has arrived before it judges others. */
+  /** Whether to read pending input before suspecting a member or declaring it dead. */
   readonly drainsBeforeVerdicts: boolean
   readonly onEffect: ((effect: Effect) => void) | undefined
 }
@@ -48,7 +48,7 @@ interface Parcel {
   readonly lost: (() => void) | undefined
 }
 
-/** Packets that a process reads before its other callbacks get their turn, as Node does. */
+/** Packets that a process reads before running other callbacks, as Node.js does. */
 const PACKETS_PER_ROUND = 32
 
 /** Inputs that a process may begin with. */
@@ -58,16 +58,18 @@ const rethrow = (error: unknown): void => {
   throw error
 }
 
-/** One process of a member: from a start to a crash, a restart or the end. */
+/** One process of a member, from its start until it crashes, restarts or stops. */
 export class Life implements DrivenMachine, MembershipHost, System, Task {
   // What every packet and timer needs comes first, so that it shares few cache lines.
   readonly node: SimNode
   readonly machine: Machine
   readonly turn: MembershipDriver
   isRunning = true
-  /** It got further inputs. An observer that begins now does not know what the process waits for. */
+  /**
+   * Whether it has received inputs since its start. An observer added now cannot know what the process is waiting for.
+   */
   isUnderWay = false
-  /** It was asked to join. */
+  /** Whether it was asked to join. */
   isJoining = false
   /** It is stalled, or has not yet read what arrived meanwhile: new packets wait behind that. */
   #isBehind = false
@@ -140,7 +142,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     return this.#clock.now
   }
 
-  /** Only the driver arms a timer here. It is called directly, which saves a closure for each. */
+  /** Sets the driver's timer. The driver is then woken directly, which avoids a closure per timer. */
   arm(delayMs: number): () => void {
     this.#isArmed = true
     this.#timerAt = this.#clock.now + delayMs
@@ -153,7 +155,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.#stage.world.afterIo(this.#nextAsked)
   }
 
-  /** A further timer; the result cancels it. */
+  /** Sets an additional timer. Returns a function that cancels it. */
   after(delayMs: number, callback: () => void): () => void {
     let isOff = false
     const ring = (): void => {
@@ -170,13 +172,13 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     }
   }
 
-  /** The rate of the clock changed, or it is another clock. */
+  /** Reschedules timers after the clock or its rate has changed. */
   retime(clock: Clock): void {
     this.#clock = clock
     if (this.#isArmed) this.#callAfter(Math.max(0, this.#timerAt - this.#clock.now) / this.#clock.rate)
   }
 
-  /** The timer of the world. */
+  /** Called by the world when the timer expires. */
   fire(): void {
     const { now } = this.#stage.world
     if (now !== this.#calledAt) return
@@ -205,19 +207,19 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
 
   // What arrives.
 
-  /** Whether one more packet can wait. */
+  /** Whether the receive queue has room for another packet. */
   get hasRoom(): boolean {
     return !this.#isBehind || this.#waitingPackets < this.#stage.network.receiveQueue
   }
 
-  /** A packet arrived; there must be room for it. */
+  /** Receives a packet. The receive queue must have room for it. */
   receive(flight: PacketFlight): void {
     if (!this.#isBehind) return this.#read(flight)
     this.#waitingPackets++
     this.#inbox.push(flight)
   }
 
-  /** Something else arrived. `lost` is called when the process ends before it reads it. */
+  /** Delivers anything other than a packet. `lost` is called if the process ends before reading it. */
   deliver(open: () => void, lost?: () => void): void {
     if (!this.isRunning) return lost?.()
     if (this.#isBehind) return this.#inbox.push({ open, lost })
@@ -229,7 +231,10 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.#stalled = this.#isBehind = true
   }
 
-  /** It runs again: late timers first, then what arrived, in rounds with other callbacks between them. */
+  /**
+   * Resumes after a stall: overdue timers fire first, then queued input is read in batches with other callbacks in
+   * between.
+   */
   resume(): void {
     this.#stalled = false
     for (const callback of this.#late.splice(0)) if (this.isRunning) callback()
@@ -290,15 +295,15 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
 /* The system of one process, for its delegates. */
 
 /**
- * Time and chance of one process. Its timers are late after a stall, as all else in the process, go by its own clock, and
- * are never called again once it is gone.
+ * The clocks, timers and random source of one process. Its timers follow the process's clock, fire late after a stall,
+ * and never fire after the process has ended.
  */
 export type ProcessSystem = Omit<NodeSystem, 'resolver'>
 
-/** One process of a member, for its delegates. */
+/** One process of a member, as seen by its delegates. */
 export interface SimProcess {
   readonly node: SimNode
-  /** Counts the restarts of the member: 0 for its first process. */
+  /** Number of restarts of the member; 0 for its first process. */
   readonly life: number
   readonly system: ProcessSystem
 }

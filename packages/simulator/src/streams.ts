@@ -46,21 +46,21 @@ export class Streams {
     exchange.dial()
   }
 
-  /** Without a reply the stream is closed. */
+  /** Sends a reply, or closes the stream if there is none. */
   close(id: ExchangeId, reply: StreamMessage | undefined): void {
     const exchange = this.#incoming.get(id)
     this.#incoming.delete(id)
     exchange?.answer(reply)
   }
 
-  /** A request was read; returns its exchange number here. */
+  /** Registers an inbound request and returns its local exchange ID. */
   accept(exchange: Exchange): ExchangeId {
     const id = --this.#lastIncoming
     this.#incoming.set(id, exchange)
     return id
   }
 
-  /** The process ended: its system closes what was open. */
+  /** Closes all open streams, as the operating system does when a process ends. */
   stop(): void {
     for (const exchange of [...this.#outgoing.values()]) exchange.end()
     for (const exchange of this.#incoming.values()) exchange.reset()
@@ -95,13 +95,13 @@ export class Exchange {
     this.#there(DIAL_RETRY_MS, () => this.#knock())
   }
 
-  /** Without a reply, the acceptor closes the stream. */
+  /** Sends the acceptor's reply, or closes the stream if there is none. */
   answer(reply: StreamMessage | undefined): void {
     const read = reply && this.#ground.codec.stream(reply, 'initiator')
     this.#back(DATA_RETRY_MS, () => this.#replied(read?.()))
   }
 
-  /** The acceptor's system closed it. */
+  /** Resets the stream from the acceptor's side. */
   reset(): void {
     this.#back(DATA_RETRY_MS, () => this.#fail(true, `${this.#effect.to} closed the stream: it was reset`))
   }

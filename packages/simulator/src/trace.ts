@@ -3,16 +3,16 @@ import { type Effect, type Input, mixed, type Outcome } from '@hearsay/membershi
 import type { PacketMessage, Part, StreamMessage } from '@hearsay/wire'
 
 /**
- * Takes whole numbers and text in the order in which things happen. Two lanes of 32 bits, each stirred by the other; no
- * number formats, no order of maps: the same in every process and on every version of Node.
+ * An order-sensitive hash of the integers and strings that describe a run. It mixes two 32-bit lanes and does not
+ * depend on number formatting or map order, so it is the same in every process and Node.js version.
  */
 export class Trace {
-  /** Things that were recorded. */
+  /** Number of records. */
   count = 0
   #low = 0x2545f491
   #high = 0x4f6cdd1d
 
-  /** One whole number, of which the lowest 32 bits count. */
+  /** Hashes the low 32 bits of an integer. */
   number(value: number): void {
     const word = value | 0
     const low = Math.imul((this.#low ^ word) + 0x7ed55d16, 0xcc9e2d51)
@@ -29,7 +29,7 @@ export class Trace {
     for (let at = 0; at < length; at += 2) this.number((value.charCodeAt(at) << 16) | value.charCodeAt(at + 1))
   }
 
-  /** Nothing is the same as no bytes: what members do with either is. */
+  /** Hashes bytes. `null` and an empty array are equivalent, since members treat them alike. */
   bytes(value: Uint8Array | null): void {
     if (value === null) return this.number(0)
     const { length } = value
@@ -39,7 +39,7 @@ export class Trace {
       this.number((value[at]! << 24) | (value[at + 1]! << 16) | (value[at + 2]! << 8) | value[at + 3]!)
   }
 
-  /** Several values in order. */
+  /** Hashes several values in order. */
   add(...values: readonly (number | string | Uint8Array | null)[]): void {
     for (const value of values)
       if (typeof value === 'number') this.number(value)
@@ -47,7 +47,7 @@ export class Trace {
       else this.bytes(value)
   }
 
-  /** Begins a record: what happened when to whom. `now` is in milliseconds, whole ticks of a world. */
+  /** Starts a record with its time in world ticks, its subject and its kind. */
   begin(ticks: number, who: number, what: number): void {
     this.count++
     const high = Math.floor(ticks / 2 ** 32)
@@ -57,7 +57,7 @@ export class Trace {
     this.number(what)
   }
 
-  /** 16 hexadecimal digits. */
+  /** Returns the hash as 16 hexadecimal digits. */
   hash(): string {
     return hex(mixed(this.#low ^ this.#high)) + hex(mixed(this.#high + Math.imul(this.#low, 0x9e3779b1) + this.count))
   }

@@ -8,7 +8,7 @@ import { demandOptions, worldChecks } from './options.ts'
 import { labelled } from './random.ts'
 import { afterPromises } from './system.ts'
 
-/** Times are whole multiples of a 65,536th of a millisecond: sums are exact, and traces hash whole numbers. */
+/** Time resolution. All times are multiples of 1/65,536 ms, so that sums are exact and traces can hash integers. */
 export const TICKS_PER_MS = 65_536
 
 /** Wall time at the start of every world. */
@@ -19,11 +19,11 @@ const MAX_MS = 2 ** 52 / TICKS_PER_MS
 
 export class World {
   readonly seed: number
-  /** Monotonic milliseconds since the start. Only the world itself may set it. */
+  /** Monotonic milliseconds since the start. Do not modify it. */
   now = 0
-  /** Events that happened: deliveries, timers, and whatever was scheduled. */
+  /** Number of events processed: deliveries, timers and scheduled callbacks. */
   eventCount = 0
-  /** What `system(…).resolver` finds; other names do not exist. */
+  /** The DNS records that `system(…).resolver` returns. Other names do not resolve. */
   readonly names = new Map<string, readonly string[]>()
   readonly services = new Map<string, readonly { readonly host: string; readonly port: number }[]>()
   readonly #heap = new EventHeap()
@@ -36,12 +36,15 @@ export class World {
     this.seed = options.seed ?? 1
   }
 
-  /** Events that are still to come, timers among them. */
+  /** Number of pending events, including timers. */
   get pendingCount(): number {
     return this.#heap.size + this.#soon.length
   }
 
-  /** Runs something `delayMs` from now, after what was scheduled for then before. Returns a function that cancels it. */
+  /**
+   * Schedules `run` after `delayMs`. Events due at the same time run in the order in which they were scheduled. Returns
+   * a function that cancels it.
+   */
   schedule(delayMs: number, run: () => void): () => void {
     this.post(delayMs, run)
     const heap = this.#heap
@@ -49,36 +52,42 @@ export class World {
     return () => heap.cancel(lastSlot, lastOrder)
   }
 
-  /** The same for what is never cancelled. */
+  /** Like {@link schedule}, but cannot be cancelled. */
   post(delayMs: number, task: Task | (() => void)): void {
     this.postAt(this.due(delayMs), task)
   }
 
-  /** The same for a time that {@link due} gave. */
+  /** Like {@link post}, for an absolute time returned by {@link due}. */
   postAt(at: number, task: Task | (() => void)): void {
     this.#heap.push(at, task)
   }
 
-  /** The time of something that is scheduled now, in whole ticks. Any delay makes it later than now, or a timer could be set again forever. */
+  /**
+   * Returns the time `delayMs` from now, rounded to whole ticks. Any positive delay yields a later time, so that a
+   * timer cannot be rescheduled forever at one instant.
+   */
   due(delayMs: number): number {
     if (delayMs <= 0) return this.now
     const soonest = this.now + 1 / TICKS_PER_MS
     const at = Math.max(soonest, Math.ceil((this.now + delayMs) * TICKS_PER_MS) / TICKS_PER_MS)
-    if (!(at <= MAX_MS)) throw new SimulatorError('BAD_TIME', `a delay of ${delayMs} ms cannot be kept`)
+    if (!(at <= MAX_MS)) throw new SimulatorError('BAD_TIME', `invalid delay: ${delayMs} ms`)
     return at
   }
 
-  /** Runs something at this instant, after everything else that happens at it. */
+  /** Schedules `run` at the current instant, after all other events at that instant. */
   afterIo(run: () => void): void {
     this.#soon.push(run)
   }
 
-  /** Numbers from 0 to below 1, by seed and labels: draws elsewhere do not change them. */
+  /**
+   * Returns a generator of numbers in [0, 1), derived from the seed and `labels`. Draws from other generators do not
+   * affect it.
+   */
   random(...labels: readonly (string | number)[]): () => number {
     return labelled(this.seed, ...labels)
   }
 
-  /** Lets time pass until `untilMs`, that instant included. Throws `BAD_TIME`. */
+  /** Advances time up to and including `untilMs`. Throws `BAD_TIME`. */
   run(untilMs: number): void {
     demandTime(untilMs)
     this.#guarded(() => {
@@ -87,7 +96,10 @@ export class World {
     })
   }
 
-  /** Lets time pass until something holds, which is checked after each event. False when it does not by `limitMs`, or no event is left. */
+  /**
+   * Advances time until `holds` returns true, checking after each event. Returns false if `limitMs` is reached or no
+   * events remain.
+   */
   runUntil(holds: () => boolean, limitMs: number): boolean {
     demandLimit(limitMs)
     return this.#guarded(() => {
@@ -100,7 +112,7 @@ export class World {
     })
   }
 
-  /** For whole applications: lets `durationMs` pass, and settles promises before each event. */
+  /** Advances time by `durationMs`, letting promises settle before each event. Use it for whole applications. */
   async advance(durationMs: number): Promise<void> {
     const end = this.now + demandTime(durationMs)
     demandTime(end)
@@ -111,7 +123,10 @@ export class World {
     this.now = Math.max(this.now, end)
   }
 
-  /** Lets time pass until something holds. Rejects with `TIMED_OUT` after `limitMs`, or when that is `Infinity` and no event is left. */
+  /**
+   * Advances time until `holds` returns true. Rejects with `TIMED_OUT` after `limitMs`, or if the limit is `Infinity`
+   * and no events remain.
+   */
   async until(holds: () => boolean, limitMs = 60_000): Promise<void> {
     const end = this.now + demandLimit(limitMs)
     for (;;) {
@@ -119,12 +134,12 @@ export class World {
       if (holds()) return
       if (this.#guarded(() => this.#step(end))) continue
       this.#pass(end)
-      const why = end === Number.POSITIVE_INFINITY ? 'and nothing is left to happen' : `within ${limitMs} virtual ms`
-      throw new SimulatorError('TIMED_OUT', `it did not come true ${why}`)
+      const why = end === Number.POSITIVE_INFINITY ? 'and no events remain' : `within ${limitMs} virtual ms`
+      throw new SimulatorError('TIMED_OUT', `the condition was not met ${why}`)
     }
   }
 
-  /** Lets time pass until a promise is settled, and returns it. Rejects with `TIMED_OUT` as `until` does. */
+  /** Advances time until `promise` settles, and returns its result. Rejects with `TIMED_OUT` like `until`. */
   async finish<T>(promise: Promise<T>, limitMs = 60_000): Promise<T> {
     let isSettled = false
     const settle = (): void => {
@@ -135,7 +150,7 @@ export class World {
     return promise
   }
 
-  /** Clock, timers, event loop, random numbers and name resolution for the drivers of production. */
+  /** Returns a virtual clock, timers, event loop, random source and DNS resolver for production code. */
   system(label: string | number): NodeSystem {
     return {
       now: () => this.now,
@@ -150,7 +165,7 @@ export class World {
     }
   }
 
-  /** A network for transports of production, in this world's time and from its seed. */
+  /** Creates a memory network for production code that uses this world's time and seed. */
   network(options: MemoryNetworkOptions = {}): MemoryNetwork {
     return memoryNetwork({
       random: this.random('memory-network'),
@@ -184,7 +199,7 @@ export class World {
 
   #guarded<T>(run: () => T): T {
     if (this.#running)
-      throw new SimulatorError('RUNNING', 'the world is running: it cannot be run from inside an event')
+      throw new SimulatorError('RUNNING', 'the world is already running: it cannot be run from inside an event')
     this.#running = true
     try {
       return run()
@@ -197,7 +212,7 @@ export class World {
 /** A time that a world can reach; throws `BAD_TIME` otherwise. */
 function demandTime(ms: number): number {
   if (typeof ms !== 'number' || !(Math.abs(ms) <= MAX_MS))
-    throw new SimulatorError('BAD_TIME', `${ms} ms is no time to run until`)
+    throw new SimulatorError('BAD_TIME', `invalid time to run until: ${ms} ms`)
   return ms
 }
 
@@ -210,7 +225,7 @@ function found<T>(table: ReadonlyMap<string, T>, name: string): T {
   return entry
 }
 
-/** The monotonic clock of a process. It shows the world's time until its rate is changed, and never jumps. */
+/** The monotonic clock of a process. It follows world time until its rate is changed, and never jumps. */
 export class Clock {
   rate = 1
   readonly #world: World
@@ -221,7 +236,7 @@ export class Clock {
     this.#world = world
   }
 
-  /** Milliseconds. */
+  /** The current time in milliseconds. */
   get now(): number {
     if (this.rate === 1 && this.#shown === this.#setAt) return this.#world.now
     return this.#shown + (this.#world.now - this.#setAt) * this.rate
@@ -234,7 +249,7 @@ export class Clock {
   }
 }
 
-/** An event. An object that is used again costs less than a function for each event. */
+/** A scheduled event. Reusing a task object is cheaper than allocating a closure per event. */
 export interface Task {
   fire(): void
 }

@@ -5,7 +5,7 @@ import type { Part } from '@hearsay/wire'
 import type { SimNode } from '../node.ts'
 import type { LifecycleStep, Observer, PacketFate, StreamFate } from '../observer.ts'
 
-/** What is counted, and as what it is reported. */
+/** The labels under which faults and their consequences are counted. */
 export const faultLabels = [
   'packet lost',
   'packet duplicated',
@@ -42,7 +42,7 @@ export const faultLabels = [
   'message of the application',
 ] as const
 
-/** One of them. */
+/** One of {@link faultLabels}. */
 export type FaultLabel = (typeof faultLabels)[number]
 
 type Labels<Name extends string> = Partial<Record<Name, FaultLabel>>
@@ -83,7 +83,7 @@ const ofEvents: Labels<MemberEvent['type']> = {
 
 const LATE_MS = 100
 
-/** Counts. */
+/** An observer that counts faults and their consequences by label. */
 export class FaultCounts implements Observer {
   readonly counts = new Map<FaultLabel, number>(faultLabels.map((label) => [label, 0]))
   /** Packets under way, of which there may be several copies. */
@@ -154,7 +154,7 @@ export class FaultCounts implements Observer {
     this.add('own claim refuted', refutations - before)
   }
 
-  /** Counts what cannot be observed: that a claim was false. */
+  /** Counts an event that an observer cannot detect, such as a forged claim. */
   add(label: FaultLabel | undefined, by = 1): void {
     if (label) this.counts.set(label, (this.counts.get(label) ?? 0) + by)
   }

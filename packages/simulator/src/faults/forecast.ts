@@ -24,7 +24,7 @@ export class Forecast {
   readonly plan: FaultPlan
   /** When the run ends, in world time. */
   readonly endsAtMs: number
-  /** When the last fault is over. */
+  /** When the last fault ends. */
   readonly healedAtMs: number
 
   constructor(plan: FaultPlan, endsAtMs: number) {
@@ -33,27 +33,29 @@ export class Forecast {
     this.healedAtMs = healedAt(plan)
   }
 
-  /** Faults of these kinds that overlap a stretch of time. */
+  /** Returns the faults of the given kinds that overlap a time interval. */
   during(fromMs: number, toMs: number, kinds: ReadonlySet<FaultKind>): Fault[] {
     return this.plan.filter((fault) => kinds.has(fault.kind) && fault.atMs <= toMs && endOf(fault) >= fromMs)
   }
 
-  /** Whether links, clocks and event loops are all well over a stretch of time. Members may come, go and crash. */
+  /**
+   * Returns whether an interval is free of link, clock and event loop faults. Members may still join, leave and crash.
+   */
   isFair(fromMs: number, toMs: number): boolean {
     return this.during(fromMs, toMs, disturbing).length === 0
   }
 
-  /** The same, but up to a tenth of the packets may be lost. */
+  /** Like `isFair`, but allows up to 10% packet loss. */
   isConnected(fromMs: number, toMs: number): boolean {
     return this.during(fromMs, toMs, disturbing).every((fault) => fault.kind === 'loss' && fault.share <= 0.1)
   }
 
-  /** Whether no fault of the whole plan can have a member suspected. Faults of the kind `except` may be in it. */
+  /** Returns whether no fault in the plan can cause a member to be suspected, ignoring faults of the kind `except`. */
   isHarmless(except?: FaultKind): boolean {
     return !this.plan.some(({ kind }) => kind !== except && (disturbing.has(kind) || harmful.has(kind)))
   }
 
-  /** Whether any of these kinds is in the plan at all. */
+  /** Returns whether the plan contains any of these kinds. */
   has(...kinds: readonly FaultKind[]): boolean {
     return this.plan.some((fault) => kinds.includes(fault.kind))
   }
@@ -64,7 +66,9 @@ export class Forecast {
   }
 }
 
-/** Remembers which members each process knows, and where: whether members can find each other at all. */
+/**
+ * Tracks which members each process knows and at which address, to decide whether members can find each other at all.
+ */
 export class Acquaintances implements Observer {
   readonly #known = new WeakMap<object, Map<string, string>>()
 
@@ -85,7 +89,7 @@ export class Acquaintances implements Observer {
     }
   }
 
-  /** The members that are up, in groups that know each other, directly or through others. */
+  /** Groups the running members into connected components of the "knows" relation. */
   circles(nodes: readonly SimNode[]): SimNode[][] {
     const up = nodes.filter(isUp)
     const circles: SimNode[][] = []

@@ -17,10 +17,11 @@ import {
 } from './plan.ts'
 
 /**
- * Schedules every fault of a plan, and its end. Times are of the world; what is past already happens at once. Members that do not
- * exist are skipped, so that a plan can be tried on a smaller cluster. Returns how many faults of each kind were carried out; the
- * numbers grow while the world runs. What was set by hand on the network and on clocks stays in force beneath the faults, and so do
- * the faults of other plans.
+ * Schedules the start and end of every fault in a plan. Times are world times; a fault in the past happens immediately.
+ * Faults on nonexistent members are skipped, so a plan can be replayed on a smaller cluster. Manual network and clock
+ * settings, and the faults of other plans, remain in effect.
+ *
+ * Returns the number of faults injected by kind. The counts grow as the world runs.
  */
 export function apply(plan: FaultPlan, cluster: Cluster): Map<FaultKind, number> {
   const { world } = cluster
@@ -163,7 +164,7 @@ class MomentaryFaults {
   }
 }
 
-/** Gives a member the addresses that it tries as long as no live member has them, as a driver does. */
+/** Gives a member its seed addresses, which it retries while no live member has them, as the production driver does. */
 export const tellSeeds = (node: SimNode, seeds: readonly SimNode[]): void =>
   node.input({ kind: 'set-seeds', addresses: seeds.map(({ endpoint }) => endpoint) })
 

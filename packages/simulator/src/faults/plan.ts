@@ -1,15 +1,15 @@
 /** Fault plans: what happens to a cluster and when, as plain data that can be printed, kept and cut down; and random plans. */
 
-/** Members by the order in which they came into the cluster, or all of them. */
+/** Member indices in the order in which they were added to the cluster, or all members. */
 export type Members = readonly number[] | 'all'
 
-/** The links from some members to others, in this direction only. */
+/** The directed links from one set of members to another. */
 interface Links {
   readonly from: Members
   readonly to: Members
 }
 
-/** A fault of links or clocks, which lasts for some time. */
+/** A link or clock fault that has a duration. */
 export type LastingFault =
   /** Packets are lost, each with this probability. */
   | ({ readonly kind: 'loss'; readonly share: number } & Links)
@@ -20,18 +20,18 @@ export type LastingFault =
   | ({ readonly kind: 'delay'; readonly delayMs: number } & Links)
   /** Nothing gets through. */
   | ({ readonly kind: 'cut' } & Links)
-  /** Nothing gets through between the groups. A member that is in none of them reaches all. */
+  /** Nothing gets through between the groups. A member that is in no group reaches all of them. */
   | { readonly kind: 'partition'; readonly groups: readonly (readonly number[])[] }
   | ({ readonly kind: 'stream-refusal' } & Links)
   | ({ readonly kind: 'stream-stall' } & Links)
   /** The member's clock runs at another rate. */
   | { readonly kind: 'clock'; readonly node: number; readonly rate: number }
 
-/** Something that happens to a member, or that it does, at one moment. */
+/** A fault or action that happens to a member at a single point in time. */
 export type MomentaryFault =
-  /** The event loop stands still for this time. */
+  /** The event loop is blocked for `forMs`. */
   | { readonly kind: 'stall'; readonly node: number; readonly forMs: number }
-  /** The process ends without a good-bye. It restarts after `downMs`, if that is given. */
+  /** The process stops without leaving. It restarts after `downMs`, if set. */
   | {
       readonly kind: 'crash'
       readonly node: number
@@ -40,14 +40,14 @@ export type MomentaryFault =
       readonly address: 'same' | 'new'
     }
   | { readonly kind: 'meta'; readonly node: number }
-  /** The member leaves, and goes on answering, stops after `backMs`, or comes back after `backMs`. */
+  /** The member leaves. It then keeps responding (`stay`), or stops or rejoins after `backMs`. */
   | {
       readonly kind: 'leave'
       readonly node: number
       readonly next: 'stay' | 'stop' | 'rejoin'
       readonly backMs: number
     }
-  /** Several at once, each of up to `sizeBytes`; the last one supersedes the first. */
+  /** Queues `count` broadcasts of up to `sizeBytes` each. The last one supersedes the first. */
   | {
       readonly kind: 'broadcast'
       readonly node: number
@@ -57,7 +57,7 @@ export type MomentaryFault =
     }
   /** A new member joins through this one. */
   | { readonly kind: 'newcomer'; readonly via: number }
-  /** The member `to` receives a false claim about another one, `above` the incarnation that it has recorded. */
+  /** The member `to` receives a forged claim about another member, with its recorded incarnation plus `above`. */
   | {
       readonly kind: 'slander'
       readonly to: number
@@ -73,42 +73,42 @@ export type Spell = LastingFault
 /** @deprecated Use {@link MomentaryFault}. */
 export type Blow = MomentaryFault
 
-/** One fault. Times are virtual milliseconds from the start of the world. */
+/** One fault. Times are virtual milliseconds since the world started. */
 export type Fault =
   | (LastingFault & { readonly atMs: number; readonly forMs: number })
   | (MomentaryFault & { readonly atMs: number })
 
-/** What a fault is. */
+/** The kind of a fault. */
 export type FaultKind = Fault['kind']
 
-/** Everything that happens to one cluster, in order of time. */
+/** All faults injected into one cluster, in chronological order. */
 export type FaultPlan = readonly Fault[]
 
-/** Whether a fault is one of links or clocks, which lasts. */
+/** Returns whether a fault has a duration, as link and clock faults do. */
 export const isLasting = (fault: Fault): fault is Extract<Fault, LastingFault> =>
   'forMs' in fault && fault.kind !== 'stall'
 /** @deprecated Use {@link isLasting}. */
 export const isSpell = isLasting
 
-/** When a fault no longer does anything by itself. */
+/** Returns the time at which a fault ends. */
 export function endOf(fault: Fault): number {
   if ('forMs' in fault) return fault.atMs + fault.forMs
   if (fault.kind === 'crash') return fault.atMs + (fault.downMs ?? 0)
   return fault.kind === 'leave' ? fault.atMs + fault.backMs : fault.atMs
 }
 
-/** When the last fault of a plan is over. */
+/** Returns the time at which the last fault of a plan ends. */
 export const healedAt = (plan: FaultPlan): number => plan.reduce((latest, fault) => Math.max(latest, endOf(fault)), 0)
 
-/** What a random plan is for. */
+/** Options of {@link randomPlan}. */
 export interface PlanOptions {
-  /** Members at the beginning. */
+  /** Initial number of members. */
   readonly nodes: number
-  /** The first fault comes no sooner. */
+  /** Earliest start of the first fault. */
   readonly fromMs: number
-  /** The last fault is over no later. */
+  /** Latest end of the last fault. */
   readonly untilMs: number
-  /** Which kinds it has. Default: a random part of {@link faultKinds}. */
+  /** The fault kinds to use. Default: a random subset of {@link faultKinds}. */
   readonly kinds?: readonly FaultKind[] | undefined
 }
 
@@ -214,12 +214,12 @@ const details: { readonly [Kind in FaultKind]: Details<Kind> } = {
   send: onMembers((draw, node, to) => ({ node, to, reliable: draw.is(0.5) })),
 }
 
-/** Every kind, in the order of reports. */
+/** All fault kinds, in report order. */
 export const faultKinds = Object.keys(details) as readonly FaultKind[]
 /** @deprecated Use {@link faultKinds}. */
 export const stormKinds = faultKinds
 
-/** What members do by themselves while nothing is wrong with the network. */
+/** The kinds that represent members' own actions on a healthy network. */
 export const fairKinds: readonly FaultKind[] = faultKinds.filter((kind) =>
   ['duplicate', 'crash', 'meta', 'leave', 'broadcast', 'newcomer', 'ping', 'send'].includes(kind),
 )
@@ -229,7 +229,7 @@ const MOST_OF_A_KIND = 6
 /** Share of all kinds that is in one plan. */
 const KIND_SHARE = 0.45
 
-/** A random plan. */
+/** Generates a random fault plan. */
 export function randomPlan(random: () => number, options: PlanOptions): FaultPlan {
   const kinds = options.kinds ?? faultKinds.filter(() => random() < KIND_SHARE)
   const draw = (kind: FaultKind): Fault => {

@@ -1,16 +1,16 @@
 /** The smallest plan that still breaks the same law. */
 import { type Fault, type FaultPlan, isLasting } from './plan.ts'
 
-/** A plan, and the size of its cluster. */
+/** A fault plan and the size of its cluster. */
 export interface Scenario {
   readonly nodes: number
   readonly plan: FaultPlan
 }
 
 export interface ShrinkOptions {
-  /** Trials at most. Default 200. */
+  /** Maximum number of trials. Default 200. */
   readonly trials?: number | undefined
-  /** Gets each smaller scenario that still fails. */
+  /** Called with each smaller scenario that still fails. */
   readonly onProgress?: ((scenario: Scenario, trials: number) => void) | undefined
 }
 
@@ -18,8 +18,9 @@ export interface ShrinkOptions {
 const SHORTEST_MS = 100
 
 /**
- * Leaves out faults by halves, then quarters, and so on (Zeller's ddmin), then members, then makes what lasts shorter;
- * again as long as something helps. `fails` must say whether the law that was broken first is broken.
+ * Minimizes a failing scenario. It removes faults by delta debugging (Zeller's ddmin), then removes members, then
+ * shortens durations, and repeats until nothing helps. `fails` must return whether the originally violated law is still
+ * violated.
  */
 export function shrink(start: Scenario, fails: (scenario: Scenario) => boolean, options: ShrinkOptions = {}): Scenario {
   const { trials: most = 200, onProgress } = options

@@ -4,7 +4,7 @@ import type { EventLoop } from './event-loop.ts'
 /** How long each operation takes. */
 const LATENCY_MS = 0.125
 
-/** The part of `node:fs/promises` that a node uses. Errors have the same `code`. */
+/** The subset of `node:fs/promises` that a node uses. Errors have the same `code` as the real ones. */
 export interface SimDisk {
   mkdir(path: string): Promise<void>
   readdir(path: string): Promise<string[]>
@@ -23,7 +23,7 @@ export interface SimStats {
   isDirectory(): boolean
 }
 
-/** An open file. It stays the same file when its name is given to another one. */
+/** An open file. The handle keeps referring to the same file if another one is renamed over it. */
 export interface SimFile {
   readFile(): Promise<Uint8Array>
   writeFile(content: string | Uint8Array): Promise<void>

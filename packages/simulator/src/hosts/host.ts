@@ -7,7 +7,7 @@ import { FileSystem, type SimDisk, type SimFile } from './disk.ts'
 import { EventLoop } from './event-loop.ts'
 import { ProcessTransport } from './sockets.ts'
 
-/** A process, as the lock of a data directory names it. */
+/** The identity of a process, as recorded in the lock of a data directory. */
 export interface SimIdentity {
   readonly pid: number
   readonly host: string
@@ -21,7 +21,7 @@ export interface HostSystem extends NodeSystem {
   readonly processes: { self(): SimIdentity; isSurelyDead(identity: SimIdentity): boolean }
 }
 
-/** What a process holds at the moment. */
+/** The resources that a process currently holds. */
 export interface ProcessResources {
   readonly timers: number
   readonly connections: number
@@ -30,19 +30,26 @@ export interface ProcessResources {
 
 /** One run of a program on a {@link Host}. */
 export interface HostProcess {
-  /** To be spread into the options of `createNode`. The application takes its own timers and clocks from `system`, too. */
+  /**
+   * Options to spread into those of `createNode`. The application should also take its timers and clocks from `system`.
+   */
   readonly options: { readonly system: HostSystem; readonly transport: Transport }
   readonly state: 'running' | 'paused' | 'crashed'
   resources(): ProcessResources
-  /** Blocks the event loop: timers, packets, streams and disk operations wait, while clocks run on. Throws `BAD_TIME`. */
+  /**
+   * Blocks the event loop. Timers, packets, streams and disk operations are delayed while the clocks keep running.
+   * Throws `BAD_TIME`.
+   */
   pause(durationMs: number): void
-  /** As `kill -9`: no further callback runs, pending calls never settle, and peers see their connections reset. */
+  /**
+   * Simulates `kill -9`: no further callback runs, pending calls never settle, and peers see their connections reset.
+   */
   crash(): void
-  /** As a NAT that loses its table: open connections carry nothing any more, and neither end is told. New ones work. */
+  /** Simulates a NAT that loses its table: open connections silently stop carrying data. New connections work. */
   dropConnections(): void
 }
 
-/** A machine with one address, a wall clock and a disk. Clock and disk outlive its processes. */
+/** A simulated machine with one address, a wall clock and a disk. The clock and disk outlive its processes. */
 export class Host {
   readonly address: Address
   readonly #world: World
@@ -54,7 +61,7 @@ export class Host {
   #lastPid = 0
   #clockOffsetMs = 0
 
-  /** `network` is one of `world.network()`. Throws `BAD_OPTION` unless `address` is `ip:port`. */
+  /** `network` must come from `world.network()`. Throws `BAD_OPTION` unless `address` is `ip:port`. */
   constructor(world: World, network: MemoryNetwork, address: Address) {
     if (typeof address !== 'string' || parseAddress(address) === undefined)
       throw new SimulatorError('BAD_OPTION', `address must be ip:port, such as 10.0.0.1:7946, not ${address}`)
@@ -66,13 +73,16 @@ export class Host {
     this.#files = new FileSystem(this.#wallNow)
   }
 
-  /** Steps the wall clock forwards, or backwards if negative. Timers and the monotonic clock do not notice. Throws `BAD_TIME`. */
+  /**
+   * Steps the wall clock forwards, or backwards if `byMs` is negative. Timers and the monotonic clock are unaffected.
+   * Throws `BAD_TIME`.
+   */
   jumpClock(byMs: number): void {
     if (!Number.isFinite(byMs)) throw new SimulatorError('BAD_TIME', `a clock cannot jump by ${byMs} ms`)
     this.#clockOffsetMs += byMs
   }
 
-  /** Starts a process, with random numbers of its own. Only one at a time can listen on the address. */
+  /** Starts a process with its own random source. Only one process at a time can listen on the host's address. */
   spawn(): HostProcess {
     const { address } = this
     const pid = ++this.#lastPid

@@ -14,18 +14,21 @@ import * as suspicion from './suspicion.ts'
 
 const isLaw = (value: object): value is CheckerFactory => 'about' in value
 
-/** Every law that these files export. */
+/** All built-in laws. */
 export const allLaws: readonly CheckerFactory[] = [records, suspicion, probing, gossip, events, detection, convergence]
   .flatMap((file): object[] => Object.values(file))
   .filter(isLaw)
 
-/** Laws that always hold: tested with each input. */
+/** Safety properties, which always hold and are checked on every input. */
 export const safetyLaws: readonly CheckerFactory[] = allLaws.filter(({ isPromise }) => !isPromise)
 
-/** Laws that promise something within a time, under conditions that a plan of faults may meet. */
+/** Liveness properties, which must hold within a time bound if the fault plan meets their preconditions. */
 export const livenessLaws: readonly CheckerFactory[] = allLaws.filter(({ isPromise }) => isPromise)
 
-/** The checkers of one cluster, as one observer. They get the time of the member’s own clock with inputs. */
+/**
+ * Combines the checkers of one cluster into a single observer. Inputs are reported with the time of the member's own
+ * clock.
+ */
 export class Laws extends Observers {
   readonly beliefs: Beliefs
   readonly checkers: readonly Checker[]
@@ -39,7 +42,7 @@ export class Laws extends Observers {
     for (const checker of this.checkers) this.add(checker)
   }
 
-  /** In order of time. */
+  /** All violations, in chronological order. */
   get violations(): readonly Violation[] {
     return this.checkers.flatMap(({ violations }) => violations).sort((a, b) => a.atMs - b.atMs)
   }
@@ -85,13 +88,13 @@ export class Laws extends Observers {
   }
 }
 
-/** What two runs of one seed are compared by. */
+/** The fingerprint by which two runs of the same seed are compared. */
 export interface RunPrint {
   readonly hash: string
   readonly count: number
 }
 
-/** Runs the same twice; `undefined` where nothing differs. */
+/** Calls `run` twice and compares the fingerprints. Returns `undefined` if they are equal. */
 export function determinism(run: () => RunPrint): Violation | undefined {
   const [first, second] = [run(), run()]
   if (first.hash === second.hash && first.count === second.count) return undefined

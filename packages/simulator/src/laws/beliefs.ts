@@ -13,38 +13,41 @@ import { type Claim, claimsOf, heard, isInquiry, isQuiet, isRoutine, isUnasked, 
 import { idleStep, type ProbeStep, Probes } from './probes.ts'
 import { Reference, type ReferenceRecord } from './reference.ts'
 
-/** What the laws depend on. */
+/** The configuration against which laws are checked. */
 export interface Setting {
   readonly tuning: Tuning
-  /** Default: ours. */
+  /** The members' policy. Default: all corrections are enabled. */
   readonly policy?: Partial<Policy>
-  /** Where members of one cluster differ. */
+  /** Returns a member's policy, for clusters with mixed policies. */
   readonly policyOf?: (node: SimNode) => Partial<Policy> | undefined
-  /** What a packet may hold, in bytes, label and encryption taken off. Default 1400. */
+  /** Packet capacity in bytes, excluding label and encryption overhead. Default 1400. */
   readonly packetBytes?: number
-  /** All members, in every state. Default: none, and laws about the whole cluster are not tested. */
+  /** All members, whatever their state. Default: none, in which case cluster-wide laws are not checked. */
   readonly nodes?: readonly SimNode[]
-  /** What goes wrong, and when the run ends. Default: unknown, and laws that hold only while nothing is wrong are not tested. */
+  /**
+   * The planned faults and the end of the run. Default: unknown, in which case laws that require the absence of faults
+   * are not checked.
+   */
   readonly forecast?: Forecast
 }
 
-/** One name that an input was about, or that changed with it. */
+/** A member record that an input referred to or changed. */
 export interface Touched {
   readonly name: string
   readonly isSelf: boolean
   readonly before: Member | undefined
   readonly after: Member | undefined
-  /** What the member must believe now; not given for itself. */
+  /** The record that the reference model expects. Not set for the member's own record. */
   readonly expected: Readonly<ReferenceRecord> | undefined
-  /** Highest incarnation admitted before the input. */
+  /** Highest incarnation accepted before the input. */
   readonly evidenceBefore: number
-  /** Claims of this input about it, in order. */
+  /** The input's claims about this member, in order. */
   readonly claims: readonly Claim[]
-  /** The machine may choose. */
+  /** Whether more than one outcome is allowed. */
   readonly open: boolean
 }
 
-/** One machine, in one life. */
+/** The observed state of one member process. */
 export interface View {
   readonly node: SimNode
   readonly life: number
@@ -52,14 +55,14 @@ export interface View {
   readonly records: ReadonlyMap<string, Member>
   readonly reference: Reference
   readonly probes: Probes
-  /** Its status in its own view. */
+  /** The member's status in its own table. */
   readonly status: MemberStatus
-  /** Health before the input at hand. */
+  /** Health score before the current input. */
   readonly score: number
   readonly stopped: boolean
-  /** It was observed before its first request. */
+  /** Whether it has been observed since before its first request. */
   readonly isWhole: boolean
-  /** Exchanges of states that it began, and that have not ended. */
+  /** Push/pulls that it initiated and that are still in flight. */
   readonly meetings: ReadonlySet<ExchangeId>
 }
 
@@ -81,7 +84,7 @@ const SWEEP_EVERY = 512
 const noClaims: readonly Claim[] = []
 const untouched: readonly Touched[] = []
 
-/** Observes before every checker of its cluster. */
+/** Tracks each member's expected state. It observes every input before the cluster's checkers do. */
 export class Beliefs implements Observer {
   readonly setting: Setting
   readonly packetBytes: number
@@ -89,28 +92,28 @@ export class Beliefs implements Observer {
   readonly #views = new WeakMap<Machine, OwnView>()
   readonly #policies = new WeakMap<SimNode, Policy>()
   readonly #current = new Map<number, OwnView>()
-  /** World time of what is being observed, in milliseconds. */
+  /** World time of the current observation, in milliseconds. */
   worldMs = 0
-  /** The machine that the input at hand went to. */
+  /** The member that received the current input. */
   view!: View
-  /** Names that the input touched, the member itself first. Empty where nothing can have changed. */
+  /** The records that the input touched, starting with the member's own. Empty if nothing can have changed. */
   touched: readonly Touched[] = []
-  /** The deadline, where the input is one. */
+  /** The expired deadline, if the input is a deadline. */
   due: Deadline | undefined
   probe: ProbeStep = idleStep
-  /** Health before the input. */
+  /** Health score before the input. */
   scoreBefore = 0
-  /** The input is only answers that no ping waits for. */
+  /** Whether the input contains only replies that match no pending ping. */
   isUnasked = false
-  /** What came of the input: bits of {@link Interest}. */
+  /** The consequences of the input, as {@link Interest} bits. */
   facts = 0
-  /** Machines that were under way before the observation began. */
+  /** Machines that were already running when observation began. */
   readonly strangers = new Set<Machine>()
-  /** Checks that are due later, in world time. */
+  /** Checks scheduled for a later world time. */
   readonly appointments = new Appointments()
-  /** Records that changed though nothing named them, found by the last look at everything. */
+  /** Records that changed although no input referred to them, as found by the last sweep. */
   strays: readonly string[] = []
-  /** Whether everything was looked at after this input. */
+  /** Whether a full sweep followed this input. */
   swept = false
 
   constructor(setting: Setting) {
@@ -128,12 +131,12 @@ export class Beliefs implements Observer {
     return policy
   }
 
-  /** What a member's present machine believes; `undefined` before its first input. */
+  /** Returns the view of a member's current process, or `undefined` before its first input. */
   viewOf(node: SimNode): View | undefined {
     return this.#views.get(node.machine)
   }
 
-  /** Every machine that is or was the present one of a node. */
+  /** Returns the views of all current and past processes. */
   views(): Iterable<View> {
     return this.#current.values()
   }
@@ -301,7 +304,7 @@ export class Beliefs implements Observer {
     return touched
   }
 
-  /** Looks at every record of one machine; names those that changed unnoticed. */
+  /** Compares every record of one machine, and returns the names of those that changed unobserved. */
   sweep(view: View): readonly string[] {
     const records = view.records as Map<string, Member>
     const strays: string[] = []
@@ -332,7 +335,7 @@ const beliefOf = ({ status, incarnation, address, statusSinceMs }: Member) => ({
   sinceMs: statusSinceMs,
 })
 
-/** Whether the machine believes what it must. */
+/** Returns whether a machine's record matches the expected one. */
 export function agrees(expected: Readonly<ReferenceRecord> | undefined, after: Member | undefined): boolean {
   if (!expected || !after) return expected === undefined && after === undefined
   return (
@@ -340,7 +343,7 @@ export function agrees(expected: Readonly<ReferenceRecord> | undefined, after: M
   )
 }
 
-/** Whether two snapshots of one name show the same record. */
+/** Returns whether two snapshots of a member describe the same record. */
 export function sameRecord(a: Member, b: Member): boolean {
   return (
     a.status === b.status &&

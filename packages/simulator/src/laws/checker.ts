@@ -7,78 +7,84 @@ import type { SimNode } from '../node.ts'
 import type { Observer } from '../observer.ts'
 import type { Beliefs, Touched } from './beliefs.ts'
 
-/** One break of a law. */
+/** One violation of a law. */
 export interface Violation {
   readonly checker: string
   /** World time, in milliseconds. */
   readonly atMs: number
-  /** Whose machine; `undefined` where it takes the whole cluster to see it. */
+  /** The member that violated the law, or `undefined` for a cluster-wide violation. */
   readonly node: string | undefined
   readonly what: string
 }
 
-/** Holds a cluster to one law, and remembers when it was broken. */
+/** Checks one law on a cluster and records its violations. */
 export interface Checker extends Observer, Required<About> {
-  /** How often the law was put to the test. A law that was never tested was never kept. */
+  /** Number of times the law was evaluated. A law that was never evaluated has not been verified. */
   readonly evaluations: number
-  /** The first {@link MAX_VIOLATIONS} of them. */
+  /** The first {@link MAX_VIOLATIONS} violations. */
   readonly violations: readonly Violation[]
 }
 
-/** Makes a checker for one cluster. All of one cluster share one {@link Beliefs}, which observes first. */
+/** Creates a checker for one cluster. All checkers of a cluster share one {@link Beliefs}, which observes first. */
 export interface CheckerFactory {
   (beliefs: Beliefs): Checker
   readonly about: About
-  /** It promises something within a time; see {@link promise}. */
+  /** Whether this is a liveness property; see {@link promise}. */
   readonly isPromise?: boolean
 }
 
 export interface About {
   readonly name: string
-  /** As a sentence. */
+  /** The law, stated as a sentence. */
   readonly law: string
-  /** @deprecated Empty: numbers of a specification that is not published. */
+  /** @deprecated Always empty. It held section numbers of an unpublished specification. */
   readonly invariants: readonly number[]
-  /** Which inputs its `afterInput` is for: bits of {@link Interest}. Default: those that change something or tell of it. */
+  /**
+   * The inputs for which `afterInput` is called, as {@link Interest} bits. Default: those that cause or report a
+   * change.
+   */
   readonly interest?: number
 }
 
-/** For {@link law}: what it needs to know. */
+/** The description passed to {@link law}. */
 type Statement = Omit<About, 'invariants'> & Partial<About>
 
-/** What may come of an input. Most inputs are a ping or its answer, of which few laws say anything. */
+/** Bit flags for the consequences of an input. They let laws skip the most common inputs, pings and their acks. */
 export const Interest = {
-  /** A record, the health or a request changed or may have; something was told; a command was given. */
+  /** A record, the health score or a request may have changed, an event was emitted, or a command was given. */
   changes: 1,
-  /** A probe began or ended. */
+  /** A probe started or ended. */
   probes: 2,
   /** A packet was sent. */
   packets: 4,
-  /** Answers were heard. */
+  /** Replies were received. */
   answers: 8,
-  /** Something was done for another member. */
+  /** The member acted as a relay for another one. */
   relays: 16,
-  /** A push/pull began, or a packet was sent that is more than a ping or its answer. */
+  /** A push/pull started, or a packet was sent that contains more than a ping or its reply. */
   news: 32,
 } as const
 
-/** One test of the law: `what` is called only where it fails. */
+/** Evaluates a law once. `what` describes the violation, and is called only if `holds` is false. */
 export type Check = (holds: boolean, node: SimNode | undefined, what: () => string) => void
 
-/** What a law watches: all that an observer is told, and one by one what an input touched and led to. */
+/**
+ * The callbacks of a law: those of an observer, plus one for each record that an input touched and each effect that it
+ * caused.
+ */
 export interface Watcher extends Observer {
-  /** A member that the input was about, or whose record changed. */
+  /** Called for each record that the input referred to or changed. */
   record?(node: SimNode, record: Touched, input: Input, now: number): void
   event?(node: SimNode, event: MemberEvent, input: Input, now: number): void
   sent?(node: SimNode, packet: Extract<Effect, { readonly kind: 'send-packet' }>): void
 }
 
-/** Violations that a checker keeps; more would say nothing new. */
+/** Violations recorded per checker. */
 export const MAX_VIOLATIONS = 20
 
 /**
- * A checker from its law and what it does with what it sees. A machine that was under way before anybody watched is not judged:
- * what it does may follow from inputs that were not observed.
+ * Defines a checker from a law and its callbacks. Machines that were already running when observation began are not
+ * checked, since their behaviour may depend on unobserved inputs.
  */
 export const law = (about: Statement, watch: (beliefs: Beliefs, check: Check) => Watcher): CheckerFactory =>
   factory(about, (beliefs, check) =>
@@ -88,7 +94,10 @@ export const law = (about: Statement, watch: (beliefs: Beliefs, check: Check) =>
     }),
   )
 
-/** A checker for a law that promises something while certain things are well. It needs a forecast, and checks nothing without one. */
+/**
+ * Defines a checker for a liveness property that holds under certain preconditions. It checks nothing without a
+ * forecast.
+ */
 export const promise = (
   about: Statement,
   watch: (beliefs: Beliefs, check: Check, forecast: Forecast) => Watcher,
@@ -138,7 +147,7 @@ function observer({ record, event, sent, ...rest }: Watcher, beliefs: Beliefs): 
   }
 }
 
-/** Whether a member runs, is not stalled, and takes part. */
+/** Returns whether a member is running, is not stalled and has not left. */
 export const isUp = (node: SimNode): boolean =>
   node.running !== undefined && node.state !== 'stalled' && node.machine.self.status === 'alive'
 
@@ -170,18 +179,18 @@ export class Appointments {
 
 /* How long things may take at most, in milliseconds. */
 
-/** Until gossip has reached all that it reaches: a round for each doubling, and as many again to spare. */
+/** Upper bound for gossip to spread: one round per doubling of the cluster, times two as a margin. */
 export function gossipBoundMs({ gossip, probe }: Tuning, n: number): number {
   const rounds = 2 * Math.ceil(Math.log2(Math.max(2, n))) + 4
   return rounds * (gossip.intervalMs > 0 ? gossip.intervalMs : probe.intervalMs)
 }
 
-/** Until each member has probed all others once, and was answered. */
+/** Upper bound for every member to probe all others once and receive their acks. */
 export function probingBoundMs(tuning: Tuning, n: number): number {
   return (2 * n - 1) * tuning.probe.intervalMs + gossipBoundMs(tuning, n)
 }
 
-/** Until all have exchanged states twice: gossip alone may miss a member. */
+/** Upper bound for a change to reach every member. It includes two push/pulls, since gossip alone may miss a member. */
 export function disseminationBoundMs(tuning: Tuning, n: number): number {
   const { intervalMs } = tuning.pushPull
   let factor = 1
@@ -189,7 +198,7 @@ export function disseminationBoundMs(tuning: Tuning, n: number): number {
   return gossipBoundMs(tuning, n) + 2 * intervalMs * factor + 2 * tuning.streamTimeoutMs
 }
 
-/** The longest that a suspicion lasts. */
+/** The maximum duration of a suspicion. */
 export function longestSuspicionMs({ suspicion, probe }: Tuning, n: number): number {
   const scale = Math.floor(Math.max(1, Math.log10(Math.max(1, n))) * 1000) / 1000
   return suspicion.multiplier * scale * probe.intervalMs * suspicion.maxTimeoutMultiplier
@@ -198,13 +207,13 @@ export function longestSuspicionMs({ suspicion, probe }: Tuning, n: number): num
 export const shortestSuspicionMs = (tuning: Tuning, n: number): number =>
   longestSuspicionMs(tuning, n) / tuning.suspicion.maxTimeoutMultiplier
 
-/** Until a crash is known everywhere, with the worst order of probes and the worst health. */
+/** Upper bound for a crash to be known everywhere, assuming the worst probe order and the worst health score. */
 export function detectionBoundMs(tuning: Tuning, n: number): number {
   const { intervalMs, awarenessMaxMultiplier: m } = tuning.probe
   return (2 * n - 1) * intervalMs * m + m * intervalMs + longestSuspicionMs(tuning, n) + disseminationBoundMs(tuning, n)
 }
 
-/** Until separated members have found each other again. */
+/** Upper bound for separated members to reconnect. */
 export function reunionBoundMs(tuning: Tuning, n: number): number {
   const doublings = Math.ceil(Math.log2(Math.max(2, n)))
   return 3 * tuning.rejoin.intervalMs * doublings + disseminationBoundMs(tuning, n)

@@ -4,14 +4,14 @@ import { formatAddress, type PacketMessage, type Part, type PushPull, type Strea
 import { Interest } from './checker.ts'
 import type { Probes } from './probes.ts'
 
-/** One claim about one member. The states of a push/pull count as the claims that a merge makes of them. */
+/** One claim about a member's state. The entries of a push/pull count as the claims that merging derives from them. */
 export interface Claim {
   readonly type: 'alive' | 'suspect' | 'dead'
   readonly node: string
   readonly incarnation: number
-  /** Who says so; of an alive, the member itself. */
+  /** The author of the claim. For `alive`, the member itself. */
   readonly from: string
-  /** `ip:port`; of an alive only. */
+  /** The claimed `ip:port`. Only for `alive`. */
   readonly address: string | undefined
   readonly meta: Uint8Array | undefined
 }
@@ -19,7 +19,7 @@ export interface Claim {
 const none: readonly Claim[] = []
 const noMeta = new Uint8Array(0)
 
-/** The claims of an input to `self`, in order. */
+/** Returns the claims in an input to the member `self`, in order. */
 export function claimsOf(input: Input, self: string): readonly Claim[] {
   switch (input.kind) {
     case 'packet': {

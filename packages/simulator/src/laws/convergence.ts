@@ -20,7 +20,7 @@ import {
 export const convergence = promise(
   {
     name: 'convergence',
-    law: 'Some time after the last fault, all members that are up agree on who is alive, and on the address, incarnation and metadata of each',
+    law: 'Some time after the last fault, all running members agree on who is alive, and on the address, incarnation and metadata of each',
   },
   (beliefs, check, forecast) => ({
     end(now) {
@@ -37,7 +37,7 @@ export const convergence = promise(
         check(live.length === up.length, node, () => {
           const names = new Set(up.map(({ name }) => name))
           const ghosts = live.filter(({ name }) => !names.has(name)).map(({ name }) => name)
-          return `${live.length} are live to it, and ${up.length} are up; ghosts: ${ghosts.join(', ') || 'none'}`
+          return `it sees ${live.length} live members, but ${up.length} are running; ghosts: ${ghosts.join(', ') || 'none'}`
         })
         for (const owner of up) {
           const held = node.machine.member(owner.name)
@@ -45,7 +45,7 @@ export const convergence = promise(
           const isRight = held?.address === address && held.incarnation === incarnation && sameBytes(held.meta, meta)
           check(isRight, node, () => {
             const known = `${held?.incarnation} at ${held?.address}`
-            return `${owner.name} is ${incarnation} at ${address}, and ${known} to it`
+            return `${owner.name} is ${incarnation} at ${address}, but is recorded as ${known}`
           })
         }
       }
@@ -57,7 +57,7 @@ export const convergence = promise(
 export const gracefulLeave = promise(
   {
     name: 'graceful-leave',
-    law: 'A member that leaves is soon left or forgotten everywhere, and dead nowhere, while nothing is wrong with the network',
+    law: 'On a healthy network, a member that leaves is soon left or reaped everywhere, and dead nowhere',
   },
   (beliefs, check, forecast) => {
     const leaving = new Map<string, { readonly node: SimNode }>()
@@ -81,7 +81,7 @@ export const gracefulLeave = promise(
           leaving.delete(name)
           for (const other of stayed()) {
             const status = other.machine.member(name)?.status
-            check(status === undefined || status === 'left', other, () => `${name} left at ${now}, and is ${status}`)
+            check(status === undefined || status === 'left', other, () => `${name} left at ${now}, but is ${status}`)
           }
         })
       },
@@ -92,7 +92,7 @@ export const gracefulLeave = promise(
         const left = type === 'fail' ? leaving.get(name)?.node : undefined
         // At an address that it had before, it did die.
         if (left?.state === 'left' && left.endpoint === address)
-          check(false, node, () => `${name} left, still answers, and was declared dead`)
+          check(false, node, () => `${name} left and still responds, but was declared dead`)
       },
     }
   },
@@ -120,7 +120,7 @@ function afterRestart(
         if (node.life !== life || !isUp(node)) return
         for (const other of stayed()) {
           const { status = 'unknown', address } = other.machine.member(name) ?? {}
-          const what = (): string => `${name} came back at ${now} to ${endpoint}; it is ${status} at ${address}`
+          const what = (): string => `${name} restarted at ${now} on ${endpoint}, but is ${status} at ${address}`
           check(status === 'alive' && address === endpoint, other, what)
         }
       })
@@ -131,7 +131,7 @@ function afterRestart(
 export const restartRecovery = promise(
   {
     name: 'restart-recovery',
-    law: 'A member that comes back to its address, at whatever incarnation, is soon alive everywhere',
+    law: 'A member that restarts at the same address, with any incarnation, is soon alive everywhere',
   },
   (beliefs, check, forecast) => {
     const { tuning } = beliefs.setting
@@ -144,7 +144,7 @@ export const restartRecovery = promise(
 export const movedRestart = promise(
   {
     name: 'moved-restart',
-    law: 'A member that comes back at another address is accepted there everywhere once its old record may be replaced',
+    law: 'A member that restarts at another address is accepted everywhere once its old record can be replaced',
   },
   (beliefs, check, forecast) => {
     const { tuning } = beliefs.setting
@@ -160,7 +160,7 @@ const WINDOW_MS = 30_000
 export const quiescence = promise(
   {
     name: 'quiescence',
-    law: 'Some time after the last change all queues are empty, and members send one ping in each probe interval, its ack, and otherwise only push/pulls',
+    law: 'Some time after the last change, all queues are empty, and members send only one ping per probe interval, acks and push/pulls',
     interest: Interest.packets,
   },
   (beliefs, check, { endsAtMs, healedAtMs }) => {
@@ -182,7 +182,7 @@ export const quiescence = promise(
           const { control, local, relayed, user } = node.machine.queueDepths()
           const items = control.items + local.items + relayed.items + user.items
           // A member that is alone cannot send them.
-          if (up.length > 1) check(items === 0, node, () => `${items} items still wait`)
+          if (up.length > 1) check(items === 0, node, () => `${items} items are still queued`)
           // Where the run did not end as planned, the window was another one.
           if (now !== endsAtMs) continue
           const { pings, rest } = traffic.get(node) ?? { pings: 0, rest: 0 }

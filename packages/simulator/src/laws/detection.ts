@@ -14,7 +14,7 @@ import {
 export const crashDetection = promise(
   {
     name: 'crash-detection',
-    law: 'A member that crashed is soon dead or forgotten everywhere, while the others are connected and lose at most a tenth',
+    law: 'A crashed member is soon dead or reaped everywhere, if the others are connected with at most 10% packet loss',
   },
   (beliefs, check, forecast) => ({
     lifecycle(node, what, now) {
@@ -38,7 +38,7 @@ export const crashDetection = promise(
 export const accuracy = promise(
   {
     name: 'accuracy',
-    law: 'Where nothing is lost, delayed, stalled or forged and no member goes, none is ever suspected and all health scores stay 0',
+    law: 'Without loss, delay, stalls, forged messages or departures, no member is ever suspected and all health scores stay 0',
     interest: Interest.probes | Interest.changes,
   },
   (beliefs, check, forecast) => {
@@ -46,9 +46,9 @@ export const accuracy = promise(
     return {
       afterInput(node, _input, effects) {
         for (const effect of effects)
-          if (effect.kind === 'health') check(false, node, () => `health is ${effect.score}`)
+          if (effect.kind === 'health') check(false, node, () => `the health score is ${effect.score}`)
         if (beliefs.probe.answered)
-          check(node.machine.healthScore === 0, node, () => 'a probe was answered, and health is not 0')
+          check(node.machine.healthScore === 0, node, () => 'a probe was acknowledged, but the health score is not 0')
       },
       event(node, { type, member }) {
         if (type === 'suspect') check(false, node, () => `it suspects ${member.name}`)
@@ -60,7 +60,7 @@ export const accuracy = promise(
 export const noFalseDeath = promise(
   {
     name: 'no-false-death',
-    law: 'Some time after the last fault, all members that are up take each other for alive',
+    law: 'Some time after the last fault, all running members consider each other alive',
   },
   (beliefs, check, { healedAtMs }) => ({
     end(now) {
@@ -99,11 +99,11 @@ export const deafMember = promise(
       if (!node || cut.forMs < enoughMs || n < Math.max(4, tuning.suspicion.multiplier)) return
       const { healthScore, self } = node.machine
       const isWorst = healthScore === awarenessMaxMultiplier - 1
-      check(isWorst, node, () => `it receives nothing, and its health score is ${healthScore}`)
+      check(isWorst, node, () => `it receives nothing, but its health score is ${healthScore}`)
       for (const other of beliefs.nodes) {
         if (other === node || !isUp(other)) continue
         const { status = 'dead' } = other.machine.member(self.name) ?? {}
-        check(status === 'dead', other, () => `${self.name} receives nothing, and is ${status}`)
+        check(status === 'dead', other, () => `${self.name} receives nothing, but is ${status}`)
       }
     })
     return {}

@@ -20,7 +20,7 @@ const next: Readonly<Record<Standing, Partial<Record<Type, Standing>>>> = {
 export const eventGrammar = law(
   {
     name: 'event-grammar',
-    law: 'Of each name, join comes first, then any updates and suspicions, then leave or fail, then join again or reap',
+    law: 'The events of each member are join, then any updates and suspicions, then leave or fail, then join again or reap',
   },
   (beliefs, check) => {
     const standings = new WeakMap<Machine, Map<string, Standing>>()
@@ -63,7 +63,7 @@ const statusAfter: Partial<Record<Type, string>> = {
 export const eventOrder = law(
   {
     name: 'event-order',
-    law: 'An event shows the member as it then was, the last event of an input shows it as it is, and every change of status has an event',
+    law: 'An event shows the member as it was at that time, the last event of an input shows its current state, and every status change has an event',
   },
   (beliefs, check) => ({
     afterInput(node, input, effects) {
@@ -79,9 +79,10 @@ export const eventOrder = law(
         const event = last.get(name)
         if (!event) {
           const [from, to] = [before?.status, after?.status]
-          if (input.kind !== 'start') check(from === to, node, () => `${name} went from ${from} to ${to} untold`)
+          if (input.kind !== 'start')
+            check(from === to, node, () => `${name} went from ${from} to ${to} without an event`)
         } else if (event.type === 'reap')
-          check(after === undefined, node, () => `${name} was reaped, and is ${after?.status}`)
+          check(after === undefined, node, () => `${name} was reaped, but is ${after?.status}`)
         else {
           const { status, incarnation, meta } = event.member
           const isSame =
@@ -106,7 +107,7 @@ interface Request {
 export const requestSettlement = law(
   {
     name: 'request-settlement',
-    law: 'Every request settles exactly once, and a timer is set for its deadline until then; leaving and new metadata do not wait when there is no other member, except that leaving waits for exchanges of states',
+    law: 'Every request settles exactly once, and has a timer for its deadline until then; leaves and metadata updates do not wait when there is no other member, except that a leave waits for push/pulls in flight',
   },
   (beliefs, check) => {
     const pending = new WeakMap<Machine, Map<RequestId, Request>>()
@@ -124,7 +125,7 @@ export const requestSettlement = law(
           const isOpen = open?.delete(effect.request) ?? false
           // A request from before the observation began may settle now.
           if (isOpen || beliefs.view.isWhole)
-            check(isOpen, node, () => `request ${effect.request} settled, and was not waiting`)
+            check(isOpen, node, () => `request ${effect.request} settled, but was not pending`)
         }
         if (input.kind === 'stop') pending.delete(node.machine)
         else if (open && open.size > 0) checkWaiting(node, open, beliefs.view.meetings.size > 0, check)
@@ -150,7 +151,7 @@ function checkWaiting(node: SimNode, open: ReadonlyMap<RequestId, Request>, isMe
   const others = node.machine.memberCount() - (node.machine.self.status === 'alive' ? 1 : 0)
   for (const { kind, deadlineMs } of open.values()) {
     if (deadlineMs < Number.POSITIVE_INFINITY)
-      check(next <= deadlineMs, node, () => `${kind} is to settle by ${deadlineMs}, but nothing is set before ${next}`)
+      check(next <= deadlineMs, node, () => `${kind} must settle by ${deadlineMs}, but no timer is set before ${next}`)
     if (kind === 'leave' || kind === 'update-meta')
       check(others > 0 || (kind === 'leave' && isMeeting), node, () => `${kind} waits, but there is no other member`)
   }
@@ -159,7 +160,7 @@ function checkWaiting(node: SimNode, open: ReadonlyMap<RequestId, Request>, isMe
 export const quietAfterStop = law(
   {
     name: 'quiet-after-stop',
-    law: 'A member that stopped does nothing more and has no timer set; one that crashed gets no input',
+    law: 'A stopped member has no further effects and no timer; a crashed member receives no input',
   },
   (beliefs, check) => {
     const stopped = new WeakSet<Machine>()
@@ -169,7 +170,7 @@ export const quietAfterStop = law(
         if (what === 'crash') crashed.add(node.machine)
       },
       afterInput(node, input, effects) {
-        if (crashed.has(node.machine)) check(false, node, () => `after its crash it was given ${input.kind}`)
+        if (crashed.has(node.machine)) check(false, node, () => `it received ${input.kind} after its crash`)
         if (input.kind === 'stop') stopped.add(node.machine)
         if (!stopped.has(node.machine)) return
         const timer = node.machine.nextDeadline()?.reason
@@ -180,7 +181,8 @@ export const quietAfterStop = law(
       },
       end() {
         for (const { node } of beliefs.views())
-          if (crashed.has(node.machine)) check(node.state === 'crashed', node, () => `it crashed, and is ${node.state}`)
+          if (crashed.has(node.machine))
+            check(node.state === 'crashed', node, () => `it crashed, but its state is ${node.state}`)
       },
     }
   },

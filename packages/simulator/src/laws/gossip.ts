@@ -12,7 +12,7 @@ const SMALL_CLUSTER = 9
 export const transmissions = law(
   {
     name: 'transmissions',
-    law: 'An item of the queue is sent at most as often as the transmit limit allows, as it was at any of its transmissions',
+    law: 'A queued item is sent no more often than the highest retransmit limit in effect at any of its transmissions',
     interest: Interest.news,
   },
   (beliefs, check) => {
@@ -52,7 +52,7 @@ const MAX_PART_BYTES = 65_535
 export const packetBudget = law(
   {
     name: 'packet-budget',
-    law: 'A packet holds at most 255 parts of at most 65,535 bytes, none twice, and fits its budget, unless it is one user message',
+    law: 'A packet holds at most 255 distinct parts of at most 65,535 bytes each, and fits its budget unless it is a single user message',
     interest: Interest.packets,
   },
   (beliefs, check) => ({
@@ -76,7 +76,7 @@ export const packetBudget = law(
 export const newsQueued = law(
   {
     name: 'news-queued',
-    law: 'Every claim that is accepted, and every refutation, is passed on',
+    law: 'Every accepted claim and every refutation is gossiped',
   },
   (beliefs, check) => ({
     afterInput(node, input, effects) {
@@ -90,7 +90,7 @@ export const newsQueued = law(
       const isClaim = ({ message }: Part): boolean => 'node' in message && 'incarnation' in message
       const isSent = effects.some((effect) => effect.kind === 'send-packet' && effect.parts.some(isClaim))
       const isPassedOn = items >= news.length || (isSent && (items > 0 || news.length === 1))
-      check(isPassedOn, node, () => `${news.map(({ name }) => name).join(', ')} changed, and ${items} items wait`)
+      check(isPassedOn, node, () => `${news.map(({ name }) => name).join(', ')} changed, but ${items} items are queued`)
     },
   }),
 )
@@ -98,19 +98,19 @@ export const newsQueued = law(
 export const controlItems = law(
   {
     name: 'control-items',
-    law: 'At most one item of membership waits to be gossiped for each known name',
+    law: 'At most one membership message is queued for gossip per known member',
   },
   (beliefs, check) => ({
     afterInput(node) {
       if (beliefs.view.stopped) return
       const { items } = node.machine.queueDepths().control
       const names = beliefs.view.records.size
-      check(items <= names, node, () => `${items} items wait, and ${names} names are known`)
+      check(items <= names, node, () => `${items} items are queued for ${names} known members`)
     },
   }),
 )
 
-/** A member gets a further packet in a round while it got less. */
+/** Bytes sent to one member in a gossip round, after which it gets no further packet. */
 const MAX_BURST_BYTES = 20 * 1024
 
 /** What is wrong with several packets to one member. */
@@ -132,7 +132,7 @@ function burstProblem(effects: readonly Effect[]): string | undefined {
 export const gossipTargets = law(
   {
     name: 'gossip-targets',
-    law: 'While anything waits, a round of gossip goes to as many different members as it may: to live and recently dead ones, never to oneself or to one that left. Each gets nothing twice, and a further packet only after less than 20 KiB',
+    law: 'While broadcasts are queued, a gossip round goes to as many distinct members as allowed: live and recently dead ones, never the sender or one that left. No target gets a duplicate, or a further packet after 20 KiB',
     interest: Interest.news,
   },
   (beliefs, check) => ({
@@ -155,7 +155,7 @@ export const gossipTargets = law(
       check(problem === undefined, node, () => problem ?? '')
       if (node.machine.queueDepths().control.items === 0) return
       const must = Math.min(gossip.nodes, eligible.length)
-      check(count === must, node, () => `it gossips to ${count}, and must to ${must} of ${eligible.length}`)
+      check(count === must, node, () => `it gossips to ${count} members, expected ${must} of ${eligible.length}`)
     },
   }),
 )
@@ -163,7 +163,7 @@ export const gossipTargets = law(
 export const formerAddresses = law(
   {
     name: 'former-addresses',
-    law: 'Gossip to a dead member only accuses it. A search for a lost member sends no state, until a member that was known at that address has answered',
+    law: 'Gossip to a dead member contains only its accusation. A search for a lost member sends no state until a member known at that address has replied',
     interest: Interest.news | Interest.changes,
   },
   (beliefs, check) => {
@@ -177,7 +177,7 @@ export const formerAddresses = law(
         searches.set(view, open)
         if (due?.reason === 'rejoin')
           for (const { to, exchange, message } of streams) {
-            check(isInquiry(message), node, () => `it sends its state to ${to} before anybody answered there`)
+            check(isInquiry(message), node, () => `it sends its state to ${to} before receiving a reply from there`)
             open.set(exchange, to)
           }
         if (input.kind === 'stream-failed') open.delete(input.exchange)
@@ -186,7 +186,7 @@ export const formerAddresses = law(
           open.delete(input.exchange)
           const entries = input.message.type === 'push-pull' ? [...input.message.nodes] : []
           const isKnown = entries.some(({ name }) => view.reference.wasAt(name, to))
-          check(isKnown || streams.length === 0, node, () => `it sends its state to a stranger at ${to}`)
+          check(isKnown || streams.length === 0, node, () => `it sends its state to an unknown member at ${to}`)
         }
         if (due?.reason !== 'gossip' || !beliefs.policyOf(node).guardedGossip) return
         const live = [...view.records.values()].filter(({ status }) => status === 'alive' || status === 'suspect')
@@ -205,12 +205,12 @@ export const formerAddresses = law(
   },
 )
 
-/** A broadcast that remembers how it ended. */
+/** A broadcast that records how it left the queue. */
 export interface CountedBroadcast extends Broadcast {
   readonly ends: BroadcastEnd[]
 }
 
-/** Makes a broadcast remember its ends, for {@link queueEndings}. */
+/** Wraps a broadcast to record each `onFinished` call, for {@link queueEndings}. */
 export function counted(item: Omit<Broadcast, 'onFinished'>): CountedBroadcast {
   const ends: BroadcastEnd[] = []
   return { ...item, ends, onFinished: (end) => ends.push(end) }
@@ -248,7 +248,11 @@ export const queueEndings = law(
           // A crash ends nothing.
           const mayBeOpen = node.life !== life || node.state === 'crashed' || items > 0
           const isRight = count === 1 || (count === 0 && mayBeOpen)
-          check(isRight, node, () => `an item ended ${count} times (${item.ends.join(', ')}), while ${items} wait`)
+          check(
+            isRight,
+            node,
+            () => `an item ended ${count} times (${item.ends.join(', ')}), while ${items} are queued`,
+          )
         }
       },
     }

@@ -3,36 +3,36 @@ import type { Policy, Tuning } from '@hearsay/membership'
 import type { Deadline, Effect, Input } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
 
-/** One probe. Times are of the member's own clock. */
+/** One probe. Times refer to the member's own clock. */
 export interface ProbeRound {
   readonly seqNo: number
   readonly target: string
-  /** What was believed of the target when it began. */
+  /** The target's recorded incarnation when the probe started. */
   readonly incarnation: number
   readonly startedAtMs: number
   readonly deadlineMs: number
-  /** Endpoints of the relays asked, in order. */
+  /** Endpoints of the relays that were asked, in order. */
   readonly relays: string[]
   expectedNacks: number
   readonly nackedBy: Set<string>
   exchange: number | undefined
   contacted: boolean
-  /** Longest lag that was reported while it ran. */
+  /** Longest event loop lag reported during the probe. */
   lagMs: number
 }
 
-/** What one input did to the probes. */
+/** The effect of one input on a member's probes. */
 export interface ProbeStep {
   readonly began: readonly ProbeRound[]
-  /** Probes that began while another was under way. */
+  /** Probes that started while another was in flight. */
   readonly overlapping: readonly ProbeRound[]
-  /** The probe whose window ended with this input. */
+  /** The probe that timed out with this input. */
   readonly expired: ProbeRound | undefined
-  /** No answer came, and the member was awake: the target must be suspected. */
+  /** Whether the target must be suspected: no ack arrived, and the member was not stalled. */
   readonly conclusive: boolean
-  /** The probe that an ack of this input answered. */
+  /** The probe that an ack in this input acknowledged. */
   readonly answered: ProbeRound | undefined
-  /** The failed probe whose nacks were settled with this input. */
+  /** The failed probe whose nacks were evaluated with this input. */
   readonly settled: ProbeRound | undefined
 }
 
@@ -45,10 +45,10 @@ export const idleStep: ProbeStep = {
   settled: undefined,
 }
 
-/** What the member believes when its probe begins. */
+/** The member's state when a probe starts. */
 export interface ProbingView {
   readonly records: ReadonlyMap<string, { readonly incarnation: number }>
-  /** Health before the input. */
+  /** Health score before the input. */
   readonly score: number
 }
 
@@ -76,14 +76,14 @@ export class Probes {
     return this.#round
   }
 
-  /** Whether an answer with this number may still matter. To be called before the answer is taken. */
+  /** Returns whether a reply with this sequence number can still matter. Call it before passing the reply to `take`. */
   awaits(seqNo: number): boolean {
     if (this.#round?.seqNo === seqNo || this.#unsettled.some((each) => each.seqNo === seqNo)) return true
     const asked = this.#asked.get(seqNo)
     return asked !== undefined && !asked.isProbe
   }
 
-  /** Takes one input and what came of it. */
+  /** Processes one input and its effects. */
   take(input: Input, due: Deadline | undefined, effects: readonly Effect[], view: ProbingView, now: number): ProbeStep {
     const step = this.#hear(input, due)
     const { began, overlapping } = effects.length === 0 ? idleStep : this.#watch(input, due, effects, view, now)

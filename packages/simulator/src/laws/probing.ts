@@ -7,7 +7,7 @@ import { Interest, law, promise } from './checker.ts'
 export const singleProbe = law(
   {
     name: 'single-probe',
-    law: 'A member probes one other at a time',
+    law: 'A member has at most one probe in flight',
     interest: Interest.probes,
   },
   (beliefs, check) => ({
@@ -23,7 +23,7 @@ export const singleProbe = law(
 export const probeTargets = law(
   {
     name: 'probe-targets',
-    law: 'No member probes itself, or one that is dead or left; relays are alive, distinct, and neither prober nor target',
+    law: 'No member probes itself or a dead or left member; relays are alive, distinct, and neither prober nor target',
     interest: Interest.probes | Interest.news,
   },
   (beliefs, check) => ({
@@ -49,7 +49,7 @@ export const probeTargets = law(
           ({ address, name }) => address === to && name !== message.node && statuses(name).includes('alive'),
         )
         const isRelay = relay !== undefined && relay.name !== view.self
-        check(isRelay, node, () => `it asked ${to} to ping ${message.node}, and no other live member is there`)
+        check(isRelay, node, () => `it asked ${to} to ping ${message.node}, but no other live member has that address`)
       }
       if (asked.size > 0)
         check(asked.size <= beliefs.setting.tuning.probe.indirectChecks, node, () => `it asked ${asked.size} relays`)
@@ -67,7 +67,7 @@ interface Turns {
 export const probeFairness = law(
   {
     name: 'probe-fairness',
-    law: 'While the membership does not change, a member probes each other member at least once in 2n − 1 turns; with a rota in a large cluster, at least one member does',
+    law: 'While membership is stable, a member probes every other member at least once in 2n − 1 turns; with a shared schedule in a large cluster, at least one member does',
     interest: Interest.probes | Interest.changes,
   },
   (beliefs, check) => {
@@ -96,7 +96,7 @@ export const probeFairness = law(
           for (const { name, status } of view.records.values()) {
             if (name === view.self || (status !== 'alive' && status !== 'suspect')) continue
             const gap = mine.count - (mine.last.get(name) ?? 0)
-            check(gap < 2 * n - 1, node, () => `${name} was not probed in ${gap} turns, of ${n} records`)
+            check(gap < 2 * n - 1, node, () => `${name} was not probed in ${gap} turns, with ${n} records`)
           }
         }
       },
@@ -107,7 +107,7 @@ export const probeFairness = law(
 export const probeVerdict = law(
   {
     name: 'probe-verdict',
-    law: 'A member is suspected only after the whole time for its answer, and not while an answer that came in time lies unread',
+    law: 'A member is suspected only after its probe has timed out, and never while a timely ack is unread',
   },
   (beliefs, check) => {
     /** Acks that have arrived and were not read: how many of each number, by node. */
@@ -148,13 +148,13 @@ export const probeVerdict = law(
       event(node, { type, member: { name }, evidence }, _input, now) {
         if (type !== 'suspect' || evidence.source !== 'probe') return
         const { expired } = beliefs.probe
-        check(expired?.target === name, node, () => `it suspects ${name} by a probe that was not under way`)
+        check(expired?.target === name, node, () => `it suspects ${name} without a probe in flight`)
         if (!expired) return
         const { deadlineMs, seqNo } = expired
         check(now >= deadlineMs, node, () => `it suspects ${name} at ${now}, but the probe lasts until ${deadlineMs}`)
         // memberlist does not read first: a deliberate difference.
         if (beliefs.policyOf(node).lagAwareness)
-          check(!unread.get(node)?.has(seqNo), node, () => `it suspects ${name}, whose answer lies unread`)
+          check(!unread.get(node)?.has(seqNo), node, () => `it suspects ${name}, whose ack is unread`)
       },
     }
   },
@@ -163,7 +163,7 @@ export const probeVerdict = law(
 export const healthRange = law(
   {
     name: 'health-range',
-    law: 'The health score stays in its range; it falls by 1 or rises by 1 to the number of relays at a time, and is reported as it is',
+    law: 'The health score stays in range, falls by 1 or rises by between 1 and the number of relays at a time, and is reported accurately',
   },
   (beliefs, check) => ({
     afterInput(node, _input, effects) {
@@ -173,7 +173,7 @@ export const healthRange = law(
         if (effect.kind !== 'health') continue
         const [before, after] = [reported, effect.score]
         const isStep = after === before - 1 || (after > before && after - before <= Math.max(1, indirectChecks))
-        check(isStep, node, () => `health went from ${before} to ${after}`)
+        check(isStep, node, () => `the health score went from ${before} to ${after}`)
         reported = after
       }
       if (beliefs.view.stopped) return
@@ -181,7 +181,8 @@ export const healthRange = law(
       check(
         healthScore === reported && reported >= 0 && reported < awarenessMaxMultiplier,
         node,
-        () => `health is ${healthScore}, was reported as ${reported}, and must be below ${awarenessMaxMultiplier}`,
+        () =>
+          `the health score is ${healthScore}, was reported as ${reported}, and must be below ${awarenessMaxMultiplier}`,
       )
     },
   }),
@@ -190,7 +191,7 @@ export const healthRange = law(
 export const nackCount = law(
   {
     name: 'nack-count',
-    law: 'A failed probe costs as much health as nacks are missing: one for each relay that was to send one, and each counts once',
+    law: 'A failed probe raises the health score by the number of missing nacks, counting each expected relay once',
     interest: Interest.probes,
   },
   (beliefs, check) => ({
@@ -203,8 +204,8 @@ export const nackCount = law(
       const must = Math.min(worst, beliefs.scoreBefore + missing)
       const { healthScore } = node.machine
       check(healthScore === must, node, () => {
-        const nacks = `${nackedBy.size} of ${expectedNacks} nacks came for ${target}`
-        return `${nacks}: health went from ${beliefs.scoreBefore} to ${healthScore}, not ${must}`
+        const nacks = `${nackedBy.size} of ${expectedNacks} nacks arrived for ${target}`
+        return `${nacks}: the health score went from ${beliefs.scoreBefore} to ${healthScore}, expected ${must}`
       })
     },
   }),
@@ -213,7 +214,7 @@ export const nackCount = law(
 export const relaySilence = law(
   {
     name: 'relay-silence',
-    law: 'Pinging for another member changes no record and no health score',
+    law: 'Relaying an indirect ping changes no record and no health score',
     interest: Interest.relays,
   },
   (beliefs, check) => ({
@@ -233,7 +234,7 @@ export const relaySilence = law(
 export const indirectRescue = promise(
   {
     name: 'indirect-rescue',
-    law: 'Two members that do not reach each other, while all others reach both, never take each other for dead',
+    law: 'Two members that cannot reach each other, while all others reach both, never declare each other dead',
     interest: Interest.probes | Interest.changes,
   },
   (beliefs, check, forecast) => {
@@ -253,10 +254,10 @@ export const indirectRescue = promise(
         const other = beliefs.nodes[[...pair].find((index) => index !== node.index) ?? -1]
         for (const round of [answered, expired])
           if (round && round.target === other?.name && round.relays.length > 0)
-            check(round === answered, node, () => `no relay rescued ${round.target}`)
+            check(round === answered, node, () => `no indirect ping reached ${round.target}`)
       },
       event(node, { type, member }) {
-        if (type === 'fail' && isMeant(node)) check(false, node, () => `it takes ${member.name} for dead`)
+        if (type === 'fail' && isMeant(node)) check(false, node, () => `it declares ${member.name} dead`)
       },
     }
   },
@@ -265,7 +266,7 @@ export const indirectRescue = promise(
 export const pingHook = law(
   {
     name: 'ping-hook',
-    law: 'A round trip is reported only for a probe that an ack answered directly, within the probe timeout, and is not negative',
+    law: 'A round-trip time is reported only for a probe that was acknowledged directly within the probe timeout, and is not negative',
     interest: Interest.probes | Interest.answers,
   },
   (beliefs, check) => ({
@@ -274,7 +275,7 @@ export const pingHook = law(
         if (effect.kind !== 'ping-complete') continue
         const { rttMs } = effect
         const { answered } = beliefs.probe
-        check(answered !== undefined, node, () => 'a round trip is reported, and no probe was answered')
+        check(answered !== undefined, node, () => 'a round trip is reported, but no probe was acknowledged')
         const isInTime = rttMs >= 0 && rttMs <= beliefs.setting.tuning.probe.timeoutMs
         check(isInTime, node, () => `a round trip of ${rttMs} ms is reported`)
         if (!answered) continue
@@ -288,14 +289,14 @@ export const pingHook = law(
 export const unknownAnswers = law(
   {
     name: 'unknown-answers',
-    law: 'An ack or nack that no ping waits for does nothing',
+    law: 'An ack or nack that matches no pending ping has no effect',
     interest: Interest.answers,
   },
   (beliefs, check) => ({
     afterInput(node, _input, effects) {
       if (!beliefs.isUnasked) return
       const kinds = effects.map(({ kind }) => kind).filter((kind) => kind !== 'ignored')
-      check(kinds.length === 0, node, () => `an answer to nothing led to ${kinds.join(', ')}`)
+      check(kinds.length === 0, node, () => `an unsolicited reply led to ${kinds.join(', ')}`)
     },
   }),
 )

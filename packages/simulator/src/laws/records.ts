@@ -15,7 +15,7 @@ const listed = (claims: readonly Claim[]): string =>
 export const precedence = law(
   {
     name: 'precedence',
-    law: 'After each input a member believes of each other exactly what the rules of precedence make of the claims that it received',
+    law: "After each input, a member's records are exactly what the precedence rules derive from the claims that it received",
   },
   (beliefs, check) => ({
     record(node, { isSelf, name, before, after, expected, claims, open }, input) {
@@ -23,7 +23,7 @@ export const precedence = law(
       check(agrees(expected, after), node, () => {
         const cause = listed(claims) || beliefs.due?.reason || input.kind
         const is = `${shown(after)} at ${after?.address}`
-        return `${name} was ${shown(before)}; after ${cause} it is ${is}, and must be ${shown(expected)} at ${expected?.address}`
+        return `${name} was ${shown(before)}; after ${cause} it is ${is}, expected ${shown(expected)} at ${expected?.address}`
       })
     },
   }),
@@ -33,7 +33,7 @@ export const precedence = law(
 export const evidenceOrder = law(
   {
     name: 'evidence-order',
-    law: 'A member that is suspect, dead or left comes back at its address only with an incarnation above every claim admitted about it',
+    law: 'A suspect, dead or left member becomes alive at the same address only with an incarnation above every accepted claim about it',
   },
   (beliefs, check) => ({
     record(node, { isSelf, name, before, after, evidenceBefore }) {
@@ -52,7 +52,7 @@ const HIGHEST = 2 ** 32 - 2
 export const incarnationOrder = law(
   {
     name: 'incarnation-order',
-    law: 'The own incarnation never falls nor exceeds 2^32 − 2; no record has incarnation 0; at one address the incarnation of a record only rises',
+    law: "A member's own incarnation never decreases or exceeds 2^32 − 2; no record has incarnation 0; a record's incarnation never decreases at the same address",
   },
   (_beliefs, check) => ({
     record(node, { isSelf, name, before, after }) {
@@ -70,7 +70,7 @@ export const incarnationOrder = law(
 export const metadataOrder = law(
   {
     name: 'metadata-order',
-    law: 'Members hold only metadata that their owner published, and never go back to older ones',
+    law: 'Members hold only metadata that its owner published, and never revert to an older version',
   },
   (beliefs, check) => {
     /** By name: what it published, oldest first. */
@@ -110,7 +110,7 @@ export const metadataOrder = law(
         seen.set(node.machine, indices)
         const before = indices.get(name) ?? 0
         if (!unordered.has(name))
-          check(index >= before, node, () => `${name} published ${index} after ${before}, and it went back`)
+          check(index >= before, node, () => `the metadata of ${name} reverted from version ${before} to ${index}`)
         indices.set(name, index)
       },
     }
@@ -137,7 +137,7 @@ export const staleClaims = law(
 export const selfStatus = law(
   {
     name: 'self-status',
-    law: 'A member is alive to itself until it leaves and left from then on, and after that sends no alive about itself',
+    law: 'A member records itself as alive until it leaves and as left afterwards, and then sends no alive message about itself',
     interest: Interest.news | Interest.changes,
   },
   (beliefs, check) => {
@@ -149,12 +149,12 @@ export const selfStatus = law(
         if (input.kind === 'leave') gone.add(machine)
         else if (input.kind === 'rejoin' && status === 'alive') gone.delete(machine)
         const must = gone.has(machine) ? 'left' : 'alive'
-        check(status === must, node, () => `it is ${status} to itself, and must be ${must}`)
+        check(status === must, node, () => `it records itself as ${status}, expected ${must}`)
         if (must === 'alive') return
         for (const effect of effects) {
           if (effect.kind !== 'send-packet') continue
           const isRevived = effect.parts.some(({ message }) => message.type === 'alive' && message.node === name)
-          check(!isRevived, node, () => `it left, and told ${effect.to} that it is alive`)
+          check(!isRevived, node, () => `it left, but told ${effect.to} that it is alive`)
         }
       },
     }
@@ -169,13 +169,14 @@ export const silentRecords = law(
   },
   (beliefs, check) => ({
     afterInput(node) {
-      if (beliefs.swept) check(beliefs.strays.length === 0, node, () => `${beliefs.strays.join(', ')} changed unseen`)
+      if (beliefs.swept)
+        check(beliefs.strays.length === 0, node, () => `${beliefs.strays.join(', ')} changed unobserved`)
     },
     end() {
       for (const view of beliefs.views()) {
         if (view.stopped) continue
         const strays = beliefs.sweep(view)
-        check(strays.length === 0, view.node, () => `${strays.join(', ')} changed unseen`)
+        check(strays.length === 0, view.node, () => `${strays.join(', ')} changed unobserved`)
       }
     },
   }),
@@ -184,7 +185,7 @@ export const silentRecords = law(
 export const addressChange = law(
   {
     name: 'address-change',
-    law: 'A name moves to another address only after it left, or was dead for longer than the reclaim time',
+    law: 'A name moves to another address only after its member left, or was dead for longer than the reclaim time',
   },
   (beliefs, check) => ({
     record(node, { name, before, after, claims }, _input, now) {
@@ -209,7 +210,7 @@ export const addressChange = law(
 export const nameConflict = law(
   {
     name: 'name-conflict',
-    law: 'A claim to a name from an address that is not believed leaves the record as it is',
+    law: 'A rejected claim to a name from another address leaves the record unchanged',
   },
   (beliefs, check) => ({
     event(node, { type, member: { name } }) {
@@ -226,16 +227,16 @@ export const nameConflict = law(
 export const reaping = law(
   {
     name: 'reaping',
-    law: 'Only dead and left members are forgotten, after longer than gossip goes to the dead; no member forgets itself',
+    law: 'Only dead and left members are reaped, and only after the gossip-to-the-dead period; no member reaps itself',
   },
   (beliefs, check) => ({
     record(node, { name, isSelf, before, after }, _input, now) {
-      if (isSelf) check(after !== undefined, node, () => 'it forgot itself')
+      if (isSelf) check(after !== undefined, node, () => 'it reaped itself')
       if (!before || after) return
       const { status, statusSinceMs } = before
       const goneMs = now - statusSinceMs
       const isDue = goneMs > beliefs.setting.tuning.gossip.toTheDeadMs && (status === 'dead' || status === 'left')
-      check(isDue, node, () => `it forgot ${name}, ${status} for ${goneMs} ms`)
+      check(isDue, node, () => `it reaped ${name}, ${status} for ${goneMs} ms`)
     },
   }),
 )
@@ -246,7 +247,7 @@ const EVERY = 64
 export const memoryBounds = law(
   {
     name: 'memory-bounds',
-    law: 'Records are of names that a member had; queues stay within their bounds',
+    law: 'Records exist only for names that a member has used; queues stay within their limits',
   },
   (beliefs, check) => {
     const names = new Set<string>()
@@ -260,14 +261,14 @@ export const memoryBounds = law(
         for (const lane of ['local', 'relayed', 'user'] as const) {
           const { items, bytes } = depths[lane]
           const isBounded = items <= MAX_QUEUED_ITEMS && bytes <= MAX_QUEUED_BYTES
-          check(isBounded, node, () => `${items} items of ${bytes} bytes wait in ${lane}`)
+          check(isBounded, node, () => `${items} items of ${bytes} bytes are queued in ${lane}`)
         }
         const { size } = beliefs.view.records
         if (nodes.length > 0) check(size <= names.size, node, () => `it has ${size} records of ${names.size} names`)
       },
       record(node, { name, before, after }) {
         if (beliefs.nodes.length > 0 && !before && after)
-          check(names.has(name), node, () => `it knows ${name}, which never was`)
+          check(names.has(name), node, () => `it knows ${name}, which never existed`)
       },
     }
   },

@@ -5,16 +5,16 @@
 import type { MemberStatus, Policy, Tuning } from '@hearsay/membership'
 import type { Claim } from './claims.ts'
 
-/** A suspicion under way. */
+/** A suspicion in progress. */
 export interface ReferenceEpisode {
   readonly accuser: string
   readonly startedAtMs: number
-  /** Confirmations after which the timeout is at its minimum. */
+  /** Number of confirmations at which the timeout reaches its minimum. */
   readonly expected: number
   readonly minMs: number
   readonly maxMs: number
   readonly confirmers: Set<string>
-  /** The suspicion may end in its shortest time, too: another member claims the address. */
+  /** Whether the suspicion may also end at its minimum timeout, because another member claims the address. */
   isOpen: boolean
   deadlineMs: number
 }
@@ -23,14 +23,14 @@ export interface ReferenceRecord {
   readonly name: string
   status: MemberStatus
   incarnation: number
-  /** Highest incarnation of any claim admitted. */
+  /** Highest incarnation of any accepted claim. */
   evidence: number
   address: string
   sinceMs: number
   episode: ReferenceEpisode | undefined
 }
 
-/** Options that change what a member must believe. */
+/** Options that affect the expected state. */
 export interface ReferenceOptions {
   readonly tuning: Tuning
   readonly policy: Pick<Policy, 'incarnationCeiling' | 'evidenceMemory' | 'provenTakeover'>
@@ -48,10 +48,10 @@ interface Tombstone {
   readonly untilMs: number
 }
 
-/** Beliefs of one member about others. Its own record is not here: it speaks for itself. */
+/** A reference model of one member's records of its peers. It excludes the member's own record. */
 export class Reference {
   readonly records = new Map<string, ReferenceRecord>()
-  /** Names whose address another one claimed, until they are forgotten: they may be probed out of turn. */
+  /** Names whose address was claimed by another member, until they are reaped. They may be probed out of turn. */
   readonly contested = new Set<string>()
   /** What was known of names that were forgotten. */
   readonly #forgotten = new Map<string, Tombstone>()
@@ -63,7 +63,7 @@ export class Reference {
     this.#options = options
   }
 
-  /** Records, the own one included: the n of every formula. */
+  /** Number of records, including the member's own. This is the `n` in every formula. */
   get size(): number {
     return this.records.size + 1
   }
@@ -80,7 +80,7 @@ export class Reference {
     else this.#accuse(record, claim, now)
   }
 
-  /** The suspicion that runs out first, if any. */
+  /** Returns the record whose suspicion expires first, if any. */
   firstToExpire(): ReferenceRecord | undefined {
     let first: ReferenceRecord | undefined
     for (const record of this.records.values())
@@ -88,7 +88,7 @@ export class Reference {
     return first
   }
 
-  /** A suspicion ran out. */
+  /** Applies the expiry of a suspicion. */
   expire(record: ReferenceRecord, now: number): void {
     const { name: node, incarnation } = record
     this.#accuse(record, { type: 'dead', node, incarnation, from: this.#self }, now)
@@ -103,12 +103,12 @@ export class Reference {
     this.contested.delete(name)
   }
 
-  /** Whether a name is, or was when it was forgotten, at an address. */
+  /** Returns whether a member is at an address, or was there when it was reaped. */
   wasAt(name: string, address: string): boolean {
     return (this.records.get(name)?.address ?? this.#forgotten.get(name)?.address) === address
   }
 
-  /** Believes what the machine believes: at the beginning, and after the two disagreed. */
+  /** Copies the machine's record into the model, initially and after a mismatch. */
   adopt(
     name: string,
     belief: Pick<ReferenceRecord, 'status' | 'incarnation' | 'address' | 'sinceMs'> | undefined,

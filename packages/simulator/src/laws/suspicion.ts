@@ -8,7 +8,7 @@ import type { ReferenceEpisode } from './reference.ts'
 export const suspicionEpisode = law(
   {
     name: 'suspicion-episode',
-    law: 'While a member is suspected, a timer is set for the end of the suspicion; such a timer fires only for a suspicion that is under way, at its end',
+    law: 'While a member is suspected, a timer is set for the end of the suspicion; such a timer fires only at the end of an active suspicion',
   },
   (beliefs, check) => ({
     afterInput(node, _input, effects, now) {
@@ -27,7 +27,8 @@ export const suspicionEpisode = law(
       if (!first?.episode) return
       const { deadlineMs } = first.episode
       const { at = Number.POSITIVE_INFINITY } = node.machine.nextDeadline() ?? {}
-      const what = (): string => `the suspicion of ${first.name} ends at ${deadlineMs}, but nothing is set before ${at}`
+      const what = (): string =>
+        `the suspicion of ${first.name} ends at ${deadlineMs}, but no timer is set before ${at}`
       check(at <= deadlineMs, node, what)
     },
   }),
@@ -39,7 +40,7 @@ const ROUNDING_MS = 0.001
 export const suspicionDeadline = law(
   {
     name: 'suspicion-deadline',
-    law: 'A suspicion lasts from its minimum to its maximum, exactly as long as its confirmations make it, and is never put off',
+    law: 'A suspicion lasts between its minimum and maximum timeout, exactly as its confirmations determine, and is never extended',
   },
   (beliefs, check) => {
     const deadlines = new WeakMap<ReferenceEpisode, number>()
@@ -51,7 +52,8 @@ export const suspicionDeadline = law(
         const { name, episode } = reference?.firstToExpire() ?? {}
         const isOpen = [...(reference?.records.values() ?? [])].some((record) => record.episode?.isOpen)
         const isExact = episode !== undefined && Math.abs(episode.deadlineMs - due.at) <= ROUNDING_MS
-        const what = (): string => `a suspicion ran out at ${due.at}; of ${name} it must at ${episode?.deadlineMs}`
+        const what = (): string =>
+          `a suspicion expired at ${due.at}, but that of ${name} must expire at ${episode?.deadlineMs}`
         check(isExact || (isOpen && episode !== undefined), node, what)
         if (!episode || isOpen) return
         const { startedAtMs, minMs, maxMs, expected } = episode
@@ -67,7 +69,7 @@ export const suspicionDeadline = law(
         const episode = expected?.episode
         if (!episode) return
         const before = deadlines.get(episode) ?? Number.POSITIVE_INFINITY
-        check(episode.deadlineMs <= before, node, () => `the suspicion of ${name} was put off`)
+        check(episode.deadlineMs <= before, node, () => `the suspicion of ${name} was extended`)
         deadlines.set(episode, episode.deadlineMs)
       },
     }
@@ -77,7 +79,7 @@ export const suspicionDeadline = law(
 export const confirmations = law(
   {
     name: 'confirmations',
-    law: 'Confirmers are distinct, none is the first accuser, and at most k count; of one suspicion a member passes on at most k + 1 accusations, and one echo',
+    law: 'Confirmers are distinct, exclude the first accuser, and at most k count; per suspicion, a member gossips at most k + 1 accusations and one echo',
     interest: Interest.news | Interest.changes,
   },
   (beliefs, check) => {
@@ -108,10 +110,10 @@ export const confirmations = law(
           check(
             isFew,
             node,
-            () => `it passed on ${accusers.size} accusations of ${accused}: ${[...accusers].join(', ')}`,
+            () => `it gossiped ${accusers.size} accusations of ${accused}: ${[...accusers].join(', ')}`,
           )
           const isNews = from === episode.accuser || episode.confirmers.has(from) || (echoes > 0 && from === self)
-          check(isNews, node, () => `it passed on that ${from} accuses ${accused}, which is no news`)
+          check(isNews, node, () => `it gossiped a redundant accusation of ${accused} by ${from}`)
         }
       },
     }
@@ -141,7 +143,7 @@ const unfitKinds = new Set(['loss', 'crash', 'slander'] as const)
 export const refutation = promise(
   {
     name: 'refutation',
-    law: 'While nothing is lost, every suspicion of a live member ends in alive before its shortest timeout',
+    law: 'Without packet loss, every suspicion of a live member is refuted before its minimum timeout',
   },
   (beliefs, check, forecast) => {
     const begun = new WeakMap<Machine, Map<string, { atMs: number; life: number }>>()
@@ -164,20 +166,20 @@ export const refutation = promise(
         const lastedMs = worldMs - begin.atMs
         const withHearings = beliefs.policyOf(node).hearings && beliefs.policyOf(accused).hearings
         const isRefuted = type === 'alive' && lastedMs <= latestMs(tuning, beliefs.view.records.size, withHearings)
-        check(isRefuted, node, () => `${name} lives; the suspicion of it ended in ${type} after ${lastedMs} ms`)
+        check(isRefuted, node, () => `${name} is alive, but its suspicion ended in ${type} after ${lastedMs} ms`)
       },
     }
   },
 )
 
-/** From here on accusations are ignored. */
+/** Accusations with this incarnation or a higher one are ignored. */
 const CEILING = 2 ** 32 - 2 ** 16
 
 /** Without it, no promise about live members could hold. */
 export const selfDefence = law(
   {
     name: 'self-defence',
-    law: 'A member that is accused at its incarnation or above goes above the accusation at once; an older accusation changes nothing',
+    law: 'A member immediately refutes an accusation at or above its incarnation with a higher one; an older accusation changes nothing',
   },
   (beliefs, check) => ({
     afterInput(node) {

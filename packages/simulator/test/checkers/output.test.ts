@@ -197,7 +197,7 @@ describe('event-order', () => {
       expect(new History(eventOrder).step({ input, at: 5, effects, leaves: gone }).end()).not.toEqual([])
   })
   it('sees a change of status that nobody was told of', () =>
-    expect(new History(eventOrder).step({ input, at: 5, leaves: gone }).end()[0]?.what).toMatch(/untold/))
+    expect(new History(eventOrder).step({ input, at: 5, leaves: gone }).end()[0]?.what).toMatch(/without an event/))
 })
 
 describe('request-settlement', () => {
@@ -272,7 +272,7 @@ describe('memory-bounds', () => {
   const learnt = (name: string) =>
     new History(memoryBounds).step({ input: packet(alive(name, 1)), at: 5, leaves: set(name, {}) }).end()
 
-  it('sees a name that nobody has', () => expect(learnt('x')[0]?.what).toMatch(/never was/))
+  it('sees a name that nobody has', () => expect(learnt('x')[0]?.what).toMatch(/never existed/))
   it('takes names of members, and sees a queue beyond its bound', () => {
     const run = (items: number) => {
       const history = new History(memoryBounds)

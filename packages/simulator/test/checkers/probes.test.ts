@@ -112,7 +112,7 @@ describe('probe-verdict', () => {
     const history = probe(new History(probeVerdict), 'b', 1, 1000)
     const [a, b] = history.nodes as unknown as SimNode[]
     history.laws.packet(b!, a!, 'delivered', [new Part({ type: 'ack', seqNo: 1, payload: null })], 1500)
-    expect(verdict(history, 2000)[0]?.what).toMatch(/lies unread/)
+    expect(verdict(history, 2000)[0]?.what).toMatch(/ack is unread/)
   })
 })
 

@@ -119,7 +119,7 @@ describe('silent-records', () => {
     expect(history.end()).toEqual([])
     const broken = new History(silentRecords)
     broken.step({ input: packet(alive('b', 1)), at: 5, leaves: set('c', { incarnation: 2 }) })
-    expect(broken.end()[0]?.what).toBe('c changed unseen')
+    expect(broken.end()[0]?.what).toBe('c changed unobserved')
   })
 })
 
@@ -145,8 +145,8 @@ describe('self-status', () => {
     history.step({ input: nothing, at: 6, effects: [send('b', alive('a', 2))] })
     history.step({ input: packet(alive('a', 3)), at: 7, leaves: set('a', { status: 'alive', incarnation: 4 }) })
     expect(history.end().map(({ what }) => what)).toEqual([
-      `it left, and told ${addressOf('b')} that it is alive`,
-      'it is alive to itself, and must be left',
+      `it left, but told ${addressOf('b')} that it is alive`,
+      'it records itself as alive, expected left',
     ])
   })
 })
@@ -230,7 +230,7 @@ describe('reaping', () => {
         machine.member = () => undefined
       },
     })
-    expect(history.end().some(({ what }) => what === 'it forgot itself')).toBe(true)
+    expect(history.end().some(({ what }) => what === 'it reaped itself')).toBe(true)
   })
 })
 
@@ -254,6 +254,6 @@ describe('metadata-order', () => {
 
   it('takes what is held in order', () => expect(published(1, 2)).toEqual([]))
   it('takes it that one was missed', () => expect(published(2)).toEqual([]))
-  it('sees one who goes back', () => expect(published(2, 1)[0]?.what).toMatch(/went back/))
+  it('sees one who goes back', () => expect(published(2, 1)[0]?.what).toMatch(/reverted/))
   it('sees what was never published', () => expect(published(3)[0]?.what).toMatch(/never published/))
 })

@@ -29,7 +29,7 @@ describe('suspicion-episode', () => {
     for (const change of [suspected, with_(suspected, timer(25_001))]) {
       const history = new History(suspicionEpisode)
       history.step({ input: packet(suspect('b', 1)), at: 1000, leaves: change })
-      expect(history.end()[0]?.what).toMatch(/nothing is set/)
+      expect(history.end()[0]?.what).toMatch(/no timer is set/)
     }
   })
 
@@ -125,7 +125,7 @@ describe('confirmations', () => {
         leaves: suspected,
         effects: [send('d', suspect('b', 1, from))],
       })
-    expect(history.end()[0]?.what).toMatch(/f accuses b, which is no news/)
+    expect(history.end()[0]?.what).toMatch(/redundant accusation of b by f/)
   })
 
   it('sees a death that somebody confirmed twice, or too many', () => {
