@@ -254,7 +254,7 @@ describe.concurrent('hearsay doctor', () => {
       {
         code: 'VIEWS_DIFFER',
         ring: RING,
-        details: ['far misses the heartbeats of near', 'near misses the heartbeats of far'],
+        details: ['far has stale heartbeats for near', 'near has stale heartbeats for far'],
       },
     ])
     expect((await hearsay('forget', RING, 'far', near.address)).status).toBe(4)

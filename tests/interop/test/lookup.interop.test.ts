@@ -112,7 +112,7 @@ it.each([
   [[], 'exactly one of'],
   [['text', '--token=1'], 'exactly one of'],
   [['--token=4294967296'], 'from 0 to 4294967295'],
-  [['--labels={a="b"}'], 'go together'],
+  [['--labels={a="b"}'], 'must be used together'],
   [['--labels={a=~"b"}', '--hash=loki', '--tenant=t'], 'the only operator'],
   [['--labels={a="b",a="c"}', '--hash=loki', '--tenant=t'], 'must not repeat'],
 ])('refuses %j', async (argv, message) => {

@@ -104,7 +104,7 @@ describe.each(['etcd', 'consul'] as const)('%s', (name) => {
     expect((await fetch(`${daemon.ready.http}/ready`)).status).toBe(503)
     await server.restart()
     await waitFor('the daemon is in the ring', async () => namesIn(await server.get(KEY)).includes('daemon'))
-    await waitFor('it has joined', () => daemon.log().includes('in the ring'))
+    await waitFor('it has joined', () => daemon.log().includes('joined the ring'))
     await server.process.stop('SIGKILL')
     await daemon.stop()
     expect(daemon.log()).toMatch(/giving up on a store.*HEARSAY_LEAVE_FAILED/s)

@@ -98,7 +98,7 @@ function checkCopies({ nowMs, views }: Survey, { key, view, entries, heartbeatTi
     const kept = removed.filter(([id]) => copy?.get(id)?.isRemoved === false)
     const faults = [
       lacks.length > 0 && `lacks ${names(lacks.map(({ id }) => id))}`,
-      outdated.length > 0 && `has stale heartbeats of ${names(outdated.map(({ id }) => id))}`,
+      outdated.length > 0 && `has stale heartbeats for ${names(outdated.map(({ id }) => id))}`,
       kept.length > 0 && `missed the removal of ${names(kept.map(([id]) => id))}`,
     ].filter(Boolean)
     return faults.length === 0 ? [] : [{ name, line: `${name} ${faults.join('; ')}` }]
