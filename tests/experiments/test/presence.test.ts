@@ -188,6 +188,47 @@ describe('the entries of a member', () => {
     expect([heardByA, heardByB]).toEqual([['-bob@b', '-ann@a', '+bob@b'], ['-ann@a']])
   })
 
+  it.each([8000, 90_000])('return at once to a member that alone had declared it dead for %i ms', async (pauseMs) => {
+    const cluster = new Cluster()
+    // Without the store, only presence opens connections.
+    const a = await cluster.start('a', [], { kvTraffic: false })
+    const b = await cluster.start('b', [a], { kvTraffic: false })
+    room(b).track('bob')
+    await cluster.wait(1000)
+    b.process.pause(pauseMs)
+    await cluster.until(() => statusOf(a, 'b') === 'dead', 8000)
+    expect(seen(a)).toEqual([])
+    await cluster.until(() => statusOf(a, 'b') === 'alive', 200_000)
+    await cluster.wait(50)
+    expect(seen(a)).toEqual(['bob@b'])
+  })
+
+  it('appear as soon as the receiver learns of it, if they were sent before', async () => {
+    const { cluster, a, b, c } = await trio()
+    // Gossip to c is late, and its connections are not.
+    for (const from of [a.node.address, b.node.address, '10.0.0.4:7946'])
+      cluster.network.link(from, c.node.address, { reorder: 1, reorderByMs: 200 })
+    const d = await cluster.start('d', [a])
+    room(d).track('dee')
+    await cluster.wait(10)
+    expect([statusOf(c, 'd'), room(c).has('dee')]).toEqual([undefined, false])
+    await cluster.until(() => statusOf(c, 'd') === 'alive', 5000)
+    await cluster.wait(50)
+    expect(room(c).has('dee')).toBe(true)
+  })
+
+  it('reach a receiver whose restart nobody has noticed', async () => {
+    const cluster = new Cluster()
+    const a = await cluster.start('a', [], { kvTraffic: false })
+    const b = await cluster.start('b', [a], { kvTraffic: false })
+    room(a).track('ann')
+    await cluster.wait(1000)
+    b.process.crash()
+    const next = await cluster.start('b', [a], { kvTraffic: false })
+    await cluster.wait(12_000)
+    expect(seen(next)).toEqual(['ann@a'])
+  })
+
   it('go on both sides of a partition, and return with their changes', async () => {
     const { cluster, a, b, c, ann, bob } = await trio()
     for (const { node } of [a, c]) cluster.network.cut(node.address, b.node.address, 'both')
