@@ -37,8 +37,8 @@ export type MessagingErrorCode =
    */
   | 'HANDLER_FAILED'
   /**
-   * The body does not match the schema of the request on the receiving member, so the handler did not run. Fix: correct
-   * the fields that the message lists.
+   * The body does not match the schema of the request on the receiving member, so the handler did not run; or it does
+   * not match the schema of the topic, so nothing was published. Fix: correct the fields that the message lists.
    */
   | 'BODY_INVALID'
   /**
@@ -70,8 +70,6 @@ export type MessagingErrorCode =
   | 'PRESENCE_LIMIT'
   /** The member has reached its limit of 500,000 subscriptions. Fix: unsubscribe from topics that are no longer used. */
   | 'TOO_MANY_SUBSCRIPTIONS'
-  /** The body does not match the schema of its definition. Fix: correct the body; the message lists the issues. */
-  | 'BODY_INVALID'
 
 /** A message was not confirmed, or a request was not answered. */
 export class MessagingError extends Error {

@@ -9,10 +9,12 @@ import { print, writePage } from './page.mjs'
 import { installServers, versionOf } from './servers.mjs'
 import { socketIo } from './socket-io.mjs'
 import { idleTraffic } from './store.mjs'
+import { topics } from './topics.mjs'
 
 /** In the order of the table. */
 const measurements = {
   objects,
+  topics,
   messages,
   requests,
   'socket.io': socketIo,
@@ -28,8 +30,8 @@ export async function messaging({ only, quick, json, write, ours, profile }) {
   const wanted = Object.entries(measurements).filter(isWanted)
   if (wanted.length === 0)
     throw new Error(`nothing is called ${only[0]}; there are ${Object.keys(measurements).flatMap(namesOf).join(', ')}`)
-  const isObjectsOnly = wanted.every(([name]) => name === 'objects')
-  if ((ours || profile) && !isObjectsOnly) throw new Error('--ours and --profile need --only objects')
+  const isObjectsOnly = wanted.every(([name]) => name === 'objects' || name === 'topics')
+  if ((ours || profile) && !isObjectsOnly) throw new Error('--ours and --profile need --only objects or topics')
   if (!ours) installServers(isObjectsOnly ? ['nats-server'] : undefined)
   // Of others: it says how far the figures can be trusted.
   const [load] = loadavg()

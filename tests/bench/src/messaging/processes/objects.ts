@@ -20,6 +20,8 @@ const systems: Readonly<Record<string, () => Promise<Connect>>> = {
   hearsay: async () => (await import('./objects/hearsay.ts')).connect,
   encrypted: async () => (await import('./objects/hearsay.ts')).connectEncrypted,
   nats: async () => (await import('./objects/nats.ts')).connect,
+  'hearsay-topics': async () => (await import('./objects/hearsay.ts')).connectTopics,
+  'nats-topics': async () => (await import('./objects/nats.ts')).connectTopics,
   moleculer: async () => (await import('./objects/moleculer.ts')).connect,
   undici: async () => (await import('./objects/undici.ts')).connect,
 }

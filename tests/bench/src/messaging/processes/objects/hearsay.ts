@@ -1,6 +1,6 @@
 /** Objects between two nodes, with default options. */
 import { createNode } from '@hearsay/node'
-import { type Connect, HOST, type Order } from './link.ts'
+import { type Connect, HOST, noRequests, type Order } from './link.ts'
 
 const connectWith =
   (encryptionKeys: readonly Uint8Array[] | undefined): Connect =>
@@ -25,3 +25,22 @@ const connectWith =
 
 export const connect: Connect = connectWith(undefined)
 export const connectEncrypted: Connect = connectWith([new Uint8Array(32).fill(7)])
+
+/** The process `publisher` sends to one topic, to which the others subscribe. */
+export const connectTopics: Connect = async (address, name, onMessage) => {
+  const join = address === 'none' ? [] : [address]
+  const node = await createNode({ name, join, requireJoin: join.length > 0, bindAddress: HOST, bindPort: 0 })
+  const orders = node.topic<Order>('orders')
+  if (name !== 'publisher') await orders.subscribe(onMessage)
+  let last: Promise<void> | undefined
+  return {
+    address: node.address,
+    request: noRequests,
+    oneWay: {
+      send: (order) => {
+        last = orders.publish(order)
+      },
+      flush: async () => last,
+    },
+  }
+}

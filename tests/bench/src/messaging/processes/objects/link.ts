@@ -27,6 +27,8 @@ export interface Link {
 /** @param address Of the server if the system has one. Otherwise `a` gets the address of `b`, and `b` gets `none`. */
 export type Connect = (address: string, name: string, onMessage: (order: Order) => void) => Promise<Link>
 
+export const noRequests: Link['request'] = () => Promise.reject(new Error('this link only publishes'))
+
 export const HOST = '127.0.0.1'
 
 const types = ['order.created', 'order.updated', 'order.shipped', 'order.closed']

@@ -1,6 +1,6 @@
 /** Objects as JSON through a NATS server. */
 import { connect as connectToServer } from 'nats'
-import type { Connect, Order } from './link.ts'
+import { type Connect, noRequests, type Order } from './link.ts'
 
 // Faster than the client's JSONCodec, which goes through TextEncoder and TextDecoder.
 const encode = (order: Order): Uint8Array => Buffer.from(JSON.stringify(order))
@@ -16,5 +16,17 @@ export const connect: Connect = async (address, name, onMessage) => {
     address,
     request: async (order) => decode((await connection.request('echo.b', encode(order))).data),
     oneWay: { send: (order) => connection.publish('messages.b', encode(order)), flush: () => connection.flush() },
+  }
+}
+
+/** The process `publisher` sends to one subject, to which the others subscribe. */
+export const connectTopics: Connect = async (address, name, onMessage) => {
+  const connection = await connectToServer({ servers: address, noAsyncTraces: true })
+  if (name !== 'publisher') connection.subscribe('orders', { callback: (_, { data }) => onMessage(decode(data)) })
+  await connection.flush()
+  return {
+    address,
+    request: noRequests,
+    oneWay: { send: (order) => connection.publish('orders', encode(order)), flush: () => connection.flush() },
   }
 }

@@ -1,0 +1,54 @@
+// Goal: what another member says about its subscriptions, or fails to say, takes bounded memory.
+import { expect, it } from 'vitest'
+import { Counters } from '../src/metrics.ts'
+import { Routes } from '../src/topics/routes.ts'
+import { decodeUpdate, Interest, ReplyFlag, TopicWriter, UpdateFlag } from '../src/topics/wire.ts'
+
+/** A publisher whose only other member, `b`, has not sent its subscriptions yet. Time stands still. */
+function publisher() {
+  const sent: Uint8Array[] = []
+  const routes = new Routes(
+    {
+      name: 'a',
+      system: { now: () => 0, arm: () => () => {}, afterIo() {} },
+      counters: new Counters(),
+      liveMembers: () => ['b'],
+      isLive: () => true,
+      ask() {},
+      send: (_, frame) => sent.push(frame),
+    },
+    () => false,
+  )
+  return { routes, sent, route: routes.recipients('news')[0]! }
+}
+
+const subscribed = (topic: string) => [topic, Interest.subscribed] as const
+
+it('rejects the 500,001st topic of a member', () => {
+  const { routes } = publisher()
+  const changes = Array.from({ length: 500_000 }, (_, index) => subscribed(String(index)))
+  routes.update('b', { flags: UpdateFlag.first | UpdateFlag.last, changes })
+  routes.update('b', { flags: UpdateFlag.last, changes: [subscribed('0')] })
+  expect(() => routes.update('b', { flags: UpdateFlag.last, changes: [subscribed('more')] })).toThrow(
+    expect.objectContaining({ code: 'TOO_MANY_SUBSCRIPTIONS' }),
+  )
+  expect(routes.topicCount).toBe(500_000)
+})
+
+it('holds at most 64 MiB for a member whose topics are unknown, and reports the loss until that is acknowledged', () => {
+  const { routes, route, sent } = publisher()
+  const writer = new TopicWriter(TopicWriter.capacityFor(1 << 20))
+  writer.write('news', 0, undefined, new Uint8Array(1 << 20))
+  const frame = writer.take()
+  for (let count = 0; count < 70; count++) routes.send(route, frame, () => {})
+  const snapshot = (flags = 0) =>
+    routes.update('b', { flags: flags | UpdateFlag.first | UpdateFlag.last, changes: [subscribed('news')] })
+  expect([snapshot(), snapshot(), snapshot(UpdateFlag.sawLoss)]).toEqual([ReplyFlag.hasLost, ReplyFlag.hasLost, 0])
+  expect(sent.length).toBe(70 - 63)
+})
+
+it('rejects an update of more than 48 KiB', () => {
+  const update = (count: number) => Uint8Array.from([0, ...Array.from({ length: count }, () => [1, 1, 97]).flat()])
+  expect(decodeUpdate(update(16_383))?.changes.length).toBe(16_383)
+  expect(decodeUpdate(update(16_384))).toBeUndefined()
+})

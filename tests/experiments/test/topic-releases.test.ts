@@ -1,0 +1,45 @@
+// Goal: members of the released commits share a cluster with members that use topics. Method: their real code, on a network in memory.
+import { createNode, memoryNetwork } from '@hearsay/node'
+import { expect, it, onTestFinished } from 'vitest'
+import { RELEASED_COMMITS, type Release } from '../../released/sources.ts'
+import { releasedCreateNode } from '../src/presence/releases.ts'
+
+it.each(Object.keys(RELEASED_COMMITS) as Release[])(
+  'a rollback to %s and an upgrade from it',
+  async (release) => {
+    const createOld = await releasedCreateNode(release)
+    const network = memoryNetwork()
+    const noticed: unknown[] = []
+    const warn = (...line: unknown[]) => void noticed.push(line)
+    const a = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
+    onTestFinished(() => a.close())
+    const startB = async (create: typeof createNode) => {
+      const logger = { debug() {}, info() {}, warn, error: warn }
+      const node = await create({ name: 'b', join: [a.address], transport: network.transport('10.0.0.2:7946'), logger })
+      onTestFinished(() => node.close())
+      return node
+    }
+    const heard: unknown[] = []
+    const news = a.topic('news')
+    const first = await startB(createNode)
+    await first.topic('news').subscribe((body) => heard.push(`first ${body}`))
+    await news.publish(1)
+    await first.close()
+
+    noticed.length = 0
+    const old = await startB(createOld)
+    old.on('message', (message) => noticed.push(message))
+    await news.subscribe((body) => heard.push(`a ${body}`))
+    for (const number of [2, 3]) await news.publish(number)
+    await expect.poll(() => a.metrics().messaging.remoteSubscriptions, { timeout: 60_000 }).toBe(0)
+    expect(noticed).toEqual([])
+    await old.close()
+
+    const upgraded = await startB(createNode)
+    await upgraded.topic('news').subscribe((body) => heard.push(`upgraded ${body}`))
+    await news.publish(4)
+    await upgraded.topic('news').publish(5)
+    expect(heard.sort()).toEqual(['a 2', 'a 3', 'a 4', 'a 5', 'first 1', 'upgraded 4', 'upgraded 5'])
+  },
+  200_000,
+)
