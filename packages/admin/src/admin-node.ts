@@ -58,6 +58,11 @@ export interface MessagingCounters {
   readonly messagesReceived: number
   readonly requestsSent: number
   readonly requestsReceived: number
+  /** The figures of topics. Nodes of earlier releases do not have them. */
+  readonly topicMessagesPublished?: number
+  readonly topicMessagesDelivered?: number
+  readonly topicGaps?: number
+  readonly subscriptions?: number
   readonly bytesSent: number
   readonly bytesReceived: number
   /** Rejected input and connections that closed early, by reason. */

@@ -13,6 +13,7 @@ import { replay } from './replay.ts'
 import { runStores } from './store-stage.ts'
 import { runStreams } from './stream-stage.ts'
 import { real } from './subject.ts'
+import { runTopics } from './topic-stage.ts'
 import { runValues } from './value-stage.ts'
 
 /** Longer inputs go into a file instead of onto the screen. */
@@ -90,6 +91,8 @@ async function linesOf(
       return runConnections({ ...common, count: connections })
     case 'values':
       return runValues({ ...common, count: values })
+    case 'topics':
+      return runTopics({ ...common, count: values })
     case 'stores':
       return runStores({ ...common, count: Math.ceil(packets * deep) })
     case 'members':

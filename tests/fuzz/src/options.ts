@@ -2,7 +2,7 @@
 import { parseArgs } from 'node:util'
 
 /** Parts of a run. */
-export const stages = ['packets', 'streams', 'connections', 'values', 'stores', 'members', 'costs'] as const
+export const stages = ['packets', 'streams', 'connections', 'values', 'topics', 'stores', 'members', 'costs'] as const
 /** See {@link stages}. */
 export type Stage = (typeof stages)[number]
 
@@ -28,7 +28,7 @@ export const usage = `npm run fuzz -- [options]
   --packets N    hostile packets to decode (300000)
   --chunks M     hostile pieces of streams to read (50000)
   --connections C  hostile connections to a member (10000)
-  --values V     values to encode, damage and decode (30000)
+  --values V     values, and frames of topics, to encode, damage and decode (30000)
   --deep SHARE   packets against whole members, for each that is decoded (0.03)
   --seed S       of the first round (1)
   --minutes T    further rounds, each with the next seed, until the time is over

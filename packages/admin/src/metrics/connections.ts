@@ -23,6 +23,22 @@ export const connectionMetrics: readonly Definition[] = [
       messaging && byLabel('direction', { sent: messaging.requestsSent, received: messaging.requestsReceived }),
   ),
   counter(
+    'hearsay_topic_messages_published_total',
+    'Messages that this member published to topics',
+    ({ messaging }) => messaging?.topicMessagesPublished,
+  ),
+  counter(
+    'hearsay_topic_messages_delivered_total',
+    'Calls of the listeners of local subscriptions',
+    ({ messaging }) => messaging?.topicMessagesDelivered,
+  ),
+  counter(
+    'hearsay_topic_gaps_total',
+    'Times that a local subscription may have lost messages',
+    ({ messaging }) => messaging?.topicGaps,
+  ),
+  gauge('hearsay_topic_subscriptions', 'Subscriptions of this member', ({ messaging }) => messaging?.subscriptions),
+  counter(
     'hearsay_calls_failed_total',
     'Messages and requests from this member that failed, by error code',
     ({ messaging }) => messaging && eachOf('code', messaging.failures, (count) => count),
