@@ -59,7 +59,7 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     const [a, b] = await nodes()
     const contexts: TopicContext[] = []
     await b.topic('café/ü').subscribe((_, context) => contexts.push(context))
-    const all = [{ tenant: 'é' }, undefined, { other: '' }]
+    const all: (Record<string, string> | undefined)[] = [{ tenant: 'é' }, undefined, { other: '' }]
     await Promise.all(all.map((headers) => a.topic('café/ü').publish(1, { headers })))
     await soon(() => expect(contexts).toEqual(all.map((headers = {}) => ({ from: 'a', topic: 'café/ü', headers }))))
   })

@@ -45,7 +45,10 @@ export function runTopics({ seed, count, untilMs, say }: StageOptions): readonly
 
     const flags = random.below(16)
     const changes = Array.from({ length: random.below(6) }, () => [random.pick(names), random.below(3)] as const)
-    const update = concat(Uint8Array.of(flags), ...changes.flatMap(([name, state]) => [Uint8Array.of(state), sized(name, 1)]))
+    const update = concat(
+      Uint8Array.of(flags),
+      ...changes.flatMap(([name, state]) => [Uint8Array.of(state), sized(name, 1)]),
+    )
     expectSame(readUpdate(update), { flags, changes }, update)
     progress.count(readUpdate(spoil(update)) ? 'damaged update read' : 'damaged update rejected')
     progress.at(done)
@@ -67,7 +70,10 @@ const sized = (text: string, lengthBytes: 1 | 2): Uint8Array =>
 function encodeMessages(messages: readonly Message[]): Uint8Array {
   const encoded = messages.flatMap(({ topic, format, headers, body }, index) => {
     const fields = headers.flatMap(([name, value]) => [sized(name, 1), sized(value, 2)])
-    const content = concat(...(fields.length > 0 ? [Uint8Array.of(headers.length), ...fields] : []), Buffer.from(body, 'hex'))
+    const content = concat(
+      ...(fields.length > 0 ? [Uint8Array.of(headers.length), ...fields] : []),
+      Buffer.from(body, 'hex'),
+    )
     const name = sized(topic === messages[index - 1]?.topic ? '' : topic, 1)
     return [Uint8Array.of(format + (fields.length > 0 ? 128 : 0)), name, bigEndian(content.length, 4), content]
   })
