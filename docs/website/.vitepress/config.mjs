@@ -16,6 +16,7 @@ const manual = [
   page('Rings, leases and fencing', 'rings'),
   page('Rings in etcd or Consul', 'ring-stores'),
   page('Messages and requests', 'messages'),
+  page('Topics', 'topics'),
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
   page('Observability', 'observability'),
