@@ -148,6 +148,42 @@ describe('once subscribe has resolved, a subscription gets', () => {
     expect(heard).toEqual(['first'])
   })
 
+  it.each(['leaves', 'crashes'])('a gap when a publisher %s with messages that it has retained', async (how) => {
+    const { cluster, a, b, c } = await trio()
+    const heard = await cluster.listen(b, 'news')
+    await cluster.publish(c, 'news', 'first')
+    b.process.pause(30_000)
+    await cluster.wait(15_000)
+    await cluster.publish(c, 'news', 'lost')
+    if (how === 'leaves') await cluster.finish(c.node.leave())
+    c.process.crash()
+    await cluster.wait(60_000)
+    await cluster.publish(a, 'news', 'last')
+    expect(heard).toEqual(['first', 'gap of c', 'last'])
+  })
+
+  it('a gap from a publisher that started while it was declared dead', async () => {
+    const { cluster, a, b } = await trio()
+    const heard = await cluster.listen(b, 'news')
+    b.process.pause(30_000)
+    await cluster.wait(15_000)
+    const d = await cluster.start('d', a)
+    await cluster.publish(d, 'news', 'lost')
+    await cluster.wait(80_000)
+    await cluster.publish(d, 'news', 'last')
+    expect(heard).toEqual(['gap of d', 'last'])
+  })
+
+  it('a gap in the place of what did not fit into the send queue', async () => {
+    const { cluster, a, b } = await trio()
+    const heard = await cluster.listen(b, 'news')
+    await cluster.publish(a, 'other', 0)
+    await cluster.finish(Promise.all(upTo(70).map(() => a.node.topic('news').publish(kilobytes(1024)))))
+    await cluster.publish(a, 'news', 'last')
+    expect(heard.slice(-2)).toEqual(['gap of a', 'last'])
+    expect(heard.length).toBeGreaterThan(60)
+  })
+
   it('what a member published right before leave()', async () => {
     const { cluster, a, b } = await trio()
     const heard = await cluster.listen(b, 'news')

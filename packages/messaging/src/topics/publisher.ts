@@ -9,8 +9,8 @@ import type { Route, Routes } from './routes.ts'
 import type { Subscriptions } from './subscriptions.ts'
 import { TopicReader, TopicWriter } from './wire.ts'
 
-/** Half a batch, which the connection writes at once, so that subscribers decode one frame while the next is encoded. */
-const FRAME_BYTES = MAX_GATHERED_BYTES / 2 + 1024
+/** The largest frame that fits into one batch. Each frame costs a system call for every subscribing member. */
+const FRAME_BYTES = MAX_GATHERED_BYTES - 16
 
 /** Where the messages of a topic go. */
 interface Audience {

@@ -1,0 +1,64 @@
+// Goal: listeners of topics cannot block the event loop for long, and a damaged frame is no silent loss.
+import { expect, it } from 'vitest'
+import { FRAME_HEADER_BYTES } from '../src/frames.ts'
+import { Counters } from '../src/metrics.ts'
+import { Subscriptions } from '../src/topics/subscriptions.ts'
+import { TopicWriter } from '../src/topics/wire.ts'
+
+/** One subscription, whose listener takes 10 ms of a clock that only it advances. */
+function subscribed() {
+  const heard: unknown[] = []
+  const afterIo: (() => void)[] = []
+  const ignore = () => {}
+  const subscriptions = new Subscriptions(
+    {
+      name: 'a',
+      system: { now: () => 10 * heard.length, arm: () => ignore, afterIo: (run) => afterIo.push(run) },
+      counters: new Counters(),
+      liveMembers: () => [],
+      isLive: () => true,
+      ask: ignore,
+      send: ignore,
+    },
+    {
+      gap: ignore,
+      listenerFailed: ignore,
+      invalidTopicMessage: ignore,
+      topicMessagesLost: ignore,
+      topicStalled: ignore,
+    },
+    ignore,
+  )
+  const listener = (body: unknown) => heard.push((body as Uint8Array)[0])
+  subscriptions.add('news', listener, undefined, () => heard.push('gap'))
+  return { subscriptions, heard, afterIo }
+}
+
+const upTo = (count: number) => Array.from({ length: count }, (_, index) => index)
+
+function frameOf(count: number): Uint8Array {
+  const writer = new TopicWriter(4096)
+  for (const number of upTo(count)) writer.write('news', 0, undefined, Uint8Array.of(number))
+  return writer.take().subarray(FRAME_HEADER_BYTES)
+}
+
+it('spreads slow synchronous listeners over turns of the event loop, in order', async () => {
+  const { subscriptions, heard, afterIo } = subscribed()
+  const frame = frameOf(100)
+  subscriptions.receive('b', frame)
+  frame.fill(0)
+  const counts = [0]
+  for (let run = afterIo.shift(); run; run = afterIo.shift()) {
+    counts.push(heard.length)
+    run()
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+  expect(heard).toEqual(upTo(100))
+  expect(Math.max(...counts.slice(1).map((count, index) => count - counts[index]!))).toBeLessThan(15)
+})
+
+it('signals a gap in the place of the messages that a malformed frame hides', () => {
+  const { subscriptions, heard } = subscribed()
+  subscriptions.receive('b', frameOf(3).subarray(0, -1))
+  expect(heard).toEqual([0, 1, 'gap'])
+})
