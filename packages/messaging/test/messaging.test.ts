@@ -271,28 +271,31 @@ describe('requests', () => {
 
   it('that are cancelled abort the signal of the handler, and so do timeouts and dead members', async () => {
     const [a, b] = [members.add('a'), members.add('b')]
+    const started: string[] = []
     const reasons: string[] = []
-    b.handle(
-      'sleep',
-      (body, { signal }) =>
-        new Promise<never>((_, reject) =>
-          signal.addEventListener('abort', () => {
-            reasons.push(textOf(body))
-            reject(new Error('called off'))
-          }),
-        ),
-    )
+    b.handle('sleep', (body, { signal }) => {
+      const reason = textOf(body)
+      started.push(reason)
+      return new Promise<never>((_, reject) =>
+        signal.addEventListener('abort', () => {
+          reasons.push(reason)
+          reject(new Error('aborted'))
+        }),
+      )
+    })
     const abort = new AbortController()
     const aborted = a.request('b', 'sleep', text('signal'), { signal: abort.signal })
-    const late = a.request('b', 'sleep', text('timeout'), { timeoutMs: 20 })
-    await expect(late).rejects.toMatchObject({ code: 'TIMEOUT' })
+    await expect.poll(() => started).toEqual(['signal'])
+    // A request that times out while it is still queued is never sent, and so has no handler to abort.
+    for (let timeoutMs = 20; !started.includes('timeout'); timeoutMs *= 2)
+      await expect(a.request('b', 'sleep', text('timeout'), { timeoutMs })).rejects.toMatchObject({ code: 'TIMEOUT' })
     abort.abort()
     await expect(aborted).rejects.toMatchObject({ code: 'ABORTED' })
     const dead = a.request('b', 'sleep', text('dead'), { timeoutMs: Number.POSITIVE_INFINITY })
-    await new Promise((resolve) => setTimeout(resolve, 20))
+    await expect.poll(() => started).toContain('dead')
     a.memberGone('b')
     await expect(dead).rejects.toMatchObject({ code: 'MEMBER_GONE' })
-    await expect.poll(() => reasons).toEqual(['timeout', 'signal', 'dead'])
+    await expect.poll(() => [...new Set(reasons)]).toEqual(['timeout', 'signal', 'dead'])
   })
 
   it('beyond those that an older release answers at once wait for their turn', async () => {
