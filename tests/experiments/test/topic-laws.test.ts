@@ -27,7 +27,8 @@ interface Subscribed {
   readonly heard: number[]
   subscription?: Subscription
   establishedAt: number
-  lastGapAt: number
+  /** By the name of the publisher. */
+  readonly lastGapAt: Map<string, number>
   isEnded: boolean
 }
 
@@ -102,13 +103,16 @@ class Run {
 
   #subscribe(by: Life): void {
     const topic = this.#pick(topics)!
-    const record: Subscribed = { topic, by, heard: [], establishedAt: Infinity, lastGapAt: 0, isEnded: false }
+    const record: Subscribed = { topic, by, heard: [], establishedAt: Infinity, lastGapAt: new Map(), isEnded: false }
     const isSlow = this.#random() < 0.3
     const listener = ({ at }: { at: number }) => {
       record.heard.push(at)
       return isSlow ? new Promise<void>((resolve) => this.#cluster.world.schedule(50, resolve)) : undefined
     }
-    const onGap = () => (record.lastGapAt = ++this.#clock)
+    // Consecutive gaps that wait for a busy listener are merged, and name only the first publisher.
+    const onGap = ({ member }: { member: string }) => {
+      for (const name of isSlow ? names : [member]) record.lastGapAt.set(name, ++this.#clock)
+    }
     const subscribing = by.node.topic<{ at: number }>(topic).subscribe(listener, { onGap })
     this.subscribed.push(record)
     this.#track(
@@ -162,7 +166,7 @@ function violations({ published, subscribed, unsettled }: Run, excuses: (publish
     const delivered = new Set(heard)
     for (const message of published.values()) {
       const isOwed = message.topic === topic && message.at > establishedAt && !excuses(message.by)
-      if (isOwed && !delivered.has(message.at) && lastGapAt < message.at)
+      if (isOwed && !delivered.has(message.at) && (lastGapAt.get(message.by.node.name) ?? 0) < message.at)
         found.push(`${where}: ${message.at} of ${message.by.node.name} was lost without a gap`)
     }
   }
@@ -175,7 +179,7 @@ it.each(upTo(2))('without faults, every message arrives and there is no gap (see
   const run = new Run(seed)
   await run.play([])
   expect(violations(run, () => false)).toEqual([])
-  expect(run.subscribed.filter(({ lastGapAt }) => lastGapAt > 0).length).toBe(0)
+  expect(run.subscribed.filter(({ lastGapAt }) => lastGapAt.size > 0).length).toBe(0)
   expect(deliveries(run)).toBeGreaterThan(1000)
 })
 

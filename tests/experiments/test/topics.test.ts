@@ -1,4 +1,5 @@
 // Goal: a subscription misses nothing silently, and costs others nothing. Method: whole nodes on virtual time, with pauses and partitions.
+import { defineTopic } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
@@ -191,6 +192,20 @@ describe('once subscribe has resolved, a subscription gets', () => {
     await cluster.finish(a.node.leave({ timeoutMs: 60_000 }).then(() => a.process.crash()))
     expect([heard.length, a.warnings]).toEqual([300, []])
   })
+})
+
+it.each(['schema', 'listener'])('leave() waits for a slow %s', async (slow) => {
+  const { cluster, a, b } = await trio()
+  const delay = (name: string) =>
+    new Promise<void>((resolve) => cluster.world.schedule(name === slow ? 4000 : 0, resolve))
+  const validate = (value: unknown) => delay('schema').then(() => ({ value }))
+  const news = defineTopic('news', { body: { '~standard': { version: 1, vendor: 'test', validate } } })
+  const heard = await cluster.listen(b, 'news')
+  const handled: unknown[] = []
+  await cluster.finish(a.node.topic('news').subscribe((body) => delay('listener').then(() => handled.push(body))))
+  void a.node.topic(news).publish('last')
+  await cluster.finish(a.node.leave())
+  expect([heard, handled, a.warnings]).toEqual([['last'], ['last'], []])
 })
 
 it('a crashed member delays one subscribe and one publish by 3 s at most', async () => {
