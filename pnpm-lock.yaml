@@ -78,9 +78,15 @@ catalogs:
     etcd3:
       specifier: 1.1.2
       version: 1.1.2
+    eventsource-parser:
+      specifier: 3.0.6
+      version: 3.0.6
     express:
       specifier: 5.3.0
       version: 5.3.0
+    express-rate-limit:
+      specifier: 8.7.6
+      version: 8.7.6
     fastify:
       specifier: 5.12.10
       version: 5.12.10
@@ -93,6 +99,9 @@ catalogs:
     ioredis:
       specifier: 6.2.0
       version: 6.2.0
+    lru-cache:
+      specifier: 11.5.3
+      version: 11.5.3
     markdown-it:
       specifier: 15.0.3
       version: 15.0.3
@@ -396,6 +405,9 @@ importers:
       github-slugger:
         specifier: 'catalog:'
         version: 2.0.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.5.3
       markdown-it:
         specifier: 'catalog:'
         version: 15.0.3
@@ -868,6 +880,21 @@ importers:
       '@opentelemetry/sdk-trace-node':
         specifier: 'catalog:'
         version: 2.12.2(@opentelemetry/api@1.9.1)
+      '@types/express':
+        specifier: 'catalog:'
+        version: 5.0.6
+      eventsource-parser:
+        specifier: 'catalog:'
+        version: 3.0.6
+      express:
+        specifier: 'catalog:'
+        version: 5.3.0
+      express-rate-limit:
+        specifier: 'catalog:'
+        version: 8.7.6(express@5.3.0)
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.5.3
       pm2:
         specifier: 'catalog:'
         version: 7.0.4
@@ -2944,9 +2971,19 @@ packages:
   events-universal@1.0.1:
     resolution: {integrity: sha512-LUd5euvbMLpwOF8m6ivPCbhQeSiYVNb8Vs0fQ8QjXo0JTkEHpz8pxdQf0gStltaPpw0Cca8b39KxvK9cfKRiAw==}
 
+  eventsource-parser@3.0.6:
+    resolution: {integrity: sha512-Vo1ab+QXPzZ4tCa8SwIHJFaSzy4R6SHf7BY79rFBDf0idraZWAkYrDjDj8uWaSm3S2TK+hJ7/t1CEmZ7jXw+pg==}
+    engines: {node: '>=18.0.0'}
+
   expect-type@1.4.0:
     resolution: {integrity: sha512-KfYbmpRm0VbLjEvVa9yGwCi9GI34xvi7A/HXYWQO65CSD2u3MczUJSuwXKFIxlGsgBQizV9q5J9NHj4VG0n+pA==}
     engines: {node: '>=12.0.0'}
+
+  express-rate-limit@8.7.6:
+    resolution: {integrity: sha512-dJhOEVq65pkGdDvM1sw/w8FbZTC+zvbfK53sW/7wXLnIaNw6p9lD9R5jz87T1XAyOKrxU8ICDlibW9VvlZ9p4Q==}
+    engines: {node: '>= 16'}
+    peerDependencies:
+      express: '>= 4.11'
 
   express@5.3.0:
     resolution: {integrity: sha512-qCqy1xSoaugxOD4IVHb1ZWdkvCF2W3aE2okKouWj8VwJ+ztskSiXoBnCSJqfKT+cVPJhuJqe9YLbY425+Zh00g==}
@@ -6323,7 +6360,17 @@ snapshots:
     transitivePeerDependencies:
       - bare-abort-controller
 
+  eventsource-parser@3.0.6: {}
+
   expect-type@1.4.0: {}
+
+  express-rate-limit@8.7.6(express@5.3.0):
+    dependencies:
+      debug: 4.4.3
+      express: 5.3.0
+      ip-address: 10.7.7
+    transitivePeerDependencies:
+      - supports-color
 
   express@5.3.0:
     dependencies:

@@ -35,12 +35,16 @@ catalog:
   commander: 14.0.3
   esbuild: 0.27.7
   etcd3: 1.1.2
+  # The next major version needs Node.js 22.
+  eventsource-parser: 3.0.6
   express: 5.3.0
+  express-rate-limit: 8.7.6
   fast-check: 4.10.2
   fastify: 5.12.10
   github-slugger: 2.0.0
   hono: 4.13.19
   ioredis: 6.2.0
+  lru-cache: 11.5.3
   markdown-it: 15.0.3
   # The next minor version needs Node.js 22.
   moleculer: 0.14.35
