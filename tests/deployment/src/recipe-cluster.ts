@@ -126,13 +126,12 @@ export class RecipeCluster {
     }
   }
 
-  /** Stops the process, and resumes it when `meanwhile` has finished and the others have declared it dead. */
+  /** Stops the process, and resumes it after `meanwhile`, in which {@link settled} waits until it is declared dead. */
   async pause(replica: Replica, meanwhile: () => Promise<void>): Promise<void> {
     this.replicas = this.replicas.filter((other) => other !== replica)
     replica.child.kill('SIGSTOP')
     try {
       await meanwhile()
-      await this.settled()
     } finally {
       replica.child.kill('SIGCONT')
       this.replicas.push(replica)

@@ -1,8 +1,10 @@
-// Goal: the recipes stay as short as the page says. Method: format each one as the repository does, and count its lines.
-import { execFileSync } from 'node:child_process'
+// Goal: the recipes compile, and stay as short as the page says. Method: the repository's compiler options and formatter.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { recipes } from '../src/recipe-page.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -17,4 +19,18 @@ it.for(['cache.ts', 'limiter.ts', 'rooms.ts'])('%s is formatted and has under 15
   })
   expect(formatted).toBe(code)
   expect(formatted.split('\n').filter((line) => !/^\s*(import |\/\/|$)/.test(line)).length).toBeLessThan(15)
+})
+
+it('the recipes pass the type checker', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-recipe-types-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  symlinkSync(join(import.meta.dirname, '../node_modules'), join(folder, 'node_modules'), 'junction')
+  const compilerOptions = { typeRoots: [join(root, 'node_modules/@types')] }
+  const config = { extends: join(root, 'tsconfig.base.json'), compilerOptions, files: [...recipes.keys()] }
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config))
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }')
+  for (const [name, code] of recipes) writeFileSync(join(folder, name), code)
+  const tsc = join(root, 'node_modules/typescript7/bin/tsc')
+  const { status, stdout } = spawnSync(process.execPath, [tsc, '--project', folder], { encoding: 'utf8' })
+  expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
 })
