@@ -11,6 +11,7 @@ const page = (text, link) => ({ text, link: `/${link}` })
 const manual = [
   page('Getting started', 'getting-started'),
   page('Install', 'install'),
+  page('Recipes', 'recipes'),
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
   page('Rings, leases and fencing', 'rings'),
