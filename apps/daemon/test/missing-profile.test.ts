@@ -44,7 +44,7 @@ describe('without a profile', () => {
     const content = 'ingester: {}\nmemberlist: {tls_enabled: true}\n'
     expect(await main([`-config.file=${file(content)}`], io)).toBe(2)
     expect(io.err).toMatch(
-      /^-profile: .* add -profile=mimir to join that cluster\n[\s\S]*memberlist\.tls_enabled: needs the transport tcp/,
+      /^-profile: .* add -profile=mimir to join that cluster\n[\s\S]*memberlist\.tls_enabled: requires the tcp transport/,
     )
   })
 

@@ -1,4 +1,4 @@
-/** A node: transport, membership, store and rings, composed. */
+/** Composes the transport, membership, messaging, store and rings into a node. */
 
 import { type JoinFailure, SeedJoiner } from '@hearsay/discovery'
 import { CountingResolver, seedOptionNames } from '@hearsay/discovery/internal'
@@ -64,14 +64,14 @@ import { createStore } from './store.ts'
 import { createTransport } from './transport.ts'
 
 /**
- * Starts a member of a cluster.
+ * Starts a cluster member.
  *
- * Resolves when the node listens and has joined a seed, or has tried each seed once; it then keeps trying in the background. A node without
- * seeds starts alone.
+ * Resolves once the node is listening and has either joined a seed or tried each seed once. If no seed was joined, it keeps retrying in the background. A
+ * node without seeds starts a new cluster.
  *
- * Rejects with a `NodeError`: `CONFIG_INVALID` lists everything that is wrong with the options; `JOIN_FAILED`, only with `requireJoin`, has
- * the outcome of each seed; `NAME_IN_USE`, also only then, when another living member has this name; `ABORTED` when `signal` aborted first. A port that is in use, or an address that this host does not have,
- * rejects with the transport's `TransportError`. In every case, everything that was opened is closed.
+ * Rejects with a `NodeError`: `CONFIG_INVALID` lists every invalid option, and `ABORTED` means that `signal` aborted first. With `requireJoin`, `JOIN_FAILED`
+ * reports the result for each seed, and `NAME_IN_USE` means that another live member has this name. Rejects with a `TransportError` if the port is in use or
+ * the bind address is not available on this host. All resources are released on failure.
  */
 export function createNode(options: NodeOptions = {}): Promise<HearsayNode> {
   return explainMissingAwait(startNode(options))
@@ -98,14 +98,14 @@ async function startNode(options: NodeOptions): Promise<HearsayNode> {
 }
 
 const aborted = (signal: AbortSignal): NodeError =>
-  new NodeError('ABORTED', 'the start was aborted', { cause: signal.reason })
+  new NodeError('ABORTED', 'startup was aborted', { cause: signal.reason })
 
 const joinError = ({ code, message, seeds }: JoinFailure): NodeError => new NodeError(code, message, { seeds })
 
-/** Without types, a forgotten `await` would end in "node.members is not a function". */
+/** In plain JavaScript, a missing `await` would otherwise fail with "node.members is not a function". */
 function explainMissingAwait(node: Promise<HearsayNode>): Promise<HearsayNode> {
   const get = (): never => {
-    throw new NodeError('NOT_AWAITED', 'this is the promise of a node: write `await createNode(…)`')
+    throw new NodeError('NOT_AWAITED', 'createNode() returns a promise, not a node. Write `await createNode(…)`.')
   }
   for (const name of ['kv', ...Object.getOwnPropertyNames(ClusterNode.prototype)])
     if (!(name in node)) Object.defineProperty(node, name, { get })
@@ -213,7 +213,7 @@ class ClusterNode implements HearsayNode {
     if (opened?.ok === false)
       throw new NodeError(
         'DATA_DIR_IN_USE',
-        `dataDir ${this.#settings.dataDir} is used by ${opened.holder}; give each node its own`,
+        `dataDir ${this.#settings.dataDir} is used by ${opened.holder}. Give each node its own directory.`,
       )
     this.#messages.messaging.hold()
     await this.#memberlist.start().catch((error: unknown) => {
@@ -284,7 +284,7 @@ class ClusterNode implements HearsayNode {
 
   publish(key: string, value: PlainValue): Promise<void> {
     if (this.#settings.allowForeignCodecs) return this.#published.publish(key, value)
-    const message = 'this profile sends dskit’s values only, unless allowForeignCodecs is set'
+    const message = 'cannot publish: this node replicates only dskit value types. Set allowForeignCodecs to enable it.'
     return Promise.reject(new NodeError('CODEC_NOT_SENT', message))
   }
 
@@ -318,7 +318,7 @@ class ClusterNode implements HearsayNode {
     if (!isBytes(body))
       throw new MemberlistError(
         'INVALID_ARGUMENT',
-        `gossip carries bytes alone, such as new TextEncoder().encode(text), not ${shown(body)}; broadcast(body, { to: 'all' }) sends data`,
+        `a gossip broadcast must be bytes, such as new TextEncoder().encode(text), not ${shown(body)}. Use broadcast(body, { to: 'all' }) to send plain data.`,
       )
     const problem = this.#payloadError(body, false)
     if (problem) throw problem
@@ -474,25 +474,25 @@ class ClusterNode implements HearsayNode {
     const { code } = Object(cause) as NodeJS.ErrnoException
     const isForbidden = code === 'EACCES' || code === 'EPERM'
     const advice = isForbidden
-      ? 'the user of this process must be allowed to read and write everything in it'
-      : 'give a directory in which this process can write'
+      ? 'grant the user of this process read and write access to all of its contents'
+      : 'use a directory that this process can write to'
     const message = `dataDir ${this.#settings.dataDir} cannot be used: ${messageOf(cause)}; ${advice}`
     return new NodeError('DATA_DIR_UNUSABLE', message, { cause })
   }
 
-  /** Refuses a message that others would take for something else. */
+  /** Rejects a payload that receivers would misinterpret. */
   #payloadError(payload: Uint8Array, isOnConnection: boolean): NodeError | undefined {
     const program = otherProgram(this.#settings)
-    const hint = program === 'serf' ? ': use node.serf.event()' : ''
+    const hint = program === 'serf' ? '. Use node.serf.event() instead.' : ''
     if (program !== undefined)
       return new NodeError(
         'PAYLOAD_FOREIGN',
-        `under the profile ${program}, members take every message for one of their own${hint}`,
+        `cannot send application messages under the ${program} profile: its members would parse them as their own protocol${hint}`,
       )
     if (!isOnConnection && this.#settings.kvTraffic && isStorePair(payload))
       return new NodeError(
         'PAYLOAD_AMBIGUOUS',
-        'this payload is a well-formed pair of the key-value store and would be merged as one: wrap it',
+        'the payload is also a valid key-value store update, so receivers would merge it. Prefix it with an extra byte.',
       )
     return undefined
   }

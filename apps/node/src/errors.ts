@@ -6,49 +6,43 @@ import type { SeedStatus } from './node.ts'
 
 /** Stable codes of {@link NodeError}. */
 export type NodeErrorCode =
-  /** Options cannot work. `problems` has all of them. Fix: correct each option that the message names. */
+  /** One or more options are invalid; `problems` lists all of them. Fix: correct each option named in the message. */
   | 'CONFIG_INVALID'
   /**
-   * Too few members could be joined: with `requireJoin`, or after `joinRetry.maxRetries` rounds. Fix: `seeds` has the
-   * reason for each seed; docs/troubleshooting.md explains them.
+   * Too few members were joined, either with `requireJoin` or after `joinRetry.maxRetries` rounds. Fix: check `seeds` for the reason each seed failed;
+   * docs/troubleshooting.md explains the reasons.
    */
   | 'JOIN_FAILED'
   /**
-   * With `requireJoin`: another living member has this node's name. The message has both addresses. Fix: give each
-   * node its own `name`, or leave it out.
+   * Another live member has this node's name (only with `requireJoin`). The message includes both addresses. Fix: give each node a unique `name`, or omit the
+   * option.
    */
   | 'NAME_IN_USE'
-  /** No seed answered with the state of its cluster. Fix: `seeds` has the reason for each seed. */
+  /** No seed returned its cluster state. Fix: check `seeds` for the reason each seed failed. */
   | 'NOT_OBSERVED'
-  /**
-   * The profile does not send values that dskit does not know. Fix: set `allowForeignCodecs` if no Go program minds
-   * them.
-   */
+  /** The profile replicates only the value types that dskit knows. Fix: set `allowForeignCodecs` if the cluster's Go members tolerate unknown codecs. */
   | 'CODEC_NOT_SENT'
-  /**
-   * `dataDir` cannot be read or written. The `cause` is the error of the file system. Fix: correct the path or its
-   * permissions.
-   */
+  /** `dataDir` cannot be read or written; `cause` is the file system error. Fix: correct the path or its permissions. */
   | 'DATA_DIR_UNUSABLE'
-  /** Another node uses `dataDir`; the message names it and its process. Fix: give each node its own directory. */
+  /** Another node is using `dataDir`; the message names that node and its process. Fix: give each node its own directory. */
   | 'DATA_DIR_IN_USE'
-  /** The signal aborted the call; its reason is the `cause`. Fix: nothing to do. */
+  /** The call was aborted; `cause` is the signal's reason. Fix: no action is needed. */
   | 'ABORTED'
-  /** The payload has the form of an update of the store, and would be taken for one. Fix: put a byte in front of it. */
+  /** The payload is also a valid store update, so receivers would merge it into the store. Fix: prefix it with an extra byte. */
   | 'PAYLOAD_AMBIGUOUS'
   /**
-   * Serf and Alertmanager take every message for one of their own, so that an application cannot send any. Fix: use
-   * `node.serf` under the profile `serf`.
+   * Application messages cannot be sent, because Serf and Alertmanager would parse them as their own protocol. Fix: under the `serf` profile, use
+   * `node.serf`.
    */
   | 'PAYLOAD_FOREIGN'
-  /** There is no event of that name. Fix: use `message` or `member`. */
+  /** The event name is unknown. Fix: use `message`, `member`, `gap` or `rejoin`. */
   | 'EVENT_UNKNOWN'
-  /** The promise of a node was used in place of the node. Fix: write `await createNode(…)`. */
+  /** A node method was called on the promise returned by `createNode`. Fix: write `await createNode(…)`. */
   | 'NOT_AWAITED'
-  /** The node was closed. Fix: create another one. */
+  /** The node is closed. Fix: create a new node. */
   | 'CLOSED'
 
-/** A local failure, with a stable code. */
+/** An error from a node, with a stable `code`. */
 export class NodeError extends Error {
   static {
     brandError(NodeError, 'NodeError')
@@ -75,7 +69,7 @@ export class NodeError extends Error {
   }
 }
 
-/** Throws one error for all problems, if there are any. */
+/** Throws a single `CONFIG_INVALID` error that lists all problems, if there are any. */
 export function throwIfInvalid(problems: readonly OptionProblem[]): void {
   if (problems.length === 0) return
   const list = problems.map(({ path, message }) => `${path}: ${message}`).join('; ')

@@ -1,4 +1,4 @@
-/** The events of a node: those for listeners, and diagnostics channels. */
+/** The events of a node, for listeners and for diagnostics channels. */
 import { channel } from 'node:diagnostics_channel'
 import type { KvChange } from '@hearsay/kv'
 import type { TaggedMemberEvent } from '@hearsay/membership/internal'
@@ -10,27 +10,27 @@ export type { GapEvent, NodeMessage, RejoinEvent }
 
 /** The events of a node, by name. */
 export interface NodeEvents {
-  /** What another member sent or broadcast. */
+  /** A message that another member sent or broadcast. */
   message: NodeMessage
-  /** A change of a member, with evidence. */
+  /** A membership change, with the evidence for it. */
   member: TaggedMemberEvent
-  /** Broadcasts of a member may have been lost. Reload whatever depends on them. */
+  /** Broadcasts from a member may have been lost. Reload any state that depends on them. */
   gap: GapEvent
-  /** This node had been declared dead, and is a member again. */
+  /** This node was declared dead and has rejoined the cluster. */
   rejoin: RejoinEvent
 }
 
-/** What the nodes of a process publish with `node:diagnostics_channel`, by channel. It costs nothing without subscribers. */
+/** The messages that nodes publish on `node:diagnostics_channel`, by channel name. Channels without subscribers have no overhead. */
 export interface Diagnostics {
-  /** A node listens and has tried its seeds. */
+  /** A node is listening and has tried its seeds. */
   'hearsay:start': { readonly node: HearsayNode }
   /** A node was closed. */
   'hearsay:close': { readonly node: HearsayNode }
-  /** A change of a member, as this node saw it. */
+  /** A node observed a membership change. */
   'hearsay:member': { readonly node: HearsayNode; readonly event: TaggedMemberEvent }
-  /** A key of the store has changed. */
+  /** A key in the store changed. */
   'hearsay:kv': { readonly node: HearsayNode; readonly change: KvChange }
-  /** The outcome of joining a seed. */
+  /** An attempt to join a seed finished. */
   'hearsay:seed': { readonly node: HearsayNode; readonly status: SeedStatus }
 }
 

@@ -1,4 +1,4 @@
-/** Leaving a cluster: the rings, then what was not sent or answered yet, then the cluster. Each has a time limit, and all have one. */
+/** Graceful shutdown: leaves the rings, flushes pending work, then leaves the cluster. Each step has a timeout, as does the whole. */
 import { whileOthersListen } from '@hearsay/discovery/internal'
 import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
@@ -14,7 +14,7 @@ import { throwIfInvalid } from './errors.ts'
 import type { LeaveOptions } from './node.ts'
 import type { Settings } from './options.ts'
 
-/** How long a Serf agent announces that it leaves, before the memberlist does. */
+/** How long to broadcast Serf's leave intent before leaving the memberlist. */
 const SERF_LEAVE_TIMEOUT_MS = 5000
 
 const leaveChecks: Checks<LeaveOptions> = {
@@ -29,7 +29,7 @@ export function checkLeaveOptions(options: LeaveOptions): void {
   throwIfInvalid(problems.all)
 }
 
-/** The parts of a node that are left. */
+/** The components that are involved in leaving. */
 export interface LeavingParts {
   readonly rings: readonly Ring[]
   readonly published: PublishedState
@@ -37,14 +37,14 @@ export interface LeavingParts {
   readonly store: KvStore
   readonly memberlist: Memberlist
   readonly messaging: Messaging
-  /** Whether another living member has this node's name. Others would take a leave message for one of that member. */
+  /** Whether another live member has this node's name. Peers would then apply our leave message to that member. */
   readonly isNameInUse: boolean
   readonly serf: SerfMember | undefined
 }
 
 /**
- * Leaves. When the limit is over, the current step is given up, and the cluster is left without waiting until others know. Returns the error
- * of a ring that could not be left, which does not stop the rest.
+ * Leaves the cluster. Once `limit` expires, the current step is abandoned and the leave is announced without waiting for it to propagate. A failure to leave
+ * a ring does not stop the other steps; its error is returned.
  */
 export async function leaveCluster(
   { rings, published, presences, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,

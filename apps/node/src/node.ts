@@ -32,98 +32,112 @@ export type { RingInstanceOptions } from '@hearsay/ring'
 export type { NodeRingOptions as RingOptions } from '@hearsay/ring/internal'
 export type { Abortable, BroadcastResult, NotifyOptions, RequestContext, RequestHandler, RequestOptions, SeedStatus }
 
-/** Counters of every layer. */
+/** A snapshot of the node's counters and gauges, grouped by component. */
 export interface NodeMetrics {
   readonly membership: MemberlistMetrics
   readonly transport: TransportStats
   readonly kv: KvMetrics
   readonly messaging: MessagingMetrics
   readonly nameLookups: NameLookupMetrics
-  /** Only with `propagationDelayTracker`. */
+  /** Present only if the `propagationDelayTracker` option is set. */
   readonly propagationDelay?: DelayMetrics
-  /** Only with `zoneAwareRouting`. */
+  /** Present only if the `zoneAwareRouting` option is set. */
   readonly zoneRouting?: ZoneRoutingMetrics & { readonly zone: string; readonly role: 'member' | 'bridge' }
 }
 
-/** How long leaving may take as a whole. */
+/** Options of `node.leave`. */
 export interface LeaveOptions {
-  /** For all steps together. Default: no limit. */
+  /** Timeout for the entire call. Default: no limit. */
   readonly timeoutMs?: number | undefined
-  /** When it aborts, unfinished steps are given up, and the node leaves and closes at once. */
+  /** When aborted, the node abandons the remaining steps, and leaves and closes immediately. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** A member of a cluster, with its view of the other members, its store and its rings. */
+/** A running cluster member, with access to membership, messaging, the key-value store and hash rings. Created by `createNode`. */
 export interface HearsayNode extends MemberMessaging {
+  /** This member's name, which is unique in the cluster. */
   readonly name: string
-  /** `ip:port` that other members use. */
+  /** The advertised address, as `ip:port`, at which other members reach this node. */
   readonly address: string
-  /** Different after each start. Versions of the store can only be compared within one. */
+  /** An ID that changes on every start. Store versions are comparable only within the same boot ID. */
   readonly bootId: string
-  /** True once a seed was joined, or from the start when there are no seeds. */
+  /** Whether the node has joined a seed. True from the start if no seeds are configured. */
   readonly joined: boolean
-  /** All known members, with status and incarnation. */
+  /** Returns all known members with their status and incarnation, including this node and recently dead or departed members. */
   members(): readonly TaggedMember[]
   /** Returns a member by name, or `undefined` if it is unknown. Like `members()`, it includes recently dead and departed ones: check `status`. */
   member(name: string): TaggedMember | undefined
-  /** Tags, user events and queries of Serf; only under the profile `serf`. */
+  /** Serf's tags, user events and queries. `undefined` unless the profile is `serf`. */
   readonly serf: SerfNode | undefined
-  /** Membership events from now on, until the node closes or `signal` aborts. */
+  /** Yields subsequent membership events until the node closes or `signal` aborts. */
   events(options?: Abortable): AsyncIterableIterator<TaggedMemberEvent>
+  /** The replicated key-value store. Reads are local and eventually consistent. */
   readonly kv: KvStore
-  /** Whether values of a codec are sent to others: under `mimir` only dskit's own, under `serf` and `alertmanager` none. */
+  /**
+   * Returns whether values with this codec are replicated to other members. By default, the `mimir` profile replicates only dskit's codecs. The `serf` and
+   * `alertmanager` profiles replicate none.
+   */
   sends(codecId: string): boolean
-  /** The encryption keys. To replace one without losing messages: add the new key everywhere, use it everywhere, then remove the old one. */
+  /** The encryption keys. To rotate a key without losing messages, add the new key on every member, then use it on every member, then remove the old key. */
   readonly keyring: Keyring
-  /** Whether received messages have to be encrypted, and sent ones are, once there is a key. */
+  /** Whether incoming messages must be encrypted and whether outgoing messages are encrypted. Both apply only once the keyring has a key. */
   readonly encryption: { readonly verifyIncoming: boolean; readonly verifyOutgoing: boolean }
   /**
-   * A ring by its key. Reading needs no registration; `join` takes part. The same key and options return the same object. Without options, it
-   * is the ring of that key in which we take part, or else the newest one.
+   * Returns the hash ring stored under `key`. Lookups need no registration; call `ring.join()` to register this node as an instance.
+   *
+   * The same key and options return the same object. Without options, it returns the ring with this key that the node has joined, or else the most recently
+   * created one.
    */
   ring(key: string, options?: RingOptions): Ring
-  /** Keys of the rings in the store. */
+  /** Returns the keys of the hash rings in the store. */
   rings(): readonly string[]
-  /** A partition ring of Mimir or Tempo by its key, to be read and edited. */
+  /** Returns the Mimir or Tempo partition ring stored under `key`, for reading and editing. */
   partitionRing(key: string): PartitionRing
   /**
-   * Publishes state of this member, of any size. Others can read it until this member leaves or is found dead, and again if that was a mistake.
-   * It must be plain data (see `encodeValue`). Under `mimir` it needs `allowForeignCodecs`, and rejects with `CODEC_NOT_SENT` otherwise.
+   * Publishes this member's state under `key`. The value must be plain data (see `encodeValue`) and can be of any size. For publish/subscribe messaging, use
+   * `topic` instead.
+   *
+   * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out to be alive. Under the `mimir`
+   * profile, the call rejects with `CODEC_NOT_SENT` unless `allowForeignCodecs` is set.
    */
   publish<Value>(key: string, value: PlainArgument<Value>): Promise<void>
   publish(key: string, value: PlainValue): Promise<void>
-  /** Removes what this member publishes under a key. */
+  /** Removes the value that this member published under `key`. */
   unpublish(key: string): Promise<void>
-  /** What the members of the cluster publish under a key, by name. */
+  /** Returns the values that members have published under `key`, by member name. */
   published<T = PlainValue>(key: string): ReadonlyMap<string, T>
-  /** The same as it is now, and again whenever it differs, until the node closes or `signal` aborts. */
+  /** Yields the current result of `published(key)`, and again after each change, until the node closes or `signal` aborts. */
   watchPublished<T = PlainValue>(key: string, options?: Abortable): AsyncIterableIterator<ReadonlyMap<string, T>>
-  /** Calls back for each of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors of a listener are logged. */
+  /** Adds a listener for one of the {@link NodeEvents}: `message`, `member`, `gap` or `rejoin`. Errors thrown by the listener are logged. */
   on<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
-  /** The same, for the next event only. */
+  /** Like `on`, but removes the listener after the first event. */
   once<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
+  /** Removes a listener that was added with `on` or `once`. */
   off<Type extends keyof NodeEvents>(type: Type, listener: (event: NodeEvents[Type]) => void): this
-  /** Messages from now on, as for `on('message')`, until the node closes or `signal` aborts. A slow reader slows its senders down. */
+  /** Yields subsequent messages, like `on('message')`, until the node closes or `signal` aborts. A slow reader applies backpressure to senders. */
   messages(options?: Abortable): AsyncIterableIterator<NodeMessage>
-  /** Joins seeds now. */
+  /** Joins the cluster through the given seeds immediately. */
   join(seeds: readonly string[], options?: Abortable): Promise<JoinResult>
-  /** The last outcome of each configured seed. */
+  /** Returns the result of the latest join attempt for each configured seed. */
   seeds(): readonly SeedStatus[]
-  /** What keeps other members from seeing this one, or this one from taking their messages; empty when nothing is known to be wrong. */
+  /** Returns the known problems that prevent other members from reaching this node, or this node from accepting their messages. Empty if there are none. */
   problems(): readonly MemberProblem[]
   /**
-   * Replaces this member's metadata. The result says whether it was gossiped within 10 s; it spreads in any case. Rejects with CONFIG_INVALID
-   * if the node has `tags`, which it would erase.
+   * Replaces this member's metadata. The result reports whether the change was gossiped within 10 s; it keeps propagating either way. Rejects with
+   * `CONFIG_INVALID` if the node has `tags`, because the call would erase them.
    */
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult>
+  /** Returns a snapshot of the node's counters and gauges. */
   metrics(): NodeMetrics
   /**
-   * Leaves the rings, sends local changes that were not sent yet (at most `flushTimeoutMs`), leaves the cluster (at most `goodbyeTimeoutMs`),
-   * and closes. After `timeoutMs`, or when `signal` aborts, no step waits any longer; default: no such limit. When a ring could not be left,
-   * it does the rest and then rejects with the `RingError`. With wrong options it rejects with CONFIG_INVALID and does nothing.
+   * Shuts down gracefully: leaves the rings, flushes pending store changes and messages (for up to `flushTimeoutMs`), announces the leave to the cluster (for
+   * up to `goodbyeTimeoutMs`), and closes the node.
+   *
+   * Once `timeoutMs` elapses or `signal` aborts, the remaining steps run without waiting. There is no overall timeout by default. If leaving a ring fails,
+   * the other steps still run and the call then rejects with the `RingError`. Invalid options reject with `CONFIG_INVALID` and have no effect.
    */
   leave(options?: LeaveOptions): Promise<void>
-  /** Stops without leaving: others will find this member dead. Further calls do nothing. */
+  /** Stops the node without announcing a leave, so other members will declare it dead. Idempotent. Use `leave` for a graceful shutdown. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }

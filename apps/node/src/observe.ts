@@ -13,15 +13,15 @@ import { NodeError, throwIfInvalid } from './errors.ts'
 import type { SeedStatus } from './node.ts'
 import type { NodeOptions, TransportSource } from './options.ts'
 
-/** What the members of a cluster have to agree on with us, so that they answer. */
+/** Options of {@link observe}. The label, encryption keys and TLS settings must match the cluster's. */
 export interface ObserveOptions extends Pick<NodeOptions, 'label' | 'encryptionKeys'> {
-  /** As in `createNode`: `udp` for memberlist, `tcp` for Mimir, Loki and Tempo, or a memory network. Default: found out by a ping. */
+  /** As in `createNode`: `udp` for memberlist, `tcp` for Mimir, Loki and Tempo, or a memory network. Default: detected with a ping. */
   readonly transport?: Framing | TransportSource | undefined
-  /** TLS as the members have it, which implies `tcp`. Default none. */
+  /** TLS settings matching those of the members. Implies the `tcp` transport. Default none. */
   readonly tls?: TlsOptions | undefined
-  /** For each address of a seed. Default 5000. */
+  /** Timeout for each seed address. Default 5000. */
   readonly timeoutMs?: number | undefined
-  /** Ends the wait when it aborts. */
+  /** Aborts the call. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -36,19 +36,19 @@ const checks: Checks<ObserveOptions> = {
 }
 
 /**
- * Returns the members, the store and the rings as the first seed that answers knows them. Seeds are written as in `join`.
+ * Fetches a snapshot of the members, the store and the rings from the first seed that responds. Seeds use the syntax of the `join` option.
  *
- * This does not join the cluster, and its members do not remember us. The seed may count a connection and log it at the level debug; a
- * wrong label, key or `transport` is an error in its log.
+ * This does not join the cluster, and no member keeps a record of the caller. The seed may count the connection and log it at debug level. It logs an error
+ * if the label, key or `transport` is wrong.
  *
- * Rejects with a `NodeError`: `CONFIG_INVALID`; `NOT_OBSERVED` when no seed answers, with the reasons in `seeds`; `ABORTED`.
+ * Rejects with a `NodeError`: `CONFIG_INVALID`, `ABORTED`, or `NOT_OBSERVED` if no seed responds, with the reasons in `seeds`.
  */
 export async function observe(seeds: readonly string[], options: ObserveOptions = {}): Promise<Observation> {
   const problems = new OptionProblems()
   checkOptions(problems, options, checks)
   const isList = Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string')
   if (problems.require(isList, 'seeds', "must be a list of strings, such as ['10.0.0.1:7946']"))
-    problems.require(seeds.length > 0, 'seeds', 'must name at least one member')
+    problems.require(seeds.length > 0, 'seeds', 'must contain at least one seed')
   throwIfInvalid(problems.all)
   const signal = options.signal ?? new AbortController().signal
   const failed: SeedStatus[] = []
@@ -63,16 +63,16 @@ export async function observe(seeds: readonly string[], options: ObserveOptions 
 
 type Origin = Pick<Observation, 'seed' | 'address' | 'transport'>
 
-/** What one member of a cluster knew at one moment. */
+/** A snapshot of one member's view of its cluster. */
 export class Observation {
-  /** The seed that was asked, and the address at which it answered. */
+  /** The seed that responded. `address` is the address at which it was reached. */
   readonly seed: string
   readonly address: string
-  /** The transport of the members. */
+  /** The transport that the cluster uses. */
   readonly transport: 'udp' | 'tcp' | 'other'
-  /** What the application adds to the state: the pairs of the store, or the state of Serf or an Alertmanager. May be empty. */
+  /** The raw application state: the store's key-value pairs, or the state of Serf or Alertmanager. May be empty. */
   readonly userState: Uint8Array
-  /** The store as that member has it. It is closed: it can be read, and not changed. */
+  /** A read-only copy of the member's store. */
   readonly kv: KvStore
   readonly #members: readonly Member[]
 
@@ -90,7 +90,7 @@ export class Observation {
     this.kv = kv
   }
 
-  /** Reads the state that a member sent. */
+  /** Decodes the state received from a member. */
   static async of(origin: Origin, { nodes, userState }: PushPull): Promise<Observation> {
     // The state of Serf agents and Alertmanagers is none of a store, which would warn of it.
     const kv = new KvStore({
@@ -109,23 +109,23 @@ export class Observation {
     return new Observation(origin, members, userState.slice(), kv)
   }
 
-  /** All members that it remembers, also dead ones and those that have left. */
+  /** Returns all members known to the seed, including dead and departed ones. */
   members(): readonly Member[] {
     return this.#members
   }
 
-  /** The state of a Serf agent: recent user events, and members that have left. `undefined` for other programs. */
+  /** The state of a Serf agent: recent user events and departed members. `undefined` for other programs. */
   get serf(): SharedState | undefined {
     const decoded = decodeMessage(this.userState)
     return decoded.ok && decoded.message.type === 'state' ? decoded.message : undefined
   }
 
-  /** Keys of the hash rings in the store. */
+  /** Returns the keys of the hash rings in the store. */
   rings(): readonly string[] {
     return this.kv.entries().flatMap(({ key, codecId }) => (codecId === ringDesc.codecId ? [key] : []))
   }
 
-  /** A ring by its key, with heartbeats judged by the clock of this machine. `undefined` when there is none. */
+  /** Returns the ring stored under `key`, or `undefined` if there is none. Heartbeat ages are computed with the local clock. */
   ring(key: string): RingView | undefined {
     const ring = this.kv.entry(key)?.codecId === ringDesc.codecId ? this.kv.get(key, ringDesc) : undefined
     return ring && new RingView(ring, asUnixMs(nodeClock.wallNow()))

@@ -1,4 +1,4 @@
-/** The options of `createNode`: their defaults, the profiles, what is wrong with them, and what the memberlist of a node gets of them. */
+/** The options of `createNode`: defaults, profiles, validation, and the mapping to `Memberlist` options. */
 import { hostname } from 'node:os'
 import type { SeedOptions } from '@hearsay/discovery'
 import { seedChecks, seedDefaults } from '@hearsay/discovery/internal'
@@ -60,24 +60,24 @@ import {
 import { type NodeError, throwIfInvalid } from './errors.ts'
 import { tlsOptionProblems } from './transport.ts'
 
-/** A preset: the transport, and all numbers that no option sets. */
+/** A preset that selects the transport and the defaults for timing and limits. */
 export type Profile = 'lan' | 'wan' | 'local' | 'mimir' | 'serf' | 'alertmanager'
 
-/** An object that makes transports, such as `memoryNetwork()`. */
+/** A transport factory, such as `memoryNetwork()`. */
 export interface TransportSource {
   transport(options?: { readonly address?: string }): Transport
 }
 
-/** Options of `createNode` about joining. */
+/** The options of `createNode` that control joining. */
 export interface JoinOptions extends SeedOptions {
   /**
-   * Called once when `joinRetry.maxRetries` rounds have joined no seed, with a `NodeError` `JOIN_FAILED`. The node keeps running and keeps
-   * trying every `rejoinIntervalMs`. Default: only the log has it.
+   * Called once with a `JOIN_FAILED` `NodeError` if no seed was joined after `joinRetry.maxRetries` rounds. The node keeps running and retries every
+   * `rejoinIntervalMs`. Default: the failure is only logged.
    */
   readonly onJoinFailed?: ((error: NodeError) => void) | undefined
 }
 
-/** The clock, timers, random numbers and name resolution of a node, and the disk and processes for its `dataDir`. */
+/** A node's clock, timers, random source and name resolution, plus the disk and process access for `dataDir`. */
 export type HostSystem = NodeSystem & Partial<Pick<PersistenceSystem, 'disk' | 'processes'>>
 
 /** Options of {@link createNode}. */
@@ -97,20 +97,26 @@ export interface NodeOptions
       | 'watchPrefixBufferSize'
       | 'messageHistoryBytes'
     > {
-  /** Unique in the cluster, 1 to 255 bytes. Default: the host name and eight random hex digits, after `~hearsay-` under `alertmanager`. */
+  /**
+   * The member name, 1 to 255 bytes. Must be unique in the cluster. Default: the host name plus eight random hex digits, prefixed with `~hearsay-` under
+   * `alertmanager`.
+   */
   readonly name?: string | undefined
-  /** Aborts the start while `createNode` is pending. It has no effect afterwards. */
+  /** Aborts startup while `createNode` is pending. It has no effect afterwards. */
   readonly signal?: AbortSignal | undefined
-  /** A preset: `mimir`, `serf` and `alertmanager` for clusters of these programs, the others by network. Default `lan`. */
+  /**
+   * A preset for the transport and timing. Choose `lan`, `wan` or `local` to match the network, or `mimir`, `serf` or `alertmanager` to join a cluster of
+   * that program. Default `lan`.
+   */
   readonly profile?: Profile | undefined
   /**
-   * `udp`: packets by UDP and streams by TCP, as memberlist. `tcp`: everything by TCP, as dskit. Or a transport of your own, or a memory
-   * network. Default: that of the profile.
+   * `udp` sends packets over UDP and streams over TCP, like memberlist. `tcp` sends everything over TCP, like dskit. A custom transport or a memory network
+   * is also accepted. Default: set by the profile.
    */
   readonly transport?: 'udp' | 'tcp' | Transport | TransportSource | undefined
-  /** TLS between members, for all of them or none; only with the transport `tcp`. Default: none. */
+  /** TLS between members. Requires the `tcp` transport, and must be enabled on all members or none. Default: none. */
   readonly tls?: TlsOptions | undefined
-  /** How the transport `tcp` writes and accepts packets. Defaults: those of dskit, and under `mimir` those of Mimir since 2.17. */
+  /** Timeouts and concurrency limits of the `tcp` transport. Default: dskit's values, or those of Mimir 2.17 and later under `mimir`. */
   readonly tcp?:
     | Pick<
         TcpOptions,
@@ -122,62 +128,74 @@ export interface NodeOptions
       >
     | undefined
   /**
-   * Encryption keys of the cluster, 16, 24 or 32 bytes each. The first encrypts, all decrypt. Default: none, and nothing is encrypted.
-   * `node.keyring` changes them later.
+   * The cluster's encryption keys, each 16, 24 or 32 bytes. The first key encrypts, and all keys can decrypt. Use `node.keyring` to change them at runtime.
+   * Default: none, so traffic is not encrypted.
    */
   readonly encryptionKeys?: readonly Uint8Array[] | undefined
-  /** Refuse messages that are not encrypted with one of the keys. Off only while a running cluster moves to encryption. Default true. */
+  /** Rejects incoming messages that are not encrypted with one of the keys. Disable it only while migrating a running cluster to encryption. Default true. */
   readonly gossipVerifyIncoming?: boolean | undefined
-  /** Encrypt what is sent, once there is a key. Off only while a running cluster moves to encryption. Default true. */
+  /** Encrypts outgoing messages if there is a key. Disable it only while migrating a running cluster to encryption. Default true. */
   readonly gossipVerifyOutgoing?: boolean | undefined
-  /** Metadata that other members see, at most 512 bytes. Default empty. */
+  /** Opaque metadata that is visible to other members, at most 512 bytes. Default empty. */
   readonly meta?: Uint8Array | undefined
   /**
-   * Plain data that other members read as `member.tags`, such as a role or an HTTP port. Tags are sent in place of `meta`, and may take 512
-   * bytes when encoded. Under the profile `serf` they are the tags that `serf members` shows, and must be strings. Default: none.
+   * Plain data that other members read as `member.tags`, such as a role or an HTTP port. Tags are sent in place of `meta` and are limited to 512 bytes when
+   * encoded. Under the `serf` profile they are the tags shown by `serf members`, and must be strings. Default: none.
    */
   // biome-ignore lint/suspicious/noExplicitAny: only `any` admits objects typed by an interface; the values are checked at start
   readonly tags?: Readonly<Record<string, any>> | undefined
   /**
-   * Zone-aware gossip, as in dskit: members gossip within their zone, and a few `bridge`s gossip with other zones. The zone and the role
-   * come before `meta`. A zone has at most 16 bytes. Default: none.
+   * Enables dskit's zone-aware gossip: members gossip within their zone, and a few members with the `bridge` role gossip across zones. The zone (at most 16
+   * bytes) and the role are prepended to `meta`. Default: none.
    */
   readonly zoneAwareRouting?: { readonly zone: string; readonly role?: 'member' | 'bridge' | undefined } | undefined
-  /** Measures how long changes take to reach this member, as dskit does. Members without it log an error for each beacon. Default: off. */
+  /**
+   * Measures how long store changes take to reach this member, using dskit's beacons. Members that do not enable it log an error for each beacon. Default:
+   * off.
+   */
   readonly propagationDelayTracker?: DelayTrackerOptions | undefined
-  /** Versions of the application's protocol, which every member checks. Default 2, 5, 5 under `serf`, else 0, 0, 0. */
+  /**
+   * The minimum, maximum and current version of the application protocol, which every member checks for compatibility. Default 2, 5, 5 under `serf`,
+   * otherwise 0, 0, 0.
+   */
   readonly delegateProtocol?: { readonly min: number; readonly max: number; readonly current: number } | undefined
-  /** Single numbers of the profile, changed. */
+  /** Overrides individual protocol settings of the profile. */
   readonly tuning?: TuningOverrides | undefined
-  /** The first incarnation; with `dataDir` the lowest. Default: seconds since 2020, so that it is higher after a restart. */
+  /** The initial incarnation number, or its lower bound if `dataDir` is set. Default: seconds since 2020, so that it increases across restarts. */
   readonly initialIncarnation?: number | undefined
   /**
-   * A directory that only this node uses, for what outlives a restart: its incarnation, which never goes backwards whatever the clock does;
-   * the store (see `KvStore.restore`); and its tokens in rings, by instance id. It is made if it does not exist, and refused with
-   * DATA_DIR_IN_USE while another node has it. Default: nothing is kept.
+   * A directory for state that survives restarts: the incarnation (which then never decreases, even if the clock does), the store (see `KvStore.restore`),
+   * and ring tokens by instance ID. It is created if missing. Startup fails with `DATA_DIR_IN_USE` if another node is using it. Default: nothing is
+   * persisted.
    */
   readonly dataDir?: string | undefined
-  /** How often a changed store is written to `dataDir`. Default 5000. */
+  /** Interval between snapshots of the store in `dataDir`. A snapshot is written only if the store has changed. Default 5000. */
   readonly snapshotIntervalMs?: number | undefined
-  /** Whether the store gossips. Default true; never under `serf` and `alertmanager`. */
+  /** Whether the store is replicated to other members. Default true; always false under `serf` and `alertmanager`. */
   readonly kvTraffic?: boolean | undefined
-  /** Value types of the application. Those of rings and of `@hearsay/kv` are always there. */
+  /** Custom value types to register with the store. The ring types and the types of `@hearsay/kv` are always registered. */
   readonly values?: readonly AnyValueType[] | undefined
-  /** Keeps the rings in another store, such as one of `@hearsay/ring-stores`. A function gets `node.kv`. The node does not close it. */
+  /**
+   * Keeps rings in another store, such as one from `@hearsay/ring-stores`. If it is a function, it is called with `node.kv`. The node does not close this
+   * store.
+   */
   readonly ringStore?: RingStore | ((gossip: RingStore) => RingStore) | undefined
-  /** Send values that dskit's members do not know. Default: false under `mimir`, else true. */
+  /** Whether to replicate values with codecs that dskit does not know. Default: false under `mimir`, otherwise true. */
   readonly allowForeignCodecs?: boolean | undefined
-  /** How long tombstones of keys, entries and counts are kept. Default 30 000 under `mimir`, as in dskit, else 300 000: well above the push/pull interval. */
+  /**
+   * How long tombstones of keys, entries and counts are retained. Keep it well above the push/pull interval. Default 30 000 under `mimir`, as in dskit,
+   * otherwise 300 000.
+   */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
-  /** How long `leave` waits until local changes are sent, in milliseconds; 0: without limit. Default 10 000. */
+  /** How long `leave` waits for pending store changes, messages and requests to finish, in milliseconds; 0 means no limit. Default 10 000. */
   readonly flushTimeoutMs?: number | undefined
-  /** How long `leave` waits until others know that this member leaves, in milliseconds. Default 20 000. */
+  /** How long `leave` waits for the leave announcement to propagate, in milliseconds. Default 20 000. */
   readonly goodbyeTimeoutMs?: number | undefined
-  /** Clock, timers, random numbers, name resolution and disk, as `@hearsay/simulator` provides them. Default: those of Node.js. */
+  /** Replaces the clock, timers, random source, name resolution and disk, for example with those of `@hearsay/simulator`. Default: those of Node.js. */
   readonly system?: HostSystem | undefined
 }
 
-/** What a profile sets unless an option says otherwise. */
+/** The defaults that a profile provides. Explicit options override them. */
 export interface ProfileSettings
   extends Required<
       Given<
@@ -187,7 +205,7 @@ export interface ProfileSettings
     Required<Given<Pick<MemberlistOptions, 'tuning' | 'streamCompression' | 'maxDecompressedBytes'>>> {
   readonly transport: 'udp' | 'tcp'
   readonly tcp: Required<Given<Omit<NonNullable<NodeOptions['tcp']>, 'maxAcceptsPerTurn'>>>
-  /** The beginning of a default name. */
+  /** The prefix of the default member name. */
   readonly namePrefix: string
 }
 
@@ -237,7 +255,7 @@ const defaults = {
   goodbyeTimeoutMs: 20_000,
 } satisfies NodeOptions
 
-/** The option `system` as the store and rings take it: they give wall-clock time a type of its own. */
+/** Casts the `system` option for the store and rings, which use a branded type for wall-clock time. */
 export const withUnixTime = ({
   system,
 }: Pick<NodeOptions, 'system'>): (Omit<HostSystem, 'wallNow'> & KvSystem) | undefined =>
@@ -263,7 +281,7 @@ const port = count(0, 65_535)
 const checks: Checks<NodeOptions> = {
   ...seedChecks,
   onJoinFailed: (problems, value, path) => problems.callable(value, path, 'a function'),
-  system: must('a system of @hearsay/simulator, or one like it', isSystem),
+  system: must('a system from @hearsay/simulator, or a compatible object', isSystem),
   name: checkedLater,
   signal: abortSignal,
   profile: (problems, value, path) => problems.choice(value, path, Object.keys(profiles)),
@@ -275,7 +293,7 @@ const checks: Checks<NodeOptions> = {
   advertiseAddress: ipAddress,
   advertisePort: port,
   transport: must(
-    'udp, tcp, a transport or an object that makes one',
+    'udp, tcp, a transport or a transport factory',
     (value) => value === 'udp' || value === 'tcp' || (typeof value === 'object' && value !== null),
   ),
   tls: checkedLater,
@@ -327,7 +345,7 @@ const checks: Checks<NodeOptions> = {
 /** In plain JavaScript, `null` means the default of these options. */
 const nullable: ReadonlySet<string> = new Set(['name', 'label', 'labelMode', 'protocolVersion', 'compression'])
 
-/** Fills in the defaults. Throws a {@link NodeError} `CONFIG_INVALID` with everything that is wrong. */
+/** Fills in the defaults. Throws a `CONFIG_INVALID` {@link NodeError} that lists every invalid option. */
 export function resolveOptions(options: NodeOptions): Settings {
   const problems = new OptionProblems()
   checkOptions(problems, options, checks)
@@ -361,7 +379,7 @@ export function resolveOptions(options: NodeOptions): Settings {
   return settings
 }
 
-/** The rest of the options, so that they can be checked as well. */
+/** Removes the options already known to be invalid, so that the remaining ones can be validated too. */
 function withoutWrong(settings: Settings, problems: OptionProblems): Settings {
   const wrong = new Set(problems.all.map(({ path }) => path.split(/[.[]/)[0]))
   return Object.fromEntries(Object.entries(settings).filter(([name]) => !wrong.has(name))) as unknown as Settings
@@ -404,7 +422,7 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
   }
 }
 
-/** What the memberlist refuses: one is made, and never started. */
+/** Validates the membership options by constructing a `Memberlist` that is never started. */
 export function memberlistProblems(settings: Settings): readonly OptionProblem[] {
   try {
     new Memberlist(memberlistOptions(settings, memoryNetwork().transport()))
@@ -415,39 +433,43 @@ export function memberlistProblems(settings: Settings): readonly OptionProblem[]
   }
 }
 
-/** Whether dskit would announce an IPv4 address in 16 bytes: always, except the one that it was told to listen on. */
+/** Whether dskit would advertise an IPv4 address in its 16-byte form. It always does, unless it advertises an explicit bind address. */
 function mapsAddress({ transport, bindAddress = '', advertiseAddress }: Settings): boolean {
   const [first = ''] = [bindAddress].flat()
   return transport === 'tcp' && (advertiseAddress !== undefined || ['', '0.0.0.0', '::'].includes(first))
 }
 
-/** A node's metadata: its zone, if it has one, and then its own. */
+/** Prepends the node's zone, if it has one, to its metadata. */
 export const withZone = ({ zoneAwareRouting }: NodeOptions, meta: Uint8Array | undefined): Uint8Array | undefined =>
   zoneAwareRouting ? encodeZoneMeta(zonePlace(zoneAwareRouting), meta) : meta
 
-/** Which members a node with a zone gossips with. */
+/** Selects gossip peers for a node that has a zone. */
 export const zoneRouting = ({ zoneAwareRouting }: NodeOptions): ZoneRouting | undefined =>
   zoneAwareRouting && new ZoneRouting(zonePlace(zoneAwareRouting))
 
-/** The other program whose cluster a node joins. Its members take every message and state for one of their own. */
+/** The foreign program whose cluster the node joins. Its members parse every message and state as their own protocol. */
 export const otherProgram = ({ profile }: NodeOptions): 'serf' | 'alertmanager' | undefined =>
   profile === 'serf' || profile === 'alertmanager' ? profile : undefined
 
-/** Notes the options that the members of another program would misunderstand. */
+/** Reports the options that are incompatible with the members of a foreign program. */
 export function checkProgram(problems: OptionProblems, options: NodeOptions): void {
   const { tags, meta, zoneAwareRouting, kvTraffic } = options
   const program = otherProgram(options)
   problems.require(
     program === undefined || kvTraffic !== true,
     'kvTraffic',
-    `must not be true under the profile ${program}, whose members would take the store for their own state`,
+    `must not be true under the ${program} profile, whose members would parse the store as their own state`,
   )
   if (program !== 'serf') {
     checkTags(problems, options)
     return
   }
-  problems.require(meta === undefined, 'meta', 'is made of tags under the profile serf: use tags')
-  problems.require(zoneAwareRouting === undefined, 'zoneAwareRouting', 'is not known to Serf, whose metadata are tags')
+  problems.require(meta === undefined, 'meta', 'is reserved for tags under the serf profile; set tags instead')
+  problems.require(
+    zoneAwareRouting === undefined,
+    'zoneAwareRouting',
+    'is not supported by Serf, which uses the metadata for tags',
+  )
   if (tags === undefined || !problems.group(tags, 'tags')) return
   try {
     encodeTags(tags)

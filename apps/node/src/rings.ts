@@ -70,7 +70,7 @@ export class Rings {
     // Clients would connect to their own host.
     if (isWildcard(parseAddress(address)?.ip ?? address))
       logger?.warn(
-        'the address of an instance means "every address" and tells clients nothing; name one of this host',
+        'the ring instance has a wildcard address, which clients cannot connect to; set address to a routable address of this host',
         {
           ring: key,
           instance: instanceId,

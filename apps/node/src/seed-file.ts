@@ -1,4 +1,4 @@
-/** `seedFile` with the errors of a node. */
+/** Wraps the file seed provider so that it throws `NodeError`. */
 import { fileProvider, type SeedProvider } from '@hearsay/discovery'
 import { OptionProblems, shown } from '@hearsay/runtime'
 import { checkOptions, number } from '@hearsay/runtime/internal'
@@ -11,13 +11,15 @@ export interface SeedFileOptions {
 }
 
 /**
- * Seeds from a file in UTF-8 or UTF-16: a list in JSON or YAML, or seeds separated by line ends, spaces, commas or semicolons. A `#` begins
- * a comment. The file may be replaced at any time, also through a
- * symbolic link, as Kubernetes does with mounted files. New seeds are tried at once. Throws CONFIG_INVALID.
+ * Returns a seed provider that reads a UTF-8 or UTF-16 file. The file contains a JSON or YAML list, or seeds separated by newlines, spaces, commas or
+ * semicolons. `#` starts a comment.
+ *
+ * The file can be replaced at any time, including by swapping a symbolic link, as Kubernetes does for mounted files. New seeds are tried immediately. Throws
+ * `CONFIG_INVALID` for invalid arguments.
  */
 export function seedFile(path: string, options: SeedFileOptions = {}): SeedProvider {
   const problems = new OptionProblems()
-  problems.require(typeof path === 'string' && path !== '', 'path', `must be that of a file, not ${shown(path)}`)
+  problems.require(typeof path === 'string' && path !== '', 'path', `must be a file path, not ${shown(path)}`)
   checkOptions<SeedFileOptions>(problems, options, { pollMs: number(1) }, 'options')
   throwIfInvalid(problems.all)
   return fileProvider(path, options.pollMs)

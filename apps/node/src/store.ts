@@ -6,10 +6,10 @@ import { pick } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
 import { type Settings, withUnixTime } from './options.ts'
 
-/** Left for the members in an encrypted state, of which each has about 150 bytes. */
+/** Space reserved for the member list in an encrypted push/pull state. Each member takes about 150 bytes. */
 const MEMBERS_BYTES = 1024 * 1024
 
-/** `packetBytes`: what a packet holds. `maySend` says whether values of a codec are sent to others. */
+/** Creates the store. `packetBytes` is the capacity of a packet, and `maySend` decides whether a codec's values are replicated. */
 export function createStore(
   settings: Settings,
   bootId: string,

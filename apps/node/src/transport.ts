@@ -13,7 +13,7 @@ import {
 import { CidrList } from '@hearsay/wire'
 import type { NodeOptions, Settings } from './options.ts'
 
-/** The transport that the options or the profile name. It opens nothing yet. `seedIps` names the addresses of the seeds. */
+/** Creates the transport selected by the options or the profile, without opening sockets. `seedIps` resolves the seeds' addresses. */
 export function createTransport(settings: Settings, seedIps: () => Promise<readonly string[]>): Transport {
   const { transport, tcp, allowedCidrs = [], packetSizeBytes = 0 } = settings
   if (typeof transport === 'object') return 'transport' in transport ? transport.transport() : transport
@@ -27,7 +27,7 @@ export function createTransport(settings: Settings, seedIps: () => Promise<reado
   return udpTcpTransport({ ...options, packetBudgetBytes: Math.max(packetSizeBytes, defaultUdpBudgetBytes) })
 }
 
-/** What is wrong with the option `tls`, the files included. `transport` is the one that the options or the profile name. */
+/** Validates the `tls` option and the files it names. `transport` is the one selected by the options or the profile. */
 export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transport']): readonly OptionProblem[] {
   if (tls === undefined) return []
   if (typeof tls !== 'object' || tls === null) return [{ path: 'tls', message: 'must be an object of TLS options' }]
@@ -37,9 +37,10 @@ export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transpor
   if (!(cert || certPath || key || keyPath))
     problems.push({
       path: 'tls.certPath',
-      message: 'is missing: other members connect to this one and verify its certificate',
+      message: 'is required, because other members verify the certificate when they connect',
     })
   if (transport === 'tcp') return problems
-  const message = 'needs the transport tcp, which sends all packets and streams by TLS; with udp, encrypt with keys'
+  const message =
+    'requires the tcp transport, which sends all packets and streams over TLS; with udp, use encryption keys instead'
   return [{ path: 'tls', message }, ...problems]
 }

@@ -62,7 +62,7 @@ it('two types of value for one key', async () => {
 it('text or data as gossip', async () => {
   const node = await start({ transport })
   expect(() => node.broadcast('hello' as never)).toThrow('such as new TextEncoder().encode(text), not "hello"')
-  expect(() => node.broadcast({ text: 'hello' } as never)).toThrow("broadcast(body, { to: 'all' }) sends data")
+  expect(() => node.broadcast({ text: 'hello' } as never)).toThrow("broadcast(body, { to: 'all' }) to send plain data")
 })
 
 it('a broadcast of a node that was closed', async () => {
@@ -78,12 +78,16 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
   [
     'another receiver than all',
     (a) => a.broadcast(1, { to: 'b' as never }),
-    "to: must be 'all', or left out for gossip, not",
+    "to: must be 'all', or omitted for gossip, not",
   ],
   ['an instance as an answer', (a) => a.request('b', 'instance'), 'answer.set: an instance of Set cannot be'],
   ['30 MiB to send', (a) => a.send('b', new Uint8Array(30 << 20)), 'Split it into smaller messages'],
   ['30 MiB as an answer', (a) => a.request('b', 'large'), 'Split it into smaller messages'],
-  ['a name without a handler', (a) => a.request('b', 'ecco'), 'b has no handler for "ecco": it has to call handle()'],
+  [
+    'a name without a handler',
+    (a) => a.request('b', 'ecco'),
+    'b has no handler for "ecco". Register one there with handle()',
+  ],
   ['an address', (a) => a.request('10.0.0.2:7946', 'echo'), 'members() has their names'],
   ['no member', (a) => a.send(undefined as never, 1), 'such as member.name, not undefined'],
   ['a misspelt option', (a) => a.request('b', 'echo', 1, { timeout: 5 } as never), 'did you mean timeoutMs?'],
@@ -104,7 +108,11 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
 })
 
 it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>([
-  ['two handlers of one name', (a) => a.handle('echo', () => 1), 'there is a handler for "echo" already; end it first'],
+  [
+    'two handlers of one name',
+    (a) => a.handle('echo', () => 1),
+    'a handler for "echo" is already registered. Remove it first',
+  ],
   [
     'a handler without a name',
     (a) => a.handle((() => 1) as never, undefined as never),
@@ -165,7 +173,7 @@ it('calls without await: what others do ends no process, a wrong name does', asy
   void a!.ring('r').request('k', 'n', 1, { timeoutMs: 1 })
   void a!.send('bb', 'misspelt')
   await soon(() => expect(unhandled.length).toBe(1))
-  expect(String(unhandled[0])).toContain('no live member is called bb')
+  expect(String(unhandled[0])).toContain('no live member is named bb')
   const { failures } = a!.metrics().messaging
   expect(Array.from(failures.values()).reduce((sum, count) => sum + count)).toBe(4)
 })
@@ -230,7 +238,7 @@ it('a seed behind a firewall, beside one that does not run', async () => {
 
 it('a dataDir that is a file', async () => {
   const { message } = await failure({ transport, dataDir: import.meta.filename })
-  expect(message).toContain('give a directory in which this process can write')
+  expect(message).toContain('use a directory that this process can write to')
 })
 
 it('intervals in seconds', async () => {

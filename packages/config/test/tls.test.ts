@@ -138,9 +138,9 @@ describe('TLS', () => {
     )
   })
 
-  it('needs the transport tcp', () => {
+  it('requires the tcp transport', () => {
     expect(refusal('transport=udp', 'tls-enabled')).toEqual([
-      expect.stringMatching(/^-memberlist\.tls-enabled: needs the transport tcp/),
+      expect.stringMatching(/^-memberlist\.tls-enabled: requires the tcp transport/),
       expect.stringMatching(/^-memberlist\.tls-cert-path: is missing/),
     ])
   })

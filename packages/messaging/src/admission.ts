@@ -5,9 +5,9 @@ import { MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
 import type { Peer } from './peer.ts'
 import type { Session } from './session.ts'
 
-/** The send queue while a member has paused messages. The additional room is for requests, answers and the store. */
+/** Send queue limit while a member has paused messages. The extra room is for requests, answers and store traffic. */
 const MAX_PAUSED_QUEUE_BYTES = 96 * 1024 * 1024
-/** The send queue with the refusals of answers. A member that keeps asking and reads nothing is disconnected beyond it. */
+/** Send queue limit including error replies. Above it, a member that keeps sending requests without reading is disconnected. */
 export const MAX_UNREAD_BYTES = 112 * 1024 * 1024
 
 export function trafficOf(frame: Frame, isRetained: boolean): Traffic {

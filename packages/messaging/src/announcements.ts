@@ -15,13 +15,13 @@ import type { MessagingSystem } from './system.ts'
 const GOSSIP_WAIT_MS = 1000
 /** How long the answer to an announcement may take. */
 const ANNOUNCE_TIMEOUT_MS = 10_000
-/** Members that are asked at the same time. */
+/** Concurrent announcement requests. */
 const MAX_ANNOUNCEMENTS_AT_ONCE = 64
 /** What a member learns this long before it learns of its own death may have happened while it was away. */
 const CATCH_UP_BEFORE_MS = 10_000
-/** The same for the time after. Push/pull may be its only source. */
+/** How long after learning of its own death a member may still learn of changes that it missed. Push/pull may be their only source. */
 const CATCH_UP_AFTER_MS = 60_000
-/** Names that were members once. Further ones count as such. */
+/** Former member names that are remembered. Once the limit is reached, every name is treated as a former member. */
 const MAX_NAMES = 65_536
 
 interface Announcement {

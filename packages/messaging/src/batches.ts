@@ -9,7 +9,7 @@ import { BATCH_HEADER_BYTES, MAX_BODY_BYTES, uint32, withHeaderRoom, writeUint32
 const PLAIN = 0
 const SEALED = 1
 
-/** The longest batch. It holds one frame of the largest size, encrypted. */
+/** The largest batch. It fits one encrypted frame of the maximum size. */
 export const MAX_BATCH_BYTES = MAX_BODY_BYTES + 65_536
 
 /** Why a batch is refused. */

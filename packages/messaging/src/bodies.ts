@@ -23,7 +23,7 @@ const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID'
 export const isBytes = (body: unknown): body is Uint8Array => isUint8Array(body)
 
 /**
- * Bytes are sent as they are, and plain data as MessagePack. Throws INVALID_ARGUMENT for anything else except `undefined`.
+ * Encodes a message body: bytes are passed through, and plain data is encoded as MessagePack. Throws INVALID_ARGUMENT for any other value except `undefined`.
  *
  * @param what The name of the value in that error.
  */
@@ -42,12 +42,12 @@ export function encodePooledBody(value: unknown, what = 'body'): Body {
   return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
 }
 
-/** The value that {@link encodeBody} was given. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
+/** Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
 export function decodeBody({ format, bytes }: Body): unknown {
   if (format === Format.nothing) return undefined
   if (format === Format.bytes) return bytes
   if (format === Format.data) return decodeData(bytes, unreadable)
-  throw unreadable(`a body of the unknown format ${format}; the other member is newer`)
+  throw unreadable(`the body has an unknown format (${format}). The sender runs a newer release; upgrade this member.`)
 }
 
 /** As {@link decodeBody}, for a body between two offsets. */

@@ -20,10 +20,7 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
 export function failureError(member: string, name: string, { code, cause, message }: HandlerError): MessagingError {
   const known = Object.hasOwn(remoteCodes, code) ? remoteCodes[code]! : 'HANDLER_FAILED'
   if (known === 'NO_HANDLER')
-    return new MessagingError(
-      known,
-      `${member} has no handler for ${shown(name)}: it has to call handle() with this name`,
-    )
+    return new MessagingError(known, `${member} has no handler for ${shown(name)}. Register one there with handle().`)
   const text = `${shown(name)} at ${member} failed: ${message}`
   if (known !== 'HANDLER_FAILED') return new MessagingError(known, text)
   const thrown = Object.assign(new Error(message), cause === '' ? {} : { code: cause })
@@ -38,7 +35,7 @@ export function sendError(member: string, problem: SendProblem, detail: string):
     case 'memberlist-only':
       return new MessagingError(
         'NOT_SUPPORTED',
-        `${member} knows neither requests nor plain data; it is a Go program or an older release`,
+        `${member} does not support requests or plain data: it is a Go program or an older release. Use send() with bytes.`,
       )
     case 'no-headers':
       return new MessagingError(
@@ -47,9 +44,9 @@ export function sendError(member: string, problem: SendProblem, detail: string):
       )
     case 'unreachable':
     case 'retained':
-      return new MessagingError('UNREACHABLE', `${member} cannot be connected${detail === '' ? '' : `: ${detail}`}`)
+      return new MessagingError('UNREACHABLE', `cannot connect to ${member}${detail === '' ? '' : `: ${detail}`}`)
     case 'unknown-member':
-      return new MessagingError('UNKNOWN_MEMBER', `no live member is called ${member}; members() has their names`)
+      return new MessagingError('UNKNOWN_MEMBER', `no live member is named ${member}. Use a name from members().`)
     case 'gone':
       return new MessagingError('MEMBER_GONE', `${member} died or left before it acknowledged or answered`)
     case 'connection-lost':
@@ -65,7 +62,7 @@ export function sendError(member: string, problem: SendProblem, detail: string):
     case 'stalled':
       return new MessagingError(
         'MEMBER_SLOW',
-        `${member} has consumed no message for 30 s, so this one was not sent. problems() of that member names the reader or handler that is stuck.`,
+        `${member} has consumed no message for 30 s, so this one was not sent. Call problems() on that member to find the stuck reader or handler.`,
       )
   }
 }

@@ -6,9 +6,9 @@ import type { PacketFallback } from './inputs-effects.ts'
 import { MAX_GATHERED_BYTES } from './outbox.ts'
 import type { Batch, Session } from './session.ts'
 
-/** Written and not acknowledged yet. More would wait in the sockets, and delay the reader's answers to probes. */
+/** Unacknowledged bytes in flight per connection. More would queue in the sockets and delay the receiver's replies to probes. */
 export const MAX_UNCONFIRMED_BYTES = 512 * 1024
-/** A packet of membership is not written behind more than this many queued or unacknowledged bytes. */
+/** A membership packet uses a connection only if at most this many queued or unacknowledged bytes are ahead of it. */
 export const MAX_BYTES_AHEAD_OF_PACKET = 64 * 1024
 /** Packets avoid a connection whose acknowledgement is overdue by this long. */
 export const PACKET_STALL_MS = 1000

@@ -30,18 +30,18 @@ export const RESUME_MS = 3000
 /** Interval between checks of the connections, while something is in flight and while nothing is. */
 const BUSY_CHECK_MS = 1000
 const IDLE_CHECK_MS = 5000
-/** Connections in a row that may break or fall silent without an acknowledgement before calls fail. */
+/** Consecutive connections that may break or stall without an acknowledgement before calls fail. */
 const MAX_FRUITLESS_CONNECTIONS = 3
 /** A member that spoke only memberlist's protocol is asked again after this time. It may have another program now, or know us better. */
 const MEMBERLIST_ONLY_MS = 10_000
-/** Connections of one member. A member has one, or two if both sides began at the same time; the others have been replaced. */
+/** Connections per member. Normally there is one, or two if both sides dialled at once; any others have been replaced. */
 export const MAX_CONNECTIONS_PER_MEMBER = 4
-/** Connections that stay open for the packets of membership, however idle they are otherwise. The oldest ones are chosen. */
+/** Idle connections kept open to carry membership packets. The oldest are kept. */
 export const MAX_PACKET_CONNECTIONS = 64
-/** Memory of the large frames of all members that have arrived in part. A connection that brings more is closed. */
+/** Memory for partially received large frames, across all members. A connection that exceeds it is closed. */
 export const MAX_REASSEMBLED_BYTES = 512 * 1024 * 1024
 
-/** Requests or answers that are written without waiting for the end of the turn, so that both sides work at the same time. */
+/** Requests or answers after which a batch is written before the event loop turn ends, so that both sides work in parallel. */
 const CALLS_PER_WRITE = 32
 
 type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>

@@ -1,40 +1,28 @@
 import { brandError } from '@hearsay/runtime/internal'
 
-/** The codes of {@link MessagingError}. They do not change, so programs can branch on them. */
+/** Stable codes of {@link MessagingError}. */
 export type MessagingErrorCode =
-  /** No live member has this name. Nothing was sent. Fix: take a name from `members()`. */
+  /** No live member has this name. Nothing was sent. Fix: use a name from `members()`. */
   | 'UNKNOWN_MEMBER'
-  /** The member cannot be connected. Nothing was sent. Fix: if it does not come back, open its port for TCP. */
+  /** No connection to the member could be opened. Nothing was sent. Fix: if it persists, allow TCP traffic to the member's port. */
   | 'UNREACHABLE'
-  /**
-   * The member speaks only memberlist's protocol, as Go programs and older releases do. Fix: `send` bytes, which
-   * these understand.
-   */
+  /** The member is a Go program or an older release, and does not support this kind of call. Fix: upgrade it, or use `send` with bytes. */
   | 'NOT_SUPPORTED'
   /**
    * The send queue for the member is full (64 MiB), or the member has consumed no message for 30 s. Fix: await each
    * call to apply backpressure, and see `problems()` of that member.
    */
   | 'MEMBER_SLOW'
-  /**
-   * The member died or left before it answered or confirmed. It may have done what was asked. Fix: ask another
-   * member, if twice does no harm.
-   */
+  /** The member died or left before it answered or acknowledged. It may have processed the call. Fix: retry on another member if the call is idempotent. */
   | 'MEMBER_GONE'
   /**
-   * The connection broke before the other side answered or acknowledged, and could not be resumed. It may have done
-   * what was asked. Fix: retry if the call is idempotent. The next call connects again.
+   * The connection broke before the member answered or acknowledged, and could not be resumed. The member may have processed the call. Fix: retry if the call
+   * is idempotent. The next call reconnects.
    */
   | 'CONNECTION_LOST'
-  /**
-   * The other member has no handler for requests of this name. Fix: compare the names. An older version of your
-   * program may lack it.
-   */
+  /** The member has no handler for this request name. Fix: check the name, and whether the member runs an older version of your program. */
   | 'NO_HANDLER'
-  /**
-   * The handler threw. `cause` has the name, code and message of its error. Fix: see `cause`, and the log of the
-   * member.
-   */
+  /** The handler threw. `cause` has the name, code and message of its error. Fix: see `cause` and the member's log. */
   | 'HANDLER_FAILED'
   /**
    * The body does not match the schema of the request on the receiving member, so the handler did not run; or it does
@@ -46,22 +34,19 @@ export type MessagingErrorCode =
    * that the message lists, or upgrade this member if the other one is newer.
    */
   | 'ANSWER_INVALID'
-  /**
-   * No answer came within `timeoutMs`. The member may have done what was asked. Fix: give work that takes longer a
-   * longer `timeoutMs`.
-   */
+  /** No answer arrived within `timeoutMs`. The member may have processed the request. Fix: increase `timeoutMs` for slow handlers. */
   | 'TIMEOUT'
-  /** Too many requests wait for this member, or for its handlers to end. Fix: await some before the next. */
+  /** Too many requests to the member are in flight, or its handler has too many unfinished calls. Fix: await some requests before sending more. */
   | 'TOO_MANY_REQUESTS'
-  /** A body or an answer has more than 20 MiB. Fix: send it in parts, or send where it can be fetched. */
+  /** A body or answer exceeds 20 MiB, or the headers exceed their limits. Fix: split the data, or send a reference to it. */
   | 'TOO_LARGE'
-  /** The signal aborted. The member may have done what was asked. Fix: nothing to do. */
+  /** The call was aborted. The member may have processed it. Fix: no action is needed. */
   | 'ABORTED'
-  /** This node was closed. Fix: nothing to do. */
+  /** This node is closed. Fix: no action is needed. */
   | 'CLOSED'
-  /** An argument is wrong, or not plain data. Fix: see the message. */
+  /** An argument is invalid or is not plain data. Fix: correct the argument named in the message. */
   | 'INVALID_ARGUMENT'
-  /** There is a handler for requests of this name already. Fix: call the function that the first `handle` returned. */
+  /** This request name already has a handler. Fix: remove it first by calling the function that `handle` returned. */
   | 'HANDLER_EXISTS'
   /**
    * The `meta` of a presence entry exceeds 4 KiB, or this member would track more than 250,000 entries or 32 MiB. Fix:
@@ -71,7 +56,7 @@ export type MessagingErrorCode =
   /** The member has reached its limit of 500,000 subscriptions. Fix: unsubscribe from topics that are no longer used. */
   | 'TOO_MANY_SUBSCRIPTIONS'
 
-/** A message was not confirmed, or a request was not answered. */
+/** An error from a message, request, topic or presence call, with a stable `code`. */
 export class MessagingError extends Error {
   static {
     brandError(MessagingError, 'MessagingError')

@@ -44,18 +44,18 @@ export const FrameKind = {
 export const Flow = { open: 0, paused: 1, stalled: 2 } as const
 export type Flow = (typeof Flow)[keyof typeof Flow]
 
-/** How a body is to be read: as it is, as plain data in MessagePack, or as nothing at all. */
+/** The encoding of a body: raw bytes, plain data as MessagePack, or no body. */
 export const Format = { bytes: 0, data: 1, nothing: 2 } as const
 
 /** The largest body of a message, request or answer, as in memberlist. */
 export const MAX_BODY_BYTES = MAX_STREAM_USER_BYTES
-/** The longest name of a request, in UTF-8. */
+/** The longest request name, in UTF-8 bytes. */
 export const MAX_REQUEST_NAME_BYTES = 255
-/** The longest code and the longest message of an error that goes to another member. Longer ones are cut. */
+/** The longest error code or error message sent to another member. Longer ones are truncated. */
 export const MAX_ERROR_TEXT_BYTES = 4096
-/** The most frames of one batch. Members of this package gather far fewer, since a batch with several frames is small. */
+/** Frames accepted per batch. This package sends far fewer, because batches with several frames are small. */
 export const MAX_FRAMES_PER_BATCH = 16_384
-/** The largest packet of membership on a connection. A larger one is sent through the transport, and dropped if it is received. */
+/** The largest membership packet on a connection. Larger packets are sent through the transport, and dropped if received on a connection. */
 export const MAX_CARRIED_PACKET_BYTES = 64 * 1024
 
 /** Flag in the first byte of a packet frame: the sender wants its batch acknowledged. */

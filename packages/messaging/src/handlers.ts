@@ -1,4 +1,4 @@
-/** The handlers of one member, and the memory that their unfinished calls may take. */
+/** The request handlers of one member, and the memory limits on their unfinished calls. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime'
 import type { BatchClock } from './batch-clock.ts'
@@ -10,7 +10,7 @@ import type { Counters } from './metrics.ts'
 import type { RequestHeaders } from './request-headers.ts'
 import { OTHER_REQUESTS, type RequestHistogram } from './request-metrics.ts'
 
-/** Bytes, and how they are to be read (`Format`). */
+/** An encoded body: its bytes and their `Format`. */
 export interface Body {
   readonly format: number
   readonly bytes: Uint8Array
@@ -21,11 +21,11 @@ export interface RequestBody extends Body {
   readonly headers?: RequestHeaders | undefined
 }
 
-/** What a handler learns beside the body. */
+/** The second argument of a request handler. */
 export interface RequestContext {
-  /** The name of the member that asks. */
+  /** The name of the calling member. */
   readonly from: string
-  /** Aborts when the answer is no longer wanted, or cannot reach the member. */
+  /** Aborts when the answer is no longer needed or cannot be delivered. */
   readonly signal: AbortSignal
   /** The headers of the request. Empty if it has none. */
   readonly headers: MessageHeaders
@@ -33,13 +33,13 @@ export interface RequestContext {
 
 export type RequestHandler = (body: Body, context: RequestContext) => Body | Promise<Body>
 
-/** A request that a handler did not answer as it should. */
+/** A request or notification that could not be handled. */
 export interface HandlerFailure {
-  /** Of the request. */
+  /** The request name. */
   readonly name: string
-  /** The member that asked. */
+  /** The name of the calling member. */
   readonly from: string
-  /** What the handler threw, or a `MessagingError` when it was not called. */
+  /** The error that the handler threw, or a `MessagingError` if the handler was not called. */
   readonly error: unknown
 }
 
@@ -50,11 +50,11 @@ export interface UnfinishedCalls {
 }
 
 /**
- * Memory of the unfinished calls of all handlers, cancelled ones included. One handler may take as much as remains free, which is half at
- * most, so that a handler that is stuck leaves room for the others. Its further requests are refused.
+ * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as remains free (at most half), so a stuck
+ * handler leaves room for the others. Its further requests are rejected.
  */
 export const MAX_HANDLED_BYTES = 256 * 1024 * 1024
-/** Notifications wait while the unfinished calls of their handler take this much memory. */
+/** Memory limit for a handler's unfinished calls, above which notifications for it are queued. */
 export const MAX_NOTIFIED_BYTES = 32 * 1024 * 1024
 /** Estimated memory of an unfinished call, beside its body. */
 const CALL_BYTES = 1024
@@ -163,12 +163,15 @@ export class Handlers<Source extends { readonly member: string }> {
     )
   }
 
-  /** Answers requests of a name. Returns a function that ends it. */
+  /** Registers the handler for a request name. Returns a function that removes it. */
   handle(name: string, handler: RequestHandler): () => void {
     if (typeof handler !== 'function') throw invalidArgument(`the handler must be a function, not ${shown(handler)}`)
     const key = asReceived(name)
     if (this.#registered.has(key))
-      throw new MessagingError('HANDLER_EXISTS', `there is a handler for ${shown(name)} already; end it first`)
+      throw new MessagingError(
+        'HANDLER_EXISTS',
+        `a handler for ${shown(name)} is already registered. Remove it first by calling the function that handle() returned.`,
+      )
     const registered = {
       name,
       handler,
@@ -215,7 +218,7 @@ export class Handlers<Source extends { readonly member: string }> {
     this.#send(source, id, new Refusal('ABORTED', '', 'the request was cancelled'))
   }
 
-  /** Nobody waits for the answers of a session any more. */
+  /** Aborts the requests of a session whose caller is gone. */
   lost(source: Source): void {
     const running = this.#answering.get(source)
     this.#answering.delete(source)

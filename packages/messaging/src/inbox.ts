@@ -14,7 +14,7 @@ export const PAUSE_BYTES = 4 * 1024 * 1024
  * then takes more than a full send queue, which ends the deadlock.
  */
 export const MUTUAL_PAUSE_BYTES = 1.5 * MAX_WAITING_BYTES
-/** Memory of the inbox when senders ignore the pause. Further frames are dropped and reported as a gap. */
+/** Memory limit of the inbox if senders ignore backpressure. Further frames are dropped and reported as a gap. */
 export const MAX_INBOX_BYTES = 512 * 1024 * 1024
 /** When the application has taken nothing of a paused sender for this long, the calls of that sender fail instead of waiting. */
 export const CONSUMER_STALL_MS = 30_000

@@ -2,69 +2,70 @@
 import type { Message } from '@hearsay/membership'
 import type { MessageHeaders } from './headers.ts'
 
-/** A message of another member. */
+/** A message received from another member. */
 export interface NodeMessage extends Message {
   /**
-   * The bytes or the plain data that the member sent. Bytes may be a part of a larger buffer, as those of Node's sockets are; those of `payload`
-   * are not, and take longer to make.
+   * The bytes or plain data that the member sent. Bytes may be a view into a larger buffer, as with Node.js sockets. `payload` has its own buffer, at the
+   * cost of a copy.
    */
   readonly data: unknown
 }
 
 export interface Abortable {
-  /** Ends the call when it aborts. */
+  /** Aborts the call. */
   readonly signal?: AbortSignal | undefined
 }
 
-/** Who got a message for all members. */
+/** The delivery result of a broadcast to all members. */
 export interface BroadcastResult {
+  /** Members that acknowledged the message. */
   readonly reached: readonly string[]
-  /** Members that did not confirm it. They may have it all the same. */
+  /** Members that did not acknowledge the message. They may still have received it. */
   readonly missed: readonly string[]
   /**
-   * Members that were declared dead within the last minute. Each gets the message if its process returns in time, and a `gap` event if it
-   * returns later. Only present if there are any.
+   * Members that were declared dead within the last minute. Each receives the message if its process returns in time, or a `gap` event if it returns later.
+   * Present only if there are such members.
    */
   readonly retained?: readonly string[]
 }
 
 export interface NotifyOptions extends Abortable {
   /**
-   * Gives the notification the guarantees of a broadcast: it is retained for a minute while the member is declared dead or cannot be
-   * connected, and the call resolves then. If it is discarded, the member gets a `gap` event. Default false.
+   * Gives the notification the delivery guarantees of a broadcast. While the member is declared dead or unreachable, the call resolves and the notification
+   * is retained for a minute. If it is then discarded, the member receives a `gap` event. Default false.
    */
   readonly retain?: boolean | undefined
   /** Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no headers. Default: none. */
   readonly headers?: MessageHeaders | undefined
 }
 
-/** Broadcasts of a member may have been lost on their way to this one. State that depends on them, such as a cache, has to be reloaded. */
+/** Broadcasts from a member may have been lost. Reload any state that depends on them, such as a cache. */
 export interface GapEvent {
   /** The sender. */
   readonly member: string
 }
 
-/** This member has learned that it had been declared dead, as happens after a long GC pause or a partition. It is a member again. */
+/** This member was declared dead, for example after a long GC pause or a partition, and has rejoined the cluster. */
 export interface RejoinEvent {
-  /** The first member from which it has learned that. */
+  /** The first member that reported this one as dead. */
   readonly member: string
 }
 
-/** What a handler learns beside the body of a request. */
+/** The second argument of a request handler. */
 export interface RequestContext {
-  /** The member that asks. */
+  /** The name of the calling member. */
   readonly from: string
-  /** Aborts when the answer is no longer wanted: the request was cancelled or timed out, or its member is gone. */
+  /** Aborts when the answer is no longer needed: the request was aborted or timed out, or the caller died or left. */
   readonly signal: AbortSignal
-  /** The caller's headers, and those of its trace context. An object without a prototype, which is empty if there are none. */
+  /** The caller's headers, including its trace context. The object has no prototype, and is empty if there are no headers. */
   readonly headers: MessageHeaders
 }
 
-/** Answers requests. What it throws comes back to the caller as an error. */
+/** Handles a request and returns the answer. If it throws, the caller's request rejects with the error as `cause`. */
 export type RequestHandler<Asked = unknown> = (body: Asked, context: RequestContext) => unknown
 
 export interface RequestOptions extends Abortable {
-  /** How long to wait for the answer. Default 30 s; `Infinity` waits as long as the member lives. */
+  /** How long to wait for the answer. Default 30 s; `Infinity` waits until the member dies or leaves. */
   readonly timeoutMs?: number | undefined
   /** Metadata for the handler's `context.headers`. The call fails with NOT_SUPPORTED if the member's release has no headers. Default: none. */
   readonly headers?: MessageHeaders | undefined

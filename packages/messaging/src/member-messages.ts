@@ -44,7 +44,7 @@ import type { Caller } from './requests.ts'
 import { type MessagingSystem, nodeSystem } from './system.ts'
 import { Topics } from './topics/topics.ts'
 
-/** Acknowledgements are delayed while more than this waits for the listeners. */
+/** Bytes queued for listeners, above which acknowledgements are delayed. */
 const MAX_UNDELIVERED_BYTES = 256 * 1024
 
 interface SendOptions extends Abortable {
@@ -56,7 +56,7 @@ const sendChecks: Checks<SendOptions> = { signal: abortSignal, reliable: flag }
 const notifyChecks: Checks<NotifyOptions> = { signal: abortSignal, retain: flag, headers: checkedLater }
 const broadcastChecks: Checks<Abortable & { readonly to?: 'all' }> = {
   signal: abortSignal,
-  to: must("'all', or left out for gossip", (value) => value === 'all'),
+  to: must("'all', or omitted for gossip", (value) => value === 'all'),
 }
 const requestChecks: Checks<RequestOptions> = {
   signal: abortSignal,
@@ -309,7 +309,7 @@ export class Messages {
     if (bytes === undefined)
       throw new MessagingError(
         'NOT_SUPPORTED',
-        `only bytes can be sent to ${to} this way: it is a Go program or an older release, or \`reliable\` is false`,
+        `only bytes can be sent to ${to}, because it is a Go program or an older release, or because \`reliable\` is false`,
       )
     const problem = this.#payloadError(bytes, false)
     if (problem) throw problem
@@ -322,7 +322,7 @@ export class Messages {
     const { bytes } = encoded
     const problem =
       bytes.length === 0
-        ? new MemberlistError('EMPTY', 'an empty message is not delivered')
+        ? new MemberlistError('EMPTY', 'cannot send an empty message')
         : this.#payloadError(bytes, true)
     if (problem) throw problem
     return encoded
@@ -405,7 +405,7 @@ class Asking<Answer> extends Pending<Answer> implements Caller {
       if (this.#definition) void this.#parse(this.#definition, decoded)
       else this.#succeed(decoded)
     } catch (cause) {
-      this.failed(new MessagingError('ANSWER_INVALID', `the answer of ${this.to} cannot be read`, { cause }))
+      this.failed(new MessagingError('ANSWER_INVALID', `cannot decode the answer from ${this.to}`, { cause }))
     }
   }
 
@@ -455,7 +455,6 @@ function assertValidCall<Options extends object>(
   options: Options | undefined,
   checks: Checks<Options>,
 ): void {
-  if (typeof to !== 'string')
-    throw invalidArgument(`a member is named by a string, such as member.name, not ${shown(to)}`)
+  if (typeof to !== 'string') throw invalidArgument(`the recipient must be a member or a member name, not ${shown(to)}`)
   if (options !== undefined) assertOptions(options, checks, invalidArgument)
 }

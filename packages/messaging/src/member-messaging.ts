@@ -10,9 +10,11 @@ import type { Topic, TopicDefinition } from './topics/definition.ts'
 /** Messages, broadcasts and requests between members. */
 export interface MemberMessaging {
   /**
-   * Sends bytes or plain data to one member, by name. Messages to a member arrive in order, and `send` waits while it is slow. Resolves when the
-   * member has the message; with `reliable: false` it is one packet, which may get lost. Go programs and older releases get bytes only, each
-   * on a stream of its own.
+   * Sends bytes or plain data to one member. Resolves when the member acknowledges the message. Messages to a member arrive in order, and awaiting `send`
+   * applies backpressure when the member is slow.
+   *
+   * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs and older releases accept only bytes, and receive each
+   * message on a separate stream.
    */
   send(
     to: string | Pick<Member, 'name'>,
@@ -20,17 +22,20 @@ export interface MemberMessaging {
     options?: Abortable & { readonly reliable?: boolean | undefined },
   ): Promise<void>
   /**
-   * Gossips bytes to a few members, `retransmitMultiplier × digits of n`, which do not pass them on. `key`: a newer broadcast of the same key
-   * replaces an older one that was not sent yet. With `to: 'all'`, each live member gets the message once, and the result says who has it.
-   * It is retained for a minute for members that are declared dead; a member that returns without it gets a `gap` event.
+   * Gossips bytes, best effort, to a few members (`retransmitMultiplier` × the number of digits in the member count), which do not forward them. A broadcast
+   * with a `key` replaces a queued broadcast with the same key. To reach every member, pass `{ to: 'all' }`.
    */
   broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
+  /**
+   * Sends bytes or plain data once to every other live member. The result lists the members that acknowledged it. The message is retained for
+   * a minute for members that are declared dead; a member that returns after it was discarded receives a `gap` event.
+   */
   broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
   /** Registers the handler of a request from `defineRequest`. It runs only for bodies that match the schema. Returns a function that removes it. */
   handle<Definition extends RequestDefinition>(definition: Definition, handler: HandlerOf<Definition>): () => void
   /**
-   * Answers requests of a name that other members, or this one, send with `request` and `notify`. Bodies and answers are bytes or plain data.
-   * Returns a function that ends it. Throws a `MessagingError` with HANDLER_EXISTS when there is one already.
+   * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies and answers are bytes or plain data.
+   * Returns a function that removes the handler. Throws a `MessagingError` with HANDLER_EXISTS if the name already has a handler.
    */
   handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
   /** Sends a request from `defineRequest` and resolves with the answer. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
@@ -40,8 +45,10 @@ export interface MemberMessaging {
     ...rest: RequestArguments<Definition, RequestOptions>
   ): Promise<RequestTypes<Definition>['answer']>
   /**
-   * Asks the handler of a member, and resolves with its answer. Rejects with a `MessagingError`: HANDLER_FAILED has the error of the handler as
-   * `cause`; MEMBER_GONE as soon as the member is known to be dead; TIMEOUT; NO_HANDLER; NOT_SUPPORTED for Go programs and older releases; …
+   * Calls a member's handler and resolves with its answer.
+   *
+   * Rejects with a `MessagingError`. Common codes are HANDLER_FAILED (with the handler's error as `cause`), MEMBER_GONE (as soon as the member is declared
+   * dead), TIMEOUT, NO_HANDLER, and NOT_SUPPORTED (for Go programs and older releases).
    */
   request<Answer = unknown>(
     to: string | Pick<Member, 'name'>,
@@ -55,16 +62,16 @@ export interface MemberMessaging {
     definition: Definition,
     ...rest: RequestArguments<Definition, NotifyOptions>
   ): Promise<void>
-  /** Calls the handler of a member without waiting for its answer. Resolves when the member has the message. In order with `send`. */
+  /** Calls a member's handler without waiting for the answer. Resolves when the member acknowledges the notification. Ordered with `send`. */
   notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
   /**
-   * Resolves when every live member knows this node, so that no broadcast sent afterwards skips it, and this node knows every member that they
-   * know. Await it before serving what depends on broadcasts. `missed` lists the members that did not answer.
+   * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every member that they know. Await it before
+   * serving data that depends on broadcasts. `missed` lists the members that did not respond.
    */
   announce(options?: Abortable): Promise<BroadcastResult>
   /**
-   * The entries that members track under a name, such as the users in a room. Each entry is removed when its member dies or leaves. All
-   * calls with one name share their entries. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   * Returns the entries that members track under a name, such as the users in a room. An entry is removed when its member dies or leaves. Calls with the same
+   * name share their entries. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
    */
   presence<Meta = unknown>(name: string): Presence<Meta>
   /**

@@ -4,7 +4,7 @@ import { CONSUMER_STALL_MS, PAUSE_BYTES } from './inbox.ts'
 import type { NodeMessage } from './member-calls.ts'
 import { ReceivedMessage } from './node-message.ts'
 
-/** Messages that wait for one reader before backpressure begins. As many may wait that cannot be held back: gossip, and those of Go programs. */
+/** Messages buffered per reader before backpressure applies. The same number is allowed again for gossip and Go members, which cannot be paused. */
 export const MAX_WAITING_MESSAGES = 4096
 
 export interface ReadersHost {

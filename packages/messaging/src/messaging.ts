@@ -1,4 +1,4 @@
-/** `Messaging`: messages and requests between the members of a cluster. It runs the connections of one member. */
+/** `Messaging` manages one member's connections, and sends and receives messages and requests over them. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
 import { BatchClock } from './batch-clock.ts'
@@ -27,14 +27,14 @@ import type { Session } from './session.ts'
 import { Streams } from './streams.ts'
 import { type MessagingSystem, nodeSystem } from './system.ts'
 
-/** What has not finished, for a member that is about to close. */
+/** The work that closing would interrupt. */
 interface Unfinished {
   readonly handlers: readonly UnfinishedCalls[]
   /** Members that have not acknowledged every call of the application. */
   readonly members: readonly string[]
-  /** Requests of this member without an answer. */
+  /** The number of this member's requests that are still in flight. */
   readonly requests: number
-  /** Whether received messages wait for the application. */
+  /** Whether the application has received messages that it has not consumed. */
   readonly hasUnread: boolean
 }
 
@@ -43,6 +43,7 @@ type FramesEffect = Extract<ConnectionsEffect<Call>, { readonly kind: 'frames' }
 /** The name of requests that members send each other on their own behalf. Applications cannot use it. */
 const SYSTEM_REQUEST = ''
 
+/** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
 export class Messaging {
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
@@ -129,7 +130,7 @@ export class Messaging {
     })
   }
 
-  /** Sends a message. Resolves when the other member has acknowledged it. In order for each member. */
+  /** Sends a message, and resolves when the member acknowledges it. Messages to the same member arrive in order. */
   send(member: string, body: Body, signal?: AbortSignal): Promise<void> {
     const joined = signal ? undefined : this.join(member, body)
     if (joined) return joined
@@ -138,15 +139,15 @@ export class Messaging {
     return call.promise
   }
 
-  /** The same without a promise of its own. */
+  /** Like {@link send}, but reports the result to `call` instead of allocating a promise. */
   post(member: string, body: Body, call: Call, signal?: AbortSignal): void {
     this.#counters.messagesSent++
     this.#post('send', member, undefined, body, call, signal)
   }
 
   /**
-   * Sends a message together with the last one, if that was for the same member and has not gone on yet. Returns the promise of its call;
-   * `undefined`: nothing was sent.
+   * Adds a message to the pending batch, if that batch is for the same member. Returns the batch's promise, or `undefined` if the message was not added and
+   * must be sent separately.
    */
   join(member: string, body: Body): Promise<void> | undefined {
     const promise = this.#gathered.add('send', member, undefined, body)
@@ -154,7 +155,7 @@ export class Messaging {
     return promise as Promise<void> | undefined
   }
 
-  /** Calls the handler of this name at another member, or here, and waits for no answer. In order with {@link send}. */
+  /** Calls a handler on a member, which may be the local one, without waiting for the answer. Ordered with {@link send}. */
   async notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
     assertValidRequestName(name)
     const call = new MessageCall()
@@ -162,7 +163,7 @@ export class Messaging {
     return call.promise
   }
 
-  /** The same without a promise of its own. With a {@link RetainedCall} it has the guarantees of a broadcast. */
+  /** Like {@link notify}, but reports the result to `call`. With a {@link RetainedCall}, it has the delivery guarantees of a broadcast. */
   postNotification(
     member: string,
     name: string,
@@ -175,7 +176,7 @@ export class Messaging {
     this.#post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
   }
 
-  /** As {@link join}, for a notification. */
+  /** Like {@link join}, for a notification. */
   joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
     const promise = this.#gathered.add(retains ? 'retained' : 'notify', member, name, body)
     if (promise) this.#counters.requestsSent++
@@ -183,8 +184,8 @@ export class Messaging {
   }
 
   /**
-   * Sends a message to many members, in order with {@link send}. It is retained for a member that cannot be connected or is declared dead, and
-   * that member gets a gap if it is discarded. The members should include {@link absent}.
+   * Sends a message to several members, ordered with {@link send}. It is retained for members that are unreachable or declared dead, and they receive a gap
+   * event if it is discarded. `members` should include those returned by {@link absent}.
    */
   broadcast(body: Body, { members, promise, callFor }: Broadcast): void {
     const problem = this.#closed ?? tooLarge(body.bytes)
@@ -208,12 +209,12 @@ export class Messaging {
     send({ kind: 'messages', count: 1, body: bytes }, bytes)
   }
 
-  /** As {@link join}, for a broadcast. */
+  /** Like {@link join}, for a broadcast. */
   joinBroadcast(body: Body): Promise<unknown> | undefined {
     return this.#gathered.add('broadcast', '', undefined, body)
   }
 
-  /** Hands the frames and updates of topics to `topics`. Returns the counters that they share with messaging. */
+  /** Routes topic frames and updates to `topics`. Returns the counters that topics share with messaging. */
   attachTopics(topics: TopicsPort): Counters {
     this.#topics = topics
     return this.#counters
@@ -237,7 +238,7 @@ export class Messaging {
     })
   }
 
-  /** Asks the handler of this name at another member, or here. */
+  /** Calls a handler on a member, which may be the local one, and resolves with its answer. */
   request(member: string, name: string, body: Body, options?: RequestOptions): Promise<Body> {
     return new Promise((answered, failed) => {
       assertValidRequestName(name)
@@ -245,7 +246,7 @@ export class Messaging {
     })
   }
 
-  /** The same without a promise of its own. Without a name, it asks the handler of {@link handleSystem}. Throws for invalid options. */
+  /** Like {@link request}, but reports the result to `caller`. Without a name, it calls the {@link handleSystem} handler. Throws for invalid options. */
   ask(
     member: string,
     name: string | undefined,
@@ -259,15 +260,15 @@ export class Messaging {
     this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
   }
 
-  /** Answers requests of a name. Returns a function that ends it. */
+  /** Registers the handler for a request name. Returns a function that removes it. */
   handle(name: string, handler: RequestHandler): () => void {
     assertValidRequestName(name)
     return this.#handlers.handle(name, handler)
   }
 
   /**
-   * Answers the requests without a name, which members send each other on their own behalf. The format of the body selects the handler.
-   * The handler without a `format` gets the rest, and has to be added first.
+   * Registers a handler for system requests, the unnamed requests that members exchange internally. The body's format selects the handler. The handler
+   * without a `format` is the fallback, and must be registered first.
    */
   handleSystem(handler: RequestHandler, format?: number): void {
     if (format !== undefined) this.#systemHandlers.set(format, handler)
@@ -277,22 +278,22 @@ export class Messaging {
       )
   }
 
-  /** Messages and requests of others wait from now on, until the application has added its listeners and handlers. */
+  /** Buffers incoming messages and requests until {@link release}, so that the application can add its listeners and handlers first. */
   hold(): void {
     this.#receiver.hold()
   }
 
-  /** The application is ready. */
+  /** Starts delivering the messages and requests buffered since {@link hold}. */
   release(): void {
     this.#receiver.release()
   }
 
-  /** The application has read a message, and may have room for more. See `acceptsMessages` of the options. */
+  /** Signals that the application has consumed a message and may accept more. See the `acceptsMessages` option. */
   resume(): void {
     this.#receiver.read()
   }
 
-  /** Membership found that a member died or left. Whoever waits for it is told. Unless it has left, broadcasts are retained for it. */
+  /** Reports that a member died or left, which rejects its pending calls. Broadcasts are retained for a dead member, but not for one that left. */
   memberGone(
     member: string,
     how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
@@ -301,18 +302,18 @@ export class Messaging {
     this.#input({ kind: 'gone', member, ...how })
   }
 
-  /** A member has joined, perhaps with another version of its program. */
+  /** Reports that a member joined. It may now run a different release. */
   memberJoined(member: string): void {
     this.#packets?.forget(member)
     this.#input({ kind: 'restarted', member })
   }
 
-  /** A member says that it was declared dead. It gets a gap if this one has never included it in its broadcasts. */
+  /** Reports that a member has returned after being declared dead. It receives a gap event if this member never included it in broadcasts. */
   memberReturned(member: string): void {
     this.#input({ kind: 'returned', member })
   }
 
-  /** Counts a message that the application cannot read. */
+  /** Counts a dropped message that the application could not decode. */
   refuse(reason: string): void {
     this.#counters.drop(reason)
   }
@@ -326,12 +327,12 @@ export class Messaging {
     return this.#machine.isConnected(member)
   }
 
-  /** Whether a connection has shown that a member speaks more than memberlist's protocol. */
+  /** Whether a handshake has shown that the member supports hearsay's extensions to the memberlist protocol. */
   isHearsay(member: string): boolean {
     return member === this.#host.name || this.#machine.isKnown(member)
   }
 
-  /** Whether a connection has shown that a member resumes its session, and reports gaps. */
+  /** Whether a handshake has shown that the member supports session resumption and gap reporting. */
   hasSessions(member: string): boolean {
     return this.#machine.hasSessions(member)
   }
@@ -346,17 +347,17 @@ export class Messaging {
     return this.#machine.absent()
   }
 
-  /** What keeps this member from taking messages or requests. */
+  /** Returns the stalled consumers and overloaded handlers that prevent this member from accepting messages or requests. */
   overload(): { readonly stalled: readonly StalledConsumer[]; readonly handlers: readonly UnfinishedCalls[] } {
     return { stalled: this.#receiver.stalled(), handlers: this.#handlers.overloaded() }
   }
 
-  /** The topics with a listener that has finished nothing for a long time. */
+  /** Returns the topics that have a stalled listener. */
   stalledTopics(): readonly string[] {
     return this.#topics?.stalled() ?? []
   }
 
-  /** What closing now would cut off. */
+  /** Returns the work that closing now would interrupt. */
   unfinished(): Unfinished {
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
@@ -366,12 +367,12 @@ export class Messaging {
     }
   }
 
-  /** Resolves now, or after the pending I/O when calls that need none have kept the event loop busy. */
+  /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
   yieldIfBusy(): Promise<void> {
     return this.#localTurns.next()
   }
 
-  /** Resolves when everything that was sent is acknowledged, everything received is consumed and every request answered, or the signal aborts. */
+  /** Resolves when all sent messages are acknowledged, all received ones are consumed and all requests are answered, or when `signal` aborts. */
   async idle(signal: AbortSignal): Promise<void> {
     while (!signal.aborted && !this.#closed && !this.#isIdle)
       await new Promise<void>((resolve) => {
@@ -397,7 +398,7 @@ export class Messaging {
     return { ...this.#counters.all(this.#machine.openCount), ...this.#topics?.gauges() }
   }
 
-  /** Ends every connection. What waits is rejected with CLOSED. */
+  /** Closes all connections and rejects pending calls with CLOSED. */
   close(): void {
     if (this.#closed) return
     this.#gathered.send()
@@ -638,7 +639,7 @@ export class Messaging {
   }
 }
 
-/** How long a flush waits for listeners that are behind. */
+/** Maximum time that an acknowledgement is delayed while listeners catch up. */
 const MAX_ACK_DELAY_MS = 20
 /** How often {@link Messaging.idle} looks again. */
 const IDLE_CHECK_MS = 50

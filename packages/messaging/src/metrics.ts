@@ -3,34 +3,34 @@ import type { MessagingErrorCode } from './errors.ts'
 import type { PacketFallback } from './inputs-effects.ts'
 import { type RequestMetrics, RequestsByName } from './request-metrics.ts'
 
-/** Counters since the start, and gauges. */
+/** Gauges, and counters since startup. */
 export interface MessagingMetrics {
   readonly openConnections: number
   readonly messagesSent: number
   readonly messagesReceived: number
-  /** Notifications among them. */
+  /** Requests sent, including notifications. */
   readonly requestsSent: number
   readonly requestsReceived: number
   /** Messages that this member published to topics, with or without subscribers. */
   readonly topicMessagesPublished: number
   /** Calls of the listeners of local subscriptions. */
   readonly topicMessagesDelivered: number
-  /** Times that a local subscription may have lost messages. */
+  /** Number of times that a local subscription may have lost messages. */
   readonly topicGaps: number
   /** Subscriptions of this member. */
   readonly subscriptions: number
-  /** Topics of other members, summed over the members. 0 until this member first publishes. */
+  /** Topics that other members subscribe to, summed over those members. 0 until this member first publishes. */
   readonly remoteSubscriptions: number
   readonly bytesSent: number
   readonly bytesReceived: number
-  /** Packets of membership on these connections. Always 0 unless the transport opens a connection for each packet. */
+  /** Membership packets sent over persistent connections. Always 0 unless the transport opens a connection for each packet. */
   readonly packetsSent: number
   readonly packetsReceived: number
-  /** Packets of membership that went through such a transport instead, or as well, by reason. */
+  /** Membership packets sent through the transport instead of, or in addition to, a persistent connection, by reason. */
   readonly packetFallbacks: ReadonlyMap<string, number>
-  /** What was refused or ended early here, by reason. Among them requests of others that were not answered, by the code that they got. */
+  /** Input that this member rejected or abandoned, by reason. Rejected requests are counted under the error code returned to the caller. */
   readonly drops: ReadonlyMap<string, number>
-  /** Messages and requests of this member that failed, by the code of the error. */
+  /** Failed messages and requests sent by this member, by error code. */
   readonly failures: ReadonlyMap<string, number>
   /** Requests of this member by name, timed from the call to the answer. Notifications are not included. Names beyond the first 100 share the key `_OTHER`. */
   readonly sentByName: ReadonlyMap<string, RequestMetrics>

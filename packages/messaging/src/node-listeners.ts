@@ -99,6 +99,6 @@ export class NodeListeners {
     if ((type as string) === 'error') return undefined
     if (Object.hasOwn(this.#added, type)) return this.#added[type] as Map<Listener<T>, Listener<T>>
     const known = 'message, member, gap and rejoin'
-    throw this.#options.unknownEvent(`a node has no event ${JSON.stringify(type)}; there are ${known}`)
+    throw this.#options.unknownEvent(`unknown event ${JSON.stringify(type)}. The events are ${known}.`)
   }
 }

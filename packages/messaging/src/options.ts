@@ -1,4 +1,4 @@
-/** What messaging needs, and what its owner gets from it. */
+/** The options and callbacks of `Messaging`, and the interfaces that it depends on. */
 import type { ConnectionHandler, MemberConnection, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
 import type { Encryption } from '@hearsay/wire'
 import type { MessagingError } from './errors.ts'
@@ -8,19 +8,22 @@ import type { MessagingSystem } from './system.ts'
 
 export type { MemberConnection, PacketEndpoint }
 
-/** What messaging needs of membership. A `Memberlist` of `@hearsay/membership` has all of it. */
+/** The membership interface that messaging depends on. `Memberlist` from `@hearsay/membership` implements it. */
 export interface MessagingHost {
   readonly name: string
-  /** The address of the local member, which messages to itself come from. */
+  /** The local member's address, reported as the origin of messages that it sends to itself. */
   readonly address?: string
   readonly label: string
   readonly encryption: Encryption
-  /** Resolves with `undefined` when the member speaks only memberlist's protocol. */
+  /** Opens a connection to a member. Resolves with `undefined` if the member supports only the memberlist protocol. */
   connect(member: string, hello: Uint8Array): Promise<MemberConnection | undefined>
   acceptConnections(handler: ConnectionHandler): void
-  /** Offers packets to `carrier`, which returns false for those it leaves to the transport. `undefined`: packets need no connections. */
+  /**
+   * Offers packets to `carrier`, which returns false to leave a packet to the transport. Returns `undefined` if the transport sends packets without
+   * connections.
+   */
   carryPackets?(carrier: PacketCarrier): PacketEndpoint | undefined
-  /** Tells who comes and goes. Without it, {@link Messaging.memberGone} and {@link Messaging.memberJoined} have to be called. */
+  /** Subscribes to membership events. Without it, the owner must call {@link Messaging.memberGone} and {@link Messaging.memberJoined}. */
   on?(
     type: 'member',
     listener: (event: {
@@ -30,38 +33,38 @@ export interface MessagingHost {
   ): unknown
 }
 
-/** What does not consume its messages. */
+/** A message reader or notification handler that has stopped consuming. */
 export interface StalledConsumer {
-  /** The name of a handler of notifications; `undefined` for a reader of messages. */
+  /** The name of the notification handler, or `undefined` for a message reader. */
   readonly handler: string | undefined
 }
 
 export interface MessagingOptions {
-  /** They may be kept and read later. */
+  /** Called with each batch of received messages. The batch may be kept and read later. */
   readonly onMessages?: ((messages: ReceivedMessages) => void) | undefined
   /** Backpressure: while this returns false, messages wait and their senders are paused. Call {@link Messaging.resume} after each read. */
   readonly acceptsMessages?: (() => boolean) | undefined
   /** While this returns true, acknowledgements are delayed for a few milliseconds, so that senders do not outrun the listeners. */
   readonly isBehind?: (() => boolean) | undefined
-  /** Broadcasts of a member were discarded before they arrived. Called in order with its messages. */
+  /** Called when broadcasts from a member were discarded before delivery. Ordered with that member's messages. */
   readonly onGap?: ((member: string) => void) | undefined
-  /** A member had declared this one dead, at this incarnation. */
+  /** Called when a member reports that it had declared this one dead at `incarnation`. */
   readonly onDeclaredDead?: ((member: string, incarnation: number) => void) | undefined
-  /** A connection acknowledged nothing for `silentMs`, and was replaced by one that works. */
+  /** Called when a connection that acknowledged nothing for `silentMs` was replaced by a working one. */
   readonly onReconnected?: ((member: string, silentMs: number) => void) | undefined
-  /** A consumer has taken none of the messages that wait for it for 30 s. The calls of paused senders fail from now on. */
+  /** Called when a consumer has not consumed any of its queued messages for 30 s. From then on, calls from paused senders fail. */
   readonly onStalled?: ((consumer: StalledConsumer) => void) | undefined
-  /** A handler begins to refuse requests, because too many of its calls have not finished. */
+  /** Called when a handler starts rejecting requests because it has too many unfinished calls. */
   readonly onOverloaded?: ((calls: UnfinishedCalls) => void) | undefined
-  /** What the store of another member says. Lent for the call. */
+  /** Called with data from another member's store. The bytes are valid only during the call. */
   readonly onStore?: ((bytes: Uint8Array, member: string) => void) | undefined
-  /** A connection to a member is open, or the last one was closed. */
+  /** Called when a connection to a member opens, or when the last one closes. */
   readonly onConnected?: ((member: string, isConnected: boolean) => void) | undefined
-  /** A handler failed in a way of which its caller does not learn enough. */
+  /** Called for handler failures that are not fully reported to the caller, such as a failed notification. */
   readonly onHandlerFailed?: ((failure: HandlerFailure) => void) | undefined
-  /** A callback of these options threw. */
+  /** Called when another callback in these options throws. */
   readonly onFault?: ((error: unknown) => void) | undefined
-  /** Clocks and timers. Default: those of Node. */
+  /** The clock and timers. Default: those of Node.js. */
   readonly system?: MessagingSystem | undefined
 }
 
@@ -79,30 +82,30 @@ export interface TopicsPort {
   close(error: MessagingError): void
 }
 
-/** Whoever waits until a frame was taken. */
+/** Receives the result of sending a frame: an acknowledgement or an error. */
 export interface Call {
-  /** The name of the request, if the call is one. */
+  /** The request name, if the call is a request. */
   readonly name?: string
-  /** Whether it is a message or a notification of the application, whose failures are counted. */
+  /** Whether the call is an application message or notification. Failures of those are counted in the metrics. */
   readonly isMessage?: boolean
-  /** Further messages may share this call, and those who sent them get this promise. */
+  /** If set, later messages may be batched into this call, and their senders receive this promise. */
   readonly promise?: Promise<void>
-  /** How many messages share it. */
+  /** The number of messages batched into this call. */
   count?: number
   resolve(): void
   reject(error: MessagingError): void
 }
 
-/** Whoever waits until a broadcast was acknowledged by one member. */
+/** Receives the result of a broadcast for one member. */
 export interface RetainedCall extends Call {
-  /** The member cannot acknowledge it now. It stays queued for the member's return. */
+  /** Called when the member cannot acknowledge the broadcast now. It stays queued until the member returns. */
   retained(): void
 }
 
-/** The recipients of a broadcast, and whoever waits for them. */
+/** The recipients of a broadcast, and the calls that receive their results. */
 export interface Broadcast {
   readonly members: readonly string[]
-  /** Further broadcasts of the same turn may share the calls, and their senders get this promise. */
+  /** If set, later broadcasts in the same event loop turn may share the calls, and their senders receive this promise. */
   readonly promise?: Promise<unknown> | undefined
   callFor(member: string): RetainedCall
 }

@@ -6,9 +6,9 @@
 import { Fifo } from '@hearsay/runtime'
 import { BatchWriter, type Frame, frameRoom, headersOf } from './frames.ts'
 
-/** Frames are gathered into batches of about this size. A larger frame is split into chunks of this size. */
+/** Target size of a batch of frames. Larger frames are split into chunks of this size. */
 export const MAX_GATHERED_BYTES = 64 * 1024
-/** Memory of the send queue for one member. Further frames are refused. */
+/** Memory limit of the send queue per member. Further frames are rejected. */
 export const MAX_WAITING_BYTES = 64 * 1024 * 1024
 /** Large frames that are in transit to one member at once: a message, a frame of the store, and four requests or answers. */
 export const LANE_COUNT = 6
@@ -19,7 +19,7 @@ const STORE_LANE = 1
 const SEGMENT_BYTES = 384
 const CALL_BYTES = 512
 const MIN_SEGMENT_BYTES = 128
-/** Node takes buffers below 4 KiB from a pool. */
+/** Size limit of a queue's first segment, chosen because Node.js allocates buffers below 4 KiB from a pool. */
 const MAX_FIRST_SEGMENT_BYTES = 4000
 
 /** `retained`: broadcasts, which outlive the absence of their member. `reply`: answers and cancellations. */

@@ -9,7 +9,7 @@ import type { Counters } from './metrics.ts'
 import type { Call, PacketEndpoint } from './options.ts'
 import type { MessagingSystem } from './system.ts'
 
-/** In a cluster of up to this many members, packets open the connections that nothing else has opened. */
+/** The largest cluster in which connections are opened solely to carry membership packets. */
 export const MAX_FULLY_CONNECTED_MEMBERS = 33
 /** Minimum time between attempts to open a connection for packets to one member. */
 export const REDIAL_MS = 10_000

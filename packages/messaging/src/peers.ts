@@ -1,7 +1,7 @@
 /** The records of all members. */
 import { Peer } from './peer.ts'
 
-/** Records of members without a connection, by which a retransmission or a return is recognized. The oldest one is dropped first. */
+/** Records kept for disconnected members, to recognize retransmissions and returning members. The oldest is evicted first. */
 export const MAX_DORMANT_PEERS = 2048
 
 export class Peers<Call> {

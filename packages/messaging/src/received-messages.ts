@@ -1,15 +1,15 @@
-/** Messages of another member that came one after the other. They are read when their turn has come, so that many can wait in little memory. */
+/** A batch of consecutive messages from one member. Messages are decoded on demand, so queued batches use little memory. */
 import { FRAME_HEADER_BYTES, type MessagesFrame, uint32 } from './frames.ts'
 
 export class ReceivedMessages {
-  /** Who sent them. */
+  /** The sender's name. */
   readonly member: string
-  /** The address of the other side. */
+  /** The sender's address. */
   readonly from: string
   readonly count: number
   readonly #bytes: Uint8Array
   #at = 0
-  /** How the body that was read last is to be read (`Format`). */
+  /** The `Format` of the most recently read body. */
   format = 0
 
   constructor(member: string, from: string, { count, body }: Pick<MessagesFrame, 'count' | 'body'>) {
@@ -19,17 +19,17 @@ export class ReceivedMessages {
     this.#bytes = body
   }
 
-  /** What all of them hold. */
+  /** The total size of the batch. */
   get sizeBytes(): number {
     return this.#bytes.length
   }
 
-  /** The body of the next message; `undefined` after the last one. It is a part of what was read from the socket. */
+  /** Returns the next message body, or `undefined` after the last one. The body is a view into the socket's read buffer. */
   next(): Uint8Array | undefined {
     return this.read(viewOf)
   }
 
-  /** The same without creating a view: `use` gets the place of the body among the bytes of all messages. */
+  /** Like {@link next}, but passes the buffer and the body's offsets to `use` instead of allocating a view. */
   read<T>(use: (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number) => T): T | undefined {
     const bytes = this.#bytes
     const at = this.#at

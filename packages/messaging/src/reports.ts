@@ -12,7 +12,7 @@ export interface DeliveryEvents {
   rejoin: RejoinEvent
 }
 
-/** Names in one line of the log. */
+/** Names listed in one log line. */
 const MAX_LOGGED_NAMES = 10
 
 export class Reports {
@@ -38,23 +38,27 @@ export class Reports {
   /** `isCertain`: the sender has said so. Otherwise it has stopped, and may have sent nothing. */
   gap(member: string, isCertain: boolean): void {
     if (isCertain && this.#listeners.gap.all.length === 0)
-      this.#log.warn(`gap ${member}`, "broadcasts of a member were lost; listen for 'gap' to resynchronize", {
+      this.#log.warn(`gap ${member}`, "broadcasts from a member were lost; listen for 'gap' to resynchronize", {
         member,
         code: 'HEARSAY_MESSAGES_LOST',
       })
-    else this.#logger?.info('broadcasts of a member may have been lost', { member })
+    else this.#logger?.info('broadcasts from a member may have been lost', { member })
     this.#emit('gap', { member })
   }
 
   rejoin(member: string): void {
-    this.#logger?.info('this member had been declared dead, and is back', { member })
+    this.#logger?.info('this member was declared dead and has rejoined', { member })
     this.#emit('rejoin', { member })
   }
 
   readerDropped(): void {
-    this.#log.warn('reader', 'a reader of messages() is full and drops messages; read faster, or end the iterator', {
-      code: 'HEARSAY_MESSAGES_LOST',
-    })
+    this.#log.warn(
+      'reader',
+      'a messages() iterator is dropping messages because its buffer is full; read faster, or end the iterator',
+      {
+        code: 'HEARSAY_MESSAGES_LOST',
+      },
+    )
   }
 
   reconnected(member: string, silentMs: number): void {
@@ -66,7 +70,7 @@ export class Reports {
   }
 
   handlerFailed({ name, from, error }: HandlerFailure): void {
-    this.#log.warn(`handler ${name}`, 'a request of a member failed here', {
+    this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
       request: name,
       from,
       error: errorText(error),
@@ -126,13 +130,16 @@ export class Reports {
     if (handlers.length + members.length + requests === 0 && !hasUnread) return
     const listed = (names: readonly string[]): string | undefined =>
       names.slice(0, MAX_LOGGED_NAMES).join(', ') || undefined
-    this.#logger?.warn('this member leaves with unfinished work; raise flushTimeoutMs, or finish it before leave()', {
-      runningHandlers: listed(handlers.map(({ name, count }) => `${name} (${count})`)),
-      unacknowledgedBy: listed(members),
-      unansweredRequests: requests || undefined,
-      hasUnreadMessages: hasUnread || undefined,
-      code: 'HEARSAY_LEAVE_CUT_SHORT',
-    })
+    this.#logger?.warn(
+      'this member is leaving with unfinished work; increase flushTimeoutMs, or finish it before leave()',
+      {
+        runningHandlers: listed(handlers.map(({ name, count }) => `${name} (${count})`)),
+        unacknowledgedBy: listed(members),
+        unansweredRequests: requests || undefined,
+        hasUnreadMessages: hasUnread || undefined,
+        code: 'HEARSAY_LEAVE_CUT_SHORT',
+      },
+    )
   }
 
   #warn({ code, message }: MemberProblem, subject = message): void {
@@ -152,13 +159,13 @@ const errorText = (error: unknown): string => (error instanceof Error ? (error.s
 const stalledProblem = ({ handler }: StalledConsumer): MemberProblem => ({
   code: 'HEARSAY_CONSUMER_STALLED',
   message:
-    `${handler === undefined ? 'a reader of messages()' : `the handler of ${shown(handler)}`} has consumed nothing for 30 s, ` +
-    'and later messages wait behind it; find what it is waiting for',
+    `${handler === undefined ? 'a messages() iterator' : `the handler of ${shown(handler)}`} has consumed nothing for 30 s, ` +
+    'and is blocking later messages; find what it is waiting for',
 })
 
 const stalledTopicProblem = (topic: string): MemberProblem => ({
   code: 'HEARSAY_CONSUMER_STALLED',
-  message: `a listener of the topic ${shown(topic)} has not finished for 30 s, and later messages wait behind it; find what it is waiting for`,
+  message: `a listener of the topic ${shown(topic)} has not finished for 30 s, and is blocking later messages; find what it is waiting for`,
 })
 
 const rethrow = (error: unknown): never => {
@@ -167,5 +174,5 @@ const rethrow = (error: unknown): never => {
 
 const overloadedProblem = ({ name, count }: UnfinishedCalls): MemberProblem => ({
   code: 'HEARSAY_HANDLER_OVERLOADED',
-  message: `the handler of ${shown(name)} refuses requests because ${count} of its calls have not finished; make it finish when its signal aborts`,
+  message: `the handler of ${shown(name)} is rejecting requests because ${count} of its calls have not finished; make it finish when its signal aborts`,
 })

@@ -3,7 +3,7 @@ import { OrderedMap } from '@hearsay/runtime'
 import { type RequestFrame, withOwnBody } from './frames.ts'
 import { MAX_WAITING_BYTES } from './outbox.ts'
 
-/** Requests that are in flight at once to a release without sessions. Further ones wait here. */
+/** Concurrent requests to a member whose release has no sessions. Further requests are queued locally. */
 export const MAX_REQUESTS_PER_MEMBER = 1024
 
 interface Waiting {

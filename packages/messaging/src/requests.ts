@@ -1,4 +1,4 @@
-/** The requests of one member that wait for an answer: their numbers, timeouts and cancellation. */
+/** One member's in-flight requests: their IDs, timeouts and cancellation. */
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown, whenAborted } from '@hearsay/runtime'
 import type { BatchClock } from './batch-clock.ts'
@@ -14,7 +14,7 @@ import { RequestSlots } from './request-slots.ts'
 import type { MessagingSystem } from './system.ts'
 
 export interface RequestOptions {
-  /** Ends the request when it aborts. */
+  /** Aborts the request. */
   readonly signal?: AbortSignal | undefined
   /** How long to wait for the answer. Default {@link DEFAULT_TIMEOUT_MS}; `Infinity` waits until the member is gone. */
   readonly timeoutMs?: number | undefined
@@ -28,7 +28,7 @@ export interface Caller {
 
 /** How long a request waits for its answer by default. */
 export const DEFAULT_TIMEOUT_MS = 30_000
-/** Requests to one member that have no answer yet. Further ones fail with TOO_MANY_REQUESTS. */
+/** In-flight requests per member. Further requests fail with TOO_MANY_REQUESTS. */
 export const MAX_UNANSWERED_REQUESTS = 66_560
 
 /** What requests need of the connections. */
@@ -228,7 +228,7 @@ export class Requests {
   }
 
   #tooMany(member: string): MessagingError {
-    const message = `too many requests to ${member} have no answer yet. Await some of them before sending more.`
+    const message = `too many requests to ${member} are in flight. Await some of them before sending more.`
     return this.#host.sharedError(`too-many ${member}`, () => new MessagingError('TOO_MANY_REQUESTS', message))
   }
 
@@ -239,5 +239,5 @@ export class Requests {
   }
 }
 
-/** Numbers up to here are small integers for the engine, which makes them fast as keys. */
+/** The highest request ID. V8 stores numbers up to this value as small integers, which are fast map keys. */
 const MAX_ID = 2 ** 30 - 1

@@ -7,9 +7,9 @@ import { type Failure, failSession, type Peer } from './peer.ts'
 
 /** How long broadcasts are retained for a member. */
 export const RETENTION_MS = 60_000
-/** Memory of the broadcasts that are retained for one member. */
+/** Memory limit for the broadcasts retained for one member. */
 export const MAX_RETAINED_BYTES = 16 * 1024 * 1024
-/** Memory of the broadcasts that are retained for all dead members, who get equal shares. */
+/** Memory limit for the broadcasts retained for all dead members, divided equally among them. */
 export const MAX_TOTAL_RETAINED_BYTES = 64 * 1024 * 1024
 
 export class Retention<Call> {

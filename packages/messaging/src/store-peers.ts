@@ -31,11 +31,11 @@ export function storePeers(
         .map(({ name }) => name),
     send: (member, payload) => messaging.sendToStore(member, payload),
     onUnreachable: (member, reason) =>
-      log.warn(member, 'a member is alive, but cannot be connected, so that changes of the store reach it late', {
+      log.warn(member, 'cannot connect to a live member, so store changes will reach it late', {
         code: 'HEARSAY_STREAMS_BLOCKED',
         member,
         reason,
-        advice: `let TCP through to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
+        advice: `allow TCP traffic to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
       }),
   }
 }

@@ -9,9 +9,9 @@ import type { Counters } from './metrics.ts'
 import type { MemberConnection, MessagingHost } from './options.ts'
 import type { MessagingSystem } from './system.ts'
 
-/** Unfinished batches of all connections together. Beyond that, the connection with the largest one is closed. */
+/** Memory for partially received batches, across all connections. Above it, the connection with the largest batch is closed. */
 export const MAX_UNFINISHED_BYTES = 256 * 1024 * 1024
-/** Members that a broadcast dials at the same time. The others follow. */
+/** Concurrent dials for a broadcast. The remaining members are dialled as slots free up. */
 export const MAX_BROADCAST_DIALS = 64
 
 /** A finished connection is broken off when the other side does not finish it, too. */

@@ -111,7 +111,7 @@ export class Members {
         await new Promise((resolve) => setImmediate(resolve))
         if (this.memberlistOnly.has(to)) return undefined
         const accept = this.#accepts.get(to)
-        if (!accept) throw Object.assign(new Error(`no live member is called ${to}`), { code: 'UNKNOWN_MEMBER' })
+        if (!accept) throw Object.assign(new Error(`no live member is named ${to}`), { code: 'UNKNOWN_MEMBER' })
         if (this.unreachable.has(to)) throw Object.assign(new Error('refused'), { code: 'CONNECT_FAILED' })
         const offered = accept.answer(name, hello)
         if (!offered) return undefined

@@ -31,7 +31,7 @@ it('a member without streams gets changes by gossip, and is logged', async () =>
   // A batch that is not confirmed is given up after 15 s, and what waits for it would come no sooner.
   const promptlyMs = 8000
   for (const node of all) await arrives(`first-${node.name}-`, node, promptlyMs)
-  const warned = (node: NodeProcess): boolean => node.logged(/HEARSAY_STREAMS_BLOCKED.*let TCP through/).length > 0
+  const warned = (node: NodeProcess): boolean => node.logged(/HEARSAY_STREAMS_BLOCKED.*allow TCP traffic/).length > 0
   for (let round = 0; !all.every(warned); round++) {
     for (const node of all) await arrives(`${round}-${node.name}-`, node, promptlyMs)
     expect(round, 'no warning came').toBeLessThan(60)

@@ -98,6 +98,6 @@ describe('a member among Serf agents', () => {
 
   it('refuses to send messages that agents would take for their own', async () => {
     await using node = await ourNode('ours', options([]))
-    expect(() => node.broadcast(encodeText('hello'))).toThrow(/members take every message for one of their own/)
+    expect(() => node.broadcast(encodeText('hello'))).toThrow(/members would parse them as their own protocol/)
   })
 })
