@@ -213,7 +213,7 @@ class ClusterNode implements HearsayNode {
     if (opened?.ok === false)
       throw new NodeError(
         'DATA_DIR_IN_USE',
-        `dataDir ${this.#settings.dataDir} is used by ${opened.holder}. Give each node its own directory.`,
+        `dataDir ${this.#settings.dataDir} is used by ${opened.holder}; give each node its own directory`,
       )
     this.#messages.messaging.hold()
     await this.#memberlist.start().catch((error: unknown) => {

@@ -37,7 +37,7 @@ export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transpor
   if (!(cert || certPath || key || keyPath))
     problems.push({
       path: 'tls.certPath',
-      message: 'is required, because other members verify the certificate when they connect',
+      message: 'is missing: other members verify this certificate when they connect',
     })
   if (transport === 'tcp') return problems
   const message =

@@ -49,7 +49,7 @@ describe('a dataDir', () => {
     const error = await failure(options(dataDir))
     expect(error).toMatchObject({ name: 'NodeError', code: 'DATA_DIR_IN_USE' })
     expect(error.message).toContain(`dataDir ${dataDir} is used by node "first", process ${process.pid} on `)
-    expect(error.message).toContain('Give each node its own directory')
+    expect(error.message).toContain('give each node its own directory')
     expect(first.members()).toHaveLength(1)
     await first.close()
     expect(await readdir(dataDir)).toEqual(['incarnation.json'])

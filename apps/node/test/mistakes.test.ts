@@ -88,8 +88,8 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
     (a) => a.request('b', 'ecco'),
     'b has no handler for "ecco". Register one there with handle()',
   ],
-  ['an address', (a) => a.request('10.0.0.2:7946', 'echo'), 'members() has their names'],
-  ['no member', (a) => a.send(undefined as never, 1), 'such as member.name, not undefined'],
+  ['an address', (a) => a.request('10.0.0.2:7946', 'echo'), 'Use a name from members()'],
+  ['no member', (a) => a.send(undefined as never, 1), 'must be a member or a member name, not undefined'],
   ['a misspelt option', (a) => a.request('b', 'echo', 1, { timeout: 5 } as never), 'did you mean timeoutMs?'],
   [
     'a time as text',
@@ -188,7 +188,7 @@ it('the stack of a failure shows who called', async () => {
 it('a missing await', async () => {
   const node = createNode({ transport, logger: false })
   for (const name of ['members', 'kv', 'on', 'leave', 'address'])
-    expect(() => (node as never)[name], name).toThrow('write `await createNode(…)`')
+    expect(() => (node as never)[name], name).toThrow('Write `await createNode(…)`')
   await (await node).close()
 })
 

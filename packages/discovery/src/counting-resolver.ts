@@ -1,11 +1,11 @@
 /** Metrics of the name lookups for seeds. */
 import type { Resolver } from '@hearsay/membership'
 
-/** Lookups of names so far. */
+/** Counters of DNS lookups for seeds. */
 export interface NameLookupMetrics {
   readonly lookups: number
   readonly failures: number
-  /** How many addresses, or services, the last answer had, for each seed with a name in it. */
+  /** The number of addresses or SRV records in the latest response, for each seed that contains a DNS name. */
   readonly results: ReadonlyMap<string, number>
 }
 

@@ -24,7 +24,7 @@ import {
 } from '@hearsay/wire'
 import { answersUdp } from './system.ts'
 
-/** `udp`: packets by UDP and streams by TCP, as memberlist. `tcp`: everything by TCP, as dskit. */
+/** `udp` sends packets over UDP and streams over TCP, like memberlist. `tcp` sends everything over TCP, like dskit. */
 export type Framing = 'udp' | 'tcp'
 
 interface TransportSource {

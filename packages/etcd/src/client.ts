@@ -90,7 +90,7 @@ export class EtcdClient {
 
   /**
    * Creates a lease. etcd may grant a longer TTL than requested. A failover can leave a second lease behind, which has
-   * no keys and expires by itself.
+   * no keys and expires after its TTL.
    */
   async grantLease(
     ttlSeconds: number,

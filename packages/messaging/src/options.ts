@@ -77,7 +77,7 @@ export interface TopicsPort {
   /** The topics with a listener that has finished nothing for a long time. */
   stalled(): readonly string[]
   gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }
-  /** The content of a topic frame, lent for the call. */
+  /** Receives the content of a topic frame. The bytes are valid only during the call. */
   receive(member: string, content: Uint8Array): void
   close(error: MessagingError): void
 }

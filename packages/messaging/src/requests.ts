@@ -20,7 +20,7 @@ export interface RequestOptions {
   readonly timeoutMs?: number | undefined
 }
 
-/** Whoever waits for an answer. The bytes of the answer are given away. */
+/** Receives the result of a request, and takes ownership of the answer's bytes. */
 export interface Caller {
   answered(answer: Body): void
   failed(error: MessagingError): void

@@ -1,5 +1,5 @@
 /**
- * Keeps broadcasts for a member that was declared dead or cannot be connected, since a GC pause or a short partition is no crash. If the same
+ * Keeps broadcasts for a member that was declared dead or is unreachable, because the cause may be a GC pause or a short partition. If the same
  * process returns in time it gets them in order. Whenever one is discarded instead, a gap takes its place.
  */
 import type { ConnectionsEffect } from './inputs-effects.ts'

@@ -15,13 +15,13 @@ interface TrackerHost {
   readonly delays: { observe(seconds: number): void; readonly counts: HistogramCounts }
 }
 
-/** How a member measures. */
+/** Options of the propagation delay tracker. */
 export interface DelayTrackerOptions {
-  /** The whole cluster publishes about one beacon in this time. Default 60 000. */
+  /** Approximate interval between beacons, across the whole cluster. Default 60 000. */
   readonly beaconIntervalMs?: number | undefined
-  /** A beacon is deleted at this age. Default 600 000. */
+  /** Age at which a beacon is deleted. Default 600 000. */
   readonly beaconLifetimeMs?: number | undefined
-  /** Log a warning for beacons that took so long; 0: never. Default 0. */
+  /** Logs a warning when a beacon's delay exceeds this threshold; 0 disables the warning. Default 0. */
   readonly logLongerThanMs?: number | undefined
 }
 
@@ -31,7 +31,7 @@ export const delayTrackerChecks: Checks<DelayTrackerOptions> = {
   logLongerThanMs: number(0),
 }
 
-/** The measured delays, and how many beacons there were. */
+/** A histogram of propagation delays, with beacon counts. */
 export interface DelayMetrics extends HistogramCounts {
   readonly beaconsPublished: number
   readonly beaconsReceived: number

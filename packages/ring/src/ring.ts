@@ -51,7 +51,7 @@ export interface ReplicaOptions {
   readonly reading?: Reading | undefined
 }
 
-/** Options of another reader of the same ring. */
+/** Options for a separate view of the same ring. */
 export interface Reading extends Pick<RingViewOptions, 'replicationFactor' | 'zoneAwareness' | 'heartbeatTimeoutMs'> {
   /**
    * Treat an instance as unhealthy as soon as membership declares its process dead. Otherwise only heartbeats are used,

@@ -16,27 +16,30 @@ interface Settings {
   readonly logger: ProblemLogger | undefined
 }
 
-/** What agents send. */
+/** Listener signatures for the events and queries that Serf agents send. */
 export interface SerfListeners {
   event: (event: UserEvent) => void
   query: (query: HeardQuery) => void
 }
 
-/** The Serf part of a node, under the profile `serf`. */
+/** A node's Serf API, available under the `serf` profile. */
 export interface SerfNode {
   /**
-   * Sends a user event to all other members, as `serf event` does. `coalesce`: of several events of this name in a short time, agents may
-   * deliver only the last; default true. Throws a `SerfError`, `EVENT_INVALID`, above the 512 bytes that agents send.
+   * Sends a user event to all other members, like `serf event`. With `coalesce` (default true), agents may deliver only the last of several events with the
+   * same name that arrive close together. Throws a `SerfError` with `EVENT_INVALID` if the event exceeds Serf's limit of 512 bytes.
    */
   event(name: string, payload?: Uint8Array, options?: { readonly coalesce?: boolean | undefined }): void
-  /** User events of others, once each, and queries (`serf query`) whose filters match this member; see `HeardQuery.respond`. */
+  /**
+   * Adds a listener for other members' user events, each delivered once, or for queries (`serf query`) whose filters match this member. See
+   * `ReceivedQuery.respond`.
+   */
   on<Type extends keyof SerfListeners>(type: Type, listener: SerfListeners[Type]): this
   off<Type extends keyof SerfListeners>(type: Type, listener: SerfListeners[Type]): this
-  /** The tags of a member. */
+  /** Decodes a member's tags from its metadata. */
   tagsOf(member: Pick<Member, 'meta'>): Tags
-  /** How many messages of agents could not be read so far, by reason. */
+  /** The number of messages from agents that could not be decoded, by reason. */
   readonly drops: ReadonlyMap<string, number>
-  /** Replaces all tags of this member; returns whether others have received them. Throws a `SerfError`, `TAGS_INVALID`, above 512 bytes. */
+  /** Replaces all of this member's tags, and reports whether the change was gossiped. Throws a `SerfError` with `TAGS_INVALID` if they exceed 512 bytes. */
   updateTags(tags: Tags): Promise<SpreadResult>
 }
 

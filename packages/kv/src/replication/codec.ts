@@ -22,8 +22,8 @@ import { asUnixMs, type UnixMs } from '../system.ts'
  * | 3 | codec | string | id of the codec |
  * | 4 | deleted | bool | marked for deletion |
  * | 5 | update time | int64 | Unix milliseconds of the deletion; 0: not set |
- * | 15 | saved at | int64 | ours, and only in snapshots; other readers skip it |
- * | 16 | deletion log | bytes | ours, in a pair of its own; other readers skip it |
+ * | 15 | saved at | int64 | hearsay extension, only in snapshots; other readers skip it |
+ * | 16 | deletion log | bytes | hearsay extension, in a separate pair; other readers skip it |
  */
 export interface KvPair {
   readonly key: string
@@ -35,7 +35,7 @@ export interface KvPair {
   readonly updateTimeMs: UnixMs
   /** Of a pair that a snapshot has from an earlier one, because it could not be merged since: when that one was taken. */
   readonly savedAtMs?: UnixMs
-  /** An encoded deletion log. The rest of such a pair means nothing. */
+  /** An encoded deletion log. The other fields of such a pair are ignored. */
   readonly deletionLog?: Uint8Array
 }
 
@@ -166,7 +166,7 @@ const LENGTH_BYTES = 4
 /** Maximum number of pairs read from a full state: four times the default key limit. */
 export const MAX_STATE_PAIRS = 1_048_576
 
-/** What could be read of a full state. Pairs before a fault are good. */
+/** The decodable part of a full state. Pairs before the first error are valid. */
 export interface DecodedFullState {
   /** Values are views of the state they came in. */
   readonly pairs: readonly KvPair[]

@@ -82,7 +82,7 @@ export class DeletionLog {
     return isNew
   }
 
-  /** Merges an encoded log, or a part of one. Returns the places of the keys with news; `undefined`: the bytes are no log. */
+  /** Merges all or part of an encoded log. Returns the places of the keys that changed, or `undefined` if the bytes are malformed. */
   merge(encoded: Uint8Array, wallNow: UnixMs): ReadonlySet<number> | undefined {
     const count = (encoded.length - TIME_BYTES) / RECORD_BYTES
     if (!Number.isInteger(count) || count > MAX_LOGGED_DELETIONS) return undefined

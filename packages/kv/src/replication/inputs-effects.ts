@@ -13,7 +13,7 @@ export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
  * Where a change came from, which decides where it goes next.
  *
  * - `local`: an edit of this store.
- * - `routed`: a broadcast over connections, in which somebody is responsible for every member.
+ * - `routed`: a broadcast over connections, in which every member has a designated sender.
  * - `unrouted`: gossip, or a peer that makes no such promise.
  * - `repair`: a whole value, from a push/pull or from anti-entropy.
  */

@@ -123,7 +123,7 @@ function hasVariant(additions: ReadonlyMap<string, Addition>): boolean {
   return false
 }
 
-/** One element of a set, there or removed. */
+/** One element of a set, present or removed. */
 class Element implements Part<Element> {
   /** The canonical encoding of the value. */
   readonly bytes: Uint8Array
