@@ -183,10 +183,11 @@ it.each(upTo(2))('without faults, every message arrives and there is no gap (see
   expect(deliveries(run)).toBeGreaterThan(1000)
 })
 
-it.each(upTo(SEEDS / 2))('a rolling restart loses nothing silently (seed %i)', async (seed) => {
+it.each(upTo(SEEDS / 2))('in a rolling restart, every message arrives and there is no gap (seed %i)', async (seed) => {
   const run = new Run(seed)
   await run.play(['leave'])
   expect(violations(run, () => false)).toEqual([])
+  expect(run.subscribed.filter(({ lastGapAt }) => lastGapAt.size > 0).length).toBe(0)
   expect(deliveries(run)).toBeGreaterThan(50)
 })
 

@@ -200,8 +200,10 @@ export class Topics implements TopicsPort {
   }
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
-    if (isSelf || this.#closed) return
     const { feeds } = this.#subscriptions
+    // Publishers drop the topics of a member that has left. A further update would bring them back, and cause a gap.
+    if (isSelf && type === 'leave') feeds.close()
+    if (isSelf || this.#closed) return
     this.#publisher.flush()
     if (type === 'join') {
       this.#routes.joined(name)
