@@ -1,18 +1,7 @@
 // Goal: the headers of `request`, `notify` and `ring.request` reach the handler, and invalid ones fail the call.
-
 import { MAX_BODY_BYTES } from '@hearsay/messaging'
 import { describe, expect, it } from 'vitest'
-import type { HearsayNode, RequestOptions } from '../src/node.ts'
 import { cluster, soon } from './nodes.ts'
-
-/** `request` and `notify` are overloaded, so their union cannot be called without a common signature. */
-const callerOf = (node: HearsayNode, call: 'request' | 'notify') =>
-  node[call].bind(node) as (
-    to: string,
-    name: string,
-    body: unknown,
-    options?: Pick<RequestOptions, 'headers'>,
-  ) => Promise<unknown>
 
 describe.each([
   ['another member', 'b'],
@@ -28,11 +17,7 @@ describe.each([
   it.each(['request', 'notify'] as const)('with %s carries the headers as they were at the call', async (call) => {
     const { a, seen } = await pair()
     const headers = { 'X-Tenant': 'é' }
-    const calls = [
-      callerOf(a, call)(to, 'log', 1),
-      callerOf(a, call)(to, 'log', 2, { headers }),
-      callerOf(a, call)(to, 'log', 3, { headers: {} }),
-    ]
+    const calls = [a[call](to, 'log', 1), a[call](to, 'log', 2, { headers }), a[call](to, 'log', 3, { headers: {} })]
     headers['X-Tenant'] = 'changed'
     await Promise.all(calls)
     await soon(() => expect(seen).toEqual([{}, { 'X-Tenant': 'é' }, {}]))
@@ -48,7 +33,7 @@ describe.each([
 
   it.each(['request', 'notify'] as const)('with %s rejects invalid headers', async (call) => {
     const { a, seen } = await pair()
-    const send = (headers: unknown) => callerOf(a, call)(to, 'log', 1, { headers: headers as never })
+    const send = (headers: unknown) => a[call](to, 'log', 1, { headers: headers as never })
     await expect(send({ count: 1 })).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })
     await expect(send(null)).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })
     await expect(send({ a: 'x'.repeat(16 * 1024) })).rejects.toMatchObject({ code: 'TOO_LARGE' })

@@ -60,11 +60,7 @@ describe.each(['before', 'after'])('an SDK that is registered %s createNode', (w
     if (call === 'ring.request') await nodes.b.ring('workers').join()
     const spans = early ?? registerSdk()
     const parent = await inTrace('ada', () =>
-      call === 'ring.request'
-        ? nodes.a.ring('workers').request('key', 'work')
-        : call === 'request'
-          ? nodes.a.request(to, 'work', 1)
-          : nodes.a.notify(to, 'work', 1),
+      call === 'ring.request' ? nodes.a.ring('workers').request('key', 'work') : nodes.a[call](to, 'work', 1),
     )
     await soon(() => expect([spans(SpanKind.CLIENT).length, spans(SpanKind.SERVER).length]).toEqual([1, 1]))
     const [client, server] = [spans(SpanKind.CLIENT)[0]!, spans(SpanKind.SERVER)[0]!]

@@ -2,7 +2,7 @@
 import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
 import { messageOf, throwIfAny } from '@hearsay/runtime/internal'
 import type { ValueType } from './contract.ts'
-import type { CasOptions, Decide, UpdateResult } from './edits.ts'
+import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
 import { KvError } from './errors.ts'
 import { demandName, type KvChange, type WatchOptions } from './events.ts'
 import type { KvStore } from './kv-store.ts'
@@ -25,6 +25,8 @@ export interface KvClient extends Pick<KvStore, 'get' | 'keys' | 'cas' | 'mergeI
  * Wraps a store so that `prefix` is added to every key passed in and stripped from every key returned. Different
  * prefixes give separate namespaces in one cluster.
  */
+export function prefixed<Client extends KvClient>(client: Client, prefix: string): Pick<Client, 'update'> & KvClient
+export function prefixed(client: KvClient, prefix: string): KvClient
 export function prefixed(client: KvClient, prefix: string): KvClient {
   // What is no key gets no prefix, so that the store refuses it.
   const wired = (key: string): string => (typeof key === 'string' && key !== '' ? prefix + key : key)
@@ -167,8 +169,13 @@ export class MultiClient implements KvClient {
     type: ValueType<State>,
     fn: (state: State) => State | Promise<State>,
     options?: Pick<CasOptions, 'attempts' | 'signal'>,
-  ): Promise<UpdateResult> {
-    return this.#written(key, type, (store) => store.update(key, type, fn, options))
+  ): Promise<UpdatedValue<State>> {
+    return this.#written(key, type, async (store) => {
+      const result = await store.update(key, type, fn, options)
+      if ('value' in result) return result as UpdatedValue<State>
+      const value = store.get(key, type) ?? type.empty()
+      return withValue({ ...result }, () => value)
+    })
   }
 
   cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options?: CasOptions): Promise<UpdateResult> {
@@ -210,11 +217,11 @@ export class MultiClient implements KvClient {
     return this.#options.stores[this.#primary]!
   }
 
-  async #written<State>(
+  async #written<State, Result extends UpdateResult>(
     key: string,
     type: ValueType<State>,
-    write: (store: KvClient) => Promise<UpdateResult>,
-  ): Promise<UpdateResult> {
+    write: (store: KvClient) => Promise<Result>,
+  ): Promise<Result> {
     const { stores, mirrorTimeoutMs = DEFAULT_MIRROR_TIMEOUT_MS } = this.#options
     const primary = this.#store
     const result = await write(primary)

@@ -9,7 +9,7 @@ import { orSet } from '../src/values/or-set.ts'
 
 const names = (client: { get: KvStore['get'] }, key: string) =>
   [...(client.get(key, lastWriterMap) ?? [])].map(([name]) => name)
-const set = (client: { update: KvClient['update'] }, key: string, name: string) =>
+const set = (client: { update: KvStore['update'] }, key: string, name: string) =>
   client.update(key, lastWriterMap, (map) => map.set(name, 1))
 
 /** The keys that a watch reports. */
@@ -174,4 +174,21 @@ describe('two stores behind one client', () => {
     expect(make).toThrowError(KvError)
     expect(make).toThrowError(/stores: .*primary: .*mirrorTimeoutMs: /)
   })
+})
+
+it('returns the new value from an update through a prefix or several stores, also if the primary does not', async () => {
+  const [first, second] = [new KvStore(), new KvStore()]
+  const add = async (client: Pick<KvStore, 'update'>, element: string) => [
+    ...(await client.update('set', orSet, (set) => set.add(element))).value,
+  ]
+  expect(await add(prefixed(first, 'p/'), 'a')).toEqual(['a'])
+  const withoutValue: KvClient = {
+    ...prefixed(second, ''),
+    update: async (...args) => ({ ...(await second.update(...args)) }),
+  }
+  const multi = new MultiClient({ stores: { first, withoutValue }, primary: 'first' })
+  expect(await add(multi, 'b')).toEqual(['b'])
+  multi.configure({ primary: 'withoutValue' })
+  expect(await add(multi, 'c')).toEqual(['c'])
+  await Promise.all([first.close(), second.close()])
 })
