@@ -22,14 +22,14 @@ import {
   tagsInMeta,
 } from '@hearsay/membership/internal'
 import type { Presence } from '@hearsay/messaging'
-import type { Topic, TopicDefinition } from '@hearsay/messaging/internal'
-import { isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
+import type { Rpc, Topic, TopicDefinition } from '@hearsay/messaging/internal'
+import { bindRpc, isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
-import { messageOf, pick, type RequestDefinition, requestName, TimeLimit, uuid } from '@hearsay/runtime/internal'
+import { messageOf, pick, type RequestDefinition, TimeLimit, uuid } from '@hearsay/runtime/internal'
 import { decodeTags } from '@hearsay/serf'
 import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
@@ -325,26 +325,25 @@ class ClusterNode implements HearsayNode {
     this.#memberlist.broadcast(options.key ?? uuid(this.#system), body)
   }
 
-  handle<Asked>(name: string | RequestDefinition, handler: RequestHandler<Asked>): () => void {
+  handle<Asked>(name: string, handler: RequestHandler<Asked>): () => void {
     return this.#messages.handle(name, handler)
   }
 
   request<Answer>(
     to: string | Pick<Member, 'name'>,
-    name: string | RequestDefinition,
+    name: string,
     body?: unknown,
     options?: RequestOptions,
   ): Promise<Answer> {
     return this.#messages.request(nameOf(to), name, body, options)
   }
 
-  notify(
-    to: string | Pick<Member, 'name'>,
-    name: string | RequestDefinition,
-    body?: unknown,
-    options?: NotifyOptions,
-  ): Promise<void> {
-    return this.#messages.notify(nameOf(to), requestName(name), body, options)
+  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void> {
+    return this.#messages.notify(nameOf(to), name, body, options)
+  }
+
+  rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition> {
+    return bindRpc(this.#messages, definition)
   }
 
   topic<Body, Input>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input> {

@@ -81,7 +81,9 @@ export {
 } from '@hearsay/messaging'
 export {
   defineTopic,
+  type HandlerContext,
   type PublishOptions,
+  type Rpc,
   type SubscribeOptions,
   type Subscription,
   type Topic,
@@ -120,6 +122,7 @@ export {
   RingDesc,
   RingError,
   type RingErrorCode,
+  type RingRpc,
   RingView,
   replicaDesc,
   ringAddresses,

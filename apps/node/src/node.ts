@@ -100,8 +100,7 @@ export interface HearsayNode extends MemberMessaging {
    * Other members can read the value until this member leaves or is declared dead. It reappears if the member turns out to be alive. Under the `mimir`
    * profile, the call rejects with `CODEC_NOT_SENT` unless `allowForeignCodecs` is set.
    */
-  publish<Value>(key: string, value: PlainArgument<Value>): Promise<void>
-  publish(key: string, value: PlainValue): Promise<void>
+  publish<Value = PlainValue>(key: string, value: PlainValue | PlainArgument<Value>): Promise<void>
   /** Removes the value that this member published under `key`. */
   unpublish(key: string): Promise<void>
   /** Returns the values that members have published under `key`, by member name. */

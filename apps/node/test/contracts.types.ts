@@ -19,6 +19,9 @@ import {
   type MemberEvent,
   orSet,
   type PlainValue,
+  type RequestContext,
+  type RequestHandler,
+  type Ring,
   type UpdateResult,
 } from '../src/index.ts'
 
@@ -45,48 +48,48 @@ declare const user: User
 
 export async function requests(): Promise<void> {
   const getUser = defineRequest<{ id: string }, User>('user.get')
-  node.handle(getUser, (body, { from }) => {
+  node.rpc(getUser).handle((body, { from }) => {
     expectTypeOf(body).toEqualTypeOf<{ id: string }>()
     expectTypeOf(from).toEqualTypeOf<string>()
     return user
   })
-  node.handle(getUser, async () => user)
-  expectTypeOf(await node.request('a', getUser, { id: '1' }, { timeoutMs: 1 })).toEqualTypeOf<User>()
-  expectTypeOf(await node.ring('r').request('k', getUser, { id: '1' }, { repeatable: true })).toEqualTypeOf<User>()
-  await node.notify('a', getUser, { id: '1' }, { retain: true })
+  node.rpc(getUser).handle(async () => user)
+  expectTypeOf(await node.rpc(getUser).request('a', { id: '1' }, { timeoutMs: 1 })).toEqualTypeOf<User>()
+  expectTypeOf(await node.ring('r').rpc(getUser).request('k', { id: '1' }, { repeatable: true })).toEqualTypeOf<User>()
+  await node.rpc(getUser).notify('a', { id: '1' }, { retain: true })
 
   // @ts-expect-error: a misspelled name is an unknown identifier
-  await node.request('a', getUsr, { id: '1' })
+  await node.rpc(getUsr).request('a', { id: '1' })
   // @ts-expect-error: a key is not a request
-  await node.request('a', defineKey<string>('user.get'), { id: '1' })
+  await node.rpc(defineKey<string>('user.get')).request('a', { id: '1' })
   // @ts-expect-error: wrong body
-  await node.request('a', getUser, { id: 1 })
+  await node.rpc(getUser).request('a', { id: 1 })
   // @ts-expect-error: missing body
-  await node.request('a', getUser)
+  await node.rpc(getUser).request('a')
   // @ts-expect-error: unknown field
-  await node.request('a', getUser, { id: '1', ids: [] })
+  await node.rpc(getUser).request('a', { id: '1', ids: [] })
   // @ts-expect-error: wrong body
-  await node.notify('a', getUser, '1')
+  await node.rpc(getUser).notify('a', '1')
   // @ts-expect-error: wrong body
-  await node.ring('r').request('k', getUser, { id: 1 })
+  await node.ring('r').rpc(getUser).request('k', { id: 1 })
   // @ts-expect-error: the handler expects another body
-  node.handle(getUser, (_body: { id: number }) => user)
+  node.rpc(getUser).handle((_body: { id: number }) => user)
   // @ts-expect-error: wrong answer
-  node.handle(getUser, () => ({ id: '1' }))
+  node.rpc(getUser).handle(() => ({ id: '1' }))
   // @ts-expect-error: missing answer
-  node.handle(getUser, async () => {})
+  node.rpc(getUser).handle(async () => {})
   // @ts-expect-error: the answer is used as another type
-  const _count: number = await node.request('a', getUser, { id: '1' })
+  const _count: number = await node.rpc(getUser).request('a', { id: '1' })
 
   const flush = defineRequest('flush')
-  node.handle(flush, () => {})
-  node.handle(flush, () => new Set().delete('a'))
-  await node.notify('a', flush)
-  await node.request('a', flush, undefined, { timeoutMs: 1 })
+  node.rpc(flush).handle(() => {})
+  node.rpc(flush).handle(() => new Set().delete('a'))
+  await node.rpc(flush).notify('a')
+  await node.rpc(flush).request('a', undefined, { timeoutMs: 1 })
   // @ts-expect-error: the request has no body
-  await node.request('a', flush, 1)
+  await node.rpc(flush).request('a', 1)
   // @ts-expect-error: the returned Map could not be encoded
-  node.handle(flush, () => new Map().set('a', 1))
+  node.rpc(flush).handle(() => new Map().set('a', 1))
 }
 
 export async function schemas(): Promise<void> {
@@ -94,22 +97,22 @@ export async function schemas(): Promise<void> {
     body: z.object({ limit: z.number().default(10) }),
     answer: z.array(z.string()).transform((names) => new Set(names)),
   })
-  node.handle(withZod, ({ limit }) => [limit.toFixed()])
-  expectTypeOf(await node.request('a', withZod, {})).toEqualTypeOf<Set<string>>()
+  node.rpc(withZod).handle(({ limit }) => [limit.toFixed()])
+  expectTypeOf(await node.rpc(withZod).request('a', {})).toEqualTypeOf<Set<string>>()
   // @ts-expect-error: the handler returns the input of the schema, not its output
-  node.handle(withZod, () => new Set(['a']))
+  node.rpc(withZod).handle(() => new Set(['a']))
 
   const withValibot = defineRequest('valibot', { body: v.pipe(v.string(), v.transform(Number)) })
-  node.handle(withValibot, (body) => void expectTypeOf(body).toEqualTypeOf<number>())
-  await node.notify('a', withValibot, '1')
+  node.rpc(withValibot).handle((body) => void expectTypeOf(body).toEqualTypeOf<number>())
+  await node.rpc(withValibot).notify('a', '1')
   // @ts-expect-error: the caller sends the input of the schema, not its output
-  await node.notify('a', withValibot, 1)
+  await node.rpc(withValibot).notify('a', 1)
 
   const withArkType = defineRequest('arktype', { answer: type({ up: 'boolean' }) })
-  expectTypeOf(await node.request('a', withArkType)).toEqualTypeOf<{ up: boolean }>()
+  expectTypeOf(await node.rpc(withArkType).request('a')).toEqualTypeOf<{ up: boolean }>()
 
   const halfValidated = defineRequest<string, User>('half', { body: z.string() })
-  expectTypeOf(await node.request('a', halfValidated, '1')).toEqualTypeOf<User>()
+  expectTypeOf(await node.rpc(halfValidated).request('a', '1')).toEqualTypeOf<User>()
   // @ts-expect-error: the schema contradicts the type
   defineRequest<number, User>('half', { body: z.string() })
 }
@@ -189,9 +192,29 @@ export async function stringNames<Value extends PlainValue>(value: Value): Promi
   node.handle('name', (body) => void expectTypeOf(body).toEqualTypeOf<unknown>())
   node.handle<string>('name', (body) => body.length)
   await node.publish('generic', value)
-  expectTypeOf<Parameters<HearsayNode['publish']>>().toEqualTypeOf<[key: string, value: PlainValue]>()
   const _result: UpdateResult = await node.kv.update('hits', counter, (hits) => hits.add(1))
   const _literal: UpdateResult = { changed: false, version: 0, attempts: 1, change: undefined }
+}
+
+/** Wrappers and test doubles that compiled against earlier releases. Overloads, or a new field of `RequestContext`, would break them. */
+export async function wrappers(call: 'request' | 'notify', ring: Ring, handler: RequestHandler<string>): Promise<void> {
+  await node[call]('a', 'name', 1)
+  const _unannotated: Pick<HearsayNode, 'handle' | 'request' | 'notify' | 'publish'> = {
+    handle: (name, handler) => node.handle(name.trim(), handler),
+    request: (to, name, body, options) => node.request(to, name.trim(), body, options),
+    notify: (to, name, body, options) => node.notify(to, name.trim(), body, options),
+    publish: (key, value) => node.publish(key.trim(), value),
+  }
+  const _annotated: Pick<HearsayNode, 'handle' | 'publish'> = {
+    handle: <Asked>(name: string, handler: RequestHandler<Asked>) => node.handle(name, handler),
+    publish: (key: string, value: PlainValue) => node.publish(key, value),
+  }
+  const _spread = (...args: Parameters<HearsayNode['publish']>) => node.publish(...args)
+  const _owner: Pick<Ring, 'request'> = { request: (key, name, body) => ring.request(key, name.trim(), body) }
+  const context: RequestContext = { from: 'a', signal: AbortSignal.abort() }
+  handler('body', context)
+  node.handle('name', handler)
+  node.handle('name', (_, { headers }) => headers?.tenant)
 }
 
 export async function tags(address: Address, listener: (event: MemberEvent) => void): Promise<void> {

@@ -34,14 +34,14 @@ describe.each(schemas)('with %s', (_, schema) => {
 
   it.each(['a', 'b'])('applies transforms and defaults once, when %s handles it', async (to) => {
     const nodes = await pair()
-    nodes[to as 'a' | 'b'].handle(echo, ({ text, times }) => ({ text: `<${text.repeat(times)}>` }))
-    expect(await nodes.a.request(to, echo, { text: 'hi' })).toEqual({ text: '<hi!hi!>!', times: 2 })
+    nodes[to as 'a' | 'b'].rpc(echo).handle(({ text, times }) => ({ text: `<${text.repeat(times)}>` }))
+    expect(await nodes.a.rpc(echo).request(to, { text: 'hi' })).toEqual({ text: '<hi!hi!>!', times: 2 })
   })
 
   it('rejects an invalid body without running the handler', async () => {
     const { a, b } = await pair()
     const handler = vi.fn(() => ({ text: '' }))
-    b.handle(echo, handler)
+    b.rpc(echo).handle(handler)
     const error = await a.request('b', 'echo', { text: 1, times: 'x' }).catch((error: unknown) => error)
     expect(error).toBeInstanceOf(MessagingError)
     expect(error).toMatchObject({ code: 'BODY_INVALID', message: expect.stringMatching(/text: .*string.*; times: /) })
@@ -51,7 +51,7 @@ describe.each(schemas)('with %s', (_, schema) => {
   it('rejects an invalid answer', async () => {
     const { a, b } = await pair()
     b.handle('echo', () => ({ text: 1 }))
-    await expect(a.request('b', echo, { text: '' })).rejects.toMatchObject({
+    await expect(a.rpc(echo).request('b', { text: '' })).rejects.toMatchObject({
       code: 'ANSWER_INVALID',
       message: expect.stringMatching(/answer of b .*text: .*string/),
     })
@@ -60,9 +60,9 @@ describe.each(schemas)('with %s', (_, schema) => {
   it('discards an invalid notification with a warning', async () => {
     const { a, b, warnings } = await pair()
     const texts: string[] = []
-    b.handle(echo, ({ text }) => ({ text: String(texts.push(text)) }))
+    b.rpc(echo).handle(({ text }) => ({ text: String(texts.push(text)) }))
     await a.notify('b', 'echo', { text: 1 })
-    await a.notify('b', echo, { text: 'valid' })
+    await a.rpc(echo).notify('b', { text: 'valid' })
     await soon(() => expect(texts).toEqual(['valid!']))
     const warning = {
       code: 'HEARSAY_HANDLER_FAILED',
@@ -75,30 +75,30 @@ describe.each(schemas)('with %s', (_, schema) => {
 
   it('validates requests to the owner of a key', async () => {
     const { a, b } = await pair()
-    b.handle(echo, ({ text }) => ({ text: (text === 'bad!' ? 1 : text) as string }))
+    b.rpc(echo).handle(({ text }) => ({ text: (text === 'bad!' ? 1 : text) as string }))
     await b.ring('r').join()
     const ring = a.ring('r')
-    expect(await ring.request('k', echo, { text: 'hi' })).toEqual({ text: 'hi!!', times: 2 })
-    await expect(ring.request('k', echo, {} as never)).rejects.toMatchObject({ code: 'BODY_INVALID' })
-    await expect(ring.request('k', echo, { text: 'bad' })).rejects.toMatchObject({ code: 'ANSWER_INVALID' })
+    expect(await ring.rpc(echo).request('k', { text: 'hi' })).toEqual({ text: 'hi!!', times: 2 })
+    await expect(ring.rpc(echo).request('k', {} as never)).rejects.toMatchObject({ code: 'BODY_INVALID' })
+    await expect(ring.rpc(echo).request('k', { text: 'bad' })).rejects.toMatchObject({ code: 'ANSWER_INVALID' })
   })
 })
 
 it('sends a request that has only types, and no body', async () => {
   const { a, b } = await pair()
   const whoAsks = defineRequest<void, string>('who')
-  const remove = b.handle(whoAsks, (_, { from }) => from)
-  expect([await a.request('b', whoAsks), await a.request('b', 'who')]).toEqual(['a', 'a'])
+  const remove = b.rpc(whoAsks).handle((_, { from }) => from)
+  expect([await a.rpc(whoAsks).request('b'), await a.request('b', 'who')]).toEqual(['a', 'a'])
   remove()
-  await expect(a.request('b', whoAsks)).rejects.toMatchObject({ code: 'NO_HANDLER' })
+  await expect(a.rpc(whoAsks).request('b')).rejects.toMatchObject({ code: 'NO_HANDLER' })
 })
 
 it("reports a handler's own BODY_INVALID as HANDLER_FAILED", async () => {
   const { a, b } = await pair()
   const outer = defineRequest('outer', { body: z.string() })
-  a.handle(defineRequest('inner', { body: z.number() }), () => {})
-  b.handle(outer, async (text) => void (await b.request('a', 'inner', text)))
-  await expect(a.request('b', outer, 'valid')).rejects.toMatchObject({
+  a.rpc(defineRequest('inner', { body: z.number() })).handle(() => {})
+  b.rpc(outer).handle(async (text) => void (await b.request('a', 'inner', text)))
+  await expect(a.rpc(outer).request('b', 'valid')).rejects.toMatchObject({
     code: 'HANDLER_FAILED',
     cause: { code: 'BODY_INVALID' },
   })
@@ -107,17 +107,17 @@ it("reports a handler's own BODY_INVALID as HANDLER_FAILED", async () => {
 it('reports the longest list of issues', async () => {
   const { a, b } = await pair()
   const list = defineRequest('list', { body: z.array(z.string('€'.repeat(300))) })
-  b.handle(list, () => {})
+  b.rpc(list).handle(() => {})
   await expect(a.request('b', 'list', Array(1000).fill(1))).rejects.toMatchObject({ code: 'BODY_INVALID' })
 })
 
 it('gives a coded error when a schema throws', async () => {
   const { a, b } = await pair()
   const broken = z.string().transform((text) => JSON.parse(text))
-  b.handle(defineRequest('body', { body: broken }), () => {})
+  b.rpc(defineRequest('body', { body: broken })).handle(() => {})
   b.handle('answer', () => '{')
   await expect(a.request('b', 'body', '{')).rejects.toMatchObject({ code: 'HANDLER_FAILED' })
-  await expect(a.request('b', defineRequest('answer', { answer: broken }))).rejects.toMatchObject({
+  await expect(a.rpc(defineRequest('answer', { answer: broken })).request('b')).rejects.toMatchObject({
     code: 'ANSWER_INVALID',
     cause: expect.any(SyntaxError),
   })
@@ -137,13 +137,13 @@ describe('an asynchronous schema', () => {
     const slow = defineRequest('slow', { body: schema })
     const started: unknown[] = []
     const handler = (body: unknown): Promise<void> => new Promise(() => started.push(body))
-    b.handle(slow, handler)
+    b.rpc(slow).handle(handler)
     b.handle('plain', handler)
     await Promise.all([
-      a.notify('b', slow, 1),
-      a.notify('b', slow, 2),
+      a.rpc(slow).notify('b', 1),
+      a.rpc(slow).notify('b', 2),
       a.notify('b', 'plain', 3),
-      a.notify('b', slow, 4),
+      a.rpc(slow).notify('b', 4),
     ])
     await soon(() => expect(verdicts).toHaveLength(3))
     verdicts[2]!(true)
@@ -159,10 +159,10 @@ describe('an asynchronous schema', () => {
     const { a, b } = await pair()
     const { schema, verdicts } = gated()
     const stuck = defineRequest('stuck', { body: schema })
-    b.handle(stuck, () => {})
+    b.rpc(stuck).handle(() => {})
     b.handle('plain', () => 'answered')
     const abort = new AbortController()
-    const first = a.request('b', stuck, 1, { signal: abort.signal })
+    const first = a.rpc(stuck).request('b', 1, { signal: abort.signal })
     await soon(() => expect(verdicts).toHaveLength(1))
     const second = a.request('b', 'plain')
     abort.abort()
@@ -180,4 +180,11 @@ it.each([
   expect(() => defineRequest(name, schemas as never)).toThrow(
     expect.objectContaining({ code: 'INVALID_ARGUMENT', message: expect.stringMatching(message) }),
   )
+})
+
+it('rejects a name in place of a definition', async () => {
+  const { a } = await pair()
+  const message = expect.stringContaining('defineRequest()')
+  expect(() => a.rpc('name' as never)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT', message }))
+  expect(() => a.ring('r').rpc('name' as never)).toThrow(expect.objectContaining({ code: 'OPTION_INVALID', message }))
 })

@@ -46,6 +46,6 @@ it('ring.request sends its headers with every attempt', async () => {
   await b!.ring('workers').join()
   const answer = a!.ring('workers').request('key', 'tenant', 1, { headers: { tenant: 'acme' } })
   await soon(() => expect(b!.metrics().messaging.drops.has('NO_HANDLER')).toBe(true))
-  b!.handle('tenant', (_body, { headers }) => headers.tenant)
+  b!.handle('tenant', (_body, { headers }) => headers?.tenant)
   expect(await answer).toBe('acme')
 })

@@ -128,7 +128,7 @@ it('forwarded headers do not replace the trace context', async () => {
   const spans = registerSdk()
   const { a, b } = await pair()
   b.handle('outer', (_body, { headers }) => b.request('a', 'inner', 1, { headers }))
-  a.handle('inner', (_body, { headers }) => headers.tenant)
+  a.handle('inner', (_body, { headers }) => headers?.tenant)
   expect(await a.request('b', 'outer', 1, { headers: { tenant: 'acme' } })).toBe('acme')
   const inner = (kind: SpanKind) => spans(kind).find(({ name }) => name === 'inner')!
   expect(inner(SpanKind.SERVER).parentSpanContext?.spanId).toBe(inner(SpanKind.CLIENT).spanContext().spanId)
@@ -137,7 +137,7 @@ it('forwarded headers do not replace the trace context', async () => {
 it('a call whose headers leave no room for the trace context is sent without it', async () => {
   registerSdk()
   const { a, b } = await pair()
-  b.handle('names', (_body, { headers }) => Object.keys(headers))
+  b.handle('names', (_body, { headers }) => Object.keys(headers!))
   expect(await a.request('b', 'names', 1, { headers: { a: 'x'.repeat(16 * 1024 - 1) } })).toEqual(['a'])
   expect(a.metrics().messaging.drops.get('trace-headers-invalid')).toBe(1)
 })
@@ -156,10 +156,10 @@ it('a body or an answer that its schema rejects fails the span', async () => {
   const never = {
     '~standard': { version: 1, vendor: 'test', validate: () => ({ issues: [{ message: 'no' }] }) },
   } as const
-  b.handle(defineRequest('body', { body: never }), () => {})
+  b.rpc(defineRequest('body', { body: never })).handle(() => {})
   b.handle('answer', () => 1)
   await expect(a.request('b', 'body')).rejects.toThrow()
-  await expect(a.request('b', defineRequest('answer', { answer: never }), undefined)).rejects.toThrow()
+  await expect(a.rpc(defineRequest('answer', { answer: never })).request('b', undefined)).rejects.toThrow()
   const errors = (kind: SpanKind) => spans(kind).map(({ attributes }) => attributes['error.type'])
   expect(errors(SpanKind.CLIENT)).toEqual(['BODY_INVALID', 'ANSWER_INVALID'])
   expect(errors(SpanKind.SERVER)).toEqual(['BODY_INVALID', undefined])
@@ -210,6 +210,6 @@ describe('a topic', () => {
 
 it('the API without an SDK adds no headers', async () => {
   const { a, b } = await pair()
-  b.handle('names', (_body, { headers }) => Object.keys(headers))
+  b.handle('names', (_body, { headers }) => Object.keys(headers!))
   expect((await inTrace('ada', () => a.request('b', 'names'))).result).toEqual([])
 })

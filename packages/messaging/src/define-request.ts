@@ -15,7 +15,7 @@ import {
 } from '@hearsay/runtime/internal'
 import { assertValidRequestName, invalidArgument } from './call-errors.ts'
 import { MessagingError } from './errors.ts'
-import type { RequestContext } from './member-calls.ts'
+import type { HandlerContext } from './member-calls.ts'
 
 /** The schemas of a request: Zod, Valibot, ArkType or any other Standard Schema. */
 export interface RequestSchemas<Body = unknown, Answer = unknown, BodyInput = Body, AnswerInput = Answer> {
@@ -32,14 +32,14 @@ type Returned<Answer> = [Answer] extends [void] ? Answer | PlainValue : Answer
 /** The handler of a defined request. */
 export type HandlerOf<Definition extends RequestDefinition> = (
   body: RequestTypes<Definition>['body'],
-  context: RequestContext,
+  context: HandlerContext,
 ) => Returned<RequestTypes<Definition>['answerInput']> | PromiseLike<Returned<RequestTypes<Definition>['answerInput']>>
 
 const schema = must('a Standard Schema, such as one of Zod, Valibot or ArkType', isStandardSchema)
 const checks: Checks<RequestSchemas> = { body: schema, answer: schema }
 
 /**
- * Defines a request for `handle`, `request`, `notify` and `ring.request`, which infer the body and the answer from it. Give either the
+ * Defines a request for `node.rpc()` and `ring.rpc()`, which infer the body and the answer from it. Give either the
  * types, `defineRequest<Body, Answer>('name')`, or schemas. A part that has neither is `void`. What is sent must be bytes or plain data.
  *
  * Each schema runs once, on the member that receives the value. An invalid body rejects the request with BODY_INVALID, and the handler

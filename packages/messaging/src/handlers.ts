@@ -27,8 +27,8 @@ export interface RequestContext {
   readonly from: string
   /** Aborts when the answer is no longer needed or cannot be delivered. */
   readonly signal: AbortSignal
-  /** The headers of the request. Empty if it has none. */
-  readonly headers: MessageHeaders
+  /** The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build a context without it. */
+  readonly headers?: MessageHeaders
 }
 
 export type RequestHandler = (body: Body, context: RequestContext) => Body | Promise<Body>

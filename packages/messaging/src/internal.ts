@@ -5,6 +5,7 @@ export type {
   Abortable,
   BroadcastResult,
   GapEvent,
+  HandlerContext,
   NodeMessage,
   NotifyOptions,
   RejoinEvent,
@@ -17,6 +18,7 @@ export type { MemberMessaging } from './member-messaging.ts'
 export { MAX_WAITING_MESSAGES } from './message-readers.ts'
 export { NodeListeners } from './node-listeners.ts'
 export { Presences } from './presence/presences.ts'
+export { bindRpc, type Rpc } from './rpc.ts'
 export { storePeers } from './store-peers.ts'
 export {
   defineTopic,

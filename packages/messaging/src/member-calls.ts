@@ -57,6 +57,12 @@ export interface RequestContext {
   readonly from: string
   /** Aborts when the answer is no longer needed: the request was aborted or timed out, or the caller died or left. */
   readonly signal: AbortSignal
+  /** The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build a context without it. */
+  readonly headers?: MessageHeaders
+}
+
+/** The second argument of a handler that is registered through `rpc()`. */
+export interface HandlerContext extends RequestContext {
   /** The caller's headers, including its trace context. The object has no prototype, and is empty if there are no headers. */
   readonly headers: MessageHeaders
 }

@@ -10,10 +10,9 @@ import {
   type Checks,
   checkedLater,
   flag,
-  isRequestDefinition,
   must,
   type RequestDefinition,
-  requestName,
+  type StandardSchema,
 } from '@hearsay/runtime/internal'
 import { Announcements } from './announcements.ts'
 import { decodeBody, encodePooledBody } from './bodies.ts'
@@ -161,16 +160,16 @@ export class Messages {
 
   request<Answer>(
     to: string,
-    request: string | RequestDefinition,
+    name: string,
     body: unknown,
     options?: RequestOptions,
+    definition?: RequestDefinition,
   ): Promise<Answer> {
-    const name = requestName(request)
     try {
       assertValidCall(to, options, requestChecks)
       assertValidRequestName(name)
       const encoded = encodePooledBody(body)
-      const asking = new Asking<Answer>(to, this.#failed, isRequestDefinition(request) ? request : undefined)
+      const asking = new Asking<Answer>(to, this.#failed, definition)
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       asking.span = outgoing?.span
       this.messaging.ask(to, name, outgoing?.body ?? encoded, options, asking)
@@ -198,9 +197,7 @@ export class Messages {
     }
   }
 
-  handle<Asked>(request: string | RequestDefinition, handler: RequestHandler<Asked>): () => void {
-    const name = requestName(request)
-    const schema = isRequestDefinition(request) ? request.body : undefined
+  handle<Asked>(name: string, handler: RequestHandler<Asked>, schema?: StandardSchema): () => void {
     const run = tracedHandler(name, (body, context) => {
       const answer = this.#validation.call(handler as RequestHandler, schema, decodeBody(body), context)
       return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)

@@ -1,10 +1,10 @@
 /** The messaging methods of a node, as applications see them. */
 
 import type { Member } from '@hearsay/membership'
-import type { RequestArguments, RequestDefinition, RequestTypes } from '@hearsay/runtime/internal'
-import type { HandlerOf } from './define-request.ts'
+import type { RequestDefinition } from '@hearsay/runtime/internal'
 import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from './member-calls.ts'
 import type { Presence } from './presence/types.ts'
+import type { Rpc } from './rpc.ts'
 import type { Topic, TopicDefinition } from './topics/definition.ts'
 
 /** Messages, broadcasts and requests between members. */
@@ -31,19 +31,11 @@ export interface MemberMessaging {
    * a minute for members that are declared dead; a member that returns after it was discarded receives a `gap` event.
    */
   broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
-  /** Registers the handler of a request from `defineRequest`. It runs only for bodies that match the schema. Returns a function that removes it. */
-  handle<Definition extends RequestDefinition>(definition: Definition, handler: HandlerOf<Definition>): () => void
   /**
    * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies and answers are bytes or plain data.
    * Returns a function that removes the handler. Throws a `MessagingError` with HANDLER_EXISTS if the name already has a handler.
    */
   handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
-  /** Sends a request from `defineRequest` and resolves with the answer. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
-  request<Definition extends RequestDefinition>(
-    to: string | Pick<Member, 'name'>,
-    definition: Definition,
-    ...rest: RequestArguments<Definition, RequestOptions>
-  ): Promise<RequestTypes<Definition>['answer']>
   /**
    * Calls a member's handler and resolves with its answer.
    *
@@ -56,14 +48,10 @@ export interface MemberMessaging {
     body?: unknown,
     options?: RequestOptions,
   ): Promise<Answer>
-  /** Calls the handler of a request from `defineRequest` without waiting for the answer. The receiver discards an invalid body with a warning. */
-  notify<Definition extends RequestDefinition>(
-    to: string | Pick<Member, 'name'>,
-    definition: Definition,
-    ...rest: RequestArguments<Definition, NotifyOptions>
-  ): Promise<void>
   /** Calls a member's handler without waiting for the answer. Resolves when the member acknowledges the notification. Ordered with `send`. */
   notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
+  /** Returns typed `handle`, `request` and `notify` methods for a request from `defineRequest`. */
+  rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   /**
    * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every member that they know. Await it before
    * serving data that depends on broadcasts. `missed` lists the members that did not respond.

@@ -1,13 +1,12 @@
 /** A hash ring as an application uses it: join, leave, look keys up, follow changes. */
 
 import type { UnixMs } from '@hearsay/kv/contract'
-import { whenAborted } from '@hearsay/runtime'
+import { shown, whenAborted } from '@hearsay/runtime'
 import {
   isRequestDefinition,
   type RequestArguments,
   type RequestDefinition,
   type RequestTypes,
-  requestName,
 } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
 import { InstanceState, stateNumber } from './instances/instance-desc.ts'
@@ -68,6 +67,15 @@ export interface KeyOwner {
   readonly isLocal: boolean
   /** The owner and its successors, up to the replication factor. */
   readonly replicas: readonly InstanceView[]
+}
+
+/** The methods of a ring for one request from `defineRequest`. */
+export interface RingRpc<Definition extends RequestDefinition> {
+  /** Sends the request to the owner of a key, like {@link Ring.request}. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
+  request(
+    key: string | number,
+    ...rest: RequestArguments<Definition, OwnerRequestOptions>
+  ): Promise<RequestTypes<Definition>['answer']>
 }
 
 /**
@@ -259,12 +267,6 @@ export class Ring {
     return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
   }
 
-  /** Sends a request from `defineRequest` to the {@link owner} of a key. With schemas, it may also reject with BODY_INVALID or ANSWER_INVALID. */
-  request<Definition extends RequestDefinition>(
-    key: string | number,
-    definition: Definition,
-    ...rest: RequestArguments<Definition, OwnerRequestOptions>
-  ): Promise<RequestTypes<Definition>['answer']>
   /**
    * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. If
    * the request was not delivered, the owner is looked up again and the request is retried. With `repeatable`, it is
@@ -275,15 +277,27 @@ export class Ring {
     key: string | number,
     name: string,
     body?: unknown,
-    options?: OwnerRequestOptions,
-  ): Promise<Answer>
-  request<Answer>(
-    key: string | number,
-    request: string | RequestDefinition,
-    body?: unknown,
     options: OwnerRequestOptions = {},
   ): Promise<Answer> {
-    const name = requestName(request)
+    return this.#requestOwner(key, name, body, options)
+  }
+
+  /** Returns a typed {@link request} method for a request from `defineRequest`. */
+  rpc<Definition extends RequestDefinition>(definition: Definition): RingRpc<Definition> {
+    if (!isRequestDefinition(definition))
+      throw new RingError('OPTION_INVALID', `rpc() takes the result of defineRequest(), not ${shown(definition)}`)
+    return {
+      request: (key, ...[body, options = {}]) => this.#requestOwner(key, definition.name, body, options, definition),
+    }
+  }
+
+  #requestOwner<Answer>(
+    key: string | number,
+    name: string,
+    body: unknown,
+    options: OwnerRequestOptions,
+    definition?: RequestDefinition,
+  ): Promise<Answer> {
     const { ask } = this.#options
     if (!ask)
       return Promise.reject(
@@ -297,7 +311,7 @@ export class Ring {
       owner,
       (instance, time) => {
         const answer = ask(instance, name, body, time)
-        return isRequestDefinition(request) ? answer.then((value) => request.parseAnswer(value, instance.id)) : answer
+        return definition ? answer.then((value) => definition.parseAnswer(value, instance.id)) : answer
       },
       options,
       this.#system,

@@ -34,7 +34,3 @@ export type RequestArguments<
 /** Recognizes a definition by its shape, so that one from another installed copy of hearsay works too. */
 export const isRequestDefinition = (value: unknown): value is RequestDefinition =>
   typeof value === 'object' && typeof (value as Partial<RequestDefinition> | null)?.parseAnswer === 'function'
-
-/** The name of a request that is given by name or by definition. Anything else is returned as it is, for the caller to reject. */
-export const requestName = (request: string | RequestDefinition): string =>
-  isRequestDefinition(request) ? request.name : request

@@ -1,25 +1,15 @@
 /** The part of a hearsay node that this package uses. */
-import type { HearsayNode, Member, NotifyOptions, PlainValue, RequestHandler, RequestOptions } from '@hearsay/node'
+import type { HearsayNode } from '@hearsay/node'
 
 /**
  * The subset of a hearsay node that an adapter or emitter uses. Without `announce`, `members` and `on`, broadcasts may be missed right
  * after startup and while a server is paused.
  */
-export interface ClusterNode
-  extends Pick<HearsayNode, 'name' | 'unpublish' | 'published' | 'watchPublished'>,
-    Partial<Pick<HearsayNode, 'announce' | 'on' | 'off'>> {
-  // The node overloads these methods. A wrapper has to implement only the signatures that take a name.
-  handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
-  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
-  request<Answer = unknown>(
-    to: string | Pick<Member, 'name'>,
-    name: string,
-    body?: unknown,
-    options?: RequestOptions,
-  ): Promise<Answer>
-  publish(key: string, value: PlainValue): Promise<void>
-  members?(): readonly Member[]
-}
+export type ClusterNode = Pick<
+  HearsayNode,
+  'name' | 'handle' | 'notify' | 'request' | 'publish' | 'unpublish' | 'published' | 'watchPublished'
+> &
+  Partial<Pick<HearsayNode, 'announce' | 'members' | 'on' | 'off'>>
 
 /** Whether the node retains notifications for a member that is declared dead, and emits `gap` and `rejoin`. */
 export const canResume = (node: ClusterNode): boolean => typeof node.announce === 'function'

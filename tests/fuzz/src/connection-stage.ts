@@ -140,7 +140,7 @@ export class Victim {
     })
     for (const name of handlers)
       this.messaging.handle(name, (body, { signal, headers }) => {
-        const entries = Object.entries(headers)
+        const entries = Object.entries(headers!)
         if (entries.length > 0) this.#received.push(withHeaders(entries))
         take(body.bytes)
         if (name === 'echo') return body
