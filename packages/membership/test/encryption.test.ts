@@ -185,7 +185,7 @@ describe('a state', () => {
     expect(warnings).toEqual([])
     const { joinedCount, seeds } = await world.finish(c.join([b.address]))
     expect(joinedCount).toBe(0)
-    expect(JSON.stringify(seeds)).toMatch(/at most 20971520/)
+    expect(JSON.stringify(seeds)).toMatch(/the limit is 20971520/)
     expect(drops(c)['own-state-too-large']).toBe(1)
     expect(warnings).toEqual([expect.stringMatching(/local state exceeds the size/)])
   })
