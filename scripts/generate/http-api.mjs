@@ -21,15 +21,15 @@ const common = [
 ]
 const text = `# HTTP API
 
-The routes of a member, as \`hearsayd\` and \`@hearsay/admin\` serve them. Each member has this description in OpenAPI 3.1, with all types, at
-\`/api/v1/openapi.json\`. This page is made from it by \`npm run generate\`.
+The routes of a member, as \`hearsayd\` and \`@hearsay/admin\` serve them. Each member serves the full OpenAPI 3.1 description at
+\`/api/v1/openapi.json\`. This page is generated from it by \`npm run generate\`.
 
-Keys in paths are percent-encoded, slashes as \`%2F\`. [Who may do what](../deployment.md#the-http-api). Every refusal is \`application/problem+json\`, and
-its \`type\` is \`urn:hearsay:problem:\` and one of the names in the last column or of these: ${common.map((name) => `\`${name}\``).join(', ')}.
+Keys in paths are percent-encoded, slashes as \`%2F\`. See [access control](../deployment.md#the-http-api). Every error response is \`application/problem+json\`, and
+its \`type\` is \`urn:hearsay:problem:\` followed by a name from the last column, or one of: ${common.map((name) => `\`${name}\``).join(', ')}.
 
 ${routes().join('\n')}
 
-Pages for people are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`. The last two are those of dskit; with \`Accept: application/json\` they answer dskit's JSON.
+The HTML pages are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`. The last two match dskit's, and with \`Accept: application/json\` they return dskit's JSON.
 `
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {

@@ -24,8 +24,8 @@ function render() {
   const parts = [
     '# Limits',
     '',
-    'Every length, table and queue that others can fill has a bound with a name. What exceeds it is refused or dropped, and',
-    'counted by reason. This page is made from the source by `npm run generate`.',
+    'Every length, table and queue that a peer can fill has a named limit. Input beyond it is rejected or dropped, and',
+    'counted by reason. This page is generated from the source by `npm run generate`.',
   ]
   for (const { name, bounds } of sections.filter(({ bounds }) => bounds.length > 0)) {
     const rows = bounds.map((each) => [`\`${each.name}\``, each.value, each.meaning, `\`${each.file}\``])

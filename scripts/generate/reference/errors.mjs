@@ -22,12 +22,12 @@ export function errorsPage({ checker, exports }, problems) {
   return [
     '# Errors and warnings',
     '',
-    'Codes do not change, so that programs can branch on them, and alerts can name them. This page is made from the source by',
+    'Codes are stable, so programs and alerts can match on them. This page is generated from the source by',
     '`npm run generate`.',
     '',
     '## Warnings',
     '',
-    'Each warning and each error in a log has a `code`. Without a `logger` they are warnings of the process (`HearsayWarning`).',
+    'Every logged warning and error has a `code`. Without a `logger`, they are emitted as process warnings (`HearsayWarning`).',
     '',
     ...table(warnings),
     ...errorClasses().flatMap(({ name, from, summary, codes }) => [
@@ -94,5 +94,5 @@ function readSources() {
 function table(codes) {
   const sentence = (text) => text.charAt(0).toUpperCase() + text.slice(1)
   const rows = codes.map(({ code, what, fix }) => [`\`${code}\``, what, sentence(fix)])
-  return aligned([['code', 'what happened', 'what to do'], ...rows])
+  return aligned([['code', 'cause', 'remedy'], ...rows])
 }

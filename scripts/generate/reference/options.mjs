@@ -26,7 +26,7 @@ export function optionsPage({ checker, exports }, problems) {
   const lines = [
     '# Options',
     '',
-    'Every option of the functions and classes that programs call. Times are in milliseconds. This page is made from the source by',
+    'The options of all public functions and classes. Durations are in milliseconds. This page is generated from the source by',
     '`npm run generate`.',
   ]
   const others = [...exports.keys()].filter((entry) => !firstEntries.includes(entry) && !left.test(entry))
