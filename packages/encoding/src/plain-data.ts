@@ -79,30 +79,6 @@ function encodeExclusively(value: unknown, shared: Uint8Array, offset: number): 
 }
 
 /**
- * Like {@link encodeData}, but writes into `target` at `offset`. Returns the offset after the value, or -1 if it does
- * not fit. An invalid value may also return -1 instead of throwing. After -1 or an error, the bytes from `offset` on
- * are unspecified.
- *
- * Getters in the value run during the call. The caller must not let them write to `target`.
- */
-export function encodeDataInto(
-  value: unknown,
-  target: Uint8Array,
-  offset: number,
-  path: string,
-  invalid: InvalidData,
-): number {
-  const limit = Math.min(target.length, offset + MAX_FAST_BYTES)
-  const end = fastEncode(value, target, offset, limit, 0)
-  if (end >= 0) return end
-  if (end === NO_ROOM && limit === target.length) return -1
-  const bytes = referenceEncode(value, path, invalid)
-  if (bytes.length > target.length - offset) return -1
-  target.set(bytes, offset)
-  return offset + bytes.length
-}
-
-/**
  * Decodes one MessagePack value. The result does not reference `encoded`. Safe for untrusted input: throws unless the
  * input is exactly one plain value.
  */

@@ -5,9 +5,9 @@ import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
-import { fastEncode } from '../src/plain-data/fast-encoder.ts'
+import { fastEncode, NO_ROOM } from '../src/plain-data/fast-encoder.ts'
 import { referenceDecode, referenceEncode } from '../src/plain-data/reference.ts'
-import { decodeData, decodeDataRange, encodeData, encodeDataInto } from '../src/plain-data.ts'
+import { decodeData, decodeDataRange, encodeData } from '../src/plain-data.ts'
 import { damage } from './property-samples.ts'
 
 class Invalid extends Error {}
@@ -148,22 +148,16 @@ describe('the codec', () => {
   })
 
   it('encodes into a buffer exactly when the value fits, and writes nothing before or after it', () => {
-    const foreign = fc.constantFrom<unknown>(runInNewContext('({ a: [1, "text"] })'))
     fc.assert(
-      fc.property(
-        fc.oneof(usualValues, foreign),
-        fc.nat(9),
-        fc.integer({ min: -16, max: 3 }),
-        (value, offset, spare) => {
-          const expected = referenceEncode(value, '$', invalid)
-          const target = new Uint8Array(offset + Math.max(0, expected.length + spare)).fill(0xc1)
-          const end = encodeDataInto(value, target, offset, '$', invalid)
-          expect(end).toBe(spare < 0 ? -1 : offset + expected.length)
-          if (spare < 0) return
-          const whole = Buffer.concat([Buffer.alloc(offset, 0xc1), expected, Buffer.alloc(spare, 0xc1)])
-          expect(Buffer.compare(target, whole)).toBe(0)
-        },
-      ),
+      fc.property(usualValues, fc.nat(9), fc.integer({ min: -16, max: 3 }), (value, offset, spare) => {
+        const expected = referenceEncode(value, '$', invalid)
+        const target = new Uint8Array(offset + Math.max(0, expected.length + spare)).fill(0xc1)
+        const end = fastEncode(value, target, offset, target.length, 0)
+        expect(end).toBe(spare < 0 ? NO_ROOM : offset + expected.length)
+        if (spare < 0) return
+        const whole = Buffer.concat([Buffer.alloc(offset, 0xc1), expected, Buffer.alloc(spare, 0xc1)])
+        expect(Buffer.compare(target, whole)).toBe(0)
+      }),
       runs,
     )
   })

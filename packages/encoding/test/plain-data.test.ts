@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { fromHex, toHex } from '../src/index.ts'
 import { fastDecode } from '../src/plain-data/fast-decoder.ts'
 import { referenceEncode } from '../src/plain-data/reference.ts'
-import { decodeData, encodeData, encodeDataInto, encodePooledData, MAX_VALUE_OBJECTS } from '../src/plain-data.ts'
+import { decodeData, encodeData, encodePooledData } from '../src/plain-data.ts'
 
 const invalid = (message: string): Error => new Error(message)
 
@@ -71,16 +71,6 @@ it('writes the longer headers of a list and an object of 65,536 entries', () => 
     expect(Buffer.compare(bytes, referenceEncode(value, '$', invalid))).toBe(0)
     expect(fastDecode(bytes, 0, bytes.length)).toEqual(value)
   }
-})
-
-it('encodes a value into a buffer beyond the size of the fast pass, and still counts its objects', () => {
-  const target = new Uint8Array(3 * MAX_VALUE_OBJECTS)
-  const text = 'x'.repeat(2 * MAX_VALUE_OBJECTS)
-  const end = encodeDataInto(text, target, 3, '$', invalid)
-  expect(decodeData(target.subarray(3, end), invalid) === text).toBe(true)
-  expect(encodeDataInto(text, target, MAX_VALUE_OBJECTS, '$', invalid)).toBe(-1)
-  const lists = Array.from({ length: MAX_VALUE_OBJECTS }, () => [])
-  expect(() => encodeDataInto(lists, target, 0, '$', invalid)).toThrow(/too large/)
 })
 
 it('allocates no more list elements than the input has bytes', () => {
