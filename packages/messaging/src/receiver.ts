@@ -1,4 +1,5 @@
 /** Hands what members send to the application, and applies backpressure when it cannot keep up. */
+import { deferred } from './deferred.ts'
 import { Flow, type ReceivedFrame } from './frames.ts'
 import type { Handlers } from './handlers.ts'
 import { Inbox, isCall, MUTUAL_PAUSE_BYTES } from './inbox.ts'
@@ -149,11 +150,3 @@ export class Receiver<S extends Source> {
 }
 
 const handlerOf = (frame: ReceivedFrame): string | undefined => (frame.kind === 'request' ? frame.name : undefined)
-
-function deferred(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let resolve = (): void => {}
-  const promise = new Promise<void>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
-}

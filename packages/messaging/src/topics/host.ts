@@ -23,16 +23,3 @@ export interface TopicsHost {
 
 /** Whether an error shows that the member is a Go program or a release without topics. */
 export const isUnsupported = ({ code }: MessagingError): boolean => code === 'NOT_SUPPORTED' || code === 'NO_HANDLER'
-
-export interface Deferred {
-  readonly promise: Promise<void>
-  resolve(): void
-}
-
-export function deferred(): Deferred {
-  let resolve!: () => void
-  const promise = new Promise<void>((settle) => {
-    resolve = settle
-  })
-  return { promise, resolve }
-}

@@ -4,9 +4,10 @@
  * confirms it only later causes a gap.
  */
 import { Fifo } from '@hearsay/runtime'
+import { type Deferred, deferred } from '../deferred.ts'
 import type { MessagingError } from '../errors.ts'
 import { RETENTION_MS } from '../retention.ts'
-import { type Deferred, deferred, isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { encodeUpdate, type Interest, ReplyFlag, UpdateFlag } from './wire.ts'
 
 /** The delay before an update is retried grows by this much with each failure. */

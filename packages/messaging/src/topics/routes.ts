@@ -2,12 +2,14 @@
  * The publisher's half of the protocol: which member subscribes to which topic. A member asks for these tables when it first publishes. Until
  * the table of a member is complete, every message is held for it, and is filtered afterwards.
  */
+
+import { type Deferred, deferred } from '../deferred.ts'
 import { MessagingError } from '../errors.ts'
 import { CONSUMER_STALL_MS } from '../inbox.ts'
 import type { RetainedCall } from '../options.ts'
 import { MAX_WAITING_BYTES } from '../outbox.ts'
 import { RETENTION_MS } from '../retention.ts'
-import { type Deferred, deferred, isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { MAX_SUBSCRIPTIONS } from './subscriptions.ts'
 import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wire.ts'
 
