@@ -5,6 +5,7 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { answer } from '../command-line/answer.ts'
+import { dismiss } from '../command-line/dismiss.ts'
 
 const WORKER = 'HEARSAY_EXPERIMENT_WORKER'
 
@@ -80,7 +81,7 @@ function lead(
       if (task) child.send(task)
       else {
         finished = true
-        child.disconnect()
+        dismiss(child)
       }
     }
     child.on('message', ({ index, result, error }: { index: number; result?: unknown; error?: string }) => {

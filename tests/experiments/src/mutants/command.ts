@@ -5,6 +5,7 @@ import { normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { build, type Plugin } from 'esbuild'
+import { dismiss } from '../command-line/dismiss.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
 import { disseminationMutants } from '../dissemination/mutants.ts'
@@ -167,6 +168,7 @@ function ask(file: string, request: SearchRequest): Promise<SearchResult> {
     }, PATIENCE_MS)
     child.on('message', (message: SearchResult) => {
       result = message
+      dismiss(child)
     })
     child.on('exit', (code) => {
       clearTimeout(timer)

@@ -1,6 +1,7 @@
 /** Work for several processors: child processes that run the very program that this is, one seed after the other. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { answer } from '../command-line/answer.ts'
+import { dismiss } from '../command-line/dismiss.ts'
 
 /** What a worker is asked: plain data. */
 export interface SeedRequest<Options> {
@@ -59,7 +60,7 @@ async function runWorker<Options, Result>(
   await new Promise<void>((resolve, reject) => {
     const next = (): void => {
       const { value, done } = requests.next()
-      if (done) worker.disconnect()
+      if (done) dismiss(worker)
       else worker.send(value)
     }
     worker.on('message', (response: SeedResponse<Result>) => {
@@ -67,6 +68,8 @@ async function runWorker<Options, Result>(
       next()
     })
     worker.on('error', reject)
-    worker.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a worker ended with status ${code}`))))
+    worker.on('exit', (code) =>
+      worker.killed || code === 0 ? resolve() : reject(new Error(`a worker ended with status ${code}`)),
+    )
   })
 }
