@@ -1,10 +1,24 @@
 // Goal: a member of ours disturbs no Alertmanager. Method: Debian's own on loopback; what their API says is what counts,
 // and none may log a warning.
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { Alertmanager } from '../src/agents/alertmanager.ts'
 import { ourNode } from '../src/our-node.ts'
 import { waitFor } from '../src/wait-for.ts'
+
+/**
+ * Creates three silences, of which one must arrive before the first push/pull could bring it. An Alertmanager gossips each silence three times
+ * to random peers, so a single one occasionally misses a given peer.
+ */
+async function expectGossip(from: Alertmanager, to: Alertmanager, comment: string): Promise<void> {
+  for (let count = 0; count < 3; count++) {
+    await from.silence(comment)
+    // Silences that share a packet would be lost together.
+    await sleep(500)
+  }
+  await waitFor(`the silence "${comment}" is gossiped`, async () => (await to.silences()).includes(comment))
+}
 
 it('our member is listed as a peer of Alertmanagers, last by name, and silences still spread while it is there and after it left', async () => {
   await using first = await Alertmanager.start()
@@ -15,13 +29,11 @@ it('our member is listed as a peer of Alertmanagers, last by name, and silences 
   for (const alertmanager of [first, second])
     await waitFor('all three are listed', async () => (await peers(alertmanager)).length === 3)
   expect((await peers(first)).at(-1)).toBe(node.name)
-  await first.silence('one')
-  await waitFor('the silence gets around', async () => (await second.silences()).includes('one'))
+  await expectGossip(first, second, 'one')
   await node.leave()
   for (const alertmanager of [first, second])
     await waitFor('we are listed no more', async () => !(await peers(alertmanager)).includes(node.name))
-  await second.silence('two')
-  await waitFor('and the next one', async () => (await first.silences()).includes('two'))
+  await expectGossip(second, first, 'two')
   expect([...first.complaints(), ...second.complaints()]).toEqual([])
 })
 
