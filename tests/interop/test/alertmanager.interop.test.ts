@@ -9,7 +9,7 @@ import { waitFor } from '../src/wait-for.ts'
 
 /**
  * Creates three silences, of which one must arrive before the first push/pull could bring it. An Alertmanager gossips each silence three times
- * to random peers, so a single one occasionally misses a given peer.
+ * to random peers, and our member does not forward it, so a single one occasionally misses the other Alertmanager.
  */
 async function expectGossip(from: Alertmanager, to: Alertmanager, comment: string): Promise<void> {
   for (let count = 0; count < 3; count++) {
