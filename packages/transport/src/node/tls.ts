@@ -329,7 +329,8 @@ function certificateFault(code: string, whose: string, identity: TlsIdentity): s
 
 /** The message for a TLS alert of the peer. */
 function alertSentence(code: string, who: string, identity: TlsIdentity): string | undefined {
-  const alert = /^ERR_SSL_(?:SSLV3|TLSV1|TLSV13)_ALERT_(\w+)$/.exec(code)?.[1]
+  // OpenSSL names an alert after the protocol that introduced it, and 3.2 renamed SSLV3 to SSL/TLS.
+  const alert = /^ERR_SSL_[A-Z0-9/]+_ALERT_(\w+)$/.exec(code)?.[1]
   switch (alert) {
     case undefined:
       return undefined
