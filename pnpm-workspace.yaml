@@ -74,7 +74,7 @@ catalog:
   tsup: 8.5.1
   turbo: 2.11.11
   typescript: 6.0.3
-  # The native compiler checks types in a quarter of the time. It has no API, which the build of declarations needs.
+  # The native compiler checks types and writes declarations. It has no API, which the scripts that read our sources need.
   typescript7: npm:typescript@7.0.2
   # The next major version needs Node.js 22.19.
   undici: 7.30.5

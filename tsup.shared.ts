@@ -1,13 +1,14 @@
 import type { Options } from 'tsup'
+import { writeDeclarations } from './tsup.declarations.ts'
 
-/** A published library: ESM with declarations, one file an entry, dependencies left outside. */
+/** A published library: ESM with one file per entry point, and declarations. Dependencies are not bundled. */
 export const library = (entry: string[] = ['src/index.ts']): Options => ({
   entry,
   format: ['esm'],
   target: 'node20',
-  dts: { compilerOptions: { ignoreDeprecations: '6.0', customConditions: [] } },
   sourcemap: true,
   clean: true,
+  onSuccess: async () => writeDeclarations(entry),
 })
 
 /** A program run from a checkout: everything bundled, ours from sources, so that it starts without a build of the libraries. */

@@ -1,0 +1,51 @@
+// Writes a package's declarations with the native TypeScript compiler. tsup's own `dts` option starts the JavaScript compiler and checks
+// the package's types again, which takes several times as long as the rest of the build. `npm run typecheck` checks them.
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, relative, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const root = fileURLToPath(new URL('.', import.meta.url))
+
+/** A relative module specifier after `from` or `import`, with the path captured without its extension. */
+const RELATIVE_IMPORT = /(\b(?:from|import)\s*\(?\s*["'])(\.\.?\/[^"']+)\.ts(?=["'])/g
+
+/** Writes the declarations of the entry points, and of the modules that those import, to `dist`. Paths are relative to the working directory. */
+export function writeDeclarations(entries: string[]): void {
+  const emitted = mkdtempSync(join(tmpdir(), 'hearsay-declarations-'))
+  try {
+    emit(entries, emitted)
+    const files = new Set(entries.map((entry) => relative('src', entry).replace(/\.ts$/, '.d.ts')))
+    // Iteration also visits the files that are added on the way. The others describe private modules, and are not published.
+    for (const file of files) {
+      const code = readFileSync(join(emitted, file), 'utf8').replace(RELATIVE_IMPORT, (_, before, path) => {
+        files.add(join(dirname(file), `${path}.d.ts`))
+        return `${before}${path}.js`
+      })
+      mkdirSync(join('dist', dirname(file)), { recursive: true })
+      writeFileSync(join('dist', file), code)
+    }
+  } finally {
+    rmSync(emitted, { recursive: true, force: true })
+  }
+}
+
+function emit(entries: string[], outDir: string): void {
+  const project = join(outDir, 'tsconfig.json')
+  const compilerOptions = {
+    noEmit: false,
+    noCheck: true,
+    declaration: true,
+    emitDeclarationOnly: true,
+    rootDir: resolve('src'),
+    outDir,
+    typeRoots: [join(root, 'node_modules/@types')],
+  }
+  const files = entries.map((entry) => resolve(entry))
+  writeFileSync(project, JSON.stringify({ extends: resolve('tsconfig.json'), compilerOptions, files, include: [] }))
+  // turbo already builds packages in parallel, and further threads repeat each other's work.
+  const args = [join(root, 'node_modules/typescript7/bin/tsc'), '--project', project, '--singleThreaded']
+  execFileSync(process.execPath, args, { stdio: 'inherit' })
+}
