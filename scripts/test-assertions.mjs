@@ -1,12 +1,12 @@
 // Checks that every test can fail: it has an assertion, each `expect` has a matcher and is awaited where needed, and no test asks
 // Vitest to retry it. A lint check and not Vitest's `requireAssertions`, which knows neither node:assert, fast-check nor our waits.
 
-import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
 import { root } from './lock.mjs'
+import { sourceFiles } from './source-files.mjs'
 
 /** Callees that assert. The last ones are helpers from other files that throw when their condition does not hold. */
 const ASSERTIONS = [
@@ -85,10 +85,7 @@ function descendants(node, all = []) {
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  const listing = ['ls-files', '--cached', '--others', '--exclude-standard', '*.test.ts', '*.test.js']
-  const files = execFileSync('git', listing, { cwd: root, encoding: 'utf8' })
-    .split('\n')
-    .filter((file) => file !== '' && existsSync(join(root, file)))
+  const files = sourceFiles(root).filter((file) => /\.test\.[jt]s$/.test(file))
   const problems = files.flatMap((file) => problemsOf(file, readFileSync(join(root, file), 'utf8')))
   for (const problem of problems) console.error(problem)
   console.log(`test assertions: ${files.length} files, ${problems.length} problems`)

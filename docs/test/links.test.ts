@@ -1,24 +1,19 @@
 // Goal: no link of a page leads nowhere, also where the registry shows the README of a package. Method: links and headings are found by a parser of
 // Markdown, and headings get the anchors that GitHub gives them.
-import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import GithubSlugger from 'github-slugger'
 import MarkdownIt from 'markdown-it'
 import { describe, expect, it } from 'vitest'
+import { sourceFiles } from '../../scripts/source-files.mjs'
 
 const root = join(import.meta.dirname, '..', '..')
 const readme = pathToFileURL(join(root, 'scripts', 'packages', 'readme.mjs')).href
 const { withAbsoluteLinks }: { withAbsoluteLinks(text: string, directory: string, base: string): string } =
   await import(readme)
-const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
-  cwd: root,
-  encoding: 'utf8',
-})
-  .trim()
-  .split('\n')
-  .filter((file) => existsSync(join(root, file)))
+const files = sourceFiles(root)
+const pages = files.filter((file) => file.endsWith('.md'))
 const markdown = new MarkdownIt({ html: true })
 const read = (file: string) => readFileSync(join(root, file), 'utf8')
 
@@ -62,15 +57,8 @@ describe('links', () => {
 
 // Tests also name pages that they write.
 it('sources name pages that exist', () => {
-  const found = execFileSync(
-    'git',
-    ['grep', '-IohE', 'docs/[a-zA-Z0-9/_-]+\\.(md|yaml|jsonl?)', '--', ':!pnpm-lock.yaml', ':!*.md', ':!tests'],
-    {
-      cwd: root,
-      encoding: 'utf8',
-    },
-  )
-  const named = new Set(found.trim().split('\n'))
+  const sources = files.filter((file) => !/^(tests\/|pnpm-lock\.yaml$)|\.md$/.test(file))
+  const named = new Set(sources.flatMap((file) => read(file).match(/docs\/[a-zA-Z0-9/_-]+\.(md|yaml|jsonl?)/g) ?? []))
   expect(named.size).toBeGreaterThan(10)
   expect([...named].filter((file) => !existsSync(join(root, file)))).toEqual([])
 })

@@ -1,5 +1,8 @@
 import { defineConfig } from 'vitest/config'
+import { requireHistory } from '../../scripts/releases.mjs'
 import { shared } from '../../vitest.shared.ts'
+
+requireHistory()
 
 // Real processes on loopback, which wait for each other most of the time.
 export default defineConfig({

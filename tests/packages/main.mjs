@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util'
 import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
+import { requireHistory } from '../../scripts/releases.mjs'
 import { checkAlone } from './alone.mjs'
 import { check, finish } from './check.mjs'
 import { followGettingStarted } from './getting-started.mjs'
@@ -26,6 +27,7 @@ import { checkTracing } from './tracing.mjs'
 const correctResults = (code) =>
   code.replace("{ method: 'PUT', body })).status, 200)", "{ method: 'PUT', body })).status, 201)")
 
+requireHistory()
 const { values } = parseArgs({ options: { node: { type: 'string', default: '' } } })
 const work = mkdtempSync(join(tmpdir(), 'hearsay-packages-'))
 try {

@@ -5,8 +5,6 @@ import { dirname, join } from 'node:path'
 import { CORRECTIONS } from './corrections.ts'
 import { checkoutRoot, git, RELEASED_COMMITS, type Release } from './sources.ts'
 
-export const RELEASES = Object.keys(RELEASED_COMMITS) as Release[]
-
 export const folderOf = (release: Release): string => join(import.meta.dirname, '.build', release)
 
 /** No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts`. */

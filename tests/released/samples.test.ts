@@ -9,8 +9,8 @@ import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { bundling } from '../../docs/test/bundling.ts'
-import { folderOf, RELEASES } from './extract.ts'
-import { checkoutRoot, git, RELEASED_COMMITS, type Release } from './sources.ts'
+import { folderOf } from './extract.ts'
+import { checkoutRoot, git, RELEASED_COMMITS, RELEASES, type Release } from './sources.ts'
 
 const root = checkoutRoot()
 

@@ -3,26 +3,15 @@ import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { checkoutRoot, git, RELEASED_COMMITS, type Release, requireHistory } from '../../scripts/releases.mjs'
 
-export const RELEASED_COMMITS = {
-  /** Its store knows only gossip and push/pull. */
-  '607bccd': '607bccd5b768d54b121f6f24224adbcb5568111c',
-  /** Its store has connections, and does not relay. */
-  '46ded5b': '46ded5b2b92dfbd1f6f189794861f3cef09470cc',
-} as const
-
-export type Release = keyof typeof RELEASED_COMMITS
-
-/** The root of the checkout. Asked of git, since this module also runs bundled in other folders. */
-export const checkoutRoot = (): string =>
-  execFileSync('git', ['rev-parse', '--show-toplevel'], { cwd: import.meta.dirname, encoding: 'utf8' }).trim()
-
-export const git = (...args: readonly string[]): Buffer =>
-  execFileSync('git', args, { cwd: checkoutRoot(), maxBuffer: 256 * 1024 * 1024 })
+export { checkoutRoot, git, RELEASED_COMMITS, RELEASES, type Release } from '../../scripts/releases.mjs'
 
 /** A folder from which `@hearsay/...` resolves to the sources of a commit. */
 export function packagesAt(commit: string): string {
   const folder = join(checkoutRoot(), 'tests', 'interop', 'bin', `released-${commit.slice(0, 12)}`)
+  requireHistory()
   if (!existsSync(folder))
     intoPlace(folder, (fresh) => {
       const packages = join(fresh, 'node_modules', '@hearsay')
@@ -31,6 +20,24 @@ export function packagesAt(commit: string): string {
         execFileSync('tar', ['-x', '-C', packages], { input: git('archive', ...tree) })
     })
   return folder
+}
+
+/** Imports a package of a release, such as `kv`. `Exports` is today's type of the part that the caller uses. */
+export function importReleased<Exports>(release: Release, name: string): Promise<Exports> {
+  const root = checkoutRoot()
+  const folder = packagesAt(RELEASED_COMMITS[release])
+  const file = join(folder, `${name}-exports.mjs`)
+  const flags = ['--bundle', '--platform=node', '--format=esm', '--conditions=@hearsay/source', '--log-level=error']
+  // The command and not the library, because the simulator bundles this module.
+  if (!existsSync(file))
+    intoPlace(file, (fresh) =>
+      execFileSync(join(root, 'node_modules', '.bin', 'esbuild'), [...flags, `--outfile=${fresh}`], {
+        cwd: folder,
+        input: `export * from '@hearsay/${name}'`,
+        env: { ...process.env, NODE_PATH: join(root, 'packages', 'kv', 'node_modules') },
+      }),
+    )
+  return import(pathToFileURL(file).href)
 }
 
 /** Makes a file or folder atomically. Another run may be making the same: each has its own, and either may take the name. */

@@ -1,31 +1,9 @@
 // Goal: stores of the released commits and of today agree on counters, sets and maps. Method: each release's own store, built from git history.
-import { existsSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
-import { buildSync } from 'esbuild'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import * as today from '../../packages/kv/src/index.ts'
-import { checkoutRoot, intoPlace, packagesAt, RELEASED_COMMITS } from './sources.ts'
+import { importReleased, RELEASES } from './sources.ts'
 
 type Kv = typeof today
-
-function kvAt(commit: string): Promise<Kv> {
-  const folder = packagesAt(commit)
-  const file = join(folder, 'kv-all-exports.mjs')
-  if (!existsSync(file)) {
-    const { outputFiles } = buildSync({
-      stdin: { contents: "export * from '@hearsay/kv'", resolveDir: folder },
-      nodePaths: [join(checkoutRoot(), 'packages', 'kv', 'node_modules')],
-      bundle: true,
-      platform: 'node',
-      format: 'esm',
-      conditions: ['@hearsay/source'],
-      write: false,
-    })
-    intoPlace(file, (fresh) => writeFileSync(fresh, outputFiles[0]!.contents))
-  }
-  return import(pathToFileURL(file).href)
-}
 
 /** A store with the value types of its own version. */
 class Member {
@@ -63,10 +41,10 @@ async function exchange(...members: readonly Member[]): Promise<void> {
     }
 }
 
-describe.each(Object.entries(RELEASED_COMMITS))('with a store of %s', (_, commit) => {
+describe.each(RELEASES)('with a store of %s', (release) => {
   let released: Kv
   beforeAll(async () => {
-    released = await kvAt(commit)
+    released = await importReleased(release, 'kv')
   })
 
   it.each(['today', 'released'])('an add on a member of %s survives a concurrent clear everywhere', async (version) => {

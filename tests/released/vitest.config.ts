@@ -1,11 +1,14 @@
 // Runs the programs of each released commit against the current packages: the samples of its documents (samples.test.ts), and its
-// own tests of its examples and guides.
+// own tests of its examples and guides. The other files here put its stores and nodes beside today's.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { requireHistory } from '../../scripts/releases.mjs'
 import { shared, usual } from '../../vitest.shared.ts'
-import { extract, folderOf, RELEASES } from './extract.ts'
-import type { Release } from './sources.ts'
+import { extract, folderOf } from './extract.ts'
+import { RELEASES, type Release } from './sources.ts'
+
+requireHistory()
 
 /** Old tests that are not run. All others in `docs/test` and `examples/NAME/test` are. */
 const LEFT_OUT: Readonly<Record<string, string>> = {
@@ -37,7 +40,7 @@ const oldTests = RELEASES.flatMap((release) => {
 export default defineConfig({
   ...shared,
   test: {
-    include: ['samples.test.ts', 'values.test.ts', ...oldTests],
+    include: ['*.test.ts', ...oldTests],
     testTimeout: usual.testTimeout,
     hookTimeout: usual.testTimeout,
     expect: usual.expect,

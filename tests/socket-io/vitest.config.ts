@@ -1,5 +1,8 @@
 import { defineConfig } from 'vitest/config'
+import { requireHistory } from '../../scripts/releases.mjs'
 import { shared, usual } from '../../vitest.shared.ts'
+
+requireHistory()
 
 // Real servers on loopback. The tests wait for them, and for pauses to end, most of the time.
 export default defineConfig({

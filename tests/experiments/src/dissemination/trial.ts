@@ -5,10 +5,13 @@
 import * as today from '@hearsay/kv'
 import { faithful } from '@hearsay/membership'
 import { Cluster, type FormOptions, type SimNode, type SimProcess } from '@hearsay/simulator'
+import { importReleased } from '../../../released/sources.ts'
 import type { DisseminationCase, Program } from './case.ts'
 import { Connections, type Endpoint } from './connections.ts'
 import { LinkFaults } from './link-faults.ts'
-import { type KvModule, releasedKv } from './releases.ts'
+
+/** What the simulation uses of a version of `@hearsay/kv`. */
+type KvModule = Pick<typeof today, 'KvStore' | 'register'>
 
 /** From the time when all know all until the first write. */
 const SETTLE_MS = 2000
@@ -43,7 +46,7 @@ let releases: Promise<readonly [KvModule, KvModule]> | undefined
 
 /** `mode`: with `gossip` no member has connections, and all else is the same. */
 export async function measure(each: DisseminationCase, mode: 'connections' | 'gossip'): Promise<Measurement> {
-  releases ??= Promise.all([releasedKv('607bccd'), releasedKv('46ded5b')])
+  releases ??= Promise.all([importReleased<KvModule>('607bccd', 'kv'), importReleased<KvModule>('46ded5b', 'kv')])
   const [first, second] = await releases
   const run = new Run(each, mode, { today, go: today, '607bccd': first, '46ded5b': second })
   await run.form()

@@ -1,13 +1,13 @@
 // Goal: members of the released commits share a cluster with members that use topics. Method: their real code, on a network in memory.
-import { createNode, memoryNetwork } from '@hearsay/node'
-import { expect, it, onTestFinished } from 'vitest'
-import { RELEASED_COMMITS, type Release } from '../../released/sources.ts'
-import { releasedCreateNode } from '../src/presence/releases.ts'
 
-it.each(Object.keys(RELEASED_COMMITS) as Release[])(
+import { expect, it, onTestFinished } from 'vitest'
+import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
+import { importReleased, RELEASES } from './sources.ts'
+
+it.each(RELEASES)(
   'a rollback to %s and an upgrade from it',
   async (release) => {
-    const createOld = await releasedCreateNode(release)
+    const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const network = memoryNetwork()
     const noticed: unknown[] = []
     const warn = (...line: unknown[]) => void noticed.push(line)

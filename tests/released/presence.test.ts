@@ -1,16 +1,16 @@
 // Goal: members of the released commits share a cluster with members that use presence. Method: their real code, on a network in memory.
-import { createNode, type HearsayNode, memoryNetwork } from '@hearsay/node'
+
 import { expect, it, onTestFinished } from 'vitest'
-import { RELEASED_COMMITS, type Release } from '../../released/sources.ts'
-import { releasedCreateNode } from '../src/presence/releases.ts'
+import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
+import { importReleased, RELEASES } from './sources.ts'
 
 const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()
 
-it.each(Object.keys(RELEASED_COMMITS) as Release[])(
+it.each(RELEASES)(
   'a rollback to %s and an upgrade from it',
   async (release) => {
-    const createOld = await releasedCreateNode(release)
+    const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
     const network = memoryNetwork()
     const noticed: unknown[] = []
     const warn = (...line: unknown[]) => void noticed.push(line)

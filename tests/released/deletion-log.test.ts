@@ -1,18 +1,18 @@
 // Goal: the deletion log works beside the stores of the released commits, and they do not notice it.
 // Method: their real code, with full states, gossip, connections and snapshots passed by hand on virtual time.
-import { KvStore, type KvStoreOptions, register } from '@hearsay/kv'
-import { World } from '@hearsay/simulator'
+
 import { describe, expect, it } from 'vitest'
-import { RELEASED_COMMITS, type Release } from '../../released/sources.ts'
-import { releasedKv } from '../src/dissemination/releases.ts'
-import { advance } from '../src/nodes/time.ts'
+import { KvStore, type KvStoreOptions, register } from '../../packages/kv/src/index.ts'
+import { World } from '../../packages/simulator/src/index.ts'
+import { advance } from '../experiments/src/nodes/time.ts'
+import { importReleased, RELEASES, type Release } from './sources.ts'
 
 const ABSENCE_MS = 11 * 60_000
 const source = { from: '10.0.0.1:7946', channel: 'stream' } as const
 
 async function stores(release: Release) {
   const world = new World({ seed: 1 })
-  const released = await releasedKv(release)
+  const released = await importReleased<{ KvStore: typeof KvStore; register: typeof register }>(release, 'kv')
   const options = (name: string) => ({ system: world.system(name), writer: name }) as unknown as KvStoreOptions
   const tell = async (from: KvStore, to: KvStore): Promise<void> => {
     to.delegate().mergeRemoteState(from.delegate().localState(true), true, source)
@@ -32,7 +32,7 @@ async function deleteAndForget(world: World, store: KvStore): Promise<void> {
   await advance(world, ABSENCE_MS)
 }
 
-describe.each(Object.keys(RELEASED_COMMITS) as Release[])('a store of %s', (release) => {
+describe.each(RELEASES)('a store of %s', (release) => {
   it('skips the log in a full state and in a snapshot', async () => {
     const { world, released, options, tell, old, current } = await stores(release)
     await tell(old, current)

@@ -1,0 +1,11 @@
+/**
+ * - `607bccd`: its store has only gossip and push/pull.
+ * - `46ded5b`: adds messaging, leases and the Socket.IO adapter. Its store has connections, and does not relay.
+ */
+export type Release = '607bccd' | '46ded5b'
+export declare const RELEASED_COMMITS: Readonly<Record<Release, string>>
+export declare const RELEASES: readonly Release[]
+export declare function checkoutRoot(): string
+export declare function missingHistory(root?: string): string | undefined
+export declare function requireHistory(): void
+export declare function git(...args: readonly string[]): Buffer

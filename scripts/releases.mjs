@@ -1,0 +1,52 @@
+// The commits that count as released, and access to them in git history.
+
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+
+/** Oldest first. */
+export const RELEASED_COMMITS = {
+  '607bccd': '607bccd5b768d54b121f6f24224adbcb5568111c',
+  '46ded5b': '46ded5b2b92dfbd1f6f189794861f3cef09470cc',
+}
+
+export const RELEASES = Object.keys(RELEASED_COMMITS)
+
+/** The root of the checkout. It is searched for, because this module also runs bundled in other folders. */
+export function checkoutRoot() {
+  for (let folder = import.meta.dirname; folder !== dirname(folder); folder = dirname(folder))
+    if (existsSync(join(folder, 'pnpm-workspace.yaml'))) return folder
+  throw new Error(`${import.meta.dirname} is not inside a checkout`)
+}
+
+/** Returns one line with the cause and the remedy if the released commits cannot be read in `root`. */
+export function missingHistory(root = checkoutRoot()) {
+  const ask = (...args) => spawnSync('git', args, { cwd: root, encoding: 'utf8' })
+  const line = (problem) => `hearsay: this suite needs the git history of the released commits, but ${problem}.`
+  // Without this test, git would answer for any repository that an archive was unpacked in.
+  if (!existsSync(join(root, '.git'))) return line('this folder is not a clone: run it in a full `git clone`')
+  const { error, status, stdout, stderr } = ask('rev-parse', '--is-shallow-repository')
+  if (error) return line(`git cannot be run (${error.code}): install git`)
+  if (status !== 0) return line(`git cannot read this clone (${stderr.split('\n')[0]}): run it in a full \`git clone\``)
+  const missing = RELEASES.filter((name) => ask('cat-file', '-e', `${RELEASED_COMMITS[name]}^{tree}`).status !== 0)
+  if (missing.length === 0) return undefined
+  if (stdout.trim() === 'true') return line('this clone is shallow: run `git fetch --unshallow`')
+  return line(`this repository lacks ${missing.join(', ')}: run it in a full \`git clone\``)
+}
+
+let hasHistory = false
+
+/** Ends the process with one line and status 1 if history is missing. A suite calls it before it starts any work. */
+export function requireHistory() {
+  const problem = hasHistory ? undefined : missingHistory()
+  hasHistory = problem === undefined
+  if (hasHistory) return
+  console.error(problem)
+  process.exit(1)
+}
+
+/** Runs git in the checkout, which must have the history. */
+export function git(...args) {
+  requireHistory()
+  return execFileSync('git', args, { cwd: checkoutRoot(), maxBuffer: 256 * 1024 * 1024 })
+}

@@ -1,0 +1,61 @@
+// Goal: a suite that needs history explains its absence in one line. Method: real archives and clones of this repository.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { expect, it, onTestFinished } from 'vitest'
+import { checkoutRoot, git } from '../../scripts/releases.mjs'
+import { sourceFiles } from '../../scripts/source-files.mjs'
+
+const root = checkoutRoot()
+const gitIn = (cwd: string, ...args: readonly string[]) => execFileSync('git', args, { cwd, stdio: 'pipe' })
+
+function emptyFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'hearsay-history-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+function requireHistoryIn(folder: string, env = process.env) {
+  mkdirSync(folder, { recursive: true })
+  cpSync(join(root, 'scripts', 'releases.mjs'), join(folder, 'releases.mjs'))
+  writeFileSync(join(folder, 'pnpm-workspace.yaml'), '')
+  const program = "import('./releases.mjs').then(({ requireHistory }) => requireHistory())"
+  const { status, stderr } = spawnSync(process.execPath, ['-e', program], { cwd: folder, env, encoding: 'utf8' })
+  return { status, stderr }
+}
+
+const failure = (text: string) => ({ status: 1, stderr: expect.stringMatching(new RegExp(`^.*${text}.*\n$`)) })
+
+it('a source archive is told to use a clone, also inside another repository', () => {
+  const folder = emptyFolder()
+  expect(requireHistoryIn(folder)).toEqual(failure('not a clone.*git clone'))
+  gitIn(folder, 'init')
+  expect(requireHistoryIn(join(folder, 'archive'))).toEqual(failure('not a clone.*git clone'))
+})
+
+it('a repository with another history is told which commits it lacks', () => {
+  const folder = emptyFolder()
+  gitIn(folder, 'init')
+  expect(requireHistoryIn(folder)).toEqual(failure('lacks 607bccd, 46ded5b.*git clone'))
+  expect(requireHistoryIn(folder, { PATH: '' })).toEqual(failure('install git'))
+})
+
+it('a shallow clone is told to fetch the rest', () => {
+  const folder = emptyFolder()
+  gitIn(folder, 'clone', '--depth=1', '--no-checkout', pathToFileURL(root).href, '.')
+  expect(requireHistoryIn(folder)).toEqual(failure('git fetch --unshallow'))
+})
+
+it('the listing of source files without git is the same as that of git', () => {
+  const list = (...flags: string[]): string[] =>
+    String(git('ls-files', '-z', ...flags))
+      .split('\0')
+      .slice(0, -1)
+  const deleted = list('--deleted')
+  const files = list('--cached', '--others', '--exclude-from=.gitignore').filter((file) => !deleted.includes(file))
+  // Other suites may be writing other kinds of files.
+  const isSource = (file: string): boolean => /\.(md|ts)$/.test(file)
+  expect(sourceFiles(root).filter(isSource)).toEqual(files.filter(isSource).sort())
+})
