@@ -226,6 +226,9 @@ importers:
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
+      msgpackr:
+        specifier: 2.1.3
+        version: 2.1.3
       playwright-core:
         specifier: 1.65.1
         version: 1.65.1

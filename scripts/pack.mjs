@@ -13,6 +13,7 @@ import { basename, join, relative, sep } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from './lock.mjs'
 import { commitFolder } from './packages/branch.mjs'
+import { buildInClone } from './packages/clone.mjs'
 import { published } from './packages/published.mjs'
 import { linkToRepository } from './packages/readme.mjs'
 import { run } from './packages/run.mjs'
@@ -37,7 +38,7 @@ if (values.after) {
   if (isNpm) restore()
 } else if (values.before) {
   if (isNpm) replace()
-} else if (values.here) packHere()
+} else if (values.here) await packHere()
 else if (values.branch) writeBranches(values.branch, values.repository)
 else packAll()
 
@@ -65,8 +66,10 @@ The others are beside them, such as ${basename(tarball('lease'))}.`)
   )
 }
 
-function packHere() {
-  withPackages(['@hearsay/daemon'], (packages) => {
+async function packHere() {
+  const names = ['@hearsay/daemon']
+  await buildInClone(names)
+  withBuiltPackages(names, (packages) => {
     const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
     const manifest = writeStandalone(packages, '@hearsay/node', root, '@hearsay/daemon')
     // npm has read the dependencies of the repository before.
@@ -111,12 +114,16 @@ function restore() {
 
 /** Installs and builds what is missing, and hands over these packages with those that they need. */
 function withPackages(names, use) {
+  console.error('building the packages, which takes up to a minute …')
+  run(process.execPath, [join(root, 'scripts/run.mjs'), 'install'], root)
+  const filters = names.map((name) => `--filter=${name}`)
+  run('turbo', ['run', 'build', ...filters, '--output-logs=errors-only'], root)
+  withBuiltPackages(names, use)
+}
+
+function withBuiltPackages(names, use) {
   const work = mkdtempSync(join(tmpdir(), 'hearsay-pack-'))
   try {
-    console.error('building the packages, which takes a minute or two …')
-    run(process.execPath, [join(root, 'scripts/run.mjs'), 'install'], root)
-    const filters = names.map((name) => `--filter=${name}`)
-    run('turbo', ['run', 'build', ...filters, '--output-logs=errors-only'], root)
     const packed = join(work, 'packages')
     mkdirSync(packed)
     use(unpackedPackages(names, packed), work)

@@ -13,3 +13,13 @@ export function published(root) {
       .filter((each) => !each.private),
   )
 }
+
+const oursAmong = ({ dependencies = {} }) => Object.keys(dependencies).filter((name) => name.startsWith('@hearsay/'))
+
+/** These packages, and those of ours that they depend on. */
+export function withDependencies(names, manifestOf) {
+  const needed = new Set(names)
+  // A set is read to its end, with what is added meanwhile.
+  for (const each of needed) for (const other of oursAmong(manifestOf(each))) needed.add(other)
+  return needed
+}

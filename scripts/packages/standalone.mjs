@@ -3,7 +3,7 @@
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix, relative, sep } from 'node:path'
 import { root } from '../lock.mjs'
-import { published } from './published.mjs'
+import { published, withDependencies } from './published.mjs'
 import { run } from './run.mjs'
 
 /** The folder for this code, with a folder for each package. */
@@ -14,15 +14,6 @@ const imported = /(\b(?:from|import)\s*\(?\s*["'])(@hearsay\/[\w.-]+)(\/[\w./-]+
 
 const shortName = (name) => name.slice('@hearsay/'.length)
 const insideDist = (path) => posix.relative('dist', path)
-const oursAmong = ({ dependencies = {} }) => Object.keys(dependencies).filter((name) => name.startsWith('@hearsay/'))
-
-/** These packages, and those of ours that they depend on. */
-function withDependencies(names, manifestOf) {
-  const needed = new Set(names)
-  // A set is read to its end, with what is added meanwhile.
-  for (const each of needed) for (const other of oursAmong(manifestOf(each))) needed.add(other)
-  return needed
-}
 
 /**
  * Packs packages that were built, and those that they need, and unpacks them below `work`: in their manifests pnpm has then put versions in the
@@ -35,7 +26,8 @@ export function unpackedPackages(names, work) {
   const filters = [...needed].map(
     (name) => `--filter=./${relative(root, sources.get(name).folder).replaceAll(sep, '/')}`,
   )
-  run('pnpm', ['--recursive', ...filters, 'pack', '--pack-destination', work], root)
+  // The packages' scripts act only for `npm pack`, and would start two processes each.
+  run('pnpm', ['--recursive', ...filters, '--config.ignore-scripts=true', 'pack', '--pack-destination', work], root)
   const packages = {}
   for (const tarball of readdirSync(work).filter((name) => name.endsWith('.tgz'))) {
     const folder = join(work, tarball.slice(0, -'.tgz'.length))

@@ -1,0 +1,33 @@
+// Builds packages in the temporary clone of a package manager, where somebody waits and nothing is cached. npm and Yarn have installed only
+// the root package there, which has every third-party package that the build of `@hearsay/daemon` needs. Installing the workspace would add
+// the dependencies of all tests.
+
+import { existsSync, mkdirSync, symlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { root } from '../lock.mjs'
+import { published, withDependencies } from './published.mjs'
+
+/** Builds these packages and those of ours that they need. One process does it: starting pnpm and tsup for each would double the time. */
+export async function buildInClone(names) {
+  const packages = new Map(published(root).map((each) => [each.name, each]))
+  link(packages)
+  const { build } = await import('tsup')
+  for (const name of withDependencies(names, (each) => packages.get(each))) {
+    const { folder } = packages.get(name)
+    // tsup finds its configuration in the working directory, but esbuild keeps the directory in which it was loaded.
+    process.chdir(folder)
+    await build({ silent: true, esbuildOptions: (options) => Object.assign(options, { absWorkingDir: folder }) })
+  }
+  process.chdir(root)
+}
+
+/** Links each package to those of ours that it depends on, unless pnpm has. */
+function link(packages) {
+  for (const { folder, dependencies, devDependencies } of packages.values())
+    for (const name of Object.keys({ ...dependencies, ...devDependencies })) {
+      const path = join(folder, 'node_modules', name)
+      if (!packages.has(name) || existsSync(path)) continue
+      mkdirSync(dirname(path), { recursive: true })
+      symlinkSync(packages.get(name).folder, path, 'junction')
+    }
+}
