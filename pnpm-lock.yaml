@@ -257,22 +257,22 @@ importers:
   apps/daemon:
     dependencies:
       '@hearsay/admin':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/admin
       '@hearsay/cli':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/cli
       '@hearsay/config':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/config
       '@hearsay/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../node
       '@hearsay/ring-stores':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/ring-stores
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/runtime
 
   apps/demo:
@@ -290,34 +290,34 @@ importers:
   apps/node:
     dependencies:
       '@hearsay/discovery':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/discovery
       '@hearsay/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/kv
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/membership
       '@hearsay/messaging':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/messaging
       '@hearsay/persistence':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/persistence
       '@hearsay/ring':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/ring
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/runtime
       '@hearsay/serf':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/serf
       '@hearsay/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/transport
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/wire
     devDependencies:
       '@opentelemetry/api':
@@ -485,19 +485,19 @@ importers:
   packages/admin:
     dependencies:
       '@hearsay/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/ring':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../ring
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
       '@hono/node-server':
         specifier: 'catalog:'
@@ -510,7 +510,7 @@ importers:
         version: 15.1.3
     devDependencies:
       '@hearsay/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../apps/node
       '@seriousme/openapi-schema-validator':
         specifier: 'catalog:'
@@ -540,31 +540,31 @@ importers:
   packages/cli:
     dependencies:
       '@hearsay/admin':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../admin
       '@hearsay/config':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../config
       '@hearsay/discovery':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../discovery
       '@hearsay/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../apps/node
       '@hearsay/ring':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../ring
       '@hearsay/ring-stores':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../ring-stores
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
       commander:
         specifier: 'catalog:'
@@ -573,13 +573,13 @@ importers:
   packages/config:
     dependencies:
       '@hearsay/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../apps/node
       '@hearsay/ring-stores':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../ring-stores
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       yaml:
         specifier: 'catalog:'
@@ -588,16 +588,16 @@ importers:
   packages/discovery:
     dependencies:
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
 
   packages/encoding:
@@ -612,19 +612,19 @@ importers:
   packages/etcd:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
 
   packages/kv:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       msgpackr:
@@ -634,10 +634,10 @@ importers:
   packages/lease:
     dependencies:
       '@hearsay/etcd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../etcd
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       etcd3:
         specifier: ^1.1.0
@@ -662,31 +662,31 @@ importers:
   packages/membership:
     dependencies:
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
 
   packages/messaging:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
     devDependencies:
       '@opentelemetry/api':
@@ -696,28 +696,28 @@ importers:
   packages/persistence:
     dependencies:
       '@hearsay/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/ring':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../ring
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
 
   packages/ring:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@bufbuild/protobuf':
@@ -727,19 +727,19 @@ importers:
   packages/ring-stores:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/etcd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../etcd
       '@hearsay/kv':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../kv
       '@hearsay/ring':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../ring
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
 
   packages/runtime: {}
@@ -747,40 +747,40 @@ importers:
   packages/serf:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
 
   packages/simulator:
     dependencies:
       '@hearsay/membership':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../membership
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       '@hearsay/transport':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../transport
       '@hearsay/wire':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wire
 
   packages/socket.io-adapter:
     dependencies:
       '@hearsay/node':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../apps/node
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
       socket.io-adapter:
         specifier: 'catalog:'
@@ -802,7 +802,7 @@ importers:
   packages/transport:
     dependencies:
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       selfsigned:
@@ -812,10 +812,10 @@ importers:
   packages/wire:
     dependencies:
       '@hearsay/encoding':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../encoding
       '@hearsay/runtime':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../runtime
     devDependencies:
       '@msgpack/msgpack':

@@ -16,6 +16,7 @@ import { requireHistory } from '../../scripts/releases.mjs'
 import { checkAlone } from './alone.mjs'
 import { check, finish } from './check.mjs'
 import { followGettingStarted } from './getting-started.mjs'
+import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRegistry } from './registry.mjs'
 import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
@@ -42,6 +43,7 @@ try {
     await check(`${each.name}: publint`, () => run('publint', ['--strict', tarball], root))
     await check(`${each.name}: attw`, () => run('attw', ['--profile', 'esm-only', '--format', 'table', tarball], root))
   }
+  await check('dependencies among the packages are pinned', () => assertPinned(join(work, 'pins'), tarballs))
   const folder = join(work, 'user')
   await check('install from tarballs', () => install(folder, tarballs))
   await checkRegistry(join(work, 'release'), tarballs)
