@@ -1,6 +1,8 @@
 // The ways to install and run of docs/install.md: each package manager from a git repository that is made here and from packed packages, and
-// each runtime and test runner that the page names. They come from the registry. Ends with "N passed, N failed".
+// each runtime and test runner that the page names. They come from the registry. The npm commands are read from the manual, and run with
+// each supported version of npm; registry.mjs runs those that need a registry. Ends with "N passed, N failed".
 
+import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -12,9 +14,13 @@ import { root } from '../../scripts/lock.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from './check.mjs'
+import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 import { checkNext } from './next.mjs'
 import { fetchNode } from './stranger.mjs'
 import { checkTracing } from './tracing.mjs'
+
+/** CPU time allowed for an install from the sources. Other load on the machine changes it much less than the wall time. */
+const BUILD_BUDGET_S = 60
 
 /** Two members on loopback that find, ask and tell each other. */
 const cluster = `import { createNode, orSet } from '@hearsay/node'
@@ -70,8 +76,6 @@ try {
   // What pnpm asks for when it refuses to build.
   const approved = `--allow-build=@hearsay/node@${sources}#${run('git', ['rev-parse', 'HEAD'], repository).trim()}`
   const managers = {
-    'npm, from the sources,': ['npm', 'install', sources],
-    npm: ['npm', 'install', url],
     'pnpm, from the sources,': ['pnpm', 'add', approved, sources],
     pnpm: ['pnpm', 'add', url],
     'the newest pnpm': [tool('pnpm'), 'add', url],
@@ -81,25 +85,16 @@ try {
   for (const [name, [file, ...args]] of Object.entries(managers))
     await check(`${name} installs from a git URL`, () => {
       const folder = project(name.replace(/\W/g, ''))
-      run(file, args, folder, { ...builds, YARN_CACHE_FOLDER: join(work, 'yarn') })
-      works(folder)
-      for (const command of ['hearsay', 'hearsayd'])
-        run(join(folder, 'node_modules', '.bin', command), ['--version'], folder)
-      if (file !== 'npm') return
-      // npm takes the version for its lockfile from the manifest of the repository, before anything is built.
-      const locked = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8')).packages[
-        'node_modules/@hearsay/node'
-      ]
-      const { version } = published(root).find((each) => each.name === '@hearsay/node')
-      if (locked.version !== version) throw new Error(`the lockfile has the version ${locked.version}, not ${version}`)
+      run(file, args, folder, { YARN_CACHE_FOLDER: join(work, 'yarn') })
+      worksWithCommands(folder)
     })
-  for (const name of ['npm', 'pnpm']) await checkTracing(join(work, name, 'traced'), `from a git URL with ${name}`)
+  await checkTracing(join(work, 'pnpm', 'traced'), 'from a git URL with pnpm')
 
   for (const { name, version } of published(root).filter((each) => each.name !== '@hearsay/node'))
     await check(`${name} installs alone from its branch`, () => {
       const shortName = name.split('/')[1]
       const folder = project(`branch-${shortName}`)
-      npmInstall(folder, [`${url}-${shortName}`])
+      npmInstall(folder, ['--allow-git=root', `${url}-${shortName}`])
       const installed = JSON.parse(readFileSync(join(folder, 'node_modules', name, 'package.json'), 'utf8'))
       if (installed.version !== version) throw new Error(`its version is ${installed.version}, not ${version}`)
       run(process.execPath, ['--input-type=module', '--eval', `import '${name}'`], folder)
@@ -131,6 +126,7 @@ try {
     works(user)
     run(join(user, 'node_modules', '.bin', 'hearsayd'), ['-version'], user)
   })
+  await checkManual(sources, user)
   await check('a Next.js production build shares a node between its bundles', () =>
     checkNext(
       project('next'),
@@ -186,6 +182,62 @@ try {
 }
 finish()
 
+/** Runs the manual's commands that install from git or from a tarball. `sources` replaces the URL of the repository. */
+async function checkManual(sources, packedUser) {
+  const installs = manualInstalls().filter(({ source }) => source !== 'registry')
+  const isFromSources = ({ command }) => /hearsay\.git"?$/.test(command)
+  let npms = []
+  await check('find the commands of the manual, and fetch each version of npm', () => {
+    assert.ok(installs.some(isFromSources), 'found no command that installs from the sources')
+    npms = fetchNpms(join(work, 'npms'))
+  })
+  for (const npm of npms)
+    for (const [index, install] of installs.entries()) {
+      const folder = project(`npm-${npm.major}-${index}`)
+      const isNewest = npm === npms.at(-1)
+      const isMeasured = isNewest && install === installs.find(isFromSources)
+      const script = install.script
+        .replaceAll('git+https://github.com/OWNER/hearsay.git', sources)
+        .replaceAll('/path/to/hearsay', root)
+      await check(`npm ${npm.major}: ${install.command}`, () => {
+        const seconds = runInstall(script, npm, folder)
+        assertInstalled(install.command, folder)
+        if (/hearsay\.git(#packed)?"?$/.test(install.command)) {
+          worksWithCommands(folder)
+          assertLockedVersion(folder)
+        }
+        if (isMeasured) {
+          console.log(`     the install from the sources took ${seconds.toFixed(0)} s of CPU, of ${BUILD_BUDGET_S} s`)
+          assert.ok(seconds <= BUILD_BUDGET_S, 'the install from the sources exceeded its CPU budget')
+          // The clone is built with fewer dependencies than a checkout, and a missing one would silently turn types into `any`.
+          const [built, expected] = [folder, packedUser].map(declarationsOfNode)
+          for (const [file, code] of expected) assert.equal(built.get(file), code, `${file} differs from the tarball's`)
+        }
+        // Only the newest npm needs permission again in later commands.
+        if (isNewest && script.includes('.npmrc')) {
+          runInstall('npm ci', npm, folder)
+          assertInstalled(install.command, folder)
+        }
+      })
+      if (isNewest && install.command.endsWith('#packed"'))
+        await checkTracing(join(folder, 'traced'), 'from a git URL with npm')
+    }
+}
+
+/** The declaration files of the installed `@hearsay/node`, by path. */
+function declarationsOfNode(folder) {
+  const installed = join(folder, 'node_modules/@hearsay/node')
+  const files = readdirSync(installed, { recursive: true }).filter((file) => /^bundled.*\.d\.ts$/.test(file))
+  return new Map(files.map((file) => [file, readFileSync(join(installed, file), 'utf8')]))
+}
+
+/** npm takes the version for its lockfile from the manifest of the repository, before anything is built. */
+function assertLockedVersion(folder) {
+  const { packages } = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8'))
+  const { version } = published(root).find((each) => each.name === '@hearsay/node')
+  assert.equal(packages['node_modules/@hearsay/node'].version, version)
+}
+
 /** An empty project of a user. */
 function project(name) {
   const folder = join(work, name)
@@ -219,6 +271,12 @@ async function whileServed(folder, use) {
 
 function npmInstall(folder, packages) {
   run('npm', ['install', '--no-audit', '--no-fund', '--loglevel=error', ...packages], folder)
+}
+
+function worksWithCommands(folder) {
+  works(folder)
+  for (const command of ['hearsay', 'hearsayd'])
+    run(join(folder, 'node_modules', '.bin', command), ['--version'], folder)
 }
 
 function works(folder) {

@@ -1,5 +1,6 @@
 // A release from end to end: the tarballs are published to a Verdaccio on loopback, and installed from it by name. Unlike an install from
-// files, this makes npm resolve the version ranges that our packages declare for each other.
+// files, this makes npm resolve the version ranges that our packages declare for each other. The manual's commands that install from the
+// registry are run against it with each supported version of npm.
 
 import assert from 'node:assert/strict'
 import { spawn } from 'node:child_process'
@@ -10,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '../../scripts/free-port.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check } from './check.mjs'
+import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 
 /** Later versions need Node.js 22. */
 const VERDACCIO = 'verdaccio@6.8.0'
@@ -36,8 +38,9 @@ await one.leave()
 /** Publishes the tarballs, `{ name: path }`, and uses them in an empty project. Everything is written below `folder`. */
 export async function checkRegistry(folder, tarballs) {
   await check('publish to a local registry, install from it and run', () =>
-    withRegistry(join(folder, 'registry'), (url) => {
-      const npm = npmClient(join(folder, 'npm'), url)
+    withRegistry(join(folder, 'registry'), async (url) => {
+      const settings = npmSettings(join(folder, 'npm'), url)
+      const npm = (args, cwd) => run('npm', args, cwd, settings)
       for (const tarball of Object.values(tarballs)) npm(['publish', tarball, '--provenance=false'], folder)
 
       const project = emptyProject(join(folder, 'project'))
@@ -50,8 +53,22 @@ export async function checkRegistry(folder, tarballs) {
         const output = run(join(project, 'node_modules', '.bin', command), ['--version'], project)
         assert.ok(output.includes(version), `${command} --version printed ${output}`)
       }
+      await checkManual(join(folder, 'manual'), settings)
     }),
   )
+}
+
+async function checkManual(folder, settings) {
+  const installs = manualInstalls().filter(({ source }) => source === 'registry')
+  assert.ok(installs.length > 0, 'found no command in the manual that installs from the registry')
+  for (const npm of fetchNpms(folder))
+    await check(`npm ${npm.major}: the manual's ${installs.length} commands that install from the registry`, () => {
+      for (const [index, { command, script }] of installs.entries()) {
+        const project = emptyProject(join(folder, `project-${npm.major}-${index}`))
+        runInstall(script, npm, project, { ...settings, npm_config_prefer_offline: 'true' })
+        assertInstalled(command, project)
+      }
+    })
 }
 
 /** Installs and starts Verdaccio in `folder`, calls `use` with its URL, and stops it. */
@@ -103,22 +120,23 @@ async function waitUntilReady(server, url) {
   throw new Error('Verdaccio did not start')
 }
 
-/** Runs npm against `url` only, without the user's credentials and cache. */
-function npmClient(folder, url) {
+/** Environment variables that make npm use `url` only, without the user's credentials and cache. */
+function npmSettings(folder, url) {
   mkdirSync(folder)
   const userConfig = join(folder, 'npmrc')
   // npm refuses to publish without a token, even where the registry needs none.
-  writeFileSync(userConfig, `${url.replace('http:', '')}:_authToken=anonymous\n`)
-  // Flags take precedence over any registry in the environment or in a configuration file.
-  const flags = [
-    `--registry=${url}`,
-    `--@hearsay:registry=${url}`,
-    `--userconfig=${userConfig}`,
-    `--cache=${join(folder, 'cache')}`,
-    '--noproxy=127.0.0.1',
-    '--no-update-notifier',
-  ]
-  return (args, cwd) => run('npm', [...args, ...flags], cwd)
+  writeFileSync(userConfig, `@hearsay:registry=${url}\n${url.replace('http:', '')}:_authToken=anonymous\n`)
+  const settings = {
+    npm_config_registry: url,
+    'npm_config_@hearsay:registry': url,
+    npm_config_userconfig: userConfig,
+    npm_config_cache: join(folder, 'cache'),
+    npm_config_noproxy: '127.0.0.1',
+    npm_config_update_notifier: 'false',
+  }
+  // npm reads these names in any case, so an inherited spelling could win and publish to another registry.
+  const inherited = Object.keys(process.env).filter((name) => name.toLowerCase() in settings)
+  return { ...Object.fromEntries(inherited.map((name) => [name, undefined])), ...settings }
 }
 
 function emptyProject(folder) {
