@@ -1,7 +1,6 @@
 // The cost of one packet is bounded. The packets are those that fuzzing found to cost the most.
 import { compressLzw } from '@hearsay/encoding'
-import { afterEach, describe, expect, it, vi } from 'vitest'
-import * as compression from '../src/compression.ts'
+import { describe, expect, it } from 'vitest'
 import { MAX_DECOMPRESSED_BYTES, MAX_PACKET_MESSAGES } from '../src/limits.ts'
 import { decodePacket } from '../src/packet.ts'
 import { compound, compressWrapper } from './samples.ts'
@@ -14,8 +13,6 @@ const repeat = (count: number, part: Uint8Array): Uint8Array =>
     ...Array.from({ length: count }, () => Uint8Array.of(part.length >>> 8, part.length & 0xff)),
     ...Array.from({ length: count }, () => part),
   ])
-
-afterEach(() => vi.restoreAllMocks())
 
 describe('a packet', () => {
   it('full of the smallest messages is delivered: that much a datagram can hold', () => {
@@ -48,15 +45,11 @@ describe('a packet', () => {
   it('with many compressed parts that fail late does not expand each of them to the bound', () => {
     const whole = compressLzw(new Uint8Array(MAX_DECOMPRESSED_BYTES))
     const cut = wrap(whole.subarray(0, whole.length - 3))
-    const allowed: number[] = []
-    const expand = compression.expandMessage
-    vi.spyOn(compression, 'expandMessage').mockImplementation((body, maxBytes) => {
-      allowed.push(maxBytes)
-      return expand(body, maxBytes)
-    })
-    const { drops } = decodePacket(repeat(4, cut))
-    expect(drops).toHaveLength(4)
-    expect(allowed).toEqual([MAX_DECOMPRESSED_BYTES, 0, 0, 0])
+    const [first, ...others] = decodePacket(repeat(4, cut)).drops
+    // The first part expands until its truncated end, and leaves the others no capacity.
+    expect(first?.reason).toBe('compression')
+    const refused = { reason: 'too-large', detail: expect.stringContaining('exceeds 0 bytes') }
+    expect(others).toMatchObject([refused, refused, refused])
   })
 
   it('with one small compressed part that fails still reads the others', () => {
