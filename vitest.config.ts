@@ -1,13 +1,79 @@
+// The suites that need only Node.js. scripts/run.mjs maps `npm test` and the `test:…` commands to these projects.
+import { randomInt } from 'node:crypto'
 import { availableParallelism } from 'node:os'
-import { defineConfig } from 'vitest/config'
+import { join } from 'node:path'
+import { defineConfig, type TestProjectInlineConfiguration, type TestUserConfig } from 'vitest/config'
+import { shared, usual } from './vitest.shared.ts'
 
-// `npm test`: every project in one run, one summary. What needs Go lives in interop/ and has its own command.
+/** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
+const programs = [
+  'apps/daemon/test/{data-dir,key-rotation,keys-processes,processes,reach}.test.ts',
+  'apps/node/test/two-copies.test.ts',
+  'scripts/test/*.test.js',
+]
+/** Long runs of clusters on virtual time. */
+const simulations = [
+  'tests/experiments/test/**/*.test.ts',
+  'packages/membership/test/forged-{members,suspicions}.test.ts',
+]
+/** Unit tests that force garbage collections, which are slow in the large heap of a shared worker. */
+const heap = ['**/test/{allocations,ended-streams,ring-cost}.test.ts']
+
+/** Reads `HEARSAY_TEST_SEED`: an integer, or `random` as in the nightly run. By default every run tests the same values. */
+function propertySeed(setting = process.env.HEARSAY_TEST_SEED || '1'): string {
+  if (setting === 'random') return String(randomInt(2 ** 31))
+  if (!/^-?\d+$/.test(setting)) throw new Error(`HEARSAY_TEST_SEED must be an integer or "random", not "${setting}"`)
+  return setting
+}
+
+// Workers inherit the variable.
+process.env.HEARSAY_TEST_SEED = propertySeed()
+console.error(`Property tests use HEARSAY_TEST_SEED=${process.env.HEARSAY_TEST_SEED}`)
+
+const inRoot = (path: string): string => join(import.meta.dirname, path)
+
+/**
+ * A project whose workers import the sources with Node's own loader. Vitest's module runner turns every use of an import into a
+ * getter call, which makes codecs and simulations much slower.
+ */
+function project(
+  name: string,
+  test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate'>,
+): TestProjectInlineConfiguration {
+  return {
+    ...shared,
+    test: {
+      ...usual,
+      name,
+      setupFiles: ['register-hooks', 'seed-properties', 'compare-bytes'].map((file) =>
+        inRoot(`scripts/vitest/${file}.mjs`),
+      ),
+      server: { deps: { external: [/\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//, /\/register-hooks\.mjs$/] } },
+      // A larger young generation means fewer garbage collections of short-lived messages.
+      execArgv: ['--max-semi-space-size=32'],
+      // Concurrent tests mostly wait for timers.
+      maxConcurrency: 10,
+      ...test,
+    },
+  }
+}
+
 export default defineConfig({
   test: {
-    projects: ['packages/*', 'apps/*', 'docs', 'scripts', 'tests/experiments', 'examples/*'],
-    // More than Vitest's default on a few cores, since many tests wait for a timer or a process.
-    maxWorkers: Math.max(3, availableParallelism() - 1),
-    // What was compiled for the last run is read again, unless it has changed.
-    experimental: { fsModuleCache: true },
+    projects: [
+      // One project for all packages, because each project loads the sources again. The pattern also matches when Vitest starts in
+      // the folder of a package.
+      project('unit', {
+        include: ['**/test/**/*.test.ts'],
+        exclude: ['**/node_modules', '{docs,examples,tests}/**', ...programs, ...simulations, ...heap],
+      }),
+      project('heap', { include: heap, isolate: true }),
+      project('programs', { include: programs }),
+      project('simulations', { include: simulations }),
+      project('docs', { include: ['docs/test/*.test.ts'] }),
+      'examples/*',
+    ],
+    // More than the number of cores, because many tests wait for a timer or a process.
+    maxWorkers: Math.max(4, availableParallelism() - 1),
   },
 })

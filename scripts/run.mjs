@@ -3,7 +3,7 @@
 // stdin, stdout, signals and the exit code are the command's own.
 
 import { spawn, spawnSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { constants, tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { callersFolder } from './caller.mjs'
@@ -15,16 +15,20 @@ const programs = {
   hearsayd: { app: 'daemon', entry: 'apps/daemon/bundle/hearsayd.js' },
   hearsay: { app: 'daemon', entry: 'apps/daemon/bundle/hearsay.js' },
 }
+/** Runs Vitest in a folder. Without project names, it runs all that the folder's configuration lists. */
+const vitest = (cwd, ...projects) => ({
+  cwd,
+  entry: 'node_modules/vitest/vitest.mjs',
+  args: ['run', ...projects.map((name) => `--project=${name}`)],
+})
 const suites = {
-  test: { cwd: '.', entry: 'node_modules/vitest/vitest.mjs', args: ['run'] },
-  interop: {
-    cwd: 'tests/interop',
-    entry: 'node_modules/vitest/vitest.mjs',
-    args: ['run'],
-    needs: 'go',
-    app: 'daemon',
-  },
-  leases: { cwd: 'tests/leases', entry: 'node_modules/vitest/vitest.mjs', args: ['run'] },
+  test: vitest('.', 'unit', 'heap'),
+  'test:programs': vitest('.', 'programs'),
+  'test:simulations': vitest('.', 'simulations'),
+  'test:manual': vitest('.', 'docs', ...readdirSync(join(root, 'examples'))),
+  'test:released': vitest('tests/released'),
+  interop: { ...vitest('tests/interop'), needs: 'go', app: 'daemon' },
+  leases: vitest('tests/leases'),
   bench: { cwd: '.', entry: 'tests/bench/src/main.mjs', args: [], needs: 'go' },
   fuzz: { cwd: '.', entry: 'tests/fuzz/src/main.mjs', args: [] },
   scale: { cwd: '.', entry: 'tests/scale/src/main.mjs', args: [], app: 'daemon' },

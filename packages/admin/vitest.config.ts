@@ -1,4 +1,0 @@
-import { defineProject } from 'vitest/config'
-import { shared, usual } from '../../vitest.shared.ts'
-
-export default defineProject({ ...shared, test: { ...usual, name: 'admin', include: ['test/**/*.test.ts'] } })
