@@ -1,7 +1,7 @@
-// Everything that must hold, in three layers.
+// Runs every check of the project, in three stages.
 //
-//   node scripts/gate.mjs                what a reviewer runs: npm test, check, interop, and a small size of nightly
-//   node scripts/gate.mjs check          types, style, layers, generated pages, unit tests
+//   node scripts/gate.mjs                the gate: npm test, check, interop, and a reduced nightly
+//   node scripts/gate.mjs check          types, style, layers, generated pages, and the tests that need only Node.js
 //   node scripts/gate.mjs interop        our members among real Go processes, and leases on real servers
 //   node scripts/gate.mjs nightly        long unit tests, simulated clusters, mutants, experiments, fuzzing, packages, in full
 //   node scripts/gate.mjs nightly --smoke
@@ -11,33 +11,52 @@
 
 import { execute, SuiteRunner } from './gate/runner.mjs'
 
+/** The version of Node.js for every suite that names no other. */
+const DEFAULT_NODE = '24'
+const OLDEST_NODE = '20.19.0'
+const NEWEST_NODE = '26'
+
 /**
- * What runs side by side: suites in which members, servers or browsers `waiting` for each other take little of the processor, and go first. The
- * others have what is left, `computing` or `building`. What is `alone` measures, or has as many workers as the machine takes.
+ * Lanes that run in parallel. In `waiting`, members, servers and browsers mostly wait for each other, so it has priority over
+ * `computing` and `building`. The suites of the lane `alone` measure time or use every core, and run afterwards.
  */
 const sideBySide = ['waiting', 'computing', 'building']
 
-/** `smoke` is what a reviewer runs; without it both are the same. With null it is for the night alone. */
 const unitTests = { name: 'npm test', run: 'npm test', shown: 30 }
 
 const check = [
   { name: 'lint', run: 'npm run -s lint', lane: 'building' },
   { name: 'types', run: 'npm run -s typecheck', lane: 'building' },
   { name: 'generated files', run: 'npm run -s generate -- --check', lane: 'building' },
+  { name: 'bundled programs', run: 'npm run test:programs', lane: 'waiting' },
+  { name: 'the manual and the examples', run: 'npm run test:manual', lane: 'waiting' },
+  { name: 'simulation tests', run: 'npm run test:simulations', lane: 'computing' },
 ]
 
 const interop = [
   { name: 'interop', run: 'npm run interop', shown: 40, lane: 'waiting' },
   { name: 'network faults', run: 'npm run interop -- --root chaos', shown: 40, lane: 'waiting' },
   { name: 'leases on real servers', run: 'npm run leases', shown: 40, lane: 'waiting' },
-  { name: 'programs of released commits', run: 'npx vitest run --root tests/released', lane: 'waiting' },
+  { name: 'programs of released commits', run: 'npm run test:released', lane: 'waiting' },
   { name: 'real processes', run: 'npx vitest run --root tests/deployment', lane: 'waiting' },
   { name: 'Socket.IO beside the Redis adapters', run: 'npx vitest run --root tests/socket-io', lane: 'waiting' },
   { name: 'recorded vectors', run: 'node tests/interop/src/record-vectors.mjs --check', lane: 'computing' },
 ]
 
+const inFull = 'HEARSAY_TEST_RUNS=full HEARSAY_TEST_SEED=random'
+
+/** `smoke` is the reduced command for the gate. It defaults to `run`, and `null` leaves the suite to the nightly run. */
 const nightly = [
-  { name: 'unit tests in full', run: 'HEARSAY_TEST_RUNS=full npm test', smoke: null, shown: 30, lane: 'alone' },
+  { name: 'unit tests in full', run: `${inFull} npm test`, smoke: null, shown: 30, lane: 'alone' },
+  { name: 'simulation tests in full', run: `${inFull} npm run test:simulations`, smoke: null, lane: 'computing' },
+  { name: `npm test on Node.js ${NEWEST_NODE}`, run: 'npm test', node: NEWEST_NODE, lane: 'alone' },
+  {
+    name: 'the two commands from a source archive',
+    run: `node tests/packages/archive.mjs ${OLDEST_NODE} 22 ${DEFAULT_NODE} ${NEWEST_NODE}`,
+    smoke: `node tests/packages/archive.mjs ${OLDEST_NODE}`,
+    shown: 40,
+    lane: 'alone',
+  },
   { name: 'demo', run: 'npm run demo -- --once', shown: 60, lane: 'waiting' },
   { name: 'demo as JSON', run: 'npm run -s demo -- --once --json', lane: 'waiting' },
   { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs', lane: 'waiting' },
@@ -161,7 +180,7 @@ const nightly = [
   { name: 'browser', run: 'node tests/browser/main.mjs', lane: 'waiting' },
   {
     name: 'packages',
-    run: 'node tests/packages/main.mjs --node 20.19.0,22,24,26',
+    run: `node tests/packages/main.mjs --node ${OLDEST_NODE},22,${NEWEST_NODE}`,
     smoke: 'node tests/packages/main.mjs',
     lane: 'building',
     shown: 40,
@@ -191,7 +210,7 @@ const smoke = nightly
 const steps = (suites) =>
   [sideBySide, ['alone']].map((lanes) => lanes.map((name) => suites.filter(({ lane }) => lane === name)))
 const layers = {
-  check: [[[unitTests], check]],
+  check: [[[unitTests]], ...steps(check)],
   interop: steps(interop),
   nightly: steps(process.argv.includes('--smoke') ? smoke : nightly),
 }
@@ -203,7 +222,7 @@ if (layer !== undefined && !Object.hasOwn(layers, layer)) {
   console.error(`gate: there is no layer "${layer}"; there are ${Object.keys(layers).join(', ')}`)
   process.exit(2)
 }
-const runner = new SuiteRunner()
+const runner = new SuiteRunner({ node: DEFAULT_NODE })
 // Without a layer, npm test installs what is missing, as it does for a newcomer.
 if (layer !== undefined) await execute('node scripts/run.mjs install')
 for (const lanes of layer === undefined ? everything : layers[layer])

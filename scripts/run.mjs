@@ -32,7 +32,7 @@ const suites = {
   bench: { cwd: '.', entry: 'tests/bench/src/main.mjs', args: [], needs: 'go' },
   fuzz: { cwd: '.', entry: 'tests/fuzz/src/main.mjs', args: [] },
   scale: { cwd: '.', entry: 'tests/scale/src/main.mjs', args: [], app: 'daemon' },
-  // With more room for what is young, less of a large cluster is copied while it is on its way: a fifth of the time.
+  // With a larger young generation, the garbage collector copies fewer messages in flight.
   simulate: { cwd: '.', entry: 'tests/experiments/src/main.mjs', args: [], node: ['--max-semi-space-size=64'] },
 }
 

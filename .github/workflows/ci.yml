@@ -12,7 +12,7 @@ jobs:
         with: { fetch-depth: 0 }
       # Its cache would need pnpm, which is not installed yet.
       - uses: actions/setup-node@v5
-        with: { node-version: 20, package-manager-cache: false }
+        with: { node-version: 24, package-manager-cache: false }
       - uses: actions/setup-go@v6
         with: { go-version: stable, cache: false }
       # Root makes the networks of the suites about faults, and installs what is missing. sudo has a PATH of its own, without Node and Go.
@@ -27,4 +27,4 @@ jobs:
       - uses: actions/setup-node@v5
         with: { node-version: 24, package-manager-cache: false }
       - run: npx --yes $(node -p "require('./package.json').packageManager") install --frozen-lockfile
-      - run: node tests/packages/main.mjs --node 20.19.0,22,24,26
+      - run: node tests/packages/main.mjs --node 20.19.0,22,26

@@ -3,9 +3,10 @@
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { constants, setPriority, tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../lock.mjs'
+import { nodeBinary } from '../node-binary.mjs'
 import { hasOnlyFailedDownloads, isRetryable } from './retry-policy.mjs'
 
 /** Lines of a suite that are printed when it has passed. */
@@ -19,8 +20,11 @@ export class SuiteRunner {
   #results = []
   #print
   #cwd
+  #node
 
-  constructor({ print = console.log, cwd = root } = {}) {
+  /** `node` is the version of Node.js for suites that name no other. It is installed if necessary. */
+  constructor({ print = console.log, cwd = root, node = process.versions.node } = {}) {
+    this.#node = node
     this.#print = print
     this.#cwd = cwd
   }
@@ -65,13 +69,13 @@ export class SuiteRunner {
     return sum('failed') === 0
   }
 
-  async #attempt({ shown = LINES_SHOWN, run }, heading, command, isLowPriority = false) {
+  async #attempt({ shown = LINES_SHOWN, run, node = this.#node }, heading, command, isLowPriority = false) {
     const started = Date.now()
-    const { status, output, reports } = await execute(command, { cwd: this.#cwd, isLowPriority })
+    const { status, output, reports } = await execute(command, { cwd: this.#cwd, isLowPriority, node })
     const { passed, failed } = countsOf(output, status)
     const seconds = Math.round((Date.now() - started) / 1000)
     const lines = output.trimEnd().split('\n')
-    this.#print(`\n=== ${heading}: ${command}`)
+    this.#print(`\n=== ${heading}: ${command} (Node.js ${node})`)
     this.#print(lines.slice(failed === 0 ? -shown : -LINES_OF_FAILURE).join('\n'))
     this.#print(`=== ${heading}: ${passed} passed, ${failed} failed, ${seconds} s${status ? `, status ${status}` : ''}`)
     if (failed === 0) return { passed, failed, titles: [], files: [], mayRetry: false }
@@ -101,10 +105,11 @@ const withFiles = (command, files) =>
   [command, ...(command.includes(' -- ') ? [] : ['--']), ...files.map((file) => JSON.stringify(file))].join(' ')
 
 /** Runs a shell command. Resolves with its status, its output, and the report of each Vitest process that it started. */
-export async function execute(command, { cwd = root, isLowPriority = false } = {}) {
+export async function execute(command, { cwd = root, isLowPriority = false, node = process.versions.node } = {}) {
+  const PATH = `${dirname(nodeBinary(node))}${delimiter}${process.env.PATH}`
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-gate-'))
   const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
-  const env = { ...process.env, ...plain, HEARSAY_GATE_REPORTS: folder }
+  const env = { ...process.env, ...plain, PATH, HEARSAY_GATE_REPORTS: folder }
   try {
     const child = spawn(command, { cwd, env, shell: true, stdio: ['ignore', 'pipe', 'pipe'] })
     if (isLowPriority && child.pid) setPriority(child.pid, constants.priority.PRIORITY_LOW)
