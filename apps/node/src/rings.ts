@@ -1,11 +1,10 @@
 /** The hash rings of a node. */
 import type { Memberlist } from '@hearsay/membership'
-import { clustersMerged, startedAtMs } from '@hearsay/membership/internal'
 import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
-import { type RingOptions as FullRingOptions, PartitionRing, Ring, type RingStore } from '@hearsay/ring'
-import { RingCache, RingMembers } from '@hearsay/ring/internal'
+import { type AskInstance, type RingOptions as FullRingOptions, type MemberDeathWatch, PartitionRing, Ring, type RingStore, watchDeaths } from '@hearsay/ring'
+import { RingCache } from '@hearsay/ring/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import { type Settings, withUnixTime } from './options.ts'
@@ -13,13 +12,13 @@ import { type Settings, withUnixTime } from './options.ts'
 /** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
 const FORGET_AFTER_TIMEOUTS = 10
 
-type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'request'>
+type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'request'>
 
 export class Rings {
   readonly store: RingStore
   readonly #node: RingNode
   readonly #settings: Settings
-  readonly #members: RingMembers
+  readonly #deaths: MemberDeathWatch
   readonly #dataDir: DataDir | undefined
   readonly #rings = new RingCache()
   readonly #partitionRings = new Map<string, PartitionRing>()
@@ -30,15 +29,12 @@ export class Rings {
     this.#settings = settings
     const { ringStore = node.kv } = settings
     this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
-    this.#members = new RingMembers({
+    this.#deaths = watchDeaths({
       memberlist,
       store: node.kv,
-      request: (...request) => node.request(...request),
-      unreachable: (message) => new MessagingError('UNREACHABLE', message),
-      runsHearsay: (incarnation) => startedAtMs(incarnation) !== undefined,
       // Instances in another store may belong to other clusters, where a marked one would count as dead.
       writesMarks: settings.allowForeignCodecs && this.store === node.kv,
-      warnOfMerge: (message, fields) => settings.logger?.warn(message, { ...fields, ...clustersMerged }),
+      logger: settings.logger,
       system: withUnixTime(settings),
     })
   }
@@ -59,8 +55,16 @@ export class Rings {
   }
 
   async close(): Promise<void> {
-    this.#members.close()
+    this.#deaths.close()
     for (const ring of this.all()) await ring.close()
+  }
+
+  readonly #ask: AskInstance = (instance, name, body, time) => {
+    const member = this.#deaths.memberOf(instance)
+    if (this.#node.member(member)?.status !== 'suspect') return this.#node.request(member, name, body, time)
+    // The connection to a host that has vanished stays open. A request that is written to it could not go to the next owner.
+    const message = `${member} is suspected of having failed, so the request was not sent`
+    return Promise.reject(new MessagingError('UNREACHABLE', message))
   }
 
   #fullOptions(key: string, options: RingOptions): FullRingOptions {
@@ -89,8 +93,8 @@ export class Rings {
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       key,
       store: this.store,
-      deaths: this.#members,
-      ask: (...request) => this.#members.ask(...request),
+      deaths: this.#deaths,
+      ask: this.#ask,
       instance: { id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system: withUnixTime(this.#settings),

@@ -5,7 +5,7 @@ import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
-import { clustersMerged, nameInUse } from './own-problems.ts'
+import { nameInUse } from './own-problems.ts'
 import type { OtherCluster } from './protocol/cluster-merges.ts'
 import type { Member, MemberEvent } from './protocol/members.ts'
 import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from './protocol/tuning.ts'
@@ -127,7 +127,7 @@ export class EventListeners {
       'restart them with a different label (label, -memberlist.cluster-label)'
     const fields = { members: members.join(', ') }
     if (isStarting) this.#settings.logger?.info(message, fields)
-    else this.#warnings.warn('merged', message, { ...fields, ...clustersMerged })
+    else this.#warnings.warn('merged', message, { ...fields, code: 'HEARSAY_CLUSTERS_MERGED' })
   }
 
   /** `payload` is lent: delegates copy what they keep, listeners get a copy. */

@@ -14,7 +14,7 @@ export {
   tagsInMeta,
 } from './member-tags.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
-export { clustersMerged, nameInUse } from './own-problems.ts'
+export { nameInUse } from './own-problems.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'
 export type { MachineOptions } from './protocol/context.ts'
 export type { Deadline, DeadlineReason } from './protocol/deadlines.ts'

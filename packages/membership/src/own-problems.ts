@@ -17,9 +17,6 @@ export interface MemberProblem {
 /** Two living members have one name. */
 export const nameInUse: Pick<MemberProblem, 'code'> = { code: 'HEARSAY_NAME_IN_USE' }
 
-/** Membership warns of merged clusters of hearsay members, and the rings of merged clusters of Go members. */
-export const clustersMerged: { readonly code: 'HEARSAY_CLUSTERS_MERGED' } = { code: 'HEARSAY_CLUSTERS_MERGED' }
-
 /** So long after the last proof that another living member has the name, that is still a problem. Proofs come with push/pulls. */
 const NAME_PROBLEM_MS = 5 * 60_000
 

@@ -72,6 +72,8 @@ export {
 } from './lookup/ring-view.ts'
 export { GoRandom, shardSeed } from './lookup/shuffle-shards.ts'
 export type { InstanceCounts } from './lookup/topology.ts'
+/** Failure detection for rings. */
+export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
 /** Other values of dskit. */
 export * from './other-dskit-values.ts'
 /** Partition rings. */

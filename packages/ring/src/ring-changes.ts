@@ -18,7 +18,7 @@ export interface DeathWatch {
   isDead(instance: InstanceView): boolean
   /** Calls `onChange` whenever `version` increases. Returns a function that unsubscribes. */
   watch(onChange: () => void): () => void
-  /** Links instances to the members that run them. Set for a node's rings. */
+  /** Links instances to the members that run them. Set by `watchDeaths`. */
   readonly marks?: MemberMarks | undefined
 }
 

@@ -11,6 +11,7 @@ import {
   hasMethods,
   loggerWith,
   must,
+  mustWithoutValue,
   nonEmptyString,
   oneOf,
   required,
@@ -96,7 +97,7 @@ export interface RingOptions extends RingViewOptions {
   readonly tokenStore?: TokenStore | undefined
   /**
    * Detects dead instances before their heartbeats time out, so that `owner`, `owns` and `changes` skip them.
-   * `replicas` does not skip them, in order to match dskit's clients. Default: none.
+   * `replicas` does not skip them, in order to match dskit's clients. Use the result of `watchDeaths`. Default: none.
    */
   readonly deaths?: DeathWatch | undefined
   /** The transport for {@link Ring.request}. Set for a node's rings. Default: requests are rejected. */
@@ -119,7 +120,8 @@ const ringChecks: Checks<RingOptions> = {
     if (instance) nonEmptyString(problems, instance.id, `${path}.id`)
   }),
   logger: loggerWith('warn'),
-  ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'deaths', 'ask', 'system'], checkedLater),
+  deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
+  ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
 
 /** dskit's default. */

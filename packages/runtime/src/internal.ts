@@ -2,6 +2,7 @@
 
 export * from './copies.ts'
 export * from './identifiers.ts'
+export * from './incarnations.ts'
 export { messageOf } from './logger.ts'
 export * from './option-checks.ts'
 export * from './request-definition.ts'

@@ -1,10 +1,9 @@
 /** Incarnations that begin with the clock, so that they are higher after a restart. Go's begin at 1. */
+import { isClockIncarnation } from '@hearsay/runtime/internal'
 import { MAX_INCARNATION } from './tuning.ts'
 
 /** 2020-01-01 UTC, from which the default incarnation counts seconds: 32 bits last until 2156. */
 const EPOCH_2020_MS = Date.UTC(2020, 0, 1)
-/** No clock that works gives less, and no member that began at 1 gets that far. */
-const LEAST_OF_CLOCK = 100_000_000
 
 /** Whole seconds since 2020, at least 1: higher after a restart, unless the member refuted a suspicion every second. */
 export const clockIncarnation = (wallNowMs: number): number =>
@@ -12,4 +11,4 @@ export const clockIncarnation = (wallNowMs: number): number =>
 
 /** About when a member started, in Unix milliseconds; `undefined` when its incarnation does not tell, as with members written in Go. */
 export const startedAtMs = (incarnation: number): number | undefined =>
-  incarnation < LEAST_OF_CLOCK ? undefined : EPOCH_2020_MS + incarnation * 1000
+  isClockIncarnation(incarnation) ? EPOCH_2020_MS + incarnation * 1000 : undefined

@@ -1,0 +1,98 @@
+// Goal: a member that is composed from Memberlist, KvStore and Ring handles failures like a node. Method: both kinds share a ring on a memory
+// network. Heartbeats time out after a minute, so only membership can move keys within a test.
+import { KvStore } from '@hearsay/kv'
+import { Memberlist } from '@hearsay/membership'
+import { Ring, ringDesc, watchDeaths } from '@hearsay/ring'
+import { type MemoryNetwork, memoryNetwork } from '@hearsay/transport'
+import { expect, it, onTestFinished } from 'vitest'
+import { soon, start, tuning } from './nodes.ts'
+
+async function startMember(name: string, network: MemoryNetwork, seeds: readonly string[] = []) {
+  const store = new KvStore({ types: [ringDesc], logger: false })
+  const memberlist = new Memberlist({ name, transport: network, tuning, logger: false }).use(store.delegate())
+  onTestFinished(async () => {
+    store.close()
+    await memberlist.close()
+  })
+  await memberlist.start()
+  await memberlist.join(seeds)
+  await store.idle()
+  return { memberlist, store }
+}
+
+/** Joins the ring under an id and an address that do not reveal the member. The watch starts after the memberlist has joined. */
+async function joinRing({ memberlist, store }: Awaited<ReturnType<typeof startMember>>, id: string) {
+  const deaths = watchDeaths({ memberlist, store })
+  const ring = new Ring({ key: 'workers', store, deaths, instance: { id, address: `${id}.internal:80` } })
+  onTestFinished(async () => {
+    await ring.close()
+    deaths.close()
+  })
+  await ring.join()
+  return { ring, deaths }
+}
+
+const working = (ring: Ring): string[] => ring.working().map(({ id }) => id)
+
+it('a composed member and a node skip a crashed composed member in the event that declares it dead', async () => {
+  const network = memoryNetwork()
+  const node = await start({ name: 'node', transport: network })
+  await node.ring('workers').join()
+  const survivor = await startMember('survivor', network, [node.address])
+  const victim = await startMember('victim', network, [node.address])
+  const { ring } = await joinRing(survivor, 'one')
+  await joinRing(victim, 'two')
+  const rings = [ring, node.ring('workers')]
+  await soon(() => expect(rings.map(working)).toEqual(rings.map(() => ['node', 'one', 'two'])))
+
+  const atDeath: string[][] = []
+  survivor.memberlist.on('member', ({ type }) => void (type === 'fail' && atDeath.push(working(ring))))
+  node.on('member', ({ type }) => void (type === 'fail' && atDeath.push(working(node.ring('workers')))))
+  await victim.memberlist.close()
+  await soon(() => expect(atDeath).toHaveLength(2))
+  expect(atDeath).toEqual(rings.map(() => ['node', 'one']))
+})
+
+it('a watch that starts after the join knows the members that were already there', async () => {
+  const network = memoryNetwork()
+  const first = await startMember('first', network)
+  await joinRing(first, 'one')
+  const { ring, deaths } = await joinRing(await startMember('second', network, [first.memberlist.address]), 'two')
+  expect(ring.instances().map(deaths.memberOf)).toEqual(['first', 'second'])
+})
+
+it('a watch that starts after the join gives up the keys of an earlier process of its member', async () => {
+  const member = await startMember('member', memoryNetwork())
+  const earlier = await joinRing(member, 'earlier')
+  const entry = member.store.get('workers', ringDesc)!
+  await earlier.ring.close()
+  earlier.deaths.close()
+
+  const store = new KvStore({ types: [ringDesc] })
+  onTestFinished(() => store.close())
+  await store.mergeIn('workers', ringDesc, entry)
+  const deaths = watchDeaths({ memberlist: member.memberlist, store })
+  onTestFinished(deaths.close)
+  const reader = new Ring({ key: 'workers', store, deaths, instance: { id: 'reader', address: 'reader:80' } })
+  expect(working(reader)).toEqual(['earlier'])
+  await soon(() => expect(working(reader)).toEqual([]))
+})
+
+it('watchDeaths rejects a second watch of one memberlist until the first is closed', async () => {
+  const member = await startMember('member', memoryNetwork())
+  const first = watchDeaths(member)
+  expect(() => watchDeaths(member)).toThrow(/already watched. Call watchDeaths\(\) once/)
+  first.close()
+  watchDeaths(member).close()
+})
+
+it('watchDeaths and Ring reject parts that are given in the wrong place', async () => {
+  const { memberlist, store } = await startMember('member', memoryNetwork())
+  expect(() => watchDeaths({ memberlist: store, store: memberlist } as never)).toThrow(
+    'memberlist: must be a Memberlist; store: must be a KvStore',
+  )
+  const instance = { id: 'one', address: 'one:80' }
+  expect(() => new Ring({ key: 'workers', store, instance, deaths: memberlist as never })).toThrow(
+    'deaths: must be the result of watchDeaths()',
+  )
+})

@@ -1,0 +1,134 @@
+/** Connects rings to membership, so that a dead member's keys move before its heartbeat times out. */
+import {
+  assertOptions,
+  type Checks,
+  checkedLater,
+  flag,
+  hasMethods,
+  isClockIncarnation,
+  loggerWith,
+  mustWithoutValue,
+  required,
+} from '@hearsay/runtime/internal'
+import { invalidOptions, RingError } from '../errors.ts'
+import { RingDesc } from '../instances/ring-desc.ts'
+import type { InstanceView } from '../lookup/ring-view.ts'
+import type { DeathWatch } from '../ring-changes.ts'
+import { type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
+import { nodeSystem, type RingSystem } from '../system.ts'
+import { DeadMembers, type MemberEvent } from './dead-members.ts'
+import { markOfMember } from './marks.ts'
+import { OwnInstances } from './own-instances.ts'
+import { RingMerges } from './ring-merges.ts'
+
+type Member = MemberEvent['member'] & { readonly status: keyof typeof eventOfStatus }
+type StoreChange = { readonly key: string; readonly value: unknown; readonly deleted?: boolean }
+
+/** Options of {@link watchDeaths}. */
+export interface WatchDeathsOptions {
+  /** A `Memberlist` from `@hearsay/membership`, started or not. */
+  readonly memberlist: {
+    readonly name: string
+    members(): readonly Member[]
+    member(name: string): Member | undefined
+    on(type: 'member', listener: (event: MemberEvent) => void): unknown
+    off(type: 'member', listener: (event: MemberEvent) => void): unknown
+  }
+  /** The `KvStore` that this memberlist replicates. */
+  readonly store: RingStore & {
+    keys(): readonly string[]
+    get(key: string): unknown
+    on(type: 'change', listener: (change: StoreChange) => void): unknown
+    off(type: 'change', listener: (change: StoreChange) => void): unknown
+  }
+  /**
+   * Whether to record in each local instance's entry which member runs it. Without this mark, other members infer the member from names and
+   * addresses. Disable it for rings in etcd or Consul, whose readers may be in other clusters, or to write only what dskit would. Default true.
+   */
+  readonly writesMarks?: boolean | undefined
+  /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
+  readonly logger?: RingLogger | false | undefined
+  /** Clocks and timers. Default: those of Node.js. */
+  readonly system?: RingSystem | undefined
+}
+
+/** The result of {@link watchDeaths}: a value for the `deaths` option of any number of rings. */
+export interface MemberDeathWatch extends DeathWatch {
+  /** Returns the name of the member that runs an instance, or the instance's id if that member is unknown. */
+  memberOf(instance: InstanceView): string
+  /** Stops watching. Call it after closing the rings. */
+  close(): void
+}
+
+const checks: Checks<WatchDeathsOptions> = {
+  memberlist: required(mustWithoutValue('a Memberlist', (value) => hasMethods(value, 'members', 'member', 'on', 'off'))),
+  store: required(mustWithoutValue('a KvStore', (value) => hasMethods(value, 'keys', 'get', 'update', 'on', 'off'))),
+  writesMarks: flag,
+  logger: loggerWith('warn'),
+  system: checkedLater,
+}
+
+const eventOfStatus = { alive: 'join', suspect: 'suspect', dead: 'fail', left: 'leave' } as const
+
+/** Memberlists with an open watch. Two watches would each mark the other's instances as left over from an earlier process. */
+const watched = new WeakSet<object>()
+
+/**
+ * Follows a memberlist, so that rings skip an instance as soon as its member is declared dead or leaves. Create one watch for each
+ * memberlist, and pass it to every ring as `deaths`. Throws {@link RingError} OPTION_INVALID.
+ */
+export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
+  assertOptions(options, checks, invalidOptions())
+  const { memberlist, store, writesMarks = true } = options
+  if (watched.has(memberlist))
+    throw new RingError(
+      'OPTION_INVALID',
+      `memberlist: ${memberlist.name} is already watched. Call watchDeaths() once, and pass its result to every ring as deaths.`,
+    )
+  const system = options.system ?? nodeSystem
+  const logger = ringLoggerOf(options)
+  const dead = new DeadMembers(isClockIncarnation, system)
+  const own = new OwnInstances(store, system, () => {
+    const self = writesMarks ? memberlist.member(memberlist.name) : undefined
+    return self && markOfMember(self)
+  })
+  const merges = new RingMerges({
+    name: memberlist.name,
+    runsHearsay: isClockIncarnation,
+    system,
+    warnOfMerge: (message, fields) => logger.warn(message, { ...fields, code: 'HEARSAY_CLUSTERS_MERGED' }),
+  })
+  const onMember = (event: MemberEvent): void => {
+    merges.memberChanged(event)
+    dead.memberChanged(event)
+    if (event.member.name === memberlist.name) own.resume()
+  }
+  const onChange = (change: StoreChange): void => {
+    merges.storeChanged(change)
+    if (writesMarks && change.value instanceof RingDesc) own.checkSoon(change.key)
+  }
+  // An instance whose member is unknown counts as dead, so a watch that starts late must catch up.
+  for (const member of memberlist.members()) onMember({ type: eventOfStatus[member.status], member })
+  for (const key of store.keys()) onChange({ key, value: store.get(key) })
+  memberlist.on('member', onMember)
+  store.on('change', onChange)
+  watched.add(memberlist)
+  let isClosed = false
+  return {
+    get version() {
+      return dead.version
+    },
+    isDead: (instance) => dead.isDead(instance),
+    watch: (listener) => dead.watch(listener),
+    marks: { isAlive: (mark) => dead.isAlive(mark), claim: (key, id) => own.claim(key, id) },
+    memberOf: (instance) => dead.memberOf(instance),
+    close() {
+      if (isClosed) return
+      isClosed = true
+      watched.delete(memberlist)
+      memberlist.off('member', onMember)
+      store.off('change', onChange)
+      for (const part of [dead, own, merges]) part.close()
+    },
+  }
+}
