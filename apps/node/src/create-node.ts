@@ -25,7 +25,6 @@ import type { Presence } from '@hearsay/messaging'
 import type { Rpc, Topic, TopicDefinition } from '@hearsay/messaging/internal'
 import { bindRpc, isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
-import { nodeSystem as realHost } from '@hearsay/persistence/internal'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
@@ -144,14 +143,7 @@ class ClusterNode implements HearsayNode {
     this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, (codecId) => this.sends(codecId))
     this.#routing = zoneRouting(settings)
     if (path !== undefined)
-      this.#dataDir = new DataDir({
-        path,
-        name,
-        store: this.kv,
-        snapshotIntervalMs,
-        logger,
-        system: { ...realHost, ...system },
-      })
+      this.#dataDir = new DataDir({ path, name, store: this.kv, snapshotIntervalMs, logger, system })
     const seedOf = (host: string) => this.seeds().find(({ seed }) => seed.includes(host))?.seed
     this.#resolver = new CountingResolver(system.resolver, seedOf)
     this.#memberlist = new Memberlist({

@@ -59,8 +59,9 @@ export {
   type SpreadResult,
   seedProblem,
   type Tuning,
+  type TuningOverrides,
 } from '@hearsay/membership'
-export type { TaggedMember, TaggedMemberEvent, TuningOverrides } from '@hearsay/membership/internal'
+export type { TaggedMember, TaggedMemberEvent } from '@hearsay/membership/internal'
 export type {
   Presence,
   PresenceDiff,

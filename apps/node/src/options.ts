@@ -2,7 +2,7 @@
 import { hostname } from 'node:os'
 import type { SeedOptions } from '@hearsay/discovery'
 import { seedChecks, seedDefaults } from '@hearsay/discovery/internal'
-import type { AnyValueType, KvStoreOptions, KvSystem } from '@hearsay/kv'
+import type { AnyValueType, KvStoreOptions } from '@hearsay/kv'
 import { valueTypeProblems } from '@hearsay/kv/internal'
 import {
   encodeZoneMeta,
@@ -254,12 +254,6 @@ const defaults = {
   flushTimeoutMs: 10_000,
   goodbyeTimeoutMs: 20_000,
 } satisfies NodeOptions
-
-/** Casts the `system` option for the store and rings, which use a branded type for wall-clock time. */
-export const withUnixTime = ({
-  system,
-}: Pick<NodeOptions, 'system'>): (Omit<HostSystem, 'wallNow'> & KvSystem) | undefined =>
-  system as (Omit<HostSystem, 'wallNow'> & KvSystem) | undefined
 
 /** The options of a node with the defaults filled in. `kvTraffic` is false where the profile does not allow it. */
 export type Settings = Omit<NodeOptions, 'logger'> & { readonly logger: ProblemLogger } & Required<

@@ -3,11 +3,11 @@ import type { Memberlist } from '@hearsay/membership'
 import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
-import { type AskInstance, type RingOptions as FullRingOptions, type MemberDeathWatch, PartitionRing, Ring, type RingStore, watchDeaths } from '@hearsay/ring'
+import { type AskInstance, type MemberDeathWatch, PartitionRing, Ring, type RingStore, watchDeaths } from '@hearsay/ring'
 import { RingCache } from '@hearsay/ring/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
-import { type Settings, withUnixTime } from './options.ts'
+import type { Settings } from './options.ts'
 
 /** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
 const FORGET_AFTER_TIMEOUTS = 10
@@ -35,7 +35,7 @@ export class Rings {
       // Instances in another store may belong to other clusters, where a marked one would count as dead.
       writesMarks: settings.allowForeignCodecs && this.store === node.kv,
       logger: settings.logger,
-      system: withUnixTime(settings),
+      system: settings.system,
     })
   }
 
@@ -44,7 +44,7 @@ export class Rings {
   }
 
   partitionRing(key: string): PartitionRing {
-    const options = { key, store: this.store, logger: this.#settings.logger, system: withUnixTime(this.#settings) }
+    const options = { key, store: this.store, logger: this.#settings.logger, system: this.#settings.system }
     const known = this.#partitionRings.get(key) ?? new PartitionRing(options)
     this.#partitionRings.set(key, known)
     return known
@@ -67,7 +67,7 @@ export class Rings {
     return Promise.reject(new MessagingError('UNREACHABLE', message))
   }
 
-  #fullOptions(key: string, options: RingOptions): FullRingOptions {
+  #fullOptions(key: string, options: RingOptions): ConstructorParameters<typeof Ring>[0] {
     const { name, address: nodeAddress } = this.#node
     const { logger, system, profile } = this.#settings
     const { instanceId = name, address = nodeAddress, zone = '', tokensFile, ...rest } = options
@@ -97,7 +97,7 @@ export class Rings {
       ask: this.#ask,
       instance: { id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
-      system: withUnixTime(this.#settings),
+      system,
       ...(logger && { logger }),
     }
   }

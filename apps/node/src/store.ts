@@ -4,7 +4,7 @@ import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
 import { pick } from '@hearsay/runtime/internal'
 import { MAX_FRAME_BYTES } from '@hearsay/wire'
-import { type Settings, withUnixTime } from './options.ts'
+import type { Settings } from './options.ts'
 
 /** Space reserved for the member list in an encrypted push/pull state. Each member takes about 150 bytes. */
 const MEMBERS_BYTES = 1024 * 1024
@@ -28,7 +28,7 @@ export function createStore(
     // A counter counts by writer, so that a restarted node needs another one.
     writer: `${name}/${bootId}`,
     maySend,
-    system: withUnixTime(settings),
+    system: settings.system,
     logger,
     // So each round of gossip is full, and a new change waits for no other.
     maxGossipedBytes: Math.max(packetBytes, MAX_BURST_BYTES),

@@ -1,3 +1,4 @@
+import type { WithPlainClock } from '@hearsay/runtime/internal'
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
@@ -90,7 +91,8 @@ export class KvStore {
   readonly history: MessageHistory
 
   /** Throws OPTION_INVALID, listing every invalid option. */
-  constructor(options: KvStoreOptions = {}) {
+  constructor(init: WithPlainClock<KvStoreOptions> = {}) {
+    const options = init as KvStoreOptions
     checkStoreOptions(options)
     const system = options.system ?? nodeSystem
     const machine = new KvMachine({ ...options, writer: options.writer ?? randomName() })

@@ -55,5 +55,5 @@ export {
   MAX_WAITING_NOTICES,
 } from './protocol/tuning.ts'
 export { noAnswer } from './seeds.ts'
-export { type TuningOverrides, tune, withMoves } from './tuning-overrides.ts'
+export { completeTuning, type TuningOverrides, tune, type WithTuningOverrides, withMoves } from './tuning-overrides.ts'
 export { checkZone, zonePlace } from './zone-options.ts'

@@ -12,7 +12,7 @@ import { type ConnectionHandler, Connections, type MemberConnection } from './io
 import { MembershipDriver } from './io/driver.ts'
 import { Network } from './io/network.ts'
 import { Counters, type MemberlistMetrics } from './metrics.ts'
-import { checkOptions, type MemberlistOptions, type MemberlistSettings } from './options.ts'
+import { checkOptions, type MemberlistInit, type MemberlistSettings } from './options.ts'
 import { AdvertisedAddress, type MemberProblem, OwnName } from './own-problems.ts'
 import { PortRangeJoiner } from './port-range.ts'
 import type { BroadcastEnd } from './protocol/broadcast-queue.ts'
@@ -66,7 +66,7 @@ export class Memberlist {
   #closing: Promise<void> | undefined
 
   /** Throws a `MemberlistConfigError` that lists every invalid option. */
-  constructor(options: MemberlistOptions) {
+  constructor(options: MemberlistInit) {
     const settings = checkOptions(options)
     const { system, tuning, policy, incarnationStore } = settings
     const counters = this.#counters

@@ -35,8 +35,9 @@ import {
   type Tuning,
   tuningWarnings,
 } from './protocol/tuning.ts'
+import { completeTuning, type WithTuningOverrides } from './tuning-overrides.ts'
 
-/** Options of a `Memberlist`. */
+/** Options of a `Memberlist` in full. The constructor also accepts the short forms of {@link MemberlistInit}. */
 export interface MemberlistOptions {
   /** The member's name, unique in the cluster: 1 to 255 bytes, without `/`. */
   readonly name: string
@@ -112,6 +113,12 @@ export interface MemberlistOptions {
   readonly system?: NodeSystem | undefined
 }
 
+/** The argument of `new Memberlist`: {@link MemberlistOptions}, with the short forms of `transport` and `tuning` that `createNode` accepts. */
+export interface MemberlistInit extends Omit<WithTuningOverrides<MemberlistOptions>, 'transport'> {
+  /** The transport for packets and streams, or a factory such as `memoryNetwork()`. */
+  readonly transport: Transport | { transport(): Transport }
+}
+
 /** One or more options are invalid; `problems` lists them all. Fix: correct each listed option. */
 export class MemberlistConfigError extends Error {
   static {
@@ -137,7 +144,11 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   name: required(checkMemberName),
   transport: required((problems, value, path) => {
     const transport = value as Partial<Transport> | null | undefined
-    if (problems.callable(transport?.listen, path, 'a Transport'))
+    // The sockets of a named transport need options, such as bindPort, that only the transport and createNode have.
+    if (value === 'udp' || value === 'tcp') {
+      const factory = value === 'udp' ? 'udpTcpTransport' : 'tcpTransport'
+      problems.require(false, path, `must be a Transport: for '${value}', pass ${factory}({ bindPort }) from @hearsay/transport`)
+    } else if (problems.callable(transport?.listen, path, 'a Transport'))
       problems.count(transport?.packetBudgetBytes, `${path}.packetBudgetBytes`, MIN_PACKET_BUDGET_BYTES)
   }),
   tuning: (problems, value) => checkTuning(value, problems),
@@ -203,8 +214,17 @@ function packetSizeOf({ packetSizeBytes, transport: { packetBudgetBytes } }: Mem
 /** The options with all defaults, as every part of a member reads them. */
 export type MemberlistSettings = ReturnType<typeof checkOptions>
 
+/** Expands the short forms. Invalid options are kept, for validation to report. */
+function expand(init: MemberlistInit): MemberlistOptions {
+  const source = init?.transport as { transport?(): Transport; listen?: unknown } | undefined
+  const isFactory = typeof source?.transport === 'function' && source.listen === undefined
+  const options = isFactory ? { ...init, transport: source.transport!() } : init
+  return completeTuning(options as WithTuningOverrides<MemberlistOptions>, lan)
+}
+
 /** Checks options and fills in defaults. Throws {@link MemberlistConfigError}. */
-export function checkOptions(options: MemberlistOptions) {
+export function checkOptions(init: MemberlistInit) {
+  const options = expand(init)
   assertOptions(options, memberlistChecks, (_message, problems) => new MemberlistConfigError(problems))
   const { name, transport, logger, routing, incarnationStore, initialIncarnation } = options
   const { tuning = lan, encryption = { keyring: new Keyring() }, protocolVersion = 2 } = options

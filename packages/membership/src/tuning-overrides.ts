@@ -2,7 +2,7 @@
 import { given, type Some } from '@hearsay/runtime'
 import type { Tuning } from './protocol/tuning.ts'
 
-/** Single numbers that replace those of the profile. Times in milliseconds. */
+/** Individual settings that replace those of a preset. Times are in milliseconds. */
 export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
 
 /** A preset with single numbers changed. Wrong values and names are kept, for the memberlist to refuse. */
@@ -15,6 +15,18 @@ export function tune(base: Tuning, overrides: TuningOverrides = {}): Tuning {
   }
   return tuned as unknown as Tuning
 }
+
+/** `Options` whose `tuning` may be incomplete. */
+export type WithTuningOverrides<Options> = Omit<Options, 'tuning'> & {
+  /** A preset such as `wan`, or individual settings that replace those of the default, `lan`. */
+  readonly tuning?: TuningOverrides | undefined
+}
+
+/** Completes the `tuning` option from `base`. Invalid options are kept, for validation to report. */
+export const completeTuning = <Options extends { readonly tuning?: Tuning | undefined }>(
+  options: WithTuningOverrides<Options>,
+  base: Tuning,
+): Options => (options?.tuning === undefined ? options : { ...options, tuning: tune(base, options.tuning) }) as Options
 
 /**
  * Where containers move, a member that crashed is back within seconds at another address. Others accept the new address once the member

@@ -38,7 +38,13 @@ export interface DataDirOptions {
   readonly system?: PersistenceSystem | undefined
 }
 
-const checks: Checks<DataDirOptions> = {
+/** The argument of `new DataDir`, whose `system` may be that of a `Memberlist`. */
+interface DataDirInit extends Omit<DataDirOptions, 'system'> {
+  /** Clock, disk and processes. Default for each: that of Node.js. */
+  readonly system?: (Omit<PersistenceSystem, 'disk' | 'processes'> & Partial<PersistenceSystem>) | undefined
+}
+
+const checks: Checks<DataDirInit> = {
   path: required(nonEmptyString),
   name: required(nonEmptyString),
   store: required(must('a KvStore', (value) => hasMethods(value, 'get', 'update'))),
@@ -46,6 +52,10 @@ const checks: Checks<DataDirOptions> = {
   logger: loggerWith('debug', 'info', 'warn', 'error'),
   system: objectWith(),
 }
+
+/** A complete system is used as it is, because copying it would lose the methods of a class. */
+const completeSystem = (system: DataDirInit['system']): PersistenceSystem =>
+  system?.disk && system.processes ? (system as PersistenceSystem) : { ...nodeSystem, ...system }
 
 /** A data directory that one member locks exclusively from {@link open} until {@link close}. */
 export class DataDir {
@@ -58,9 +68,10 @@ export class DataDir {
   readonly #lock: DataDirLock
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID`, listing every invalid option. */
-  constructor(options: DataDirOptions) {
+  constructor(options: DataDirInit) {
     assertOptions(options, checks, configError('DataDir'))
-    const { path, name, store, snapshotIntervalMs = 5000, system = nodeSystem } = options
+    const { path, name, store, snapshotIntervalMs = 5000 } = options
+    const system = completeSystem(options.system)
     const logger = loggerOf(options.logger)
     this.incarnationStore = new IncarnationFile(path, logger, system.disk)
     this.#path = path

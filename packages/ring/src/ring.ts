@@ -7,6 +7,7 @@ import {
   type RequestArguments,
   type RequestDefinition,
   type RequestTypes,
+  type WithPlainClock,
 } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
 import { InstanceState, stateNumber } from './instances/instance-desc.ts'
@@ -99,7 +100,8 @@ export class Ring {
   #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
 
   /** Throws {@link RingError} OPTION_INVALID, listing every invalid option. */
-  constructor(options: RingOptions) {
+  constructor(init: WithPlainClock<RingOptions>) {
+    const options = init as RingOptions
     checkRingOptions(options)
     this.#options = options
     this.#viewOptions = { ...options, deaths: undefined }

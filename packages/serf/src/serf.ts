@@ -64,11 +64,17 @@ export interface SerfOptions {
   readonly onKeys?: ((request: KeyRequest) => KeyAnswer) | undefined
 }
 
+/** The argument of `new Serf`, whose `tags` may be an object, as in `createNode`. */
+interface SerfInit extends Omit<SerfOptions, 'tags'> {
+  /** The tags against which query filters are matched, or a function that returns the current ones. Default: none. */
+  readonly tags?: Tags | (() => Tags) | undefined
+}
+
 const isSameEvent = (a: UserEvent, b: UserEvent): boolean => a.name === b.name && equalBytes(a.payload, b.payload)
 
 /** Serf's protocol logic. It does no I/O: messages are received and sent through {@link Serf.delegate}. */
 export class Serf {
-  readonly #options: SerfOptions
+  readonly #options: SerfInit
   readonly #clock = new LamportClock()
   readonly #eventClock = new LamportClock()
   readonly #queryClock = new LamportClock()
@@ -81,7 +87,7 @@ export class Serf {
   #isLeaving = false
   #keyCount = 0
 
-  constructor(options: SerfOptions) {
+  constructor(options: SerfInit) {
     this.#options = options
   }
 
@@ -193,7 +199,8 @@ export class Serf {
     this.#queryClock.witness(time)
     if (payload.length > MAX_RECEIVED_PAYLOAD_BYTES || !this.#queries.isNews(id, time, this.#queryClock.now))
       return false
-    if (matchesQuery(query, { name: this.#options.name, tags: this.#options.tags?.() ?? {} })) {
+    const { tags } = this.#options
+    if (matchesQuery(query, { name: this.#options.name, tags: (typeof tags === 'function' ? tags() : tags) ?? {} })) {
       if (flags & QUERY_FLAGS.ack) this.#respond(query, QUERY_FLAGS.ack, new Uint8Array(0))
       if (name.startsWith(INTERNAL_QUERY)) this.#answerAgent(query)
       else

@@ -1,6 +1,6 @@
 /** Many members in one world. */
 import { improved, lan, MAX_PING_PAYLOAD_BYTES, type Policy, type Tuning } from '@hearsay/membership'
-import { checkMemberName, Machine, type MachineHooks, mixed, type Research } from '@hearsay/membership/internal'
+import { checkMemberName, completeTuning, Machine, type MachineHooks, mixed, type Research, type WithTuningOverrides } from '@hearsay/membership/internal'
 import { given, OptionProblems, type Some } from '@hearsay/runtime'
 import { throwIfAny } from '@hearsay/runtime/internal'
 import { defaultVersions, formatAddress, parseAddress, type Versions } from '@hearsay/wire'
@@ -95,7 +95,8 @@ export class Cluster {
   #hosts = 0
 
   /** Throws `BAD_OPTION`. */
-  constructor(options: ClusterOptions = {}) {
+  constructor(init: WithTuningOverrides<ClusterOptions> = {}) {
+    const options = completeTuning<ClusterOptions>(init, lan)
     demandOptions(options, clusterChecks)
     this.#options = options
     this.#policy = { ...improved, ...given(options.policy ?? {}) }
@@ -122,7 +123,8 @@ export class Cluster {
    * Creates `size` members that already know each other as alive with incarnation 1, without any join traffic. Call it
    * once, before adding any other member. Throws `BAD_STATE` or `BAD_OPTION`.
    */
-  form(size: number, options: FormOptions = {}): void {
+  form(size: number, init: WithTuningOverrides<FormOptions> = {}): void {
+    const options = completeTuning<FormOptions>(init, this.#options.tuning ?? lan)
     const problems = new OptionProblems()
     problems.count(size, 'size', 0)
     demandOptions(options, formChecks, problems)
@@ -135,7 +137,8 @@ export class Cluster {
   }
 
   /** Adds and starts a member that knows only itself. Call its `join` to connect it to others. Throws `BAD_OPTION`. */
-  add(options: NodeOptions = {}): SimNode {
+  add(init: WithTuningOverrides<NodeOptions> = {}): SimNode {
+    const options = completeTuning<NodeOptions>(init, this.#options.tuning ?? lan)
     demandOptions(options, nodeChecks)
     const { name, address } = options
     const port = address === undefined ? this.#newPort() : this.#portAt(address)

@@ -49,7 +49,7 @@ export interface WatchDeathsOptions {
   /** Receives warnings; `false` disables them. Default: process warnings, unless `system` is given. */
   readonly logger?: RingLogger | false | undefined
   /** Clocks and timers. Default: those of Node.js. */
-  readonly system?: RingSystem | undefined
+  readonly system?: (Pick<RingSystem, 'now' | 'arm'> & { wallNow(): number }) | undefined
 }
 
 /** The result of {@link watchDeaths}: a value for the `deaths` option of any number of rings. */
@@ -85,7 +85,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
       'OPTION_INVALID',
       `memberlist: ${memberlist.name} is already watched. Call watchDeaths() once, and pass its result to every ring as deaths.`,
     )
-  const system = options.system ?? nodeSystem
+  const system = (options.system ?? nodeSystem) as RingSystem
   const logger = ringLoggerOf(options)
   const dead = new DeadMembers(isClockIncarnation, system)
   const own = new OwnInstances(store, system, () => {

@@ -1,5 +1,6 @@
 /** A partition ring in a gossip store: for applications that read it, for instances that own a partition, and for operators. */
 
+import type { WithPlainClock } from '@hearsay/runtime/internal'
 import type { Driver, ProblemLogger } from '@hearsay/runtime'
 import { RingError } from '../errors.ts'
 import { driveLifecycler } from '../lifecycler/driver.ts'
@@ -56,7 +57,8 @@ export class PartitionRing {
   readonly #owners: PartitionOwner[] = []
   #viewed: { readonly ring: PartitionRingDesc; readonly view: PartitionRingView } | undefined
 
-  constructor(options: ClockedPartitionRingOptions) {
+  constructor(init: WithPlainClock<ClockedPartitionRingOptions>) {
+    const options = init as ClockedPartitionRingOptions
     demandStore(options)
     const { key, store, logger, system } = options
     this.key = key
@@ -137,7 +139,8 @@ export class PartitionOwner {
   #ownedPartitionFailures = 0
   #otherPartitionsFailures = 0
 
-  constructor(options: PartitionOwnerOptions) {
+  constructor(init: WithPlainClock<PartitionOwnerOptions>) {
+    const options = init as PartitionOwnerOptions
     this.#options = options
     this.#logger = ringLoggerOf(options)
     this.joined = this.#joining.promise
@@ -244,7 +247,8 @@ export interface PartitionRingEditorOptions extends PartitionRingOptions {
 export class PartitionRingEditor {
   readonly #options: PartitionRingEditorOptions
 
-  constructor(options: PartitionRingEditorOptions) {
+  constructor(init: WithPlainClock<PartitionRingEditorOptions>) {
+    const options = init as PartitionRingEditorOptions
     this.#options = options
     options.store.declare?.(partitionRingDesc)
   }
