@@ -44,6 +44,7 @@ import {
   hexDigits,
   must,
   number,
+  partOfNode,
   pick,
 } from '@hearsay/runtime/internal'
 import { encodeTags, SerfError } from '@hearsay/serf'
@@ -405,6 +406,7 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
       'waitingPackets',
       'logger',
     ),
+    ...partOfNode,
     transport,
     tuning: isBridge ? { ...tuning, pushPull: { ...tuning.pushPull, nodes: BRIDGE_PUSH_PULL_NODES } } : tuning,
     encryption: encryptionOf(settings),

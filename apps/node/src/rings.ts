@@ -3,8 +3,16 @@ import type { Memberlist } from '@hearsay/membership'
 import { MessagingError } from '@hearsay/messaging'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
-import { type AskInstance, type MemberDeathWatch, PartitionRing, Ring, type RingStore, watchDeaths } from '@hearsay/ring'
+import {
+  type AskInstance,
+  type MemberDeathWatch,
+  PartitionRing,
+  Ring,
+  type RingStore,
+  watchDeaths,
+} from '@hearsay/ring'
 import { RingCache } from '@hearsay/ring/internal'
+import { partOfNode } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
@@ -90,6 +98,7 @@ export class Rings {
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     return {
       ...rest,
+      ...partOfNode,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       key,
       store: this.store,

@@ -16,7 +16,9 @@ import { describe, expect, expectTypeOf, it, onTestFinished } from 'vitest'
 import type { HearsayNode, NodeOptions, RingOptions } from '../src/index.ts'
 import { failure, soon, start } from './nodes.ts'
 
-type Init<Class extends new (...args: never) => unknown, Index extends number = 0> = NonNullable<ConstructorParameters<Class>[Index]>
+type Init<Class extends new (...args: never) => unknown, Index extends number = 0> = NonNullable<
+  ConstructorParameters<Class>[Index]
+>
 type Argument<Call extends (...args: never) => unknown, Index extends number = 0> = NonNullable<Parameters<Call>[Index]>
 /** The names of the options that have a value in `Upper` which `Lower` does not accept. */
 type Mismatch<Upper, Lower> = {

@@ -1,9 +1,11 @@
 /** Local edits, by compare-and-set: read the value, let the application change it, and write it unless it was written in between. */
+
 import { asReceived } from '@hearsay/encoding/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleState, demandCompatibleType } from './copies.ts'
 import { KvError } from './errors.ts'
 import type { Counters } from './metrics.ts'
+import type { Remedies } from './remedies.ts'
 import type { Entry } from './replication/entries.ts'
 import type { KvEffect, KvInput, KvOutcome } from './replication/inputs-effects.ts'
 import type { KvMachine } from './replication/machine.ts'
@@ -77,6 +79,7 @@ export interface EditedStore {
   readonly system: KvSystem
   readonly counters: Counters
   readonly machine: KvMachine
+  readonly remedies: Remedies
   /** Aborts when the store is closed. */
   readonly closing: AbortSignal
   readonly handle: (input: KvInput) => readonly KvEffect[]
@@ -249,7 +252,11 @@ export class Edits {
     if (typeof codecId !== 'string')
       throw new KvError('CODEC_UNKNOWN', `${quote(key)}: the second argument must be a value type, such as orSet`)
     const declared = machine.type(codecId)
-    if (declared === undefined) throw writeError(key, codecId, 'unknown-codec', undefined)
+    if (declared === undefined)
+      throw new KvError(
+        'CODEC_UNKNOWN',
+        `${quote(key)}: the value type ${quote(codecId)} was not declared. Declare it on every member, ${this.#store.remedies.declareType}.`,
+      )
     demandCompatibleType(declared, type)
     handle({ kind: 'use-hints', key })
   }
@@ -311,11 +318,6 @@ function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unk
   switch (outcome) {
     case 'empty-key':
       return new KvError('KEY_EMPTY', 'the key must be a non-empty string')
-    case 'unknown-codec':
-      return new KvError(
-        'CODEC_UNKNOWN',
-        `${quote(key)}: the value type ${quote(codecId)} was not declared. Add it to the \`values\` option on every member, or call \`kv.declare\`.`,
-      )
     case 'type-mismatch':
       return new KvError(
         'CODEC_MISMATCH',

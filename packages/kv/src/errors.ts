@@ -14,7 +14,7 @@ export type KvErrorCode =
    * (`refusesDeletedKeys`). Fix: retry later, or use another key.
    */
   | 'KEY_DELETED'
-  /** The value type was not declared. Fix: add it to the `values` option. */
+  /** The value type was not declared. Fix: add it to `types` of a `KvStore`, or to `values` of `createNode`. */
   | 'CODEC_UNKNOWN'
   /** The stored value has a different type than the one given. Fix: use the stored value's type, or another key. */
   | 'CODEC_MISMATCH'
@@ -50,7 +50,7 @@ export type KvErrorCode =
   | 'NOT_PROPAGATED'
   /**
    * The store is not attached to a membership layer that lists the members. Fix: pass `store.delegate()` to a
-   * `Memberlist`, or use `createNode`.
+   * `Memberlist`, or enable `kvTraffic` of `createNode`.
    */
   | 'NO_HOST'
   /** The store was closed. Fix: no action is needed. */

@@ -2,11 +2,13 @@
  * What a store tells its watchers, its listeners and the log. They are told after an input was handled completely, so a listener may
  * read and write the store.
  */
+
 import { EventEmitter } from 'node:events'
 import { EventStream, Fifo, MAX_COMPARED_PEERS, OwnClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import type { AnyValueType, ImplausibleEntry } from './contract.ts'
 import { KvError } from './errors.ts'
 import type { KvStore } from './kv-store.ts'
+import type { Remedies } from './remedies.ts'
 import type { Entry } from './replication/entries.ts'
 import type { KvEffect, KvOutcome, PairChannel } from './replication/inputs-effects.ts'
 import type { UnknownDeletions } from './replication/stale-data.ts'
@@ -317,19 +319,21 @@ export function joinChanges(older: ChangeNote, newer: ChangeNote, wallNow: UnixM
 }
 
 /** What to do about a value that was not taken, where that is known. */
-const rejectionAdvice: Partial<Record<KvOutcome, string>> = {
-  'unknown-codec': 'declare its type on this member too, with the `values` option or `kv.declare`',
+const rejectionAdvice = ({ declareType }: Remedies): Partial<Record<KvOutcome, string>> => ({
+  'unknown-codec': `declare its type on this member too, ${declareType}`,
   'type-mismatch':
     'the key has a different type on this member. Use one value type per key, and delete this key to start over',
   'store-full': 'the store is full. Delete keys or store less data',
-}
+})
 
 /** Logs the problems of a store: one line a minute for each reason and codec. */
 export function logStoreProblems(
   store: Pick<KvStore, 'on' | 'type'>,
   logger: Pick<ProblemLogger, 'warn'>,
   clock: Pick<KvSystem, 'now' | 'wallNow'>,
+  remedies: Remedies,
 ): void {
+  const adviceByReason = rejectionAdvice(remedies)
   const log = new ThrottledLogger(clock, logger)
   const clocks = new PeerClocks()
   const ownClock = new OwnClock(clock, logger)
@@ -347,7 +351,7 @@ export function logStoreProblems(
   store.on('rejected', ({ key, codecId: codec, channel, outcome: reason, cause }) => {
     const error = cause === undefined ? {} : { error: messageOf(cause) }
     const fields = { reason, key, codec, channel, ...error, code: 'HEARSAY_VALUE_REFUSED' } as const
-    const advice = rejectionAdvice[reason]
+    const advice = adviceByReason[reason]
     log.warn(`${reason} ${codec}`, `rejected a value from a peer${advice ? `: ${advice}` : ''}`, fields)
   })
   store.on('implausible', ({ key, codecId, entries }) => {
@@ -384,7 +388,7 @@ export function logUnusedEdits(logger: Pick<ProblemLogger, 'warn'>, clock: { now
 
 const unknownDeletionMessages: Readonly<Record<UnknownDeletions, string>> = {
   'log-overflow':
-    'the deletion log is full, so a member that has been offline since before `logBeginsAt` can resurrect deleted data. Empty its dataDir and restart it before it rejoins, and use ttlMs for short-lived data',
+    'the deletion log is full, so a member that has been offline since before `logBeginsAt` can resurrect deleted data. Empty its data directory or discard its snapshot, and restart it before it rejoins, and use ttlMs for short-lived data',
   'snapshot-older-than-log':
     "the saved store is older than the cluster's deletion log, so data deleted before `logBeginsAt` may have reappeared. Delete it again",
   'member-without-log':

@@ -1,5 +1,5 @@
-import type { WithPlainClock } from '@hearsay/runtime/internal'
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
+import type { WithPlainClock } from '@hearsay/runtime/internal'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
@@ -35,6 +35,7 @@ import { callChecks, checkCallOptions, checkStoreOptions, type KvStoreOptions, v
 import { DirectReplicator } from './peers/direct-replicator.ts'
 import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
 import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
+import { remediesOf } from './remedies.ts'
 import { MAX_SENT_STATE_BYTES } from './replication/capacity.ts'
 import { decodeSnapshot, encodeFullState, encodeSnapshot } from './replication/codec.ts'
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
@@ -96,6 +97,7 @@ export class KvStore {
     checkStoreOptions(options)
     const system = options.system ?? nodeSystem
     const machine = new KvMachine({ ...options, writer: options.writer ?? randomName() })
+    const remedies = remediesOf(options)
     this.#options = options
     this.#system = system
     this.#machine = machine
@@ -109,7 +111,7 @@ export class KvStore {
     })
     this.#sent.onWaiting = () => this.#bursts.changeWaits()
     this.#subscribers = new Subscribers((key) => machine.entry(key), system)
-    this.#propagations = new Propagations(system)
+    this.#propagations = new Propagations(system, remedies)
     this.#requests = new RequestTimes(() => system.now())
     this.#writeTurns = new WriteTurns(system)
     this.#pairs = new PairQueue(options.inboxPairsPerKey)
@@ -132,6 +134,7 @@ export class KvStore {
       system,
       counters: this.#counters,
       machine,
+      remedies,
       closing: this.closing,
       handle: (input) => this.#driver.handle(input),
       onUnusedEdit: logger === false ? () => {} : logUnusedEdits(loggerOf<'warn'>(logger), system),
@@ -151,7 +154,7 @@ export class KvStore {
     for (const type of [...(options.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
-    if (this.#logger) logStoreProblems(this, this.#logger, system)
+    if (this.#logger) logStoreProblems(this, this.#logger, system, remedies)
     if (options.logger) logFaults(this, loggerOf<'warn'>(options.logger), system)
   }
 

@@ -3,11 +3,13 @@
  * after merging it. So members of any implementation count. States that were forwarded by others prove nothing, and a member that restarts
  * has to prove it again.
  */
+
 import { whenAborted } from '@hearsay/runtime'
 import type { AnyValueType } from './contract.ts'
 import type { KvHost } from './delegate.ts'
 import { KvError } from './errors.ts'
 import type { DirectReplicator } from './peers/direct-replicator.ts'
+import type { Remedies } from './remedies.ts'
 import { encodePair } from './replication/codec.ts'
 import { NEVER } from './replication/entries.ts'
 import type { Disarm, KvSystem, UnixMs } from './system.ts'
@@ -110,6 +112,7 @@ interface Asked {
  */
 export class Propagations {
   readonly #system: KvSystem
+  readonly #remedies: Remedies
   readonly #waits = new Set<Wait>()
   /** Counts up while there are waits. */
   #round = 0
@@ -124,7 +127,8 @@ export class Propagations {
   /** Members that can be asked over connections. */
   peers: Pick<DirectReplicator, 'ask' | 'isReplicatedDirectly'> | undefined
 
-  constructor(system: KvSystem) {
+  constructor(system: KvSystem, remedies: Remedies) {
+    this.#remedies = remedies
     this.#system = system
   }
 
@@ -148,7 +152,7 @@ export class Propagations {
     if (this.host?.memberNames === undefined)
       throw new KvError(
         'NO_HOST',
-        'the store is not attached to a membership layer that lists the members. Pass store.delegate() to a Memberlist, or use createNode.',
+        `the store is not attached to a membership layer that lists the members. ${this.#remedies.attach}`,
       )
     return new Promise((resolve, reject) => {
       const end = (): void => {

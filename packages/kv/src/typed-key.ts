@@ -56,7 +56,7 @@ export function bindKey(
   onSkipped: OnSkipped,
 ): TypedKey<unknown> | CrdtKey<unknown> {
   if (typeof definition?.for !== 'function')
-    throw new KvError('OPTION_INVALID', `kv.key takes the result of defineKey(), not ${shown(definition)}`)
+    throw new KvError('OPTION_INVALID', `key() takes the result of defineKey(), not ${shown(definition)}`)
   return 'type' in definition ? crdtKey(store, definition, onSkipped) : valueKey(store, definition, onSkipped)
 }
 

@@ -37,7 +37,7 @@ describe('the log of a store', () => {
     const code = 'HEARSAY_VALUE_REFUSED'
     expect(lines).toEqual([
       [
-        'rejected a value from a peer: declare its type on this member too, with the `values` option or `kv.declare`',
+        'rejected a value from a peer: declare its type on this member too, with the `types` option or `store.declare`',
         { reason: 'unknown-codec', key: 'k', codec: 'replicaDesc', channel: 'full-state', code },
       ],
       [

@@ -427,7 +427,7 @@ export class Memberlist {
     if (this.#closing) throw closed()
     this.#listening = listening
     this.#isOwnEndpoint = ownEndpoints(listening, system.hostAddresses ?? (() => []))
-    this.#advertised = new AdvertisedAddress(listening.advertised, system, logger)
+    this.#advertised = new AdvertisedAddress(listening.advertised, system, logger, this.#settings.isPartOfNode)
     if (listening.portRange) {
       const member = {
         address: listening.advertised,

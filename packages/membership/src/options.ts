@@ -10,6 +10,7 @@ import {
   each,
   flag,
   group,
+  isPartOfNode,
   loggerWith,
   mustWithoutValue,
   objectWith,
@@ -147,7 +148,11 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
     // The sockets of a named transport need options, such as bindPort, that only the transport and createNode have.
     if (value === 'udp' || value === 'tcp') {
       const factory = value === 'udp' ? 'udpTcpTransport' : 'tcpTransport'
-      problems.require(false, path, `must be a Transport: for '${value}', pass ${factory}({ bindPort }) from @hearsay/transport`)
+      problems.require(
+        false,
+        path,
+        `must be a Transport: for '${value}', pass ${factory}({ bindPort }) from @hearsay/transport`,
+      )
     } else if (problems.callable(transport?.listen, path, 'a Transport'))
       problems.count(transport?.packetBudgetBytes, `${path}.packetBudgetBytes`, MIN_PACKET_BUDGET_BYTES)
   }),
@@ -261,6 +266,7 @@ export function checkOptions(init: MemberlistInit) {
       delegateMax: delegateProtocol.max,
       delegateCurrent: delegateProtocol.current,
     },
+    isPartOfNode: isPartOfNode(options),
     mapsAddress: options.mapsAddress ?? false,
     seedPort: options.seedPort,
     packetSizeBytes: packetSizeOf(options),

@@ -43,12 +43,22 @@ export class OwnName {
   }
 }
 
+/** How the application sets up its transport: through the options of `createNode`, or by creating it for a `Memberlist`. */
+const transportRemedies = {
+  node: {
+    advertise: 'advertiseAddress, -memberlist.advertise-addr',
+    useTcp: "set transport: 'tcp' (-memberlist.transport=tcp)",
+  },
+  standalone: { advertise: 'advertiseAddress of the transport', useTcp: 'use tcpTransport()' },
+}
+
 /** Knows whether others can reach the address that this member advertises. */
 export class AdvertisedAddress {
   readonly #advertised: string
   readonly #ip: Uint8Array
   readonly #hostAddresses: (() => readonly string[]) | undefined
   readonly #warnings: ThrottledLogger
+  readonly #remedies: typeof transportRemedies.node
   /** Whether the host had the address at the start. Otherwise it belongs to a router or a load balancer. */
   readonly #wasOfHost: boolean
   /** Whether the host had an address at the start that others may reach. */
@@ -63,8 +73,10 @@ export class AdvertisedAddress {
     advertised: string,
     system: Pick<NodeSystem, 'now' | 'hostAddresses'>,
     logger: ProblemLogger | undefined,
+    isPartOfNode: boolean,
   ) {
     this.#advertised = advertised
+    this.#remedies = transportRemedies[isPartOfNode ? 'node' : 'standalone']
     this.#ip = parseAddress(advertised)!.ip
     this.#hostAddresses = system.hostAddresses
     this.#warnings = new ThrottledLogger(system, logger)
@@ -88,7 +100,7 @@ export class AdvertisedAddress {
       return `this member advertises ${this.#advertised} because the machine had no network at startup; restart this process once the network is up`
     return (
       `this member advertises ${this.#advertised}, which other hosts cannot reach; set the advertised address ` +
-      '(advertiseAddress, -memberlist.advertise-addr) to a reachable one, and listen on it'
+      `(${this.#remedies.advertise}) to a reachable one, and listen on it`
     )
   }
 
@@ -129,7 +141,7 @@ export class AdvertisedAddress {
         code: 'HEARSAY_PACKETS_BLOCKED',
         message:
           `other members connect to this one at ${advertised}, but their packets do not arrive; open the port for UDP too, ` +
-          "or set transport: 'tcp' (-memberlist.transport=tcp) on all members, which needs no UDP",
+          `or ${this.#remedies.useTcp} on all members, which needs no UDP`,
       }
     if (this.#reach === 'unknown')
       return {
@@ -148,7 +160,7 @@ export class AdvertisedAddress {
       code: 'HEARSAY_MEMBER_UNREACHABLE',
       message:
         `other members cannot reach this one at ${advertised} and declare it dead${this.#others}; set the advertised address ` +
-        '(advertiseAddress, -memberlist.advertise-addr) to one that they can reach, and open its port for UDP and TCP',
+        `(${this.#remedies.advertise}) to one that they can reach, and open its port for UDP and TCP`,
     }
   }
 

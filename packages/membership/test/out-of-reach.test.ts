@@ -32,7 +32,7 @@ it('joins members on its own host, and refuses others with what to set', async (
   const { seeds } = await world.finish(local.join([neighbour.address, remote.address]))
   expect(seeds).toMatchObject([
     { ok: true },
-    { ok: false, reason: expect.stringMatching(/advertises 127.0.0.1:7001.* set .*-memberlist.advertise-addr/) },
+    { ok: false, reason: expect.stringMatching(/advertises 127.0.0.1:7001.* set .*advertiseAddress of the transport/) },
   ])
   // Nor later, when it is alone and tries its seeds again.
   await world.finish(neighbour.close())

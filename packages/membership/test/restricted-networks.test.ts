@@ -158,10 +158,10 @@ describe('a leave', () => {
   })
 })
 
-it('the warning about blocked UDP names the transport tcp', async () => {
+it('the warning about blocked UDP names the TCP transport', async () => {
   const { world, members } = await cluster(2, () => false)
   await world.pass(30_000)
   expect(members[0]!.problems()).toEqual([
-    { code: 'HEARSAY_PACKETS_BLOCKED', message: expect.stringContaining("transport: 'tcp'") },
+    { code: 'HEARSAY_PACKETS_BLOCKED', message: expect.stringContaining('use tcpTransport() on all members') },
   ])
 })

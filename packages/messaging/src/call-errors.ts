@@ -29,13 +29,13 @@ export function failureError(member: string, name: string, { code, cause, messag
   return new MessagingError(known, text, { cause: thrown })
 }
 
-/** Why a frame was not acknowledged, as an error. */
-export function sendError(member: string, problem: SendProblem, detail: string): MessagingError {
+/** Why a frame was not acknowledged, as an error. Only a node's `send` falls back to memberlist's protocol, hence `isOfNode`. */
+export function sendError(member: string, problem: SendProblem, detail: string, isOfNode: boolean): MessagingError {
   switch (problem) {
     case 'memberlist-only':
       return new MessagingError(
         'NOT_SUPPORTED',
-        `${member} does not support requests or plain data: it is a Go program or an older release. Use send() with bytes.`,
+        `${member} does not support requests or plain data: it is a Go program or an older release. Use ${isOfNode ? 'send()' : 'memberlist.send()'} with bytes.`,
       )
     case 'no-headers':
       return new MessagingError(
@@ -46,7 +46,10 @@ export function sendError(member: string, problem: SendProblem, detail: string):
     case 'retained':
       return new MessagingError('UNREACHABLE', `cannot connect to ${member}${detail === '' ? '' : `: ${detail}`}`)
     case 'unknown-member':
-      return new MessagingError('UNKNOWN_MEMBER', `no live member is named ${member}. Use a name from members().`)
+      return new MessagingError(
+        'UNKNOWN_MEMBER',
+        `no live member is named ${member}. Use a name from ${isOfNode ? 'members()' : 'memberlist.members()'}.`,
+      )
     case 'gone':
       return new MessagingError('MEMBER_GONE', `${member} died or left before it acknowledged or answered`)
     case 'connection-lost':
@@ -62,7 +65,7 @@ export function sendError(member: string, problem: SendProblem, detail: string):
     case 'stalled':
       return new MessagingError(
         'MEMBER_SLOW',
-        `${member} has consumed no message for 30 s, so this one was not sent. Call problems() on that member to find the stuck reader or handler.`,
+        `${member} has consumed no message for 30 s, so this one was not sent. To find the stuck reader or handler, call problems() on that member's node, or overload() on its Messaging.`,
       )
   }
 }

@@ -2,6 +2,7 @@
  * The messages and requests of a node. They go over one connection for each member, which stays open. Members that know only memberlist's
  * protocol get bytes on a stream for each message.
  */
+
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
 import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
 import {
@@ -11,6 +12,7 @@ import {
   checkedLater,
   flag,
   must,
+  partOfNode,
   type RequestDefinition,
   type StandardSchema,
 } from '@hearsay/runtime/internal'
@@ -108,6 +110,7 @@ export class Messages {
       },
     })
     const messaging: Messaging = new Messaging(memberlist, {
+      ...partOfNode,
       system,
       onStore,
       onMessages: (messages) => this.#deliver(messages),

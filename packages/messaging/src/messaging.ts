@@ -1,6 +1,8 @@
 /** `Messaging` manages one member's connections, and sends and receives messages and requests over them. */
+
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
+import { isPartOfNode } from '@hearsay/runtime/internal'
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Connections } from './connections.ts'
@@ -224,7 +226,7 @@ export class Messaging {
   sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
     // The subscriber has been replaced by an older release.
     if (this.isConnected(member) && !this.hasSessions(member))
-      return call.reject(sendError(member, 'memberlist-only', ''))
+      return call.reject(sendError(member, 'memberlist-only', '', isPartOfNode(this.#options)))
     const frame = { kind: 'messages', count: 1, body } as const
     this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true, isTopic: true })
   }
@@ -529,7 +531,7 @@ export class Messaging {
   }
 
   #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
-    const make = (): MessagingError => sendError(member, problem, detail)
+    const make = (): MessagingError => sendError(member, problem, detail, isPartOfNode(this.#options))
     const isOverload = problem === 'too-slow' || problem === 'stalled'
     return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())
   }

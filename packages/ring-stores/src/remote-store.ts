@@ -102,7 +102,10 @@ export class RemoteRingStore implements RingStore {
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<{ readonly changed: boolean }> {
     if (!isRingType(type))
-      throw new RingStoreError('CODEC_MISMATCH', `this store holds only rings. Keep a ${type.codecId} in node.kv.`)
+      throw new RingStoreError(
+        'CODEC_MISMATCH',
+        `this store holds only rings. Keep a ${type.codecId} in a KvStore, such as node.kv.`,
+      )
     if (typeof key !== 'string' || key === '')
       throw new RingStoreError('KEY_INVALID', 'the key must be a non-empty string')
     const feed = this.#feedOf(key)

@@ -21,3 +21,17 @@ export interface RingOptions
   /** The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if that is set. */
   readonly tokensFile?: string | undefined
 }
+
+/** The names that an error suggests in place of an unknown option of `node.ring`. */
+export const nodeRingOptionNames: Readonly<Record<keyof RingOptions, true>> = {
+  instanceId: true,
+  address: true,
+  zone: true,
+  replicationFactor: true,
+  zoneAwareness: true,
+  excludedZones: true,
+  heartbeatPeriodMs: true,
+  heartbeatTimeoutMs: true,
+  autoForgetAfterMs: true,
+  tokensFile: true,
+}

@@ -9,6 +9,7 @@ import {
   count,
   each,
   hasMethods,
+  isPartOfNode,
   loggerWith,
   must,
   mustWithoutValue,
@@ -19,6 +20,7 @@ import {
 } from '@hearsay/runtime/internal'
 import { invalidOptions } from './errors.ts'
 import { aboveZero, DEFAULT_HEARTBEAT_TIMEOUT_MS, type RingViewOptions, viewChecks } from './lookup/ring-view.ts'
+import { nodeRingOptionNames } from './node-ring-options.ts'
 import type { AskInstance } from './requests/owner-request.ts'
 import type { DeathWatch } from './ring-changes.ts'
 import type { RingSystem } from './system.ts'
@@ -124,6 +126,15 @@ const ringChecks: Checks<RingOptions> = {
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
 
+/** Reports problems under the names of `node.ring`, which builds `instance` from `instanceId`, `address` and `zone`. */
+function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions): void {
+  const entries = Object.entries(options)
+  const isKnown = ([name]: [string, unknown]): boolean => Object.hasOwn(ringChecks, name)
+  problems.names(Object.fromEntries(entries.filter((entry) => !isKnown(entry))), nodeRingOptionNames)
+  nonEmptyString(problems, options.instance.id, 'instanceId')
+  checkOptions(problems, Object.fromEntries(entries.filter(isKnown)), { ...ringChecks, instance: checkedLater })
+}
+
 /** dskit's default. */
 const HEARTBEAT_PERIOD_MS = 15_000
 /** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
@@ -148,7 +159,8 @@ export function checkRingOptions(options: RingOptions): void {
   const { key, instance, heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS, autoForgetAfterMs = 1 } = options
   const periodMs = heartbeatPeriodOf(options)
   const problems = new OptionProblems()
-  checkOptions(problems, options, ringChecks)
+  if (isPartOfNode(options)) checkOptionsOfNodeRing(problems, options)
+  else checkOptions(problems, options, ringChecks)
   problems.require(
     periodMs > 0 && periodMs <= heartbeatTimeoutMs,
     'heartbeatPeriodMs',

@@ -288,7 +288,7 @@ export type WarningCode =
   | 'HEARSAY_NAME_IN_USE'
   /**
    * Peers can connect to this member, but their packets do not arrive. Fix: open the port for UDP as well as TCP, or
-   * set `transport: 'tcp'` on all members.
+   * use the TCP transport on all members: `transport: 'tcp'` in `createNode`, `tcpTransport()` for a `Memberlist`.
    */
   | 'HEARSAY_PACKETS_BLOCKED'
   /** The store rejected an update to a partition ring. It is retried. Fix: see `error`. */
@@ -339,7 +339,10 @@ export type WarningCode =
    * `error`.
    */
   | 'HEARSAY_RING_HEARTBEAT_FAILED'
-  /** Two instances use the same ring entry. Fix: give each a unique `instanceId` (`-ring.instance-id`). */
+  /**
+   * Two instances use the same ring entry. Fix: give each a unique `instanceId` in `node.ring` (`-ring.instance-id`), or
+   * `instance.id` in a `Ring`.
+   */
   | 'HEARSAY_RING_ID_IN_USE'
   /**
    * A ring's heartbeat timeout is below one second, the resolution of heartbeat timestamps, so its instances own keys
@@ -444,7 +447,7 @@ export type WarningCode =
   | 'HEARSAY_VALUE_FROM_FUTURE'
   /**
    * A peer sent a value that this member cannot merge; `reason` says why. Fix: for `unknown-codec`, declare the type in
-   * `values`. For `type-mismatch`, delete the key. Otherwise see `error`.
+   * `values` of `createNode`, or `types` of a `KvStore`. For `type-mismatch`, delete the key. Otherwise see `error`.
    */
   | 'HEARSAY_VALUE_REFUSED'
   /**

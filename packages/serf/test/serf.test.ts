@@ -1,20 +1,26 @@
 // The behaviour of one member, whose broadcasts and messages are collected by the test.
+
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { describe, expect, it } from 'vitest'
 import { SerfError } from '../src/errors.ts'
 import { decodeMessage, encodeMessage, type SerfMessage } from '../src/messages.ts'
 import { Serf, type SerfBroadcast } from '../src/serf.ts'
+import type { Tags } from '../src/tags.ts'
 import { recorded } from './recordings.ts'
 
 /** A member, what it queued, sent and heard. Others are alive as `others` says. */
-function member(name: string, others: readonly string[] = ['other']) {
+function member(
+  name: string,
+  others: readonly string[] = ['other'],
+  tags: Tags | (() => Tags) = () => ({ role: 'web' }),
+) {
   const queued: SerfBroadcast[] = []
   const sent: { to: string; message: SerfMessage }[] = []
   const packets: Uint8Array[] = []
   const heard: string[] = []
   const serf = new Serf({
     name,
-    tags: () => ({ role: 'web' }),
+    tags,
     send: (to, payload) => {
       sent.push({ to, message: read(payload) })
       packets.push(payload)
@@ -262,4 +268,12 @@ describe('intents', () => {
     // A full garbage collection may fall into one round.
     expect(Math.min(round(), round())).toBeLessThan(3 * firstMs)
   })
+})
+
+it('matches query filters against tags that are given as an object', () => {
+  const members = [member('us', [], { role: 'web' }), member('us', [], { role: 'db' })]
+  const query = read(recorded('query/filtered').bytes) as Extract<SerfMessage, { type: 'query' }>
+  const message = encodeMessage({ ...query, filters: [{ tag: 'role', pattern: 'web' }] })
+  for (const { delegate } of members) delegate.onMessage(message)
+  expect(members.map(({ heard }) => heard)).toEqual([['?filtered'], []])
 })

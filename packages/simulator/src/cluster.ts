@@ -1,6 +1,14 @@
 /** Many members in one world. */
 import { improved, lan, MAX_PING_PAYLOAD_BYTES, type Policy, type Tuning } from '@hearsay/membership'
-import { checkMemberName, completeTuning, Machine, type MachineHooks, mixed, type Research, type WithTuningOverrides } from '@hearsay/membership/internal'
+import {
+  checkMemberName,
+  completeTuning,
+  Machine,
+  type MachineHooks,
+  mixed,
+  type Research,
+  type WithTuningOverrides,
+} from '@hearsay/membership/internal'
 import { given, OptionProblems, type Some } from '@hearsay/runtime'
 import { throwIfAny } from '@hearsay/runtime/internal'
 import { defaultVersions, formatAddress, parseAddress, type Versions } from '@hearsay/wire'

@@ -1,4 +1,5 @@
 /** One registration of an instance in a ring, from joining until it has left: runs its lifecycler, and keeps its callers waiting. */
+
 import {
   type Driver,
   droppable,
@@ -7,7 +8,7 @@ import {
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
-import { watchClockJumps } from '@hearsay/runtime/internal'
+import { isPartOfNode, watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -263,7 +264,7 @@ export class Registration {
       case 'id-in-use':
         this.#warnings.warn(
           'id-in-use',
-          'another instance uses the same id, so both share one ring entry. Give each a unique id (instanceId, -ring.instance-id)',
+          `another instance uses the same id, so both share one ring entry. Give each a unique id (${isPartOfNode(this.#options) ? 'instanceId, -ring.instance-id' : 'instance.id'})`,
           {
             ring: key,
             instance: instance.id,

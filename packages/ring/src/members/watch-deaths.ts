@@ -61,7 +61,9 @@ export interface MemberDeathWatch extends DeathWatch {
 }
 
 const checks: Checks<WatchDeathsOptions> = {
-  memberlist: required(mustWithoutValue('a Memberlist', (value) => hasMethods(value, 'members', 'member', 'on', 'off'))),
+  memberlist: required(
+    mustWithoutValue('a Memberlist', (value) => hasMethods(value, 'members', 'member', 'on', 'off')),
+  ),
   store: required(mustWithoutValue('a KvStore', (value) => hasMethods(value, 'keys', 'get', 'update', 'on', 'off'))),
   writesMarks: flag,
   logger: loggerWith('warn'),

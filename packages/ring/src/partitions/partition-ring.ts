@@ -1,7 +1,7 @@
 /** A partition ring in a gossip store: for applications that read it, for instances that own a partition, and for operators. */
 
-import type { WithPlainClock } from '@hearsay/runtime/internal'
 import type { Driver, ProblemLogger } from '@hearsay/runtime'
+import type { WithPlainClock } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { driveLifecycler } from '../lifecycler/driver.ts'
 import { deferred } from '../lifecycler/registration.ts'

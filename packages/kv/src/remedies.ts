@@ -1,0 +1,21 @@
+/** The remedies that differ between a standalone store and the store of a node. */
+import { isPartOfNode } from '@hearsay/runtime/internal'
+
+export interface Remedies {
+  /** Completes "declare its type …". */
+  readonly declareType: string
+  /** For a store without a membership layer. */
+  readonly attach: string
+}
+
+const standalone: Remedies = {
+  declareType: 'with the `types` option or `store.declare`',
+  attach: 'Pass store.delegate() to memberlist.use() before the memberlist starts.',
+}
+const ofNode: Remedies = {
+  declareType: 'with the `values` option or `kv.declare`',
+  attach: 'A node replicates its store only with kvTraffic, which the serf and alertmanager profiles disable.',
+}
+
+/** The remedies for a store with these options. */
+export const remediesOf = (options: object): Remedies => (isPartOfNode(options) ? ofNode : standalone)
