@@ -1,5 +1,7 @@
 /** Tells an application what happens: delegates, listeners and event streams. What any of them throws goes no further. */
+
 import { EventStream, Fifo, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
+import { clustersMerged } from '@hearsay/runtime/internal'
 import { callGuarded, Delegates, type MessageSource } from './delegates.ts'
 import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
@@ -127,7 +129,7 @@ export class EventListeners {
       'restart them with a different label (label, -memberlist.cluster-label)'
     const fields = { members: members.join(', ') }
     if (isStarting) this.#settings.logger?.info(message, fields)
-    else this.#warnings.warn('merged', message, { ...fields, code: 'HEARSAY_CLUSTERS_MERGED' })
+    else this.#warnings.warn('merged', message, { ...fields, ...clustersMerged })
   }
 
   /** `payload` is lent: delegates copy what they keep, listeners get a copy. */

@@ -3,6 +3,7 @@ import {
   assertOptions,
   type Checks,
   checkedLater,
+  clustersMerged,
   flag,
   hasMethods,
   isClockIncarnation,
@@ -98,7 +99,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     name: memberlist.name,
     runsHearsay: isClockIncarnation,
     system,
-    warnOfMerge: (message, fields) => logger.warn(message, { ...fields, code: 'HEARSAY_CLUSTERS_MERGED' }),
+    warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })
   const onMember = (event: MemberEvent): void => {
     merges.memberChanged(event)
