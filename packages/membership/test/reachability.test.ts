@@ -99,7 +99,9 @@ async function cluster(addresses: () => readonly string[], advertised: string) {
 it('says once that others cannot reach its address, what to set, and which addresses it has', async () => {
   const { world, seed, lost, warnings } = await cluster(() => ['127.0.0.1', '10.0.0.5', 'fe80::1'], '10.9.9.9:7946')
   await world.pass(60_000)
-  const message = expect.stringMatching(/cannot reach this one at 10\.9\.9\.9:7946.*has 10\.0\.0\.5\).*advertiseAddress/)
+  const message = expect.stringMatching(
+    /cannot reach this one at 10\.9\.9\.9:7946.*has 10\.0\.0\.5\).*advertiseAddress/,
+  )
   expect(lost.problems()).toEqual([{ code: 'HEARSAY_MEMBER_UNREACHABLE', message }])
   expect(warnings.filter((text) => text.includes('cannot reach'))).toEqual([message])
   expect(seed.problems()).toEqual([])

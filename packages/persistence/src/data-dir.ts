@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { KvStore } from '@hearsay/kv'
 import type { IncarnationStore } from '@hearsay/membership'
 import type { TokenStore } from '@hearsay/ring'
-import { type Logger, loggerOf, type ProblemLogger } from '@hearsay/runtime'
+import { given, type Logger, loggerOf, type ProblemLogger } from '@hearsay/runtime'
 import {
   assertOptions,
   type Checks,
@@ -18,7 +18,7 @@ import {
   required,
 } from '@hearsay/runtime/internal'
 import { IncarnationFile, StoreFile, TokensFile } from './data-files.ts'
-import type { Disk, PersistenceSystem } from './host.ts'
+import type { Disk, PersistenceSystem, Processes } from './host.ts'
 import { DataDirLock } from './lock.ts'
 import { nodeSystem } from './system.ts'
 
@@ -41,7 +41,14 @@ export interface DataDirOptions {
 /** The argument of `new DataDir`, whose `system` may be that of a `Memberlist`. */
 interface DataDirInit extends Omit<DataDirOptions, 'system'> {
   /** Clock, disk and processes. Default for each: that of Node.js. */
-  readonly system?: (Omit<PersistenceSystem, 'disk' | 'processes'> & Partial<PersistenceSystem>) | undefined
+  readonly system?: PartialSystem | undefined
+}
+
+interface PartialSystem extends Omit<PersistenceSystem, 'disk' | 'processes'> {
+  /** The file system. Default: that of Node.js. */
+  readonly disk?: Disk | undefined
+  /** Identifies the process that holds a lock. Default: that of Node.js. */
+  readonly processes?: Processes | undefined
 }
 
 const checks: Checks<DataDirInit> = {
@@ -55,7 +62,7 @@ const checks: Checks<DataDirInit> = {
 
 /** A complete system is used as it is, because copying it would lose the methods of a class. */
 const completeSystem = (system: DataDirInit['system']): PersistenceSystem =>
-  system?.disk && system.processes ? (system as PersistenceSystem) : { ...nodeSystem, ...system }
+  system?.disk && system.processes ? (system as PersistenceSystem) : { ...nodeSystem, ...given(system ?? {}) }
 
 /** A data directory that one member locks exclusively from {@link open} until {@link close}. */
 export class DataDir {

@@ -272,8 +272,6 @@ describe('intents', () => {
 
 it('matches query filters against tags that are given as an object', () => {
   const members = [member('us', [], { role: 'web' }), member('us', [], { role: 'db' })]
-  const query = read(recorded('query/filtered').bytes) as Extract<SerfMessage, { type: 'query' }>
-  const message = encodeMessage({ ...query, filters: [{ tag: 'role', pattern: 'web' }] })
-  for (const { delegate } of members) delegate.onMessage(message)
+  for (const { delegate } of members) delegate.onMessage(recorded('query/filtered').bytes)
   expect(members.map(({ heard }) => heard)).toEqual([['?filtered'], []])
 })
