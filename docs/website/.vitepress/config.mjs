@@ -21,6 +21,7 @@ const manual = [
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
   page('Observability', 'observability'),
+  page('Composing a member', 'composing'),
 ]
 const operation = [
   page('Deployment', 'deployment'),
