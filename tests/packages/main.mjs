@@ -15,6 +15,8 @@ import { run } from '../../scripts/packages/run.mjs'
 import { requireHistory } from '../../scripts/releases.mjs'
 import { checkAlone } from './alone.mjs'
 import { check, finish } from './check.mjs'
+import { checkComposing } from './composing.mjs'
+import { checkFirstPrograms } from './first-programs.mjs'
 import { followGettingStarted } from './getting-started.mjs'
 import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
@@ -61,6 +63,8 @@ try {
   installInto(join(work, 'traced'), '@hearsay/node')
   await checkTracing(join(work, 'traced'), '@hearsay/node alone')
   await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
+  await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
+  await checkComposing(join(work, 'composing'), installInto)
   await checkUse(folder, packages, programs)
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
   if (release) {

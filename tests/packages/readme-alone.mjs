@@ -5,6 +5,13 @@ import { join } from 'node:path'
 import { run } from '../../scripts/packages/run.mjs'
 import { check } from './check.mjs'
 
+/** Installs into `home` the packages of the first `npm install` command in a Markdown file. */
+export function installAsReadmeSays(home, file, installInto) {
+  const command = /^npm install ([^#\n]+)/m.exec(readFileSync(file, 'utf8'))
+  if (!command) throw new Error(`${file} has no npm install command`)
+  for (const word of command[1].trim().split(' ')) if (!word.startsWith('-')) installInto(home, word)
+}
+
 /** `user` has the compiled `programs`. `installInto` installs a package without making its dependencies importable. */
 export async function checkReadmesAlone(folder, user, packages, programs, installInto) {
   for (const { name, folder: source } of packages) {
@@ -12,10 +19,8 @@ export async function checkReadmesAlone(folder, user, packages, programs, instal
     const own = programs.filter((program) => program.replace(/-\d+$/, '') === `readme-${shortName}`)
     if (own.length === 0) continue
     await check(`${name}: the README's examples run with what it says to install`, () => {
-      const command = /^npm install ([^#\n]+)/m.exec(readFileSync(join(source, 'README.md'), 'utf8'))
-      if (!command) throw new Error('the README has no npm install command')
       const home = join(folder, shortName)
-      for (const word of command[1].trim().split(' ')) if (!word.startsWith('-')) installInto(home, word)
+      installAsReadmeSays(home, join(source, 'README.md'), installInto)
       for (const program of own) {
         copyFileSync(join(user, `${program}.mjs`), join(home, `${program}.mjs`))
         run(process.execPath, [`${program}.mjs`], home)

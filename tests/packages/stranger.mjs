@@ -42,6 +42,15 @@ export async function checkTypes(folder) {
   }
 }
 
+/** Type-checks a JavaScript program strictly against the packages that are installed beside it. */
+export function typecheckProgram(folder, file) {
+  const options = ['--allowJs', '--checkJs', '--strict', '--noEmit', '--skipLibCheck', '--module', 'node16']
+  const libraries = ['--target', 'es2022', '--lib', 'es2023,esnext.disposable']
+  const declarations = ['--typeRoots', join(root, 'node_modules/@types'), '--types', 'node']
+  const compiler = join(root, 'node_modules/typescript7/bin/tsc')
+  run(process.execPath, [compiler, ...options, ...libraries, ...declarations, file], folder)
+}
+
 /** What an application exports of a node. Their types are inferred, and written into its declarations by name. */
 const exported = `import { counter, createNode, lastWriterMap, memoryNetwork, observe, orSet, ringDesc } from '@hearsay/node'
 

@@ -1,0 +1,139 @@
+// Runs the program of docs/composing.md as three processes, in one ring with a createNode member and a dskit member. One of the three is
+// killed, and another leaves. Needs Go.
+
+import assert from 'node:assert/strict'
+import { fork } from 'node:child_process'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { root } from '../../scripts/lock.mjs'
+import { withSourceModule } from '../interop/src/typescript.mjs'
+import { check } from './check.mjs'
+import { installAsReadmeSays } from './readme-alone.mjs'
+import { typecheckProgram } from './stranger.mjs'
+
+const PAGE = join(root, 'docs', 'composing.md')
+/** From the declaration of a death to the ring's change event. Heartbeats alone would take 45 s or more. */
+const MAX_MOVE_MS = 1000
+/** Below the 45 s after which a heartbeat can time out, and below the 30 s between push/pulls that would repair lost gossip. */
+const TIMEOUT_MS = 25_000
+/** Evenly spaced on the ring. */
+const KEYS = Array.from({ length: 256 }, (_, index) => index * 2 ** 24)
+
+/** Reports a member's view to the test. It only reads `memberlist` and `ring`, and does not keep the process alive. */
+const reporter = `
+const declaredAt = {}, movedAfterMs = {}
+memberlist.on('member', ({ type, member }) => { if (type === 'fail') declaredAt[member.name] = performance.now() })
+;(async () => {
+  for await (const _ of ring.changes())
+    for (const [name, at] of Object.entries(declaredAt))
+      if (!ring.working().some(({ id }) => id === name)) movedAfterMs[name] ??= performance.now() - at
+})()
+setInterval(() => process.send({
+  address: memberlist.address,
+  statuses: Object.fromEntries(memberlist.members().map(({ name, status }) => [name, status])),
+  owners: ${JSON.stringify(KEYS)}.map((key) => ring.owner(key)?.instance.address),
+  jobs: ['w', 'x', 'y', 'z'].map((job) => ring.owner(job)?.instance.id).join(' '),
+  movedAfterMs,
+}), 200).unref()
+`
+
+const nodeProgram = `
+import { createNode } from '@hearsay/node'
+const memberlist = await createNode({ name: 'node', transport: 'tcp', bindAddress: '127.0.0.1', bindPort: 0 })
+const ring = memberlist.ring('workers')
+await ring.join()
+${reporter}`
+
+/** `installInto` installs a package without making its dependencies importable. */
+export async function checkComposing(folder, installInto) {
+  const [home, nodeHome] = [join(folder, 'composed'), join(folder, 'node')]
+  const code = /^```js\n([\s\S]*?)^```$/m.exec(readFileSync(PAGE, 'utf8'))[1]
+  await check('docs/composing.md: the program type-checks, and imports nothing internal', () => {
+    assert.doesNotMatch(code, /\/internal|@hearsay\/node/)
+    installAsReadmeSays(home, PAGE, installInto)
+    writeFileSync(join(home, 'member.mjs'), code)
+    typecheckProgram(home, 'member.mjs')
+  })
+  await check(
+    'docs/composing.md: three members share a ring with a node and dskit, through a crash and a leave',
+    () => {
+      // The program ends in a loop, so the reporter goes before its last line.
+      writeFileSync(
+        join(home, 'member.mjs'),
+        code.replace(/^for await/m, (loop) => reporter + loop),
+      )
+      installInto(nodeHome, '@hearsay/node')
+      writeFileSync(join(nodeHome, 'member.mjs'), nodeProgram)
+      return withSourceModule('/src/dskit-peer.ts', ({ DskitPeer }) => runCluster(home, nodeHome, DskitPeer))
+    },
+  )
+}
+
+async function runCluster(home, nodeHome, DskitPeer) {
+  const members = []
+  const start = async (name, cwd, seeds) => {
+    const env = { ...process.env, NAME: name, PORT: '0', ...(seeds && { SEEDS: seeds }) }
+    const child = fork('member.mjs', { cwd, env, silent: true })
+    const member = { name, child, stdout: '', stderr: '', view: undefined }
+    members.push(member)
+    for (const stream of ['stdout', 'stderr']) child[stream].on('data', (data) => (member[stream] += data))
+    child.on('message', (view) => (member.view = view))
+    await eventually(() => assert(member.view, `${name} did not start\n${member.stderr}`))
+    return member
+  }
+  const dskit = await DskitPeer.start('dskit', { 'bind-addr': '127.0.0.1' })
+  try {
+    const node = await start('node', nodeHome)
+    await dskit.join(node.view.address)
+    await dskit.takePart('workers', 'dskit', { zone: '', port: Number(dskit.address.split(':')[1]), tokens: 128 })
+    await dskit.watch('workers')
+    const a = await start('a', home, node.view.address)
+    const b = await start('b', home, dskit.address)
+    const c = await start('c', home, a.view.address)
+
+    /** dskit lists a crashed instance until its heartbeat times out, so its owner is the first replica that has not crashed. */
+    const assertAgreement = async (living) => {
+      const replicas = await dskit.pick(KEYS, 'write')
+      const crashed = living.includes(c) ? undefined : c.view.address
+      const owners = replicas.map((addresses) => addresses.find((address) => address !== crashed))
+      assert.deepEqual(new Set(owners), new Set([dskit.address, ...living.map(({ view }) => view.address)]))
+      for (const member of living) {
+        assert.deepEqual(member.view.owners, owners, `${member.name} and dskit disagree on the owners`)
+        if (member !== node) assert.equal(member.stdout.trimEnd().split('\n').at(-1), node.view.jobs)
+      }
+    }
+    await eventually(() => assertAgreement([node, a, b, c]))
+
+    c.child.kill('SIGKILL')
+    await eventually(() => assertAgreement([node, a, b]))
+    for (const { name, view } of [node, a, b]) {
+      assert(view.movedAfterMs.c < MAX_MOVE_MS, `${name} moved the keys ${view.movedAfterMs.c} ms after the death`)
+      console.log(`     ${name} moved the keys ${view.movedAfterMs.c.toFixed(1)} ms after it declared c dead`)
+    }
+
+    b.child.kill('SIGTERM')
+    await eventually(() => assert.equal(b.child.exitCode, 0, b.stderr))
+    await eventually(async () => {
+      assert.deepEqual([node.view.statuses.b, a.view.statuses.b], ['left', 'left'])
+      await assertAgreement([node, a])
+    })
+    assert.equal(members.map(({ stderr }) => stderr).join(''), '')
+  } finally {
+    for (const { child } of members) child.kill('SIGKILL')
+    await dskit.kill()
+  }
+}
+
+/** Repeats an assertion until it passes, or throws its last failure. */
+async function eventually(assertion) {
+  const deadline = performance.now() + TIMEOUT_MS
+  for (;;) {
+    try {
+      return await assertion()
+    } catch (error) {
+      if (performance.now() > deadline) throw error
+    }
+    await sleep(200)
+  }
+}
