@@ -92,17 +92,17 @@ export class KvStore {
   readonly history: MessageHistory
 
   /** Throws OPTION_INVALID, listing every invalid option. */
-  constructor(init: WithPlainClock<KvStoreOptions> = {}) {
-    const options = init as KvStoreOptions
-    checkStoreOptions(options)
-    const system = options.system ?? nodeSystem
-    const machine = new KvMachine({ ...options, writer: options.writer ?? randomName() })
-    const remedies = remediesOf(options)
-    this.#options = options
+  constructor(options: WithPlainClock<KvStoreOptions> = {}) {
+    const settings = options as KvStoreOptions
+    checkStoreOptions(settings)
+    const system = settings.system ?? nodeSystem
+    const machine = new KvMachine({ ...settings, writer: settings.writer ?? randomName() })
+    const remedies = remediesOf(settings)
+    this.#options = settings
     this.#system = system
     this.#machine = machine
-    this.history = new MessageHistory(options.messageHistoryBytes ?? 0)
-    this.#sent = new SentChanges(this.#counters, options.maxGossipedBytes ?? Number.POSITIVE_INFINITY)
+    this.history = new MessageHistory(settings.messageHistoryBytes ?? 0)
+    this.#sent = new SentChanges(this.#counters, settings.maxGossipedBytes ?? Number.POSITIVE_INFINITY)
     this.#bursts = new Bursts({
       system,
       stateBytes: () => machine.stateBytes,
@@ -114,8 +114,8 @@ export class KvStore {
     this.#propagations = new Propagations(system, remedies)
     this.#requests = new RequestTimes(() => system.now())
     this.#writeTurns = new WriteTurns(system)
-    this.#pairs = new PairQueue(options.inboxPairsPerKey)
-    const sliceMs = options.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS
+    this.#pairs = new PairQueue(settings.inboxPairsPerKey)
+    const sliceMs = settings.mergeSliceMs ?? DEFAULT_MERGE_SLICE_MS
     this.#encodeAhead = new EncodeAhead({ system, sliceMs, encode: () => machine.encodeInSteps() })
     this.#receiver = new Receiver(this.#pairs, {
       system,
@@ -129,7 +129,7 @@ export class KvStore {
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
     // A simulated store does not speak for the process.
-    const { logger = options.system ? false : undefined } = options
+    const { logger = settings.system ? false : undefined } = settings
     this.#edits = new Edits({
       system,
       counters: this.#counters,
@@ -151,11 +151,11 @@ export class KvStore {
       },
       system,
     )
-    for (const type of [...(options.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
+    for (const type of [...(settings.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
     if (this.#logger) logStoreProblems(this, this.#logger, system, remedies)
-    if (options.logger) logFaults(this, loggerOf<'warn'>(options.logger), system)
+    if (settings.logger) logFaults(this, loggerOf<'warn'>(settings.logger), system)
   }
 
   /**

@@ -100,22 +100,22 @@ export class Ring {
   #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
 
   /** Throws {@link RingError} OPTION_INVALID, listing every invalid option. */
-  constructor(init: WithPlainClock<RingOptions>) {
-    const options = init as RingOptions
-    checkRingOptions(options)
-    this.#options = options
-    this.#viewOptions = { ...options, deaths: undefined }
-    this.key = options.key
-    this.instance = options.instance
-    this.#dead = new DeadInstances(options.deaths)
-    this.#system = options.system ?? nodeSystem
-    options.store.declare?.(ringDesc)
-    const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = options
+  constructor(options: WithPlainClock<RingOptions>) {
+    const settings = options as RingOptions
+    checkRingOptions(settings)
+    this.#options = settings
+    this.#viewOptions = { ...settings, deaths: undefined }
+    this.key = settings.key
+    this.instance = settings.instance
+    this.#dead = new DeadInstances(settings.deaths)
+    this.#system = settings.system ?? nodeSystem
+    settings.store.declare?.(ringDesc)
+    const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = settings
     if (heartbeatTimeoutMs < 1000)
-      ringLoggerOf(options).warn(
+      ringLoggerOf(settings).warn(
         'the heartbeat timeout is below one second, the resolution of heartbeat timestamps. Specify it in milliseconds',
         {
-          ring: options.key,
+          ring: settings.key,
           heartbeatTimeoutMs,
           code: 'HEARSAY_RING_TIMEOUT_SHORT',
         },

@@ -25,23 +25,29 @@ import { RingMerges } from './ring-merges.ts'
 type Member = MemberEvent['member'] & { readonly status: keyof typeof eventOfStatus }
 type StoreChange = { readonly key: string; readonly value: unknown; readonly deleted?: boolean }
 
+/** The part of a `Memberlist` that a watch uses. This package does not depend on membership. */
+interface WatchedMemberlist {
+  readonly name: string
+  members(): readonly Member[]
+  member(name: string): Member | undefined
+  on(type: 'member', listener: (event: MemberEvent) => void): unknown
+  off(type: 'member', listener: (event: MemberEvent) => void): unknown
+}
+
+/** The part of a `KvStore` that a watch uses. */
+interface WatchedStore extends RingStore {
+  keys(): readonly string[]
+  get(key: string): unknown
+  on(type: 'change', listener: (change: StoreChange) => void): unknown
+  off(type: 'change', listener: (change: StoreChange) => void): unknown
+}
+
 /** Options of {@link watchDeaths}. */
 export interface WatchDeathsOptions {
   /** A `Memberlist` from `@hearsay/membership`, started or not. */
-  readonly memberlist: {
-    readonly name: string
-    members(): readonly Member[]
-    member(name: string): Member | undefined
-    on(type: 'member', listener: (event: MemberEvent) => void): unknown
-    off(type: 'member', listener: (event: MemberEvent) => void): unknown
-  }
+  readonly memberlist: WatchedMemberlist
   /** The `KvStore` that this memberlist replicates. */
-  readonly store: RingStore & {
-    keys(): readonly string[]
-    get(key: string): unknown
-    on(type: 'change', listener: (change: StoreChange) => void): unknown
-    off(type: 'change', listener: (change: StoreChange) => void): unknown
-  }
+  readonly store: WatchedStore
   /**
    * Whether to record in each local instance's entry which member runs it. Without this mark, other members infer the member from names and
    * addresses. Disable it for rings in etcd or Consul, whose readers may be in other clusters, or to write only what dskit would. Default true.

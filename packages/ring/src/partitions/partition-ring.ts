@@ -57,10 +57,10 @@ export class PartitionRing {
   readonly #owners: PartitionOwner[] = []
   #viewed: { readonly ring: PartitionRingDesc; readonly view: PartitionRingView } | undefined
 
-  constructor(init: WithPlainClock<ClockedPartitionRingOptions>) {
-    const options = init as ClockedPartitionRingOptions
-    demandStore(options)
-    const { key, store, logger, system } = options
+  constructor(options: WithPlainClock<ClockedPartitionRingOptions>) {
+    const settings = options as ClockedPartitionRingOptions
+    demandStore(settings)
+    const { key, store, logger, system } = settings
     this.key = key
     this.#store = store
     this.#logger = logger
@@ -139,19 +139,19 @@ export class PartitionOwner {
   #ownedPartitionFailures = 0
   #otherPartitionsFailures = 0
 
-  constructor(init: WithPlainClock<PartitionOwnerOptions>) {
-    const options = init as PartitionOwnerOptions
-    this.#options = options
-    this.#logger = ringLoggerOf(options)
+  constructor(options: WithPlainClock<PartitionOwnerOptions>) {
+    const settings = options as PartitionOwnerOptions
+    this.#options = settings
+    this.#logger = ringLoggerOf(settings)
     this.joined = this.#joining.promise
-    const { key, store, system = nodeSystem } = options
+    const { key, store, system = nodeSystem } = settings
     store.declare?.(partitionRingDesc)
     this.#driver = driveLifecycler({
       key,
       type: partitionRingDesc,
       store,
       system,
-      machine: new PartitionLifecycler(options),
+      machine: new PartitionLifecycler(settings),
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
@@ -247,10 +247,10 @@ export interface PartitionRingEditorOptions extends PartitionRingOptions {
 export class PartitionRingEditor {
   readonly #options: PartitionRingEditorOptions
 
-  constructor(init: WithPlainClock<PartitionRingEditorOptions>) {
-    const options = init as PartitionRingEditorOptions
-    this.#options = options
-    options.store.declare?.(partitionRingDesc)
+  constructor(options: WithPlainClock<PartitionRingEditorOptions>) {
+    const settings = options as PartitionRingEditorOptions
+    this.#options = settings
+    settings.store.declare?.(partitionRingDesc)
   }
 
   /**
