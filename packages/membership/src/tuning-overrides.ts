@@ -5,20 +5,21 @@ import type { Tuning } from './protocol/tuning.ts'
 /** Individual settings that replace those of a preset. Times are in milliseconds. */
 export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
 
+const isGroup = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
+
 /** A preset with single numbers changed. Wrong values and names are kept, for the memberlist to refuse. */
 export function tune(base: Tuning, overrides: TuningOverrides = {}): Tuning {
-  if (typeof overrides !== 'object' || overrides === null) return overrides
+  if (!isGroup(overrides)) return overrides as Tuning
   const tuned: Record<string, unknown> = { ...base }
   for (const [name, value] of Object.entries(overrides)) {
-    const isGroup = typeof value === 'object' && value !== null
-    if (value !== undefined) tuned[name] = isGroup ? { ...(tuned[name] as object), ...given(value) } : value
+    if (value !== undefined) tuned[name] = isGroup(value) ? { ...(tuned[name] as object), ...given(value) } : value
   }
   return tuned as unknown as Tuning
 }
 
 /** `Options` whose `tuning` may be incomplete. */
 export type WithTuningOverrides<Options> = Omit<Options, 'tuning'> & {
-  /** A preset such as `wan`, or individual settings that replace those of the default, `lan`. */
+  /** A preset such as `wan`, or individual settings that replace those of the default. Default `lan`. */
   readonly tuning?: TuningOverrides | undefined
 }
 

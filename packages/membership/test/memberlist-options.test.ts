@@ -9,7 +9,7 @@ import { faithful, improved } from '../src/protocol/policy.ts'
 import { lan, local, mimir, type Tuning, wan } from '../src/protocol/tuning.ts'
 import { World } from './virtual-world.ts'
 
-const NOT_NUMBERS = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, '5', null, undefined, {}, true]
+const NOT_NUMBERS = [Number.NaN, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, '5', null, {}, true]
 const NOT_COUNTS = [...NOT_NUMBERS, 1.5]
 const NOT_OBJECTS = [null, 7, 'text', [], true]
 
@@ -18,7 +18,7 @@ const badTuning: readonly [path: string, values: readonly unknown[]][] = [
   ['probe.intervalMs', [...NOT_NUMBERS, -1]],
   ['probe.timeoutMs', [...NOT_NUMBERS, -1, 0, 0.5, 1000, 1001]],
   ['probe.indirectChecks', [...NOT_COUNTS, -1]],
-  ['probe.streamFallback', ['yes', 1, undefined]],
+  ['probe.streamFallback', ['yes', 1, null]],
   ['probe.awarenessMaxMultiplier', [...NOT_COUNTS, 0, -8]],
   ['suspicion.multiplier', [...NOT_COUNTS, 0]],
   ['suspicion.maxTimeoutMultiplier', [...NOT_NUMBERS, 0, 0.9]],
@@ -34,7 +34,7 @@ const badTuning: readonly [path: string, values: readonly unknown[]][] = [
   ['streamTimeoutMs', [...NOT_NUMBERS, 0, -1]],
   ['deadNodeReclaimMs', [...NOT_NUMBERS, -1]],
   ...(['probe', 'suspicion', 'gossip', 'pushPull', 'rejoin'] as const).map(
-    (group) => [group, [...NOT_OBJECTS, undefined]] as [string, unknown[]],
+    (group) => [group, NOT_OBJECTS] as [string, unknown[]],
   ),
 ]
 
