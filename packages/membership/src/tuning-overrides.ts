@@ -5,7 +5,8 @@ import type { Tuning } from './protocol/tuning.ts'
 /** Individual settings that replace those of a preset. Times are in milliseconds. */
 export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
 
-const isGroup = (value: unknown): value is object => typeof value === 'object' && value !== null && !Array.isArray(value)
+const isGroup = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 /** A preset with single numbers changed. Wrong values and names are kept, for the memberlist to refuse. */
 export function tune(base: Tuning, overrides: TuningOverrides = {}): Tuning {

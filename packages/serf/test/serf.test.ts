@@ -271,7 +271,7 @@ describe('intents', () => {
 })
 
 it('matches query filters against tags that are given as an object', () => {
-  const members = [member('us', [], { role: 'web' }), member('us', [], { role: 'db' })]
+  const members = [member('serf-1', [], { role: 'web' }), member('serf-1', [], { role: 'db' })]
   for (const { delegate } of members) delegate.onMessage(recorded('query/filtered').bytes)
   expect(members.map(({ heard }) => heard)).toEqual([['?filtered'], []])
 })

@@ -35,7 +35,11 @@ it.each<[string, () => unknown, readonly string[]]>([
       }),
     ['tuning.gossip.intervalMs', 'policy.lagAwarenes', 'packetBudgetBytes'],
   ],
-  ['a tuning that says nothing', () => new Cluster({ tuning: {} as never }), ['tuning.probe', 'tuning.gossip']],
+  [
+    'a tuning whose groups are not objects',
+    () => new Cluster({ tuning: { probe: 1, gossip: [] } as never }),
+    ['tuning.probe', 'tuning.gossip'],
+  ],
   ['how many founders', () => new Cluster().form(2.5, { meta: new Uint8Array(600) }), ['size', 'meta.length']],
   ['fewer than none', () => new Cluster().form(-1), ['size']],
   [
@@ -49,7 +53,7 @@ it.each<[string, () => unknown, readonly string[]]>([
   ['a name that is too long', () => new Cluster().add({ name: 'x'.repeat(300) }), ['name']],
   [
     'a member, all at once',
-    () => new Cluster().add({ address: 'nowhere', tuning: {} as never }),
+    () => new Cluster().add({ address: 'nowhere', tuning: { probe: 1 } as never }),
     ['address', 'tuning.probe'],
   ],
   ['the network of an application', () => new World().network({ loss: 5 }), []],

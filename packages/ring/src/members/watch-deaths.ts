@@ -35,7 +35,7 @@ interface WatchedMemberlist {
 }
 
 /** The part of a `KvStore` that a watch uses. */
-interface WatchedStore extends RingStore {
+type WatchedStore = RingStore & {
   keys(): readonly string[]
   get(key: string): unknown
   on(type: 'change', listener: (change: StoreChange) => void): unknown
