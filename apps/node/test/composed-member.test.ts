@@ -1,7 +1,8 @@
 // Goal: a member that is composed from Memberlist, KvStore and Ring handles failures like a node. Method: both kinds share a ring on a memory
 // network. Heartbeats time out after a minute, so only membership can move keys within a test.
-import { KvStore } from '@hearsay/kv'
+import { KvStore, register } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
+import { Messaging } from '@hearsay/messaging'
 import { Ring, ringDesc, watchDeaths } from '@hearsay/ring'
 import { type MemoryNetwork, memoryNetwork } from '@hearsay/transport'
 import { expect, it, onTestFinished } from 'vitest'
@@ -95,4 +96,22 @@ it('watchDeaths and Ring reject parts that are given in the wrong place', async 
   expect(() => new Ring({ key: 'workers', store, instance, deaths: memberlist as never })).toThrow(
     'deaths: must be the result of watchDeaths()',
   )
+})
+
+it('a node gossips its store changes to a composed member that has Messaging, whose connections do not reach the store', async () => {
+  const options = { transport: memoryNetwork(), tuning: { ...tuning, pushPull: { intervalMs: 0 } } }
+  const node = await start(options)
+  const store = new KvStore()
+  const memberlist = new Memberlist({ ...options, name: 'composed' }).use(store.delegate())
+  const messaging = new Messaging(memberlist)
+  onTestFinished(async () => {
+    for (const part of [messaging, store, memberlist]) await part.close()
+  })
+  await memberlist.start()
+  await memberlist.join([node.address])
+  await soon(() => expect(messaging.isConnected(node.name)).toBe(true))
+  for (const value of [1, 2, 3]) {
+    await node.kv.update('key', register, (state) => state.set(value))
+    await soon(() => expect(store.get('key', register)?.value).toBe(value))
+  }
 })

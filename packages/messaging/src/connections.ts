@@ -148,6 +148,11 @@ export class Connections<Call> {
     return this.#peers.find(member)?.session.isResumable ?? false
   }
 
+  /** Whether the member is known to discard store frames. */
+  lacksStore(member: string): boolean {
+    return this.#peers.find(member)?.session.lacksStore ?? false
+  }
+
   /** Members with an open connection. */
   connected(): string[] {
     return Array.from(this.#peers.active()).flatMap(({ name, open }) => (open.size > 0 ? [name] : []))
@@ -415,6 +420,7 @@ export class Connections<Call> {
     const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
     session.isResumable = hasSessions
     session.hasHeaders = hasHeaders
+    session.lacksStore = input.lacksStore ?? false
     if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
     const connection = new Connection<Call>(id, session, this.#now, packetAddress)
     connection.setFlow(peer.flow)

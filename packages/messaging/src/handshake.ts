@@ -10,14 +10,18 @@ const HELLO_BYTES = 1 + RUN_BYTES + 16
 const CARRIES_PACKETS = 1
 const HAS_SESSIONS = 2
 const HAS_HEADERS = 4
+/** Negative, because releases without this flag do have a store. */
+const LACKS_STORE = 8
 
 /** The side of this process. */
 export class Handshake {
   readonly #run = randomBytes(RUN_BYTES)
   readonly #features: Uint8Array
 
-  constructor({ carriesPackets }: { readonly carriesPackets: boolean }) {
-    this.#features = Uint8Array.of(HAS_SESSIONS | HAS_HEADERS | (carriesPackets ? CARRIES_PACKETS : 0))
+  constructor({ carriesPackets, lacksStore }: { readonly carriesPackets: boolean; readonly lacksStore: boolean }) {
+    this.#features = Uint8Array.of(
+      HAS_SESSIONS | HAS_HEADERS | (carriesPackets ? CARRIES_PACKETS : 0) | (lacksStore ? LACKS_STORE : 0),
+    )
   }
 
   newHello(): Uint8Array {
@@ -36,6 +40,9 @@ export const hasSessions = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] 
 /** Whether the sender of a hello accepts headers on requests. They require sessions. */
 export const hasHeaders = (hello: Uint8Array): boolean =>
   hasSessions(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_HEADERS) !== 0
+
+/** Whether the sender of a hello discards store frames. */
+export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & LACKS_STORE) !== 0
 
 /** Names the process that sent it. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

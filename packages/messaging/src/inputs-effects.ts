@@ -84,6 +84,8 @@ export type ConnectionsInput<Call> =
       readonly hasSessions?: boolean | undefined
       /** Whether the other side accepts headers on requests. */
       readonly hasHeaders?: boolean | undefined
+      /** Whether the other side discards store frames. */
+      readonly lacksStore?: boolean | undefined
     }
   /** What `connect` asked for failed, or the member knows only memberlist's protocol. */
   | {

@@ -126,6 +126,7 @@ export class Messaging {
     })
     this.#streams = new Streams({
       ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
+      lacksStore: options.onStore === undefined,
       input: (input) => this.#input(input as ConnectionsInput<Call>),
       onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
       onUnsupported: (member) => this.#packets?.unsupported(member),
@@ -231,12 +232,18 @@ export class Messaging {
     this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true, isTopic: true })
   }
 
-  /** Sends bytes to the store of another member. */
+  /** Sends bytes to the store of another member. Rejects with NOT_SUPPORTED if that member has no `onStore`, so that the store gossips instead. */
   sendToStore(member: string, bytes: Uint8Array): Promise<void> {
     return new Promise((resolve, reject) => {
+      const acknowledged = (): void => {
+        if (!this.#machine.lacksStore(member)) return resolve()
+        reject(
+          new MessagingError('NOT_SUPPORTED', `${member} does not replicate a store over connections. Use gossip.`),
+        )
+      }
       const problem = this.#closed ?? tooLarge(bytes)
       if (problem) reject(problem)
-      else this.#queue(member, { kind: 'store', body: bytes }, { resolve, reject })
+      else this.#queue(member, { kind: 'store', body: bytes }, { resolve: acknowledged, reject })
     })
   }
 

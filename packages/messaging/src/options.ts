@@ -56,7 +56,7 @@ export interface MessagingOptions {
   readonly onStalled?: ((consumer: StalledConsumer) => void) | undefined
   /** Called when a handler starts rejecting requests because it has too many unfinished calls. */
   readonly onOverloaded?: ((calls: UnfinishedCalls) => void) | undefined
-  /** Called with data from another member's store. The bytes are valid only during the call. */
+  /** Called with data from another member's store. The bytes are valid only during the call. Default: other stores gossip to this member. */
   readonly onStore?: ((bytes: Uint8Array, member: string) => void) | undefined
   /** Called when a connection to a member opens, or when the last one closes. */
   readonly onConnected?: ((member: string, isConnected: boolean) => void) | undefined

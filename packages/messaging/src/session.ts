@@ -31,6 +31,8 @@ export class Session<Call> {
   isResumable = false
   /** Whether the other side accepts headers on requests. */
   hasHeaders = false
+  /** Whether the other side discards store frames. */
+  lacksStore = false
   /** The address of the other side of the last connection that brought something. */
   address = ''
   /** Requests of this member that have no answer yet, with the segments that carry them. */

@@ -3,7 +3,7 @@ import { concatBytes } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
 import type { TransportStream } from '@hearsay/transport'
 import { BatchReader, BatchSealer } from './batches.ts'
-import { carriesPackets, Handshake, hasHeaders, hasSessions, isHello, runOf } from './handshake.ts'
+import { carriesPackets, Handshake, hasHeaders, hasSessions, isHello, lacksStore, runOf } from './handshake.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberConnection, MessagingHost } from './options.ts'
@@ -32,6 +32,7 @@ export interface StreamsOptions {
   readonly system: MessagingSystem
   readonly counters: Counters
   readonly carriesPackets: boolean
+  readonly lacksStore: boolean
   input(input: ConnectionsInput<never>): void
   /** `remote`: the address of the other side. */
   onBatch(connection: number, bytes: Uint8Array, remote: string): void
@@ -134,6 +135,7 @@ export class Streams {
       packetAddress: this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
       hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
+      lacksStore: lacksStore(hello),
     })
     const { remote } = stream
     const take = (bytes: Uint8Array): void => onBatch(id, bytes, remote)

@@ -129,6 +129,7 @@ export class Members {
       onMessages: (messages) => {
         for (const { body } of each(messages)) received.push([messages.member, Buffer.from(body).toString()])
       },
+      onStore: () => {},
       ...options,
     })
     this.all.set(name, { host, messaging, received })
