@@ -159,12 +159,17 @@ function streamed(bytes: Uint8Array, pieceBytes: number): ReturnType<StreamReade
   return reader.next()
 }
 
-const messages = fc
+const wholeMessages = fc
   .tuple(
     fc.array(fc.oneof({ weight: 4, arbitrary: formed }, { weight: 1, arbitrary: damaged }), { maxLength: 6 }),
     filled,
   )
   .map(([pieces, userState]) => message(pieces, userState))
+// A damaged entry truncates only 2% of the messages, too few to reach the required count of each outcome with every seed.
+const cutMessages = fc
+  .tuple(wholeMessages, fc.nat())
+  .map(([bytes, at]) => bytes.slice(0, 1 + (at % (bytes.length - 1))))
+const messages = fc.oneof({ weight: 9, arbitrary: wholeMessages }, { weight: 1, arbitrary: cutMessages })
 const pieceBytes = fc.constantFrom(1, 7, 64, 100_000)
 
 function visited(nodes: NodeStates, known: KnownNames): NodeState[] {
@@ -211,7 +216,7 @@ describe('the entries of a message', () => {
       }),
       { numRuns: 1000 },
     )
-    for (const count of Object.values(outcomes)) expect(count).toBeGreaterThan(10)
+    for (const count of Object.values(outcomes)) expect(count).toBeGreaterThan(30)
   })
 
   it('have a few among them that stand for the versions and the state of all', () => {
