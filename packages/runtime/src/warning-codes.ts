@@ -4,6 +4,11 @@
  */
 export type WarningCode =
   /**
+   * Connections of the `tcp` transport wait to be accepted, and it cannot start the child process that lets it accept
+   * several at once. Fix: see `error`, or shorten the tasks that block the event loop.
+   */
+  | 'HEARSAY_ACCEPT_BACKLOG'
+  /**
    * This machine no longer has the address that the member advertises. Fix: restart the process so that it advertises
    * the new address. If the advertised address is configured explicitly, update it.
    */

@@ -1,4 +1,4 @@
-import { brandError } from '@hearsay/runtime/internal'
+import { brandError, isAccessDenied, permissionRemedy } from '@hearsay/runtime/internal'
 import type { Address } from './transport.ts'
 
 /** Stable codes of {@link TransportError}. */
@@ -16,6 +16,7 @@ export type TransportErrorCode =
   | 'ADDRESS_NOT_AVAILABLE'
   /**
    * This process is not permitted to bind the port. Fix: set a `bindPort` of 1024 or higher, or grant the permission.
+   * Under the permission model of Node.js, add `--allow-net`.
    */
   | 'PERMISSION_DENIED'
   /** No interface has an address that peers could use. Fix: set `advertiseAddress`, or bind a specific address. */
@@ -117,6 +118,8 @@ export const closedEarly = (remote: Address): TransportError =>
 /** The error for what the system reported when `address` was bound. */
 export function listenFailed(cause: unknown, kind: 'TCP' | 'UDP', address: Address): TransportError {
   const error = (code: TransportErrorCode, message: string) => new TransportError(code, message, address, { cause })
+  if (isAccessDenied(cause))
+    return error('PERMISSION_DENIED', `${kind} address ${address} cannot be bound: ${permissionRemedy('--allow-net')}.`)
   const code = systemCode(cause)
   switch (code) {
     case 'EADDRINUSE':

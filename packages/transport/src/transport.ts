@@ -2,7 +2,8 @@
  * The interface of every transport: unreliable packets and reliable streams between addresses. Below it is what all
  * implementations share: counters, the bound on dials, and checks of options.
  */
-import { isIPv4, isIPv6, SocketAddress } from 'node:net'
+import { isIPv4, isIPv6 } from 'node:net'
+import type { ProblemFields } from '@hearsay/runtime'
 import { assertOptions, type Checks, isUnknownOption } from '@hearsay/runtime/internal'
 import { dialAborted, dialTimedOut, TransportError } from './errors.ts'
 import type { Schedule } from './system.ts'
@@ -29,10 +30,17 @@ export function canonicalIp(text: string): string | undefined {
   if (isIPv4(text)) return text
   if (!isIPv6(text)) return undefined
   const [bare = '', zone] = text.split('%')
-  const ip = new SocketAddress({ address: bare, family: 'ipv6' }).address
-  const mapped = ip.startsWith('::ffff:') ? ip.slice(7) : ''
-  if (isIPv4(mapped)) return mapped
+  // The URL standard fixes this form on every runtime. Bun's `SocketAddress` returns its input unchanged.
+  const ip = new URL(`http://[${bare}]`).hostname.slice(1, -1)
+  const mapped = /^::ffff:(\w+):(\w+)$/.exec(ip)
+  if (mapped) return mapped.slice(1).map(dottedPair).join('.')
   return zone === undefined ? ip : `${ip}%${zone}`
+}
+
+/** One group of an IPv6 address as two decimal bytes. */
+function dottedPair(group: string): string {
+  const value = Number.parseInt(group, 16)
+  return `${value >> 8}.${value & 0xff}`
 }
 
 /** Formats an address as `ip:port`, with brackets around IPv6. */
@@ -96,6 +104,8 @@ export interface TransportHandler {
   onStream(stream: TransportStream): void
   /** Called when an inbound or outbound packet or connection is dropped. */
   onDrop(reason: TransportDropReason, peer: Address | undefined, detail: string): void
+  /** Called for a problem that an operator should fix. `fields.code` identifies it. */
+  onWarning?(message: string, fields: ProblemFields): void
 }
 
 /** Receives the data and events of a stream. */

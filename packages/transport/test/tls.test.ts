@@ -1,7 +1,7 @@
 // TLS with dskit's framing on loopback: refused peers and their error messages.
 import { connect, createServer as createTcpServer } from 'node:net'
 import { connect as connectTls, createServer as createTlsServer, type TlsOptions as NodeTlsOptions } from 'node:tls'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { TransportError } from '../src/errors.ts'
 import { type TcpOptions, tcpTransport } from '../src/node/dskit-tcp.ts'
 import type { TlsOptions } from '../src/node/tls-options.ts'
@@ -273,6 +273,18 @@ describe('mutual TLS', () => {
     )
     await until(() => expect(b.transport.stats().drops).toEqual({ 'tls-failed': 1 }))
     expect(b.seen.packets).toEqual([])
+  })
+
+  it('closes without waiting for a handshake on runtimes that verify through a tls.Server', async () => {
+    Object.defineProperty(process.versions, 'deno', { value: '2.9.0', configurable: true })
+    onTestFinished(() => void Reflect.deleteProperty(process.versions, 'deno'))
+    const [a, b] = [await start(trusted), await start(demanding, { firstByteTimeoutMs: 3_600_000 })]
+    const silent = connect(b.port, '127.0.0.1').on('error', () => {})
+    await new Promise((resolve) => silent.once('connect', resolve))
+    a.transport.send(b.bound, Uint8Array.of(1), 'gossip')
+    await until(() => expect(b.seen.packets).toHaveLength(1))
+    await b.transport.close()
+    await until(() => expect(silent.closed).toBe(true))
   })
 
   it('is said during the dial by TLS 1.2', async () => {

@@ -154,6 +154,10 @@ export class Network implements TransportHandler {
     this.settings.logger?.debug('the transport dropped a packet or stream', { reason, peer, detail })
   }
 
+  onWarning(message: string, fields: ProblemFields): void {
+    this.settings.logger?.warn(message, fields)
+  }
+
   /** Something arrived: so many bytes, a connection, or the end of one. */
   received(sizeBytes: number): void {
     this.#activity++

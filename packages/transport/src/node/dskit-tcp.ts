@@ -229,12 +229,12 @@ class DskitTcpTransport extends SocketTransport {
       this.counters.dropped('tls-failed', remote, 'this member has no certificate: set certPath and keyPath')
       return void raw.destroy()
     }
-    const socket = acceptTls(raw, tls, this.#options.firstByteTimeoutMs ?? 10_000, {
-      secured: () => read(socket),
+    acceptTls(raw, tls, this.#options.firstByteTimeoutMs ?? 10_000, {
+      created: (socket) => this.connections.track(socket),
+      secured: read,
       failed: (detail) => this.handler && this.counters.dropped('tls-failed', remote, detail),
       silent: () => this.counters.activity++,
     })
-    this.connections.track(socket)
   }
 
   #countSent(sizeBytes: number): void {

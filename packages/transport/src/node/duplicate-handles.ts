@@ -23,8 +23,11 @@ export interface DuplicationEvents {
 
 /** Starts to make `count` duplicates. Never throws. The result cancels it, and resolves when the child holds the socket no longer. */
 export function duplicateHandles(server: Server, count: number, events: DuplicationEvents): () => Promise<void> {
+  // The native handle, since a child that is sent the server itself would accept connections from it. The field is private.
+  const { _handle: nativeHandle } = server as Server & { _handle?: SendHandle }
   let child: ChildProcess
   try {
+    if (!nativeHandle) throw new Error('this runtime does not expose the handle of a listening socket')
     child = spawnEcho()
   } catch (error) {
     events.onError(error as Error)
@@ -56,8 +59,7 @@ export function duplicateHandles(server: Server, count: number, events: Duplicat
     if (--missing === 0) stop()
     events.onHandle(handle)
   })
-  // The native handle, since a child that is sent the server itself would accept connections from it.
-  child.once('spawn', () => missing > 0 && child.send(count, (server as Server & { _handle: SendHandle })._handle))
+  child.once('spawn', () => missing > 0 && child.send(count, nativeHandle))
   return () => {
     stop()
     return ended

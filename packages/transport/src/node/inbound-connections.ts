@@ -49,6 +49,10 @@ export class InboundConnections {
     })
   }
 
+  destroyAll(): void {
+    for (const connections of this.#byHost.values()) for (const [socket] of connections) socket.destroy()
+  }
+
   #takeSurplus(): InboundConnection {
     let host = ''
     let most = 0

@@ -1,6 +1,14 @@
 /** What the transports on sockets share: where they listen, whose connections they accept, opening and closing. */
 import { isIPv4, type Socket } from 'node:net'
-import { type Checks, callable, checkedLater, count, each } from '@hearsay/runtime/internal'
+import {
+  type Checks,
+  callable,
+  checkedLater,
+  count,
+  each,
+  isAccessDenied,
+  permissionRemedy,
+} from '@hearsay/runtime/internal'
 import { notOpen, TransportError } from '../errors.ts'
 import { realSchedule } from '../system.ts'
 import {
@@ -312,6 +320,13 @@ export abstract class SocketTransport implements Transport {
       maxAcceptsPerTurn: this.maxAcceptsPerTurn,
       onConnection: (socket) => this.#accept(socket),
       onError: () => this.metrics.accept_errors_total++,
+      onDuplicationError: (error) => {
+        this.metrics.accept_errors_total++
+        this.handler?.onWarning?.('connections are queueing, and only one can be accepted per event loop turn', {
+          error: isAccessDenied(error) ? permissionRemedy('--allow-child-process') : error.message,
+          code: 'HEARSAY_ACCEPT_BACKLOG',
+        })
+      },
     })
   }
 
@@ -345,7 +360,10 @@ export abstract class SocketTransport implements Transport {
   async #release(): Promise<void> {
     const sockets = this.#sockets
     this.#sockets = []
-    await Promise.all([...sockets.map((socket) => socket.close()), this.connections.destroyAll()])
+    const closed = [...sockets.map((socket) => socket.close()), this.connections.destroyAll()]
+    // A connection whose TLS handshake is in flight may not be among `connections` yet.
+    this.#inbound.destroyAll()
+    await Promise.all(closed)
   }
 
   // A method, since the compiler would take the phase for unchanged across an await.

@@ -1,6 +1,7 @@
 /** A listening TCP socket, which accepts more connections in each turn of the event loop once it has fallen behind. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { performance } from 'node:perf_hooks'
+import { assertNetworkAllowed } from '@hearsay/runtime/internal'
 import { listenFailed } from '../errors.ts'
 import { realSchedule } from '../system.ts'
 import { formatAddress } from '../transport.ts'
@@ -18,8 +19,10 @@ export interface TcpListenerOptions {
   readonly maxAcceptsPerTurn: number | undefined
   /** The socket is paused, may be half open, and has no Nagle delay. */
   onConnection(socket: Socket): void
-  /** A connection could not be accepted, or a handle could not be added. */
+  /** A connection could not be accepted. */
   onError(error: Error): void
+  /** Handles could not be added. */
+  onDuplicationError(error: Error): void
 }
 
 /** Connections that may wait to be accepted. The system takes less if it has a smaller bound, as it does for Go. */
@@ -81,6 +84,11 @@ export class TcpListener implements BoundSocket {
         server.close(() => {})
         reject(listenFailed(error, 'TCP', formatAddress(ip, port)))
       }
+      try {
+        assertNetworkAllowed()
+      } catch (error) {
+        return fail(error as Error)
+      }
       server.once('error', fail)
       // Otherwise the workers of `cluster` would share the port, and be several members with one address.
       server.listen({ host: ip, port, ipv6Only, exclusive: true, backlog: LISTEN_BACKLOG }, () => {
@@ -104,10 +112,13 @@ export class TcpListener implements BoundSocket {
 
   /** Tried once. The handles stay, since a process that was slow once is likely to be slow again. */
   #addHandles(): void {
-    const { maxAcceptsPerTurn = 1, onError } = this.#options
+    const { maxAcceptsPerTurn = 1, onError, onDuplicationError } = this.#options
     if (this.#isClosed || this.#cancelDuplication !== undefined || maxAcceptsPerTurn === 1) return
     const onHandle = (handle: ListeningHandle): void =>
       void this.#addServer().on('error', onError).listen(handle, LISTEN_BACKLOG)
-    this.#cancelDuplication = duplicateHandles(this.#servers[0]!, maxAcceptsPerTurn - 1, { onHandle, onError })
+    this.#cancelDuplication = duplicateHandles(this.#servers[0]!, maxAcceptsPerTurn - 1, {
+      onHandle,
+      onError: onDuplicationError,
+    })
   }
 }

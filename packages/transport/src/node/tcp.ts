@@ -101,6 +101,8 @@ export class SocketStream implements TransportStream {
   #onKept: (() => void) | undefined
   #handler: StreamHandler | undefined
   #error: Error | undefined
+  /** Not derived from `bytesRead`, which includes the TLS handshake on Deno. */
+  #sawData = false
   #sawEnd = false
   #closed = false
 
@@ -116,7 +118,7 @@ export class SocketStream implements TransportStream {
     this.#counters = counters
     this.#onKept = onKept
     socket.on('error', (error) => {
-      this.#error ??= explain(error, socket.bytesRead > 0)
+      this.#error ??= explain(error, this.#sawData || socket.readableLength > 0)
     })
     socket.once('close', () => {
       this.#closed = true
@@ -136,6 +138,7 @@ export class SocketStream implements TransportStream {
     const socket = this.#socket
     socket.on('data', (chunk: Uint8Array) => {
       if (socket.destroyed) return
+      this.#sawData = true
       this.#counters.activity++
       handler.onData(chunk)
       // More waits. Without a pause Node reads up to two megabytes before it looks at other sockets, and answers to probes come late.

@@ -1,9 +1,18 @@
 /** TLS options, with the names of dskit's `tls-*` flags: reading certificates and keys, and all checks. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
-import { createSecureContext, getCiphers, type SecureContext } from 'node:tls'
+import { createSecureContext, getCiphers, type SecureContext, type SecureContextOptions } from 'node:tls'
 import { OptionProblems } from '@hearsay/runtime'
-import { type Checks, checkedLater, checkOptions, each, flag, mustWithoutValue, oneOf } from '@hearsay/runtime/internal'
+import {
+  type Checks,
+  checkedLater,
+  checkOptions,
+  each,
+  flag,
+  mustWithoutValue,
+  oneOf,
+  readFailure,
+} from '@hearsay/runtime/internal'
 
 export type TlsVersion = 'TLSv1' | 'TLSv1.1' | 'TLSv1.2' | 'TLSv1.3'
 
@@ -66,21 +75,27 @@ export function tlsProblems(options: TlsOptions): TlsProblem[] {
   return loadTls(options).problems
 }
 
-/** Reads the files. There is a context unless there are problems. */
-export function loadTls(options: TlsOptions): { context?: SecureContext; problems: TlsProblem[] } {
+/** A secure context, and the options that it was created from. */
+export interface LoadedTls {
+  readonly context: SecureContext
+  readonly contextOptions: SecureContextOptions
+}
+
+/** Reads the files. `loaded` is set unless there are problems. */
+export function loadTls(options: TlsOptions): { loaded?: LoadedTls; problems: TlsProblem[] } {
   const { material, problems } = readMaterial(options)
   problems.push(...settingProblems(options))
   if (problems.length > 0) return { problems }
   const ciphers = cipherList(options.cipherSuites)
   try {
-    const context = createSecureContext({
+    const contextOptions = {
       ...material,
       minVersion: options.minVersion ?? 'TLSv1.2',
       ...(ciphers === undefined ? {} : { ciphers }),
       // Without it OpenSSL fails to resume sessions of clients with a certificate.
       sessionIdContext: 'hearsay',
-    })
-    return { context, problems }
+    }
+    return { loaded: { context: createSecureContext(contextOptions), contextOptions }, problems }
   } catch (error) {
     const message = `cannot be used: ${(error as Error).message}`
     return { problems: [{ path: optionOf(options, 'cert'), message }] }
@@ -179,7 +194,9 @@ function readPem(path: string): string {
     if (statSync(path).size <= MAX_PEM_BYTES) return readFileSync(path, 'latin1')
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    throw new Error(code === 'ENOENT' ? `there is no file ${path}` : `${path} cannot be read (${code ?? error})`)
+    throw new Error(
+      code === 'ENOENT' ? `there is no file ${path}` : `${path} cannot be read (${readFailure(error, path)})`,
+    )
   }
   throw new Error(`${path} is larger than ${MAX_PEM_BYTES} bytes, so it is not a PEM file`)
 }

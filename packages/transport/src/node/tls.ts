@@ -1,10 +1,11 @@
 /** TLS connections of dskit's transport: certificates, both sides of the handshake, and its errors in plain words. */
 import { isIP, type Socket } from 'node:net'
 import { Duplex } from 'node:stream'
-import { checkServerIdentity, connect, type PeerCertificate, type SecureContext, TLSSocket } from 'node:tls'
+import { checkServerIdentity, connect, type PeerCertificate, type TLSSocket } from 'node:tls'
 import { systemCode, TransportError } from '../errors.ts'
 import { type Address, type AddressParts, canonicalIp, formatAddress } from '../transport.ts'
-import { fileStamp, hasPart, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
+import { NO_CLIENT_CERTIFICATE, startHandshake } from './tls-handshake.ts'
+import { fileStamp, hasPart, type LoadedTls, loadTls, nameOf, type TlsOptions, type TlsProblem } from './tls-options.ts'
 
 /** The certificates and settings of one transport, as client and as server. */
 export class TlsIdentity {
@@ -15,7 +16,7 @@ export class TlsIdentity {
   readonly options: TlsOptions
   readonly #onBrokenReload: (detail: string) => void
   #stamp: string
-  #context: SecureContext
+  #loaded: LoadedTls
 
   /** Reads the files. Throws {@link TransportError} `TLS_INVALID` with all problems. */
   constructor(options: TlsOptions, onBrokenReload: (detail: string) => void) {
@@ -23,20 +24,19 @@ export class TlsIdentity {
     this.#onBrokenReload = onBrokenReload
     // First, so that a file that changes meanwhile is read again.
     this.#stamp = fileStamp(options)
-    const { context, problems } = loadTls(options)
-    if (context === undefined)
-      throw new TransportError('TLS_INVALID', `TLS cannot be used: ${list(problems, options)}.`)
-    this.#context = context
+    const { loaded, problems } = loadTls(options)
+    if (loaded === undefined) throw new TransportError('TLS_INVALID', `TLS cannot be used: ${list(problems, options)}.`)
+    this.#loaded = loaded
   }
 
   /** For the next handshake. Changed files are read again. */
-  context(): SecureContext {
+  current(): LoadedTls {
     const stamp = fileStamp(this.options)
     if (stamp !== this.#stamp) {
       this.#stamp = stamp
       this.#reload()
     }
-    return this.#context
+    return this.#loaded
   }
 
   get hasCertificate(): boolean {
@@ -79,13 +79,13 @@ export class TlsIdentity {
   }
 
   #reload(): void {
-    const { context, problems } = loadTls(this.options)
-    if (context === undefined) {
+    const { loaded, problems } = loadTls(this.options)
+    if (loaded === undefined) {
       this.reloadErrors++
       this.#onBrokenReload(`ignoring the changed TLS files: ${list(problems, this.options)}`)
     } else {
       this.reloads++
-      this.#context = context
+      this.#loaded = loaded
     }
   }
 }
@@ -93,28 +93,20 @@ export class TlsIdentity {
 const list = (problems: readonly TlsProblem[], options: TlsOptions) =>
   problems.map(({ path, message }) => `${nameOf(options, path as keyof TlsOptions)}: ${message}`).join('; ')
 
-/** One of them is called, unless the transport destroys the socket first. */
+/** Apart from `created`, one of them is called, unless the transport destroys the socket first. */
 export interface TlsAcceptEvents {
+  /** The TLS socket exists. On some runtimes that is not before the end of the handshake. */
+  created(socket: TLSSocket): void
   /** The handshake has succeeded. */
-  secured(): void
+  secured(socket: TLSSocket): void
   failed(detail: string): void
   /** The peer sent nothing, as health checks of load balancers do. */
   silent(): void
 }
 
-/**
- * Starts a handshake on an accepted socket. When it fails, or takes longer than `timeoutMs`, the socket is closed. `tls.Server` is not
- * used, since it does not report which connection failed. It uses the event `secure` and `verifyError` itself.
- */
-export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number, events: TlsAcceptEvents): TLSSocket {
-  const mustVerify = identity.options.clientAuth === 'require'
+/** Starts a handshake on an accepted socket. When it fails, or takes longer than `timeoutMs`, the socket is closed. */
+export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number, events: TlsAcceptEvents): void {
   const gate = new TicketGate(raw)
-  const socket = new TLSSocket(gate, {
-    isServer: true,
-    secureContext: identity.context(),
-    requestCert: mustVerify,
-    rejectUnauthorized: mustVerify,
-  })
   let over = false
   const finish = (tell: () => void) => {
     if (over) return
@@ -128,42 +120,33 @@ export function acceptTls(raw: Socket, identity: TlsIdentity, timeoutMs: number,
     if (!raw.destroyed) raw.resetAndDestroy()
   }
   const timer = setTimeout(() => fail(`no TLS handshake within ${timeoutMs} ms`), timeoutMs)
-  socket.on('error', (error) => finish(() => events.failed(acceptTlsDetail(systemCode(error), identity))))
-  // A half-open socket does not close by itself.
-  const onGone = () => {
-    if (over) return
-    finish(() => (raw.bytesRead === 0 ? events.silent() : events.failed(acceptTlsDetail('ECONNRESET', identity))))
-    socket.destroy()
-  }
-  socket.once('end', onGone).once('close', onGone)
-  socket.once('secure', () => {
-    const fault = mustVerify ? clientFault(socket) : undefined
-    if (fault !== undefined) return fail(acceptTlsDetail(fault, identity))
-    if (socket.getProtocol() !== 'TLSv1.3') return finish(() => events.secured())
-    finish(() => gate.hold())
-    // The session tickets are written in this turn.
-    setImmediate(() => {
-      gate.release()
-      if (socket.readableEnded) {
-        events.silent()
-        socket.destroy()
-      } else if (!socket.destroyed) events.secured()
+  const onError = (code: string) =>
+    finish(() => {
+      if (raw.bytesRead === 0 && isHangUp(code)) events.silent()
+      else events.failed(acceptTlsDetail(code, identity))
+      // A half-open socket does not close by itself. The runtime may still have to write its alert.
+      setImmediate(() => gate.destroy())
     })
+  const onGone = () => onError('ECONNRESET')
+  gate.once('close', onGone)
+  startHandshake(gate, identity.current(), identity.options.clientAuth === 'require', {
+    created: (socket) => events.created(socket.once('end', onGone).once('close', onGone)),
+    error: (error) => onError(systemCode(error)),
+    secure(socket, fault) {
+      if (over) return
+      if (fault !== undefined) return fail(acceptTlsDetail(fault, identity))
+      if (socket.getProtocol() !== 'TLSv1.3') return finish(() => events.secured(socket))
+      finish(() => gate.hold())
+      // The session tickets are written in this turn.
+      setImmediate(() => {
+        gate.release()
+        if (socket.readableEnded) {
+          events.silent()
+          socket.destroy()
+        } else if (!socket.destroyed) events.secured(socket)
+      })
+    },
   })
-  return socket
-}
-
-interface Verifying {
-  readonly ssl?: { verifyError?: () => { code?: string } | null }
-}
-
-/** What is wrong with the certificate of a client. Undefined: OpenSSL has verified it. */
-function clientFault(socket: TLSSocket): string | undefined {
-  if (socket.getPeerX509Certificate() === undefined) return 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE'
-  const { ssl } = socket as unknown as Verifying
-  if (typeof ssl?.verifyError !== 'function') return 'the client certificate cannot be verified on this Node.js'
-  const error = ssl.verifyError()
-  return error === null || error === undefined ? undefined : (error.code ?? 'the client certificate is not valid')
 }
 
 /** Characters of a certificate's names that are quoted in an error message. */
@@ -179,7 +162,7 @@ export function connectTls({ ip, port }: AddressParts, identity: TlsIdentity): T
     host: ip,
     port,
     ...socketOptions,
-    secureContext: identity.context(),
+    secureContext: identity.current().context,
     ...(servername === undefined ? {} : { servername }),
     rejectUnauthorized: identity.options.insecureSkipVerify !== true,
     checkServerIdentity: (_host, certificate) => nameFault(identity, ip, certificate, formatAddress(ip, port)),
@@ -195,8 +178,8 @@ function nameFault(
   const name = identity.expectedName(ip)
   const { subjectaltname } = certificate
   // Unlike Go, Node.js would accept the common name.
-  if (subjectaltname !== undefined && checkServerIdentity(name, certificate) === undefined) return undefined
-  const names = subjectaltname?.slice(0, MAX_QUOTED_CHARS) ?? 'nothing: it has no subject alternative names'
+  if (subjectaltname && checkServerIdentity(name, certificate) === undefined) return undefined
+  const names = subjectaltname?.slice(0, MAX_QUOTED_CHARS) || 'nothing: it has no subject alternative names'
   const sentence = `the certificate of ${address} is not valid for the name ${name}, but for ${names}; set ${identity.name('serverName')}, or use a certificate for that name`
   return Object.assign(new Error(sentence), { code: wrongName })
 }
@@ -288,7 +271,7 @@ export function afterDialError(to: Address, cause: Error, heard: boolean, identi
 
 /** Why the handshake of an accepted connection failed. */
 function acceptTlsDetail(code: string, identity: TlsIdentity): string {
-  if (code === 'ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE')
+  if (code === NO_CLIENT_CERTIFICATE)
     return `it offered no client certificate, and ${identity.name('clientAuth')} is require`
   return (
     certificateFault(code, 'its client certificate', identity) ??
