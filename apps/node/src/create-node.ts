@@ -28,7 +28,15 @@ import { DataDir } from '@hearsay/persistence'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
-import { messageOf, pick, type RequestDefinition, TimeLimit, uuid } from '@hearsay/runtime/internal'
+import {
+  isAccessDenied,
+  messageOf,
+  permissionRemedy,
+  pick,
+  type RequestDefinition,
+  TimeLimit,
+  uuid,
+} from '@hearsay/runtime/internal'
 import { decodeTags } from '@hearsay/serf'
 import { SerfMember } from '@hearsay/serf/internal'
 import type { Transport } from '@hearsay/transport'
@@ -463,11 +471,16 @@ class ClusterNode implements HearsayNode {
 
   #dataDirError(cause: unknown): NodeError {
     const { code } = Object(cause) as NodeJS.ErrnoException
+    const { dataDir } = this.#settings
     const isForbidden = code === 'EACCES' || code === 'EPERM'
     const advice = isForbidden
       ? 'grant the user of this process read and write access to all of its contents'
       : 'use a directory that this process can write to'
-    const message = `dataDir ${this.#settings.dataDir} cannot be used: ${messageOf(cause)}; ${advice}`
+    // Without the wildcard, a directory that does not exist yet is taken for a single file.
+    const reason = isAccessDenied(cause)
+      ? permissionRemedy(`--allow-fs-read=${dataDir}/* --allow-fs-write=${dataDir}/*`)
+      : `${messageOf(cause)}; ${advice}`
+    const message = `dataDir ${dataDir} cannot be used: ${reason}`
     return new NodeError('DATA_DIR_UNUSABLE', message, { cause })
   }
 

@@ -1,15 +1,16 @@
 /** The disk and the processes of the real host. */
 import { randomInt } from 'node:crypto'
-import { readFileSync, readlinkSync } from 'node:fs'
+import { constants, readFileSync, readlinkSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
-import type { PersistenceSystem, ProcessIdentity } from './host.ts'
+import { isAccessDenied } from '@hearsay/runtime/internal'
+import type { Disk, PersistenceSystem, ProcessIdentity } from './host.ts'
 
 export const ownProcess = (): ProcessIdentity => ({
   pid: process.pid,
   host: hostname(),
-  place: ownPlace(),
+  place: ownPlace() ?? UNKNOWN_PLACE,
   began: beginningOf(process.pid),
 })
 
@@ -25,12 +26,16 @@ export function isSurelyDead({ pid, place, began }: ProcessIdentity): boolean {
   return began !== undefined && now !== undefined && now !== began
 }
 
-/** On Linux, the boot of the machine and the namespace of process numbers; elsewhere the machine. */
-function ownPlace(): string {
+/** Equals no result of {@link ownPlace}. */
+const UNKNOWN_PLACE = ''
+
+/** On Linux, the boot of the machine and the namespace of process numbers; elsewhere the machine. `undefined` if unknown. */
+function ownPlace(): string | undefined {
   try {
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`
-  } catch {
-    return hostname()
+  } catch (error) {
+    // Containers can share a host name but not their process ids, so a live holder of the lock would seem dead.
+    return process.platform === 'linux' && isAccessDenied(error) ? undefined : hostname()
   }
 }
 
@@ -44,9 +49,21 @@ function beginningOf(pid: number): string | undefined {
   }
 }
 
+/** The permission model of Node.js 24 and later disables `fsync`. A file that is opened with `O_SYNC` is as durable without it. */
+const openWithoutFsync: Disk['open'] = async (path, flags) => {
+  if (flags !== 'w') return open(path, flags)
+  const file = await open(path, constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_SYNC)
+  const sync = file.sync.bind(file)
+  file.sync = () =>
+    sync().catch((error: unknown) => {
+      if (!isAccessDenied(error)) throw error
+    })
+  return file
+}
+
 export const nodeSystem: PersistenceSystem = {
   ...nodeClock,
   random: () => randomInt(2 ** 32) / 2 ** 32,
-  disk: { mkdir, open, readdir, readFile, rename, rm, stat },
+  disk: { mkdir, open: 'permission' in process ? openWithoutFsync : open, readdir, readFile, rename, rm, stat },
   processes: { self: ownProcess, isSurelyDead },
 }
