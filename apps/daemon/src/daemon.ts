@@ -16,6 +16,7 @@ import {
   spreadMinimizingTokens,
 } from '@hearsay/node'
 import { droppable, nodeClock } from '@hearsay/runtime'
+import { isAccessDenied } from '@hearsay/runtime/internal'
 import { listenError, StartError } from './errors.ts'
 import { createLogger } from './log.ts'
 import type { Notify } from './process.ts'
@@ -265,6 +266,8 @@ export function startError(cause: unknown): StartError {
   }
   if (code === 'CONFIG_INVALID' && problems)
     return new StartError('CONFIG_INVALID', problemLines(problems.map(flagProblem)).trimEnd(), { cause })
+  // The remedy is a flag of Node.js, which the message already names.
+  if (isAccessDenied((cause as Error).cause)) return new StartError('NODE_FAILED', message, { cause })
   let sentence = message ?? String(cause)
   if (code === 'DATA_DIR_UNUSABLE' || code === 'DATA_DIR_IN_USE')
     sentence = `-data-dir: ${message.replace(/^dataDir /, '')}; choose another directory`

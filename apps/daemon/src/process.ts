@@ -1,6 +1,7 @@
 /** This process: streams, signals, version, and the service manager. */
 import { spawn } from 'node:child_process'
 import { nodeClock } from '@hearsay/runtime'
+import { isAccessDenied, messageOf, permissionRemedy } from '@hearsay/runtime/internal'
 import manifest from '../package.json' with { type: 'json' }
 import type { CommandIo } from './command.ts'
 
@@ -124,11 +125,16 @@ export function serviceManager(socket: string | undefined, complain: (sentence: 
     hasComplained = true
   }
   return (...states) => {
-    const child = spawn('systemd-notify', [...states], { stdio: 'ignore' })
-    child.on('error', ({ message }) => failed(`cannot be run (${message}); install it, or use Type=exec`))
-    child.on(
-      'exit',
-      (status) => status === 0 || failed(`exited with status ${status}; check that the unit sets NotifyAccess=all`),
-    )
+    try {
+      const child = spawn('systemd-notify', [...states], { stdio: 'ignore' })
+      child.on('error', ({ message }) => failed(`cannot be run (${message}); install it, or use Type=exec`))
+      child.on(
+        'exit',
+        (status) => status === 0 || failed(`exited with status ${status}; check that the unit sets NotifyAccess=all`),
+      )
+    } catch (error) {
+      const reason = isAccessDenied(error) ? permissionRemedy('--allow-child-process') : messageOf(error)
+      failed(`cannot be run: ${reason}, or use Type=exec`)
+    }
   }
 }

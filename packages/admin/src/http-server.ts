@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { createServer, type IncomingMessage, type RequestListener, type Server, STATUS_CODES } from 'node:http'
 import { type AddressInfo, isIPv6, type Socket } from 'node:net'
 import { nodeClock } from '@hearsay/runtime'
+import { assertNetworkAllowed } from '@hearsay/runtime/internal'
 import type { Admin } from './admin.ts'
 import { type NodeListener, requestListener } from './node.ts'
 
@@ -24,6 +25,7 @@ export interface HttpServer {
 
 /** Listens on `host:port`; port 0 selects a free port. Rejects with the system error if listening fails. */
 export async function serveHttp(host: string, port: number, admin: Pick<Admin, 'fetch'>): Promise<HttpServer> {
+  assertNetworkAllowed()
   const timeouts = {
     requestTimeout: 30_000,
     headersTimeout: 10_000,

@@ -99,13 +99,17 @@ export class Client {
   }
 
   #unreachable(error: unknown): CommandError {
-    const cause = (error as { cause?: { code?: string; message?: string } }).cause
-    const reason =
-      (error as Error).name === 'TimeoutError'
-        ? 'timed out'
-        : cause?.code === 'ECONNREFUSED'
-          ? 'connection refused'
-          : (cause?.code ?? cause?.message ?? (error as Error).message)
+    const { name, cause = error } = error as Error
+    // Node.js puts the system's code into `cause`, Bun into the error itself. Deno has only a message.
+    const { code, message } = cause as { code?: unknown; message?: string }
+    if (code === 'ERR_ACCESS_DENIED')
+      return new CommandError(
+        `cannot reach a daemon at ${this.#base}: the permission model of Node.js denies access; start Node.js with --allow-net`,
+        exitCodes.failed,
+        { cause: error },
+      )
+    const isRefused = code === 'ECONNREFUSED' || /connection refused/i.test(`${message}`)
+    const reason = name === 'TimeoutError' ? 'timed out' : isRefused ? 'connection refused' : (code ?? message)
     return new CommandError(
       `cannot reach a daemon at ${this.#base} (${reason}); start hearsayd, or pass its address with --http URL`,
       exitCodes.failed,

@@ -1,6 +1,6 @@
 /** The configuration file: YAML in the structure of Mimir's and Loki's own files, and often one of those. */
 import { nearest, type WarningCode } from '@hearsay/runtime'
-import { decodeTextFile } from '@hearsay/runtime/internal'
+import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
@@ -100,15 +100,17 @@ export function readConfigFile(
 }
 
 function readText(file: string): { readonly text: string } | { readonly problem: string } {
+  let bytes: Uint8Array | undefined
   try {
-    return { text: decodeTextFile(readAtMost(file, MAX_CONFIG_FILE_BYTES), { fatal: true }) }
+    bytes = readAtMost(file, MAX_CONFIG_FILE_BYTES)
+    return { text: decodeTextFile(bytes, { fatal: true }) }
   } catch (error) {
+    if (bytes) return { problem: `${file} is not UTF-8` }
     if (error instanceof RangeError) return { problem: `${file} ${error.message}` }
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { problem: `there is no file ${file}` }
     if (code === 'EISDIR') return { problem: `${file} is a directory; specify a file` }
-    if (code === 'ERR_ENCODING_INVALID_ENCODED_DATA') return { problem: `${file} is not UTF-8` }
-    return { problem: `cannot read ${file} (${code ?? 'unknown reason'})` }
+    return { problem: `cannot read ${file} (${readFailure(error, file)})` }
   }
 }
 

@@ -2,6 +2,7 @@
 
 import { type HearsayNode, KEY_LENGTHS_BYTES, type Keyring, keyFingerprint, type Logger, MAX_KEYS } from '@hearsay/node'
 import { nodeClock } from '@hearsay/runtime'
+import { readFailure } from '@hearsay/runtime/internal'
 import type { FlagProblem } from './flags/flag.ts'
 import { isRegularFile, pollFile, readAtMost } from './system.ts'
 
@@ -79,7 +80,7 @@ export function readKeyFile(file: string): KeyFileReading {
     }
   } catch (error) {
     if (error instanceof RangeError) return { keys, problems: [`${file} ${error.message}`] }
-    return { keys, problems: [unreadable(file, (error as NodeJS.ErrnoException).code)] }
+    return { keys, problems: [unreadable(file, readFailure(error, file))] }
   }
   const hidden = problems.length - MAX_SHOWN_LINES
   if (hidden > 0) problems.splice(MAX_SHOWN_LINES, hidden, `${file} has ${hidden} more invalid lines`)
@@ -87,8 +88,8 @@ export function readKeyFile(file: string): KeyFileReading {
   return { keys: problems.length > 0 ? [] : keys, problems }
 }
 
-function unreadable(file: string, code = 'unknown reason'): string {
-  if (code !== 'ENOENT') return `cannot read ${file} (${code})`
+function unreadable(file: string, reason: string): string {
+  if (reason !== 'ENOENT') return `cannot read ${file} (${reason})`
   return keyProblem(file) === undefined
     ? 'no such file, and the name looks like a key: pass keys with -memberlist.encryption-key'
     : `there is no file ${file}`
@@ -226,6 +227,6 @@ export function readToken(file: string): {
   } catch (error) {
     if (error instanceof RangeError) return wrong(`${file} ${error.message}`)
     const { code } = error as NodeJS.ErrnoException
-    return wrong(code === 'ENOENT' ? `there is no file ${file}` : `cannot read ${file} (${code ?? String(error)})`)
+    return wrong(code === 'ENOENT' ? `there is no file ${file}` : `cannot read ${file} (${readFailure(error, file)})`)
   }
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { hostname } from 'node:os'
+import { isAccessDenied } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
 
@@ -34,6 +35,11 @@ export const isRegularFile = (path: string): boolean => statSync(path).isFile()
 
 /** Calls back when the dates of a file change, without keeping the process alive. Returns a function that stops polling. */
 export function pollFile(file: string, intervalMs: number, onChange: () => void): () => void {
-  watchFile(file, { interval: intervalMs, persistent: false }, onChange)
+  try {
+    watchFile(file, { interval: intervalMs, persistent: false }, onChange)
+  } catch (error) {
+    // The caller reports the denial when it reads the file.
+    if (!isAccessDenied(error)) throw error
+  }
   return () => unwatchFile(file, onChange)
 }

@@ -4,16 +4,27 @@ import { createReadStream, unwatchFile, watchFile } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { unlessAborted, whenAborted } from '@hearsay/runtime'
+import { isAccessDenied, readFailure } from '@hearsay/runtime/internal'
 
 /** Reads the first `maxBytes` of a file. */
-export const readStart = (file: string, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> =>
-  buffer(createReadStream(file, { end: maxBytes - 1, signal }))
+export async function readStart(file: string, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {
+  try {
+    return await buffer(createReadStream(file, { end: maxBytes - 1, signal }))
+  } catch (cause) {
+    throw isAccessDenied(cause) ? new Error(readFailure(cause, file), { cause }) : cause
+  }
+}
 
 /** Calls back when a file changes, until `signal` aborts. Polling works on every file system and through symbolic links. */
 export function pollFile(file: string, intervalMs: number, changed: () => void, signal: AbortSignal): void {
   if (signal.aborted) return
   const listener = (): void => changed()
-  watchFile(file, { interval: intervalMs, persistent: false }, listener)
+  try {
+    watchFile(file, { interval: intervalMs, persistent: false }, listener)
+  } catch (error) {
+    // The caller reports the denial when it reads the file.
+    if (!isAccessDenied(error)) throw error
+  }
   whenAborted(signal, () => unwatchFile(file, listener))
 }
 

@@ -1,10 +1,11 @@
 // Goal: names are found as the system's own programs find them, and a name server that does not answer holds up nobody.
 // Method: a small name server on loopback, and files in place of /etc/hosts and /etc/resolv.conf.
 import { createSocket, type Socket } from 'node:dgram'
+import { Resolver } from 'node:dns/promises'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { addressesInHosts, fullNames } from '../src/io/names.ts'
 import { nameResolver } from '../src/io/system.ts'
 import { resolveSeed, SharedLookups } from '../src/seeds.ts'
@@ -85,6 +86,28 @@ describe('a name server that does not answer', () => {
     expect(await resolver.addresses('known')).toEqual(['10.0.0.9'])
     expect(await resolver.addresses('localhost')).toEqual(['127.0.0.1', '::1'])
     expect(asked).toEqual([])
+  })
+})
+
+describe('under a permission model that hides the files of the system', () => {
+  function denyAll(): void {
+    Object.defineProperty(process, 'permission', { value: { has: () => false }, configurable: true })
+    onTestFinished(() => void Reflect.deleteProperty(process, 'permission'))
+  }
+
+  it('host names go to getaddrinfo, which applies these files', async () => {
+    denyAll()
+    const query = vi.spyOn(Resolver.prototype, 'resolve4')
+    onTestFinished(() => query.mockRestore())
+    // Only getaddrinfo knows this short form.
+    expect(await nameResolver().addresses('127.1')).toEqual(['127.0.0.1'])
+    expect(query).not.toHaveBeenCalled()
+  })
+
+  it('a failed SRV lookup names the flag that enables search domains', async () => {
+    const { resolver } = await server({})
+    denyAll()
+    await expect(resolver.services('_gossip._tcp.flags')).rejects.toThrow(/--allow-fs-read=\S+resolv\.conf/)
   })
 })
 

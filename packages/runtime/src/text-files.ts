@@ -2,7 +2,7 @@
 
 /**
  * Decodes UTF-8 or UTF-16, with or without a byte order mark. Without one, UTF-16 is recognised by the zero byte of its first character, as
- * in YAML. With `fatal`, throws a `TypeError` (`ERR_ENCODING_INVALID_ENCODED_DATA`) for invalid bytes; otherwise they become U+FFFD.
+ * in YAML. With `fatal`, throws a `TypeError` for invalid bytes; otherwise they become U+FFFD.
  */
 export function decodeTextFile(bytes: Uint8Array, { fatal }: { readonly fatal: boolean }): string {
   const [first, second] = bytes

@@ -4,6 +4,7 @@ import { lookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
+import { permissionRemedy } from '@hearsay/runtime/internal'
 import type { Resolver } from '../seeds.ts'
 import type { System } from './driver.ts'
 import { addressesInHosts, fullNames } from './names.ts'
@@ -60,6 +61,9 @@ const QUERY_TRIES = 2
 /** Another query would not be answered either. */
 const isSilent = (error: unknown): boolean => ['ETIMEOUT', 'ECANCELLED'].includes((error as { code: string }).code)
 
+/** False if the permission model of Node.js is enabled and hides the file. */
+const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
+
 /**
  * Looks names up in `/etc/hosts` and DNS. The system's own function comes last: it knows further sources, but it cannot be called off, and
  * while a name server is silent, it blocks the lookups of the whole process.
@@ -93,6 +97,8 @@ export function nameResolver({
           if (isSilent(error)) break
         }
       }
+      if (failure instanceof Error && !isSilent(failure) && !mayRead(resolvConf))
+        failure.message += `; search domains were not tried: ${permissionRemedy(`--allow-fs-read=${resolvConf}`)}`
       throw failure
     } finally {
       underWay.delete(from)
@@ -105,6 +111,9 @@ export function nameResolver({
       const known = addressesInHosts(await read(hosts), host)
       if (known.length > 0) return known
       if (host === 'localhost') return ['127.0.0.1', '::1']
+      // The system's function still applies the files that this process may not read.
+      if (!servers && !(mayRead(hosts) && mayRead(resolvConf)))
+        return (await lookup(host, { all: true })).map(({ address }) => address)
       const ask = async (from: NameServers, name: string): Promise<string[]> => {
         const answers = await Promise.allSettled([from.resolve4(name), from.resolve6(name)])
         const addresses = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
