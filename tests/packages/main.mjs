@@ -21,6 +21,7 @@ import { followGettingStarted } from './getting-started.mjs'
 import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRegistry } from './registry.mjs'
+import { checkRuntimes } from './runtimes.mjs'
 import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
 import { checkStored, checkTogether, installEarlier } from './together.mjs'
@@ -71,6 +72,7 @@ try {
     await checkTogether([earlier, folder], release)
     await checkStored(earlier, folder, work, release)
   }
+  const nodes = []
   for (const version of values.node.split(',').filter(Boolean)) {
     const home = join(work, `node-${version}`)
     mkdirSync(home)
@@ -79,7 +81,9 @@ try {
       node = fetchNode(version, home)
     })
     if (node) await checkUse(folder, packages, programs, node)
+    if (node) nodes.push(node)
   }
+  await checkRuntimes(folder, nodes.length > 0 ? nodes : [process.execPath])
   console.log('\npacked sizes:')
   for (const { name } of packages)
     console.log(`  ${name.padEnd(22)} ${String(statSync(tarballs[name]).size).padStart(8)} bytes`)

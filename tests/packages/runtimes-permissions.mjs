@@ -65,7 +65,10 @@ export async function checkQuickStart(processes, { online }) {
   const lock = join(a.DATA_DIR, 'in-use.json')
   writeFileSync(`${lock}.edited`, readFileSync(lock, 'utf8').replace(/"pid":\d+/, `"pid":${UNUSED_PID}`))
   renameSync(`${lock}.edited`, lock)
-  const rival = start({ ...b, DATA_DIR: a.DATA_DIR }, [`--allow-fs-read=${a.DATA_DIR}`, `--allow-fs-write=${a.DATA_DIR}`])
+  const rival = start({ ...b, DATA_DIR: a.DATA_DIR }, [
+    `--allow-fs-read=${a.DATA_DIR}`,
+    `--allow-fs-write=${a.DATA_DIR}`,
+  ])
   assert.equal(await rival.exited(), 1)
   assert.match(rival.stderr, /DATA_DIR_IN_USE/)
 

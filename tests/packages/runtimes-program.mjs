@@ -1,7 +1,9 @@
 // Runs on the runtime under test, in a folder with the installed packages: `runtimes-program.mjs SCENARIO FILE`. The file holds the
 // scenario's input as JSON. Each result is printed as one line of JSON.
 
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { createServer } from 'node:tls'
 import { createNode, orSet, seedFile } from '@hearsay/node'
 import { canonicalIp, tcpTransport } from '@hearsay/transport'
 
@@ -11,14 +13,18 @@ const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 const ignore = () => {}
 
 const scenarios = {
-  /** Accepts TLS connections until it is killed, and echoes streams. */
+  /** Accepts TLS connections until it is killed, and echoes streams. `lenient` is another server of the process that admits anyone. */
   async accept({ tls }) {
     const { bound } = await tcpTransport({ ...loopback, tls }).listen({
       onPacket: ignore,
       onStream: (stream) => stream.receive({ onData: (data) => stream.write(data), onEnd: ignore, onClose: ignore }),
       onDrop: (reason, _peer, detail) => print({ reason, detail }),
     })
-    print({ bound })
+    const lenient = createServer({ ...tls, requestCert: true, rejectUnauthorized: false }, (socket) =>
+      socket.on('error', () => socket.destroy()).pipe(socket),
+    )
+    await once(lenient.listen(0, '127.0.0.1'), 'listening')
+    print({ bound, lenient: `127.0.0.1:${lenient.address().port}` })
   },
 
   /** Dials each address twice, because a runtime may resume the first session. */

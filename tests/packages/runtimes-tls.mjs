@@ -36,10 +36,14 @@ export async function createCertificates(folder) {
 /** Opens a stream. Resolves with whether it was echoed, and with the session if the server offered one. */
 function openStream(address, options) {
   const [host, port] = address.split(':')
-  return new Promise((resolve) => {
+  return new Promise((resolve, reject) => {
     const result = { isEchoed: false, session: undefined }
     // dskit's marker for a stream, and one byte of content.
     const socket = connect({ host, port: Number(port), ...options }, () => socket.write(Uint8Array.of(2, 42)))
+    socket.setTimeout(60_000, () => {
+      reject(new Error(`${address} neither echoed nor closed the connection`))
+      socket.destroy()
+    })
     socket.on('session', (session) => (result.session = session))
     socket.on('data', () => {
       result.isEchoed = true
@@ -51,7 +55,7 @@ function openStream(address, options) {
 
 export async function checkClientCertificates(processes, command, { ca, valid, invalid }) {
   const server = processes.scenario(command, 'accept', { tls: { ...valid, ca, clientAuth: 'require' } })
-  const { bound } = await server.next()
+  const { bound, lenient } = await server.next()
   for (const maxVersion of ['TLSv1.3', 'TLSv1.2']) {
     assert.ok((await openStream(bound, { ca, maxVersion, ...valid })).isEchoed, `${maxVersion}: ${server.output}`)
     for (const [name, certificate] of Object.entries({ ...invalid, missing: {} })) {
@@ -60,7 +64,9 @@ export async function checkClientCertificates(processes, command, { ca, valid, i
       const { reason, detail } = await server.next()
       assert.equal(reason, 'tls-failed')
       assert.match(detail, name === 'missing' ? /offered no client certificate/ : /^its client certificate/)
-      const resumed = await openStream(bound, { ca, maxVersion, ...certificate, session: first.session })
+      // Deno shares its sessions between all servers of a process.
+      const { session } = await openStream(lenient, { ca, maxVersion, ...certificate })
+      const resumed = await openStream(bound, { ca, maxVersion, ...certificate, session })
       assert.ok(!resumed.isEchoed, `${maxVersion}: the ${name} certificate was accepted in a resumed session`)
       assert.equal((await server.next()).reason, 'tls-failed')
     }

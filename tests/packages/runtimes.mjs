@@ -19,7 +19,11 @@ import {
 export async function checkRuntimes(folder, nodes) {
   copyFileSync(new URL(PROGRAM, import.meta.url), join(folder, PROGRAM))
   const certificates = await createCertificates(folder)
-  const runtimes = nodes.map((node) => ({ name: `Node ${run(node, ['--version'], folder).trim()}`, command: [node], node }))
+  const runtimes = nodes.map((node) => ({
+    name: `Node ${run(node, ['--version'], folder).trim()}`,
+    command: [node],
+    node,
+  }))
   await check('fetch Deno and Bun', () => runtimes.push(...fetchDenoAndBun(`${folder}-runtimes`)))
   const own = [process.execPath]
   for (const { name, command, node } of runtimes) {
@@ -107,7 +111,12 @@ async function checkDaemon(processes, command) {
 
   const flags = [...daemonFlags(port), '-memberlist.nodename=daemon', `-data-dir=data-${port}`]
   const daemon = processes.start([...command, HEARSAYD, ...flags])
-  await daemon.until(() => fetch(`http://127.0.0.1:${port}/metrics`).then(({ ok }) => ok, () => false))
+  await daemon.until(() =>
+    fetch(`http://127.0.0.1:${port}/metrics`).then(
+      ({ ok }) => ok,
+      () => false,
+    ),
+  )
   const { status, stdout, stderr } = await cli('members')
   assert.deepEqual([status, stderr], [0, ''])
   assert.match(stdout, /daemon/)
