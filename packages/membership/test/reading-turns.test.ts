@@ -5,9 +5,10 @@ import { connect } from 'node:net'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { udpTcpTransport } from '@hearsay/transport'
 import { encodePacket, encodeStreamMessage, Part } from '@hearsay/wire'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { LargePackets, MAX_WAITING_LARGE_PACKETS, type ReadPacket } from '../src/io/large-packets.ts'
-import { type Arrival, ReadingTurns } from '../src/io/reading-turns.ts'
+import { type Arrival, READING_TURN_MS, ReadingTurns } from '../src/io/reading-turns.ts'
+import { nodeSystem } from '../src/io/system.ts'
 import { Memberlist } from '../src/memberlist.ts'
 import { Host } from './host.ts'
 
@@ -157,4 +158,47 @@ describe('a member that receives many large messages at once', () => {
     stop()
     await member.close()
   })
+})
+
+it('a member that closes while a connection request waits for its turn does not read it', async () => {
+  const postponed: (() => void)[] = []
+  const real = nodeSystem()
+  let extraMs = 0
+  const system = {
+    ...real,
+    now: () => real.now() + extraMs,
+    afterIo: (callback: () => void) => (extraMs > 0 ? void postponed.push(callback) : real.afterIo(callback)),
+  }
+  const transport = udpTcpTransport({ bindAddress: '127.0.0.1', bindPort: 0 })
+  const member = new Memberlist({ name: 'b', transport, system, logger: false })
+  const answered: string[] = []
+  member.acceptConnections({
+    answer(name) {
+      answered.push(name)
+      // Uses up the turn.
+      extraMs += READING_TURN_MS
+      return undefined
+    },
+    opened: () => {},
+  })
+  await member.start()
+  const take = vi.spyOn(ReadingTurns.prototype, 'take')
+  onTestFinished(() => take.mockRestore())
+  const requestFrom = async (sourceNode: string) => {
+    const source = { sourceNode, sourceAddress: Uint8Array.of(127, 0, 0, 1), sourcePort: 1 }
+    const socket = connect(Number(member.address.split(':')[1]), '127.0.0.1').on('error', () => {})
+    onTestFinished(() => void socket.destroy())
+    const request = encodeStreamMessage({ type: 'ping', seqNo: 1, node: 'b', ...source, connection: Uint8Array.of(1) })
+    take.mockClear()
+    socket.write(request)
+    await expect.poll(() => take.mock.calls.length).toBeGreaterThan(0)
+  }
+  await requestFrom('first')
+  await requestFrom('second')
+
+  // The sockets report that they have closed only in a later turn.
+  const closing = member.close()
+  for (const callback of postponed) callback()
+  await closing
+  expect(answered).toEqual(['first'])
 })

@@ -104,7 +104,8 @@ export class Streams {
       },
       read: () => {
         waits = false
-        read()
+        // A socket reports that it has closed in a later turn, so a request can still be queued after `stop`.
+        if (!this.#stopped) read()
       },
     }
     const readInTurn = (): void => {
