@@ -291,8 +291,13 @@ const stateClasses = new Map<unknown, abstract new () => object>([
 function demandStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
   const stateClass = stateClasses.get(type?.empty)
   if (type === undefined || stateClass === undefined || state instanceof stateClass) return
+  if (isCopyOf(type.empty() as object, Object(state))) return
   throw writeError(key, type.codecId, 'merge-failed', new Error('pass the result of an edit, such as set or add'))
 }
+
+/** Whether `value` has every property and method of `model`, as a structural copy does. */
+const isCopyOf = (model: object, value: object): boolean =>
+  [...Object.keys(model), ...Object.getOwnPropertyNames(Object.getPrototypeOf(model))].every((name) => name in value)
 
 /** Throws KEY_DELETED when a write would be purged with its key, and the type refuses that. */
 function demandLasting(key: string, entry: Entry | undefined): void {

@@ -144,6 +144,8 @@ export type KvEffect =
       readonly cause?: unknown
       /** What the sender has of the key, if the value could be read and the sender is certain. */
       readonly report?: MemberReport | undefined
+      /** @deprecated The former name of `report`. */
+      readonly testimony?: MemberReport | undefined
     }
   /** A peer sent entries from the far future. */
   | {

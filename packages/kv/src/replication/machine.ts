@@ -336,7 +336,7 @@ export class KvMachine {
       member === undefined || state === undefined || type === undefined
         ? undefined
         : { member, key, type, state, isWhole: channel === 'full-state' && !input.isPart, deletedAt }
-    this.#effects.push({ kind: 'received', key, codecId, channel, outcome, cause, report })
+    this.#effects.push({ kind: 'received', key, codecId, channel, outcome, cause, report, testimony: report })
   }
 
   /** Also returns the state in the pair, if it could be decoded. */

@@ -28,9 +28,7 @@ export class LastWriterMap<T> extends PartMap<Written<T>> {
   }
 
   /** Every entry with its value, timestamp and writer, including tombstones. */
-  get written(): ChunkedMap<Written<T>> {
-    return this.parts
-  }
+  readonly written: ChunkedMap<Written<T>> = this.parts
 
   /** Returns the frozen value of an entry, or `undefined` if there is none. */
   get(name: string): T | undefined {

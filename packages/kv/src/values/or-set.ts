@@ -295,9 +295,7 @@ export class OrSet<T> extends PartMap<Element> {
   }
 
   /** Every element by its name, removed ones included. */
-  get elements(): ChunkedMap<Element> {
-    return this.parts
-  }
+  readonly elements: ChunkedMap<Element> = this.parts
 
   /** Whether a value is in the set. The order of properties does not matter. */
   has(value: T): boolean {

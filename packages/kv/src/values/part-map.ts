@@ -54,7 +54,7 @@ const noTotals: Totals = {
   itemCount: 0,
 }
 
-/** An immutable map of parts. */
+/** An immutable map of parts. Its data are own properties and not getters of the class, so that a spread copy has them. */
 export class PartMap<P extends Part<P>> implements Totals {
   /** Every part, tombstones included. */
   readonly parts: ChunkedMap<P>
@@ -64,6 +64,12 @@ export class PartMap<P extends Part<P>> implements Totals {
   readonly earliestWriteMs: number
   readonly latestWriteMs: number
   readonly itemCount: number
+  /** The time of the oldest tombstone, or `Infinity` if there is none. */
+  readonly oldestTombstoneMs: number
+  /** The earliest expiry, or `Infinity` if nothing expires. */
+  readonly earliestExpiryMs: number
+  /** @deprecated The parts that have tombstones, collected on each read. Filter {@link parts} instead. */
+  declare readonly tombstones: ChunkedMap<P>
 
   /** Do not call this directly. Start from the value type's `empty()` and use the editing methods. */
   constructor(parts: ChunkedMap<P> = ChunkedMap.empty(), totals: Totals = noTotals) {
@@ -73,22 +79,21 @@ export class PartMap<P extends Part<P>> implements Totals {
     this.earliestWriteMs = totals.earliestWriteMs
     this.latestWriteMs = totals.latestWriteMs
     this.itemCount = totals.itemCount
+    this.oldestTombstoneMs = parts.oldestTombstoneMs
+    this.earliestExpiryMs = parts.earliestExpiryMs
+    if (totals.tombstoneCount === 0) this.tombstones = noTombstones as ChunkedMap<P>
+    else Object.defineProperty(this, 'tombstones', tombstonesOnRead)
   }
+}
 
-  /** The time of the oldest tombstone, or `Infinity` if there is none. */
-  get oldestTombstoneMs(): number {
-    return this.parts.oldestTombstoneMs
-  }
+const noTombstones: unknown = ChunkedMap.empty()
 
-  /** @deprecated The parts that have tombstones, collected on each read. Filter {@link parts} instead. */
-  get tombstones(): ChunkedMap<P> {
+/** Collecting the tombstones for each version would make an edit depend on their number. */
+const tombstonesOnRead: PropertyDescriptor = {
+  enumerable: true,
+  get<P extends Part<P>>(this: PartMap<P>): ChunkedMap<P> {
     return ChunkedMap.empty<P>().with(this.parts.withTombstonesBefore(Number.POSITIVE_INFINITY))
-  }
-
-  /** The earliest expiry, or `Infinity` if nothing expires. */
-  get earliestExpiryMs(): number {
-    return this.parts.earliestExpiryMs
-  }
+  },
 }
 
 /** The digests of chunks. */
@@ -282,7 +287,8 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
       if (kept === state) return state
       const earliestWriteMs = Math.max(kept.earliestWriteMs, time + 1)
       const latestWriteMs = Math.min(kept.latestWriteMs, wallNow + MAX_CLOCK_SKEW_MS)
-      return makeLike<P, State>(kept, kept.parts, { ...kept, earliestWriteMs, latestWriteMs })
+      const { parts, size, tombstoneCount, itemCount } = kept
+      return makeLike<P, State>(kept, parts, { size, tombstoneCount, earliestWriteMs, latestWriteMs, itemCount })
     },
     nextExpiry: ({ earliestExpiryMs: at }: State) => (at === Number.POSITIVE_INFINITY ? undefined : asUnixMs(at)),
     expire: (state: State, wallNow: UnixMs): Merged<State> =>

@@ -48,6 +48,12 @@ const noBytes = new Uint8Array(0)
 export class InstanceDesc implements InstanceFields {
   static {
     brandValue(InstanceDesc, 'InstanceDesc')
+    // Declared as an optional property below: a getter in the type would make a spread copy unassignable.
+    Object.defineProperty(InstanceDesc.prototype, 'wording', {
+      get(this: InstanceDesc) {
+        return this.received
+      },
+    })
   }
 
   readonly addr: string
@@ -68,7 +74,9 @@ export class InstanceDesc implements InstanceFields {
    * The bytes in which the entry was received, possibly with a different timestamp. Set by the codec, and only if each
    * field appeared once and in order.
    */
-  received: ReceivedEntry | undefined
+  received?: ReceivedEntry | undefined
+  /** @deprecated The former name of {@link received}. */
+  declare readonly wording?: ReceivedEntry | undefined
 
   /**
    * Token validation is skipped if `init.tokens` is the same array as `ascending`. Throws {@link RingError}
@@ -113,17 +121,7 @@ export class InstanceDesc implements InstanceFields {
    * Reuses an earlier entry's token array if the tokens are equal, so that readers can compare the arrays by identity.
    */
   shareTokens(before: InstanceDesc): void {
-    if (before.tokens !== this.tokens && this.#hasTokensOf(before)) this.tokens = before.tokens
-  }
-
-  /** Comparing the received bytes is faster than comparing the tokens. */
-  #hasTokensOf(other: InstanceDesc): boolean {
-    return (this.received && other.received?.hasTokensOf(this.received)) || sameTokens(this.tokens, other.tokens)
-  }
-
-  /** @deprecated The former name of {@link received}. */
-  get wording(): ReceivedEntry | undefined {
-    return this.received
+    if (before.tokens !== this.tokens && haveSameTokens(this, before)) this.tokens = before.tokens
   }
 
   /** The fields as a plain object. */
@@ -156,6 +154,10 @@ export class InstanceDesc implements InstanceFields {
     return this.timestamp < 0 || (this.timestamp === 0 && !this.isTombstone)
   }
 }
+
+/** Comparing the received bytes is faster than comparing the tokens. */
+const haveSameTokens = (a: InstanceDesc, b: InstanceDesc): boolean =>
+  (a.received && b.received?.hasTokensOf(a.received)) || sameTokens(a.tokens, b.tokens)
 
 /** Whether two lists hold the same tokens in the same order. */
 export function sameTokens(a: Uint32Array, b: Uint32Array): boolean {

@@ -340,7 +340,8 @@ export class InstanceView {
   readonly readOnlyUpdatedAtMs: number
   /** Application component id to version. */
   readonly versions: ReadonlyMap<bigint, bigint>
-  readonly #memberMark: number | undefined
+  /** An opaque identifier of the hearsay member that runs the instance, if the entry has one. Not enumerable. */
+  declare readonly memberMark?: number | undefined
 
   constructor(id: string, entry: InstanceDesc, tokens: Uint32Array, isHeartbeatHealthy: boolean, isDead = false) {
     this.id = id
@@ -355,13 +356,10 @@ export class InstanceView {
     this.isDead = isDead
     this.isReadOnly = entry.readOnly
     this.readOnlyUpdatedAtMs = Number(entry.readOnlyUpdatedTimestamp) * 1000
-    this.#memberMark = markIn(entry.versions)
-    this.versions = this.#memberMark === undefined ? entry.versions : withMark(entry.versions, undefined)
-  }
-
-  /** An opaque identifier of the hearsay member that runs the instance, or `undefined` if the entry has none. */
-  get memberMark(): number | undefined {
-    return this.#memberMark
+    const mark = markIn(entry.versions)
+    this.versions = mark === undefined ? entry.versions : withMark(entry.versions, undefined)
+    // Not a private field, which would make a copy such as `{ ...instance, serves }` unassignable to this class.
+    if (mark !== undefined) Object.defineProperty(this, 'memberMark', { value: mark })
   }
 
   /** Whether the instance's state and heartbeat allow it to serve an operation. */

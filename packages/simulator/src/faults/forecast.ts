@@ -26,6 +26,8 @@ export class Forecast {
   readonly endsAtMs: number
   /** When the last fault ends. */
   readonly healedAtMs: number
+  /** Returns whether no fault in the plan can cause a member to be suspected, ignoring faults of the kind `except`. */
+  isHarmless: (except?: FaultKind) => boolean = isHarmless
 
   constructor(plan: FaultPlan, endsAtMs: number) {
     this.plan = plan
@@ -48,11 +50,6 @@ export class Forecast {
   /** Like `isFair`, but allows up to 10% packet loss. */
   isConnected(fromMs: number, toMs: number): boolean {
     return this.during(fromMs, toMs, disturbing).every((fault) => fault.kind === 'loss' && fault.share <= 0.1)
-  }
-
-  /** Returns whether no fault in the plan can cause a member to be suspected, ignoring faults of the kind `except`. */
-  isHarmless(except?: FaultKind): boolean {
-    return !this.plan.some(({ kind }) => kind !== except && (disturbing.has(kind) || harmful.has(kind)))
   }
 
   /** Returns whether the plan contains any of these kinds. */
@@ -112,4 +109,9 @@ export class Acquaintances implements Observer {
   #knows(node: SimNode, other: SimNode): boolean {
     return this.#known.get(node.machine)?.get(other.name) === other.endpoint
   }
+}
+
+/** An own property of a forecast and not a method, so that spread copies written before it existed have it. */
+function isHarmless(this: Forecast, except?: FaultKind): boolean {
+  return !this.plan.some(({ kind }) => kind !== except && (disturbing.has(kind) || harmful.has(kind)))
 }

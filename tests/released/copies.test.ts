@@ -1,0 +1,102 @@
+// Goal: the structural copies that scripts/released-api.mjs type-checks also work. Method: copies as programs of earlier releases wrote them.
+import { expect, it, onTestFinished } from 'vitest'
+import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
+import {
+  counter,
+  KvStore,
+  type LastWriterMap,
+  lastWriterMap,
+  type OrSet,
+  orSet,
+  register,
+} from '../../packages/kv/src/index.ts'
+import { decodeRing, encodeRing, InstanceDesc, movedRanges, RingDesc } from '../../packages/ring/src/index.ts'
+import { Forecast } from '../../packages/simulator/src/index.ts'
+
+it('movedRanges takes every key from the owner when copies of the instances are dead', async () => {
+  const node = await createNode({ name: 'a', transport: memoryNetwork().transport() })
+  onTestFinished(() => node.close())
+  const ring = node.ring('ring')
+  await ring.join({ tokens: 8 })
+  const all = ring.instances()
+  const moved = movedRanges(
+    all,
+    all.map((instance) => ({ ...instance, isDead: true, serves: () => false })),
+  )
+  expect(moved).toEqual([{ start: 0, end: 2 ** 32 - 1, from: 'a', to: undefined }])
+  expect(
+    movedRanges(
+      all,
+      all.map((instance) => ({ ...instance, serves: instance.serves })),
+    ),
+  ).toEqual([])
+  // The mark is still readable, and still stays out of logs and comparisons.
+  expect([typeof all[0]!.memberMark, Object.keys(all[0]!).includes('memberMark')]).toEqual(['number', false])
+})
+
+it('a copy of a ring entry is encoded like the entry', () => {
+  const entry = new InstanceDesc({ addr: '10.0.0.1:1', timestamp: 5, tokens: [1, 2] })
+  const { fields, isTombstone, isVoid, shareTokens, withDate } = entry
+  const copy: InstanceDesc = { ...entry, fields, isTombstone, isVoid, shareTokens, withDate, with: entry.with }
+  copy.shareTokens(entry.with({ tokens: [1, 2] }))
+  const decoded = decodeRing(encodeRing(RingDesc.single('a', copy))).get('a')!
+  expect(decoded.fields()).toEqual(entry.fields())
+  expect(decoded.wording).toBeDefined()
+  expect(decoded.wording).toBe(decoded.received)
+})
+
+it('a copy of a map has its entries, tombstones and times', () => {
+  const type = lastWriterMap<number>()
+  const entries = {
+    gone: { deleted: true, timestampMs: 1000, writer: 'w' },
+    kept: { value: 1, timestampMs: 2000, writer: 'w', expiresAtMs: 3000 },
+  }
+  const map = type.fromJson!({ entries })
+  const { get, has, set, entries: list } = map
+  const copy: LastWriterMap<number> = {
+    ...map,
+    get,
+    has,
+    set,
+    delete: map.delete,
+    entries: list,
+    [Symbol.iterator]: list,
+  }
+  expect([[...copy], copy.written.size, copy.oldestTombstoneMs, copy.earliestExpiryMs]).toEqual([
+    [['kept', 1]],
+    2,
+    1000,
+    3000,
+  ])
+  expect(Array.from(copy.tombstones.entries(), ([name]) => name)).toEqual(['gone'])
+})
+
+it('a copy of a set has its elements, and can be the result of an update', async () => {
+  const store = new KvStore()
+  onTestFinished(() => store.close())
+  await store.update('set', orSet<string>(), (before) => {
+    const set = before.add('a')
+    const { add, has, values } = set
+    const copy: OrSet<string> = { ...set, add, has, values, delete: set.delete, [Symbol.iterator]: values }
+    expect([copy.elements.size, copy.tombstones.size]).toEqual([1, 0])
+    return copy
+  })
+  expect([...store.get('set', orSet)!]).toEqual(['a'])
+})
+
+it('a copy of a counter or a register can be the result of an update, unless it is incomplete', async () => {
+  const store = new KvStore()
+  onTestFinished(() => store.close())
+  await store.update('count', counter, (count) => ({ ...count.add(2), add: count.add, clear: count.clear }))
+  await store.update('one', register<number>(), (one) => ({ ...one.set(3), value: 3, set: one.set, clear: one.clear }))
+  const incomplete = store.update('count', counter, ({ add, clear }) => ({ add, clear, value: 0 }) as never)
+  await expect(incomplete).rejects.toMatchObject({ code: 'VALUE_INVALID' })
+  expect([store.get('count', counter)?.value, store.get('one', register)?.value]).toEqual([2, 3])
+})
+
+it('a copy of a forecast judges its own plan', () => {
+  const forecast = new Forecast([{ kind: 'loss', atMs: 0, forMs: 1000, share: 0.5, from: [0], to: [1] }], 2000)
+  const { cuts, during, has, isConnected, isFair } = forecast
+  const copy: Forecast = { ...forecast, plan: [], cuts, during, has, isConnected, isFair }
+  expect([forecast.isHarmless(), copy.isHarmless()]).toEqual([false, true])
+})
