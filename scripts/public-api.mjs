@@ -1,33 +1,38 @@
 // What the published packages export, as TypeScript's compiler sees it.
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import ts from 'typescript'
 import { root } from './lock.mjs'
+import { published } from './packages/published.mjs'
 
-/** The entry points, such as `@hearsay/kv/contract`, with the symbols that each exports; and what the compiler knows about them. */
-export function publicApi() {
+/**
+ * The entry points of a checkout, such as `@hearsay/kv/contract`, with the symbols that each exports; and what the compiler knows about
+ * them. `probe` is the text of a program that imports them, and `probeErrors()` type-checks it.
+ */
+export function publicApi({ checkout = root, probe = '' } = {}) {
   const entries = new Map()
-  for (const parent of ['packages', 'apps'])
-    for (const folder of readdirSync(join(root, parent))) {
-      const manifest = join(root, parent, folder, 'package.json')
-      if (!existsSync(manifest)) continue
-      const { name, exports = {}, private: isPrivate } = JSON.parse(readFileSync(manifest, 'utf8'))
-      if (isPrivate) continue
-      for (const [path, conditions] of Object.entries(exports)) {
-        const source = conditions['@hearsay/source']
-        if (source) entries.set(name + path.slice(1), join(root, parent, folder, source))
-      }
+  for (const { folder, name, exports = {} } of published(checkout))
+    for (const [path, conditions] of Object.entries(exports)) {
+      const source = conditions['@hearsay/source']
+      if (source) entries.set(name + path.slice(1), join(folder, source))
     }
   const config = ts.readConfigFile(join(root, 'tsconfig.base.json'), ts.sys.readFile)
   const { options } = ts.parseJsonConfigFileContent(config.config, ts.sys, root)
-  const program = ts.createProgram([...entries.values()], options)
+  options.paths = Object.fromEntries(Array.from(entries, ([name, path]) => [name, [path]]))
+  const probePath = join(checkout, 'probe.mts')
+  const host = ts.createCompilerHost(options)
+  host.readFile = (path) => (resolve(path) === probePath ? probe : ts.sys.readFile(path))
+  const program = ts.createProgram([...entries.values(), probePath], options, host)
   const checker = program.getTypeChecker()
   const symbolsOf = (path) =>
     checker
       .getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(path)))
       .sort((a, b) => (a.name < b.name ? -1 : 1))
-  return { checker, exports: new Map([...entries].sort().map(([name, path]) => [name, symbolsOf(path)])) }
+  return {
+    checker,
+    exports: new Map([...entries].sort().map(([name, path]) => [name, symbolsOf(path)])),
+    probeErrors: () => ts.getPreEmitDiagnostics(program, program.getSourceFile(probePath)),
+  }
 }
 
 /** What an export stands for. */

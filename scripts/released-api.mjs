@@ -1,34 +1,89 @@
 // Compares what the packages export with what they exported when they were released: every name can still be imported from
-// the same place, as a value where it was one, with the members it had, and no option has become mandatory.
+// the same place, as a value where it was one, with the members it had, no option has become mandatory, and every structural copy
+// of a type that compiled then compiles now.
 //
-//   node scripts/released-api.mjs                 fails for each thing that is missing
-//   node scripts/released-api.mjs --record NAME   writes tests/released/api/NAME.json from the sources as they are
+//   node scripts/released-api.mjs                 fails for each thing that is missing; needs no git history
+//   node scripts/released-api.mjs --record NAME   writes tests/released/api/NAME.json from that release in git history
 
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { parseArgs } from 'node:util'
 import ts from 'typescript'
+import { laterMembers } from '../tests/released/later-members.mjs'
 import { root } from './lock.mjs'
+import { published } from './packages/published.mjs'
 import { declared, isOwn, publicApi } from './public-api.mjs'
+import { git, RELEASED_COMMITS, RELEASES } from './releases.mjs'
+import { copiesOf, failuresOf, programOf } from './structural-copies.mjs'
 
-const folder = join(root, 'tests', 'released', 'api')
-const { record } = parseArgs({ options: { record: { type: 'string' } } }).values
-const api = readApi()
-if (record) writeFileSync(join(folder, `${record}.json`), `${JSON.stringify(api, null, 1)}\n`)
-else {
-  const problems = readdirSync(folder).flatMap((file) =>
-    compare(JSON.parse(readFileSync(join(folder, file), 'utf8')), api).map((problem) => `${file}: ${problem}`),
+const snapshotOf = (release) => join(root, 'tests', 'released', 'api', `${release}.json`)
+const { values } = parseArgs({ options: { record: { type: 'string' } } })
+if (values.record === undefined) check()
+else record(values.record)
+
+function check() {
+  const releases = RELEASES.map((release) => ({ release, ...JSON.parse(readFileSync(snapshotOf(release), 'utf8')) }))
+  // A copy that several releases have in common is checked once, for the latest.
+  const distinct = new Map(
+    releases.flatMap(({ release, copies }) => copies.map((copy) => [JSON.stringify(copy), { release, ...copy }])),
   )
+  const copies = Array.from(distinct.values(), (copy) => ({
+    ...copy,
+    extraKeys: laterMembers(copy.release, copy.name),
+  }))
+  const today = publicApi({ probe: programOf(copies) })
+  const api = readApi(today)
+  const problems = [
+    ...releases.flatMap(({ release, exports }) => compare(exports, api).map((problem) => `${release}: ${problem}`)),
+    ...Array.from(
+      failuresOf(copies, today.probeErrors()),
+      ([{ release, entry, name, kind }, message]) => `${release}: ${entry} ${name}: a ${kind} copy fails: ${message}`,
+    ),
+  ]
   for (const problem of problems) console.error(problem)
-  console.log(
-    `released API: ${problems.length === 0 ? 'everything is still there' : `${problems.length} things are missing`}`,
-  )
+  console.log(`released API: ${RELEASES.length} releases, ${copies.length} copies, ${problems.length} problems`)
   process.exitCode = problems.length > 0 ? 1 : 0
 }
 
+function record(release) {
+  if (!RELEASES.includes(release)) throw new Error(`${release} is not a release: add it to scripts/releases.mjs first`)
+  const checkout = checkOut(release)
+  const then = publicApi({ checkout })
+  const candidates = Array.from(then.exports).flatMap(([entry, symbols]) =>
+    symbols.flatMap((exported) => candidatesOf(then.checker, entry, exported)),
+  )
+  const failures = failuresOf(candidates, publicApi({ checkout, probe: programOf(candidates) }).probeErrors())
+  const copies = candidates.filter((copy) => !failures.has(copy)).map((copy) => JSON.stringify(copy))
+  const exports = JSON.stringify(readApi(then), null, 1)
+  writeFileSync(snapshotOf(release), `{"exports": ${exports},\n"copies": [\n${copies.join(',\n')}\n]}\n`)
+  rmSync(checkout, { recursive: true })
+}
+
+/** The packages of a release, with today's third-party dependencies. */
+function checkOut(release) {
+  const input = git('archive', RELEASED_COMMITS[release], 'packages', 'apps')
+  const checkout = join(root, 'tests', 'released', '.build', `api-${release}`)
+  rmSync(checkout, { recursive: true, force: true })
+  mkdirSync(checkout, { recursive: true })
+  execFileSync('tar', ['-x', '-C', checkout], { input })
+  for (const { folder } of published(checkout)) {
+    const installed = join(root, relative(checkout, folder), 'node_modules')
+    if (existsSync(installed)) symlinkSync(installed, join(folder, 'node_modules'), 'junction')
+  }
+  return checkout
+}
+
+function candidatesOf(checker, entry, exported) {
+  const symbol = declared(checker, exported)
+  if (!(symbol.flags & ts.SymbolFlags.Type)) return []
+  const typeParameters = symbol.declarations.find((each) => each.typeParameters)?.typeParameters.length
+  const copies = copiesOf(checker, checker.getDeclaredTypeOfSymbol(symbol))
+  return copies.map((copy) => ({ entry, name: exported.name, typeParameters, ...copy }))
+}
+
 /** `{ '@hearsay/kv/contract': { ValueType: { value: false, members: { merge: 'needed' } } } }` */
-function readApi() {
-  const { checker, exports } = publicApi()
+function readApi({ checker, exports }) {
   return Object.fromEntries(
     Array.from(exports, ([name, symbols]) => [
       name,

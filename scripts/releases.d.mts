@@ -1,8 +1,9 @@
 /**
  * - `607bccd`: its store has only gossip and push/pull.
  * - `46ded5b`: adds messaging, leases and the Socket.IO adapter. Its store has connections, and does not relay.
+ * - `addca39`: adds relays, the deletion log, topics, presence and scheduled jobs.
  */
-export type Release = '607bccd' | '46ded5b'
+export type Release = '607bccd' | '46ded5b' | 'addca39'
 export declare const RELEASED_COMMITS: Readonly<Record<Release, string>>
 export declare const RELEASES: readonly Release[]
 export declare function checkoutRoot(): string

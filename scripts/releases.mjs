@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path'
 export const RELEASED_COMMITS = {
   '607bccd': '607bccd5b768d54b121f6f24224adbcb5568111c',
   '46ded5b': '46ded5b2b92dfbd1f6f189794861f3cef09470cc',
+  addca39: 'addca391f5292fddafea58223893642e70e2e210',
 }
 
 export const RELEASES = Object.keys(RELEASED_COMMITS)
