@@ -51,4 +51,13 @@ export const CORRECTIONS: readonly Correction[] = [
       'Not a change: after a slow start, the first agreement can be too short to contain a run. ' +
       'Its next release looks in every agreement, too.',
   },
+  {
+    releases: ['addca39'],
+    file: 'docs/test/plain-data.test.ts',
+    before: `'../../packages/kv/src/index.ts'
+import { decodeBody, encodeBody } from '../../packages/messaging/src/index.ts'`,
+    after: `'@hearsay/kv'
+import { decodeBody, encodeBody } from '@hearsay/messaging'`,
+    reason: 'Not a change: the test imports the packages by their paths in the old repository.',
+  },
 ]

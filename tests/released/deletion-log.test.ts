@@ -1,4 +1,4 @@
-// Goal: the deletion log works beside the stores of the released commits, and they do not notice it.
+// Goal: the deletion log works beside the stores of the released commits, which share it or do not notice it.
 // Method: their real code, with full states, gossip, connections and snapshots passed by hand on virtual time.
 
 import { describe, expect, it } from 'vitest'
@@ -33,7 +33,7 @@ async function deleteAndForget(world: World, store: KvStore): Promise<void> {
 }
 
 describe.each(RELEASES)('a store of %s', (release) => {
-  it('skips the log in a full state and in a snapshot', async () => {
+  it('accepts a full state and a snapshot that have a log', async () => {
     const { world, released, options, tell, old, current } = await stores(release)
     await tell(old, current)
     await deleteAndForget(world, current)
@@ -97,4 +97,29 @@ it('a store of 46ded5b gets corrections over its connection, and no message that
   expect([liveKeys(back), liveKeys(old)]).toEqual([['kept'], ['kept']])
   expect(old.metrics().peerMessagesInvalid).toBe(0)
   expect(warnings).toEqual([{ code: 'HEARSAY_DELETIONS_UNKNOWN', reason: 'member-without-log' }])
+})
+
+describe.each([
+  ['addca39', 'today'],
+  ['today', 'addca39'],
+] as const)('a log that was written by %s and is read by %s', (writer, reader) => {
+  it.each(['snapshot', 'full state'])('removes deleted keys from a stale store, after it came in a %s', async (way) => {
+    const { world, released, options, tell, old: stale } = await stores('addca39')
+    const versions = { today: { KvStore, register }, addca39: released }
+    const deleter = new versions[writer].KvStore(options('deleter'))
+    await tell(stale, deleter)
+    await deleter.delete('deleted')
+    await deleter.update('cleared', versions[writer].register, (state) => state.clear())
+    await advance(world, ABSENCE_MS)
+    // The tombstones are gone, so only the log knows of the deletions.
+    expect(deleter.keys()).toEqual(['kept'])
+    const warnings: unknown[] = []
+    const logger = { warn: (message: string) => void warnings.push(message) }
+    const successor = new versions[reader].KvStore({ ...options('successor'), logger })
+    if (way === 'snapshot') successor.restore(deleter.snapshot())
+    else await tell(deleter, successor)
+    expect(liveKeys(stale)).toEqual(['kept', 'deleted', 'cleared'])
+    await tell(stale, successor)
+    expect([liveKeys(successor), warnings]).toEqual([['kept'], []])
+  })
 })

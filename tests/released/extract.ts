@@ -7,13 +7,15 @@ import { checkoutRoot, git, RELEASED_COMMITS, type Release } from './sources.ts'
 
 export const folderOf = (release: Release): string => join(import.meta.dirname, '.build', release)
 
-/** No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts`. */
-const EXTRACTED = /^(docs|examples|scripts)\/|(^|\/)README\.md$/
+/** No package sources, so that an old program cannot resolve to old code. Old tests import helpers from `scripts` and `tests/packages`. */
+const EXTRACTED = /^(docs|examples|scripts)\/|^tests\/packages\/getting-started\.mjs$|(^|\/)README\.md$/
 
 /** Third-party packages that old programs import, by the workspace folder that installs them. */
 const THIRD_PARTY = {
+  docs: ['@opentelemetry/api', '@opentelemetry/sdk-trace-node', 'lru-cache', 'prom-client', 'zod'],
   'examples/socket.io-chat': ['socket.io', 'socket.io-client'],
-  'tests/leases': ['@kubernetes/client-node', '@types/pg', 'cockatiel', 'etcd3', 'ioredis', 'pg'],
+  'tests/deployment': ['express-rate-limit'],
+  'tests/leases': ['node-cron', '@kubernetes/client-node', '@types/pg', 'cockatiel', 'etcd3', 'ioredis', 'pg'],
 }
 
 /** Replaces the copy of a release, and returns its files. */

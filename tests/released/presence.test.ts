@@ -2,12 +2,12 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, type HearsayNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased, RELEASES } from './sources.ts'
+import { importReleased } from './sources.ts'
 
 const patience = { timeout: 60_000 }
 const keys = (node: HearsayNode) => () => Array.from(node.presence('room').list().keys()).sort()
 
-it.each(RELEASES)(
+it.each(['607bccd', '46ded5b'] as const)(
   'a rollback to %s and an upgrade from it',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -42,3 +42,19 @@ it.each(RELEASES)(
   },
   200_000,
 )
+
+it("a member of addca39 and one of today list each other's entries until a member leaves", async () => {
+  const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>('addca39', 'node')
+  const network = memoryNetwork()
+  const current = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
+  onTestFinished(() => current.close())
+  current.presence('room').track('ann')
+  const old = await createOld({ name: 'b', join: [current.address], transport: network.transport('10.0.0.2:7946') })
+  onTestFinished(() => old.close())
+  old.presence('room').track('bob')
+  for (const node of [current, old]) await expect.poll(keys(node), patience).toEqual(['ann', 'bob'])
+  current.presence('room').track('amy')
+  await expect.poll(keys(old), patience).toEqual(['amy', 'ann', 'bob'])
+  await old.leave()
+  await expect.poll(keys(current), patience).toEqual(['amy', 'ann'])
+})

@@ -52,6 +52,21 @@ const UNRELATED_ERRORS: Readonly<Record<Release, readonly string[]>> = {
     'packages-lease-README.md-4.js(6,',
     'packages-lease-README.md-6.js(4,',
   ],
+  addca39: [
+    'flag-service.js(39,',
+    'flag-service.js(58,',
+    'flag-service.js(60,',
+    // JavaScript widens the option `onCrash: 'retry'` in a variable to `string`.
+    'nightly-job.js(40,',
+    'socket.io-chat/src/server.js(17,',
+    'socket.io-chat/src/server.js(18,',
+    'README.md-1.js(19,',
+    'packages-lease-README.md-5.js(4,',
+    'packages-lease-README.md-6.js(6,',
+    'packages-lease-README.md-8.js(4,',
+    'packages-socket.io-adapter-README.md-1.js(8,',
+    'packages-socket.io-adapter-README.md-2.js(6,',
+  ],
 }
 
 interface Sample {
@@ -75,6 +90,14 @@ function samplesOf(release: Release): readonly Sample[] {
     ),
   )
 }
+
+const SAMPLES = new Map(RELEASES.map((release) => [release, samplesOf(release)]))
+
+/** A program with the same text in a later release is checked there. */
+const isRepeatedLater = (release: Release, { code }: Sample): boolean =>
+  RELEASES.slice(RELEASES.indexOf(release) + 1).some((later) =>
+    SAMPLES.get(later)!.some((sample) => sample.code === code && sample.file.endsWith('.ts')),
+  )
 
 const runNode = (args: readonly string[], cwd: string) =>
   promisify(execFile)(process.execPath, args, { cwd, timeout: 250_000, killSignal: 'SIGKILL' })
@@ -105,8 +128,9 @@ const sendingToSink = (code: string): string =>
 
 describe.each(RELEASES)('%s', (release) => {
   const folder = join(folderOf(release), 'samples')
-  const samples = samplesOf(release)
+  const samples = SAMPLES.get(release)!
   const programs = samples.filter(({ file }) => file.endsWith('.ts'))
+  const distinct = programs.filter((sample) => !isRepeatedLater(release, sample))
 
   beforeAll(() => {
     mkdirSync(folder, { recursive: true })
@@ -120,7 +144,7 @@ describe.each(RELEASES)('%s', (release) => {
   })
 
   it.concurrent('the TypeScript samples type-check', async () => {
-    const files = programs.map(({ file }) => file)
+    const files = distinct.map(({ file }) => file)
     expect(await typeErrors(folder, 'typescript', files)).toEqual([])
   })
 
@@ -134,7 +158,7 @@ describe.each(RELEASES)('%s', (release) => {
     expect(unrelated.filter((place) => !errors.some((line) => line.includes(place)))).toEqual([])
   })
 
-  it.concurrent.each(programs)('$title runs', async ({ file }) => {
+  it.concurrent.each(distinct)('$title runs', async ({ file }) => {
     const outfile = join(folder, 'bundle', `${file}.mjs`)
     await build({ ...bundling, entryPoints: [join(folder, file)], outfile })
     expect(await runNode([outfile], folder).then(() => 'status 0', String)).toBe('status 0')

@@ -2,9 +2,9 @@
 
 import { expect, it, onTestFinished } from 'vitest'
 import { createNode, memoryNetwork } from '../../apps/node/src/index.ts'
-import { importReleased, RELEASES } from './sources.ts'
+import { importReleased } from './sources.ts'
 
-it.each(RELEASES)(
+it.each(['607bccd', '46ded5b'] as const)(
   'a rollback to %s and an upgrade from it',
   async (release) => {
     const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
@@ -43,3 +43,21 @@ it.each(RELEASES)(
   },
   200_000,
 )
+
+it("a member of addca39 and one of today receive each other's publications in order", async () => {
+  const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>('addca39', 'node')
+  const network = memoryNetwork()
+  const current = await createNode({ name: 'a', transport: network.transport('10.0.0.1:7946') })
+  onTestFinished(() => current.close())
+  const old = await createOld({ name: 'b', join: [current.address], transport: network.transport('10.0.0.2:7946') })
+  onTestFinished(() => old.close())
+  await expect.poll(() => current.members().length).toBe(2)
+  const nodes = [current, old]
+  const received: unknown[][] = [[], []]
+  for (const [index, node] of nodes.entries()) await node.topic('news').subscribe((body) => received[index]!.push(body))
+  for (const number of [0, 1, 2, 3]) await nodes[number % 2]!.topic('news').publish(number)
+  expect(received).toEqual([
+    [0, 1, 2, 3],
+    [0, 1, 2, 3],
+  ])
+})

@@ -42,6 +42,7 @@ async function exchange(...members: readonly Member[]): Promise<void> {
 }
 
 describe.each(RELEASES)('with a store of %s', (release) => {
+  const isEarly = release === '607bccd' || release === '46ded5b'
   let released: Kv
   beforeAll(async () => {
     released = await importReleased(release, 'kv')
@@ -67,21 +68,22 @@ describe.each(RELEASES)('with a store of %s', (release) => {
     expect(all.map(({ value }) => value)).toEqual([0, 0, 0])
   })
 
-  it('its clear removes a concurrent add everywhere', async () => {
+  it('its clear has the same result everywhere for a concurrent add', async () => {
     const [old, adder] = [new Member(released), new Member(today)]
     await adder.count((c) => c.add(5))
     await exchange(old, adder)
     await old.count((c) => c.clear())
     await adder.count((c) => c.add(100))
     await exchange(old, adder)
-    expect([old.value, adder.value]).toEqual([0, 0])
+    // The clear of the first two releases also removes adds that it has not seen.
+    expect([old.value, adder.value]).toEqual(isEarly ? [0, 0] : [100, 100])
   })
 
   it('an element that it holds in two orders is one here, and deleting it removes both there', async () => {
     const [old, member] = [new Member(released), new Member(today)]
     await old.editSet((set) => set.add({ c: 3, b: 2, a: 1 }).add({ b: 2, a: 1, c: 3 }))
     await exchange(old, member)
-    expect([old.set.size, member.set.size, member.set.has({ a: 1, b: 2, c: 3 })]).toEqual([2, 1, true])
+    expect([old.set.size, member.set.size, member.set.has({ a: 1, b: 2, c: 3 })]).toEqual([isEarly ? 2 : 1, 1, true])
     await member.editSet((set) => set.delete({ a: 1, c: 3, b: 2 }))
     await exchange(old, member)
     expect([old.set.size, member.set.size]).toEqual([0, 0])
@@ -98,7 +100,9 @@ describe.each(RELEASES)('with a store of %s', (release) => {
 
   it('its snapshot of a map with a number as a name opens whole', async () => {
     const [old, member] = [new Member(released), new Member(today)]
-    await old.store.update('map', released.lastWriterMap, (map) => map.set('a', 1).set(42 as never, 2))
+    await old.store.update('map', released.lastWriterMap, (map) =>
+      map.set('a', 1).set((isEarly ? 42 : '42') as never, 2),
+    )
     member.store.restore(old.store.snapshot())
     expect(Object.fromEntries(member.store.get('map', today.lastWriterMap) ?? [])).toEqual({ a: 1, 42: 2 })
   })

@@ -1,4 +1,4 @@
-// Goal: the delivery guarantees hold for real processes with default options, also beside both releases. Method: blocked event loops, heap
+// Goal: the delivery guarantees hold for real processes with default options, also beside each release. Method: blocked event loops, heap
 // limits, and a proxy that is slow or drops flows.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createNode } from '@hearsay/node'
@@ -16,7 +16,7 @@ const allSee = async (size: number, ...members: Messenger[]) => {
 }
 
 describe.concurrent('processes that wait', () => {
-  it.for([undefined, '46ded5b'] as const)(
+  it.for([undefined, '46ded5b', 'addca39'] as const)(
     'one (release %s) is blocked for 12 s and misses no broadcast',
     async (release) => {
       using a = await startMessenger('a')
@@ -35,11 +35,12 @@ describe.concurrent('processes that wait', () => {
       expect((await a.state()).events).toContain('fail b')
       await soon(async () => expect((await b.state()).heard.at(-1)).toBe(149))
       const { heard, events } = await b.state()
+      const hasSessions = release !== '46ded5b'
       // A release without sessions loses what was in flight when it was declared dead, and the sender is told of that.
       expect(heard).toEqual(
-        upTo(150).filter((number) => !release || heard.includes(number) || !missed.includes(number)),
+        upTo(150).filter((number) => hasSessions || heard.includes(number) || !missed.includes(number)),
       )
-      expect(events.filter((event) => event === 'rejoin' || event === 'gap')).toEqual(release ? [] : ['rejoin'])
+      expect(events.filter((event) => event === 'rejoin' || event === 'gap')).toEqual(hasSessions ? ['rejoin'] : [])
     },
   )
 
@@ -48,14 +49,15 @@ describe.concurrent('processes that wait', () => {
     using b = await startMessenger('b', { join: a })
     using old = await startMessenger('old', { join: a, release: '46ded5b' })
     using oldest = await startMessenger('oldest', { join: a, release: '607bccd' })
-    await allSee(4, a, b, old, oldest)
+    using recent = await startMessenger('recent', { join: a, release: 'addca39' })
+    await allSee(5, a, b, old, oldest, recent)
     using fresh = await startMessenger('fresh', { join: a })
     const { reached, missed } = await fresh.announce()
-    await Promise.all([a.broadcast(1), b.broadcast(2), old.broadcast(3)])
-    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'old', 'oldest'], []])
-    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3]))
-    expect((await oldest.state()).alive).toBe(5)
-    expect((await fresh.broadcastBytes(7)).reached.length).toBe(4)
+    await Promise.all([a.broadcast(1), b.broadcast(2), old.broadcast(3), recent.broadcast(4)])
+    expect([reached.toSorted(), missed]).toEqual([['a', 'b', 'old', 'oldest', 'recent'], []])
+    await soon(async () => expect((await fresh.state()).heard.toSorted()).toEqual([1, 2, 3, 4]))
+    expect((await oldest.state()).alive).toBe(6)
+    expect((await fresh.broadcastBytes(7)).reached.length).toBe(5)
     await soon(async () => expect((await oldest.state()).heard).toEqual([7]))
   })
 
@@ -142,21 +144,24 @@ describe('unawaited calls under a heap limit of 256 MB', () => {
   })
 })
 
-it('release 46ded5b and this one exchange large bodies and many requests, and it waits for a slow reader', async () => {
-  using today = await startMessenger('today')
-  using old = await startMessenger('old', { join: today, release: '46ded5b' })
-  await allSee(2, today, old)
-  await today.readSlowly()
-  for (const [from, to, name] of [
-    [today, old, 'old'],
-    [old, today, 'today'],
-  ] as const) {
-    expect(await from.request(name, 5000, 100)).toEqual({ fine: 5000 })
-    expect(await from.request(name, 2, 20 * MiB)).toEqual({ fine: 2 })
-    expect(await from.send(name, 20, MiB)).toEqual({ fine: 20 })
-    expect(await from.send(name, 30_000, 0)).toEqual({ fine: 30_000 })
-    await soon(async () => expect((await to.state()).heard.length).toBe(30_020))
-    expect((await to.state()).heard).toEqual([...upTo(20).map((index) => MiB + index), ...upTo(30_000)])
-  }
-  expect([(await today.state()).warnings, (await old.state()).warnings]).toEqual([[], []])
-})
+it.each(['46ded5b', 'addca39'] as const)(
+  'release %s and this one exchange large bodies and many requests, and it waits for a slow reader',
+  async (release) => {
+    using today = await startMessenger('today')
+    using old = await startMessenger('old', { join: today, release })
+    await allSee(2, today, old)
+    await today.readSlowly()
+    for (const [from, to, name] of [
+      [today, old, 'old'],
+      [old, today, 'today'],
+    ] as const) {
+      expect(await from.request(name, 5000, 100)).toEqual({ fine: 5000 })
+      expect(await from.request(name, 2, 20 * MiB)).toEqual({ fine: 2 })
+      expect(await from.send(name, 20, MiB)).toEqual({ fine: 20 })
+      expect(await from.send(name, 30_000, 0)).toEqual({ fine: 30_000 })
+      await soon(async () => expect((await to.state()).heard.length).toBe(30_020))
+      expect((await to.state()).heard).toEqual([...upTo(20).map((index) => MiB + index), ...upTo(30_000)])
+    }
+    expect([(await today.state()).warnings, (await old.state()).warnings]).toEqual([[], []])
+  },
+)

@@ -41,6 +41,14 @@ it.for(['esm', 'cjs'] as const)('a trace continues in a process that is bundled 
   ])
 })
 
+it('release addca39 answers a traced caller that sends explicit headers', async () => {
+  using old = await startMessenger('old', { release: 'addca39' })
+  using sdk = registerSdk()
+  const a = await joinedTo((await old.state()).address)
+  expect(await a.request('old', 'echo', 1, { headers: { tenant: 'acme' } })).toBe(1)
+  expect([sdk.spans().map(({ kind }) => kind), (await old.state()).warnings]).toEqual([['CLIENT'], []])
+})
+
 it('release 46ded5b answers a traced caller, and gets no call without its explicit headers', async () => {
   using old = await startMessenger('old', { release: '46ded5b' })
   using sdk = registerSdk()

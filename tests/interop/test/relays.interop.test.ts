@@ -1,5 +1,6 @@
-// Goal: members of 46ded5b, which have connections and do not relay, share a store with today's. Method: real processes whose names alternate, so
-// that each is in the range of the other kind. Only changes count, not what a push/pull or anti-entropy repairs.
+// Goal: members of 46ded5b, which have connections and do not relay, and of addca39, which relay, share a store with today's. Method: real
+// processes whose names alternate, so that each is in the range of the other kind. Only changes count, not what
+// a push/pull or anti-entropy repairs.
 import { expect, it, onTestFinished } from 'vitest'
 import type { Version } from '../src/nodes/build.ts'
 import { NodeProcess } from '../src/nodes/node-process.ts'
@@ -10,6 +11,7 @@ const CHANGES = 20
 it.each<readonly Version[]>([
   ['today', '46ded5b', 'today', '46ded5b', '46ded5b'],
   ['today', '46ded5b', '607bccd', 'today'],
+  ['addca39', 'today', 'addca39', 'today', '46ded5b'],
 ])('every member gets every change in a cluster of %s, %s, %s and more', async (...versions) => {
   const nodes: NodeProcess[] = []
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.kill()))))

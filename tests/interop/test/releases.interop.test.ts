@@ -1,4 +1,4 @@
-// Goal: Go members, nodes of the last release and today's form one cluster, in which today's keep connections open and the others get what they
+// Goal: Go members, nodes of 607bccd, of addca39 and of today form one cluster, in which the last two keep connections open and the others get what they
 // always got. Method: processes of each kind, over memberlist's transport and over dskit's. They write, send, change keys, and are replaced by each
 // other. No Go member may log a warning, and nobody may be doubted.
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
+import { RELEASES } from '../../released/sources.ts'
 import { authorities, member } from '../src/certificates.ts'
 import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
 import { MemberlistPeer } from '../src/memberlist-peer.ts'
@@ -29,15 +30,16 @@ const MANY = 3000
  */
 const repair = { timeoutMs: 4 * 30_000 }
 
-type Ours = readonly [released: NodeProcess, today: NodeProcess, today: NodeProcess]
+type Ours = readonly [oldest: NodeProcess, today: NodeProcess, today: NodeProcess, recent: NodeProcess]
 
-/** One of the release and two of today, which have joined a Go member. Dispose of them with `await using`. */
+/** One of 607bccd, two of today and one of addca39, which have joined a Go member. Dispose of them with `await using`. */
 async function nodes(seed: string, options: ProcessOptions) {
   const joining = { ...options, join: [seed], requireJoin: true }
   const all: Ours = await Promise.all([
-    NodeProcess.start('old-1', 'released', joining),
+    NodeProcess.start('old-1', '607bccd', joining),
     NodeProcess.start('new-1', 'today', joining),
     NodeProcess.start('new-2', 'today', joining),
+    NodeProcess.start('recent-1', 'addca39', joining),
   ])
   return { all, [Symbol.asyncDispose]: async () => void (await Promise.all(all.map((node) => node.kill()))) }
 }
@@ -61,21 +63,22 @@ const doubts = (ours: readonly NodeProcess[]): string[] =>
   )
 
 /** Thousands of changes of one of today's reach the others of ours. */
-async function manyChanges([old, first, second]: Ours): Promise<void> {
+async function manyChanges([old, first, second, recent]: Ours): Promise<void> {
   await first.write('many', 'by', 'new-1', MANY)
-  for (const node of [second, old])
+  for (const node of [second, old, recent])
     await waitFor(`${node.name} has all`, async () => (await node.written('many', 'by', 'new-1')) === MANY)
 }
 
-/** Bytes reach every member of ours, plain data and requests only today's. */
-async function messages([old, first, second]: Ours, go: string): Promise<void> {
-  for (const to of [old, second]) {
+/** Bytes reach every member of ours, plain data and requests all but the oldest. */
+async function messages([old, first, second, recent]: Ours, go: string): Promise<void> {
+  for (const to of [old, second, recent]) {
     await first.send(to.name, Buffer.from('bytes'))
     await waitFor(`${to.name} has the bytes`, () => to.messages().includes('bytes'))
   }
   await old.send('new-1', Buffer.from('bytes'))
   await waitFor('new-1 has the bytes', () => first.messages().includes('bytes'))
   expect(await first.request('new-2', 'text')).toBe('text')
+  expect([await first.request('recent-1', 'text'), await recent.request('new-1', 'text')]).toEqual(['text', 'text'])
   await first.sendData('new-2', 'text')
   for (const name of ['old-1', go]) {
     await expect(first.request(name, 'text')).rejects.toThrow('NOT_SUPPORTED')
@@ -83,15 +86,15 @@ async function messages([old, first, second]: Ours, go: string): Promise<void> {
   }
 }
 
-describe("a cluster of Go members, one node of the last release and two of today's", () => {
+describe("a cluster of Go members, nodes of two releases and two of today's", () => {
   it("over memberlist's transport, with a label, while the key is replaced", async () => {
     const theirs = { label: 'prod', secretKeys: [oldKey] }
     await using go1 = await MemberlistPeer.start({ name: 'go-1', ...theirs })
     await using go2 = await MemberlistPeer.start({ name: 'go-2', ...theirs })
     await go2.join(go1.address)
     await using ours = await nodes(go1.address, { label: 'prod', encryptionKeys: [hex(oldKey)] })
-    const [old, first, second] = ours.all
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1')
+    const [old, first, second, recent] = ours.all
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1')
     await manyChanges(ours.all)
     await messages(ours.all, 'go-2')
 
@@ -108,7 +111,7 @@ describe("a cluster of Go members, one node of the last release and two of today
       ['remove', oldKey],
     ] as const) {
       const before = traffic.rounds
-      for (const each of [go1, first, go2, old, second]) {
+      for (const each of [go1, first, go2, old, second, recent]) {
         await each.keyring(change, key)
         await sleep(100)
       }
@@ -137,7 +140,7 @@ describe("a cluster of Go members, one node of the last release and two of today
     await go2.join(go1.address)
     const options = { profile: 'mimir', label: 'prod', tls: certificate.tls, allowForeignCodecs: true } as const
     await using ours = await nodes(go1.address, options)
-    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1')
+    await allAlive(ours.all, 'go-1', 'go-2', 'new-1', 'new-2', 'old-1', 'recent-1')
     await go1.takePart('ring', 'go-1', { zone: '', port: 9001, tokens: 64 })
     await go2.takePart('ring', 'go-2', { zone: '', port: 9002, tokens: 64 })
     await Promise.all(ours.all.map((node) => node.takePart('ring', node.name, 64)))
@@ -146,9 +149,9 @@ describe("a cluster of Go members, one node of the last release and two of today
         .map(([id, { state, tokens }]) => `${id} ${state} ${tokens}`)
         .sort()
         .join('\n')
-    await waitFor('all have one ring of five', async () => {
+    await waitFor('all have one ring of six', async () => {
       const [one, ...others] = await Promise.all([go1, go2, ...ours.all].map(ringOf))
-      return one!.split('ACTIVE').length === 6 && others.every((other) => other === one)
+      return one!.split('ACTIVE').length === 7 && others.every((other) => other === one)
     })
     await messages(ours.all, 'go-2')
     for (const go of [go1, go2]) expect(go.complaints()).toEqual([])
@@ -171,7 +174,7 @@ describe("a cluster of Go members, one node of the last release and two of today
       return peer
     }
     const node = (version: Version) => () => NodeProcess.start('same', version, { ...options, bindPort, join: seeds })
-    for (const [round, start] of [go, node('today'), go, node('released'), node('today'), node('released')].entries()) {
+    for (const [round, start] of [go, node('today'), go, node('607bccd'), node('today'), node('607bccd')].entries()) {
       await using same = await start()
       const isToday = same instanceof NodeProcess && same.version === 'today'
       await allAlive([first, second], 'new-1', 'new-2', 'same')
@@ -201,7 +204,7 @@ describe("a cluster of Go members, one node of the last release and two of today
   })
 })
 
-it.each(['607bccd', '46ded5b'] as const)(
+it.each(RELEASES)(
   'three nodes of %s with data directories and a ring are upgraded one after the other, and back, without a loss',
   async (release) => {
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-upgrade-'))

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { NodeOptions } from '@hearsay/node'
 import { afterAll, beforeAll, describe, it } from 'vitest'
+import { RELEASED_COMMITS } from '../../released/sources.ts'
 import { buildProgram, type Program } from '../src/busy/build.ts'
 import { BusyNode } from '../src/busy/busy-node.ts'
 import { authorities, type MemberFiles, member } from '../src/certificates.ts'
@@ -16,7 +17,7 @@ const STARVED_TURN_MS = 500
 /** How long the load lasts. */
 const SECONDS = Number(process.env.SLOW_MEMBER_SECONDS ?? 15)
 /** The last commit whose members keep connections open but do not carry packets on them. */
-const WITHOUT_PACKET_FRAMES = '46ded5b2'
+const WITHOUT_PACKET_FRAMES = RELEASED_COMMITS['46ded5b']
 
 /** `DskitPeer` would start with far longer timeouts. */
 const dskitDefaults = { 'acquire-writer-timeout': '250ms', 'packet-dial-timeout': '2s', 'packet-write-timeout': '5s' }
@@ -135,9 +136,12 @@ describe.concurrent('a slow member among dskit members', () => {
     })
 })
 
-describe.concurrent('a member that does not know packet frames', () => {
-  it('shares a connection with a current member, and gets every packet from the transport', async ({ expect }) => {
-    using earlier = await buildProgram(WITHOUT_PACKET_FRAMES)
+describe.concurrent.each([
+  ['that does not know packet frames', WITHOUT_PACKET_FRAMES],
+  ['of addca39', RELEASED_COMMITS.addca39],
+])('a member %s', (_, commit) => {
+  it('shares a connection with a current member, and gets every packet', async ({ expect }) => {
+    using earlier = await buildProgram(commit)
     await using processes = new Processes()
     const options: NodeOptions = { transport: 'tcp', label: 'mixed' }
     // Each version dials once: the member with the smaller name does.

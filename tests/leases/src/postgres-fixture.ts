@@ -5,7 +5,7 @@ import type * as Lease from '@hearsay/lease'
 import { build } from 'esbuild'
 import type pg from 'pg'
 import { afterAll, beforeAll } from 'vitest'
-import { packagesAt, RELEASED_COMMITS } from '../../released/sources.ts'
+import { packagesAt, RELEASED_COMMITS, type Release } from '../../released/sources.ts'
 import { type ServerProcess, temporaryFolder } from './processes.ts'
 import { poolOf, startPgBouncer, startPostgres } from './servers/postgres.ts'
 
@@ -74,12 +74,14 @@ export function collectingLogger(): { warnings: object[]; warn(message: string, 
   return { warnings, warn: (message, fields) => void warnings.push({ message, ...fields }) }
 }
 
-/** The PostgreSQL store of the release 46ded5b. */
-export async function releasedPostgres(): Promise<Pick<typeof Lease, 'postgresLeases' | 'fencedTransaction'>> {
+/** The PostgreSQL store of a release. */
+export async function releasedPostgres(
+  release: Release = '46ded5b',
+): Promise<Pick<typeof Lease, 'postgresLeases' | 'fencedTransaction'>> {
   const outfile = `${temporaryFolder()}/released.mjs`
   const contents = "export { postgresLeases, fencedTransaction } from '@hearsay/lease'"
   await build({
-    stdin: { contents, resolveDir: packagesAt(RELEASED_COMMITS['46ded5b']) },
+    stdin: { contents, resolveDir: packagesAt(RELEASED_COMMITS[release]) },
     bundle: true,
     platform: 'node',
     format: 'esm',

@@ -1,4 +1,4 @@
-/** A process that is bundled with the sources of 46ded5b, and takes leases as its parent tells it to. It uses only that release's interface. */
+/** A process that is bundled with the sources of a release, and takes leases as its parent tells it to. Only the commands for ticks need addca39. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createLeases,
@@ -49,12 +49,21 @@ const commands = {
       await sleep(10)
       return { fence, from, to: clock() }
     }),
+  /** `ran`, or the reason why the tick was skipped. */
+  runTick: async (name: string, tickMs: number): Promise<string> =>
+    (await leases.runOnce(name, () => {}, { tick: new Date(tickMs) })).reason ?? 'ran',
+  /** Resolves once the job has started. It never ends. */
+  startTick: (name: string, tickMs: number): Promise<void> =>
+    new Promise((started, failed) => {
+      const job = () => new Promise(() => started())
+      leases.runOnce(name, job, { tick: new Date(tickMs), onCrash: 'retry' }).catch(failed)
+    }),
 }
 export type Commands = typeof commands
 
 process.on('disconnect', () => process.exit())
-process.on('message', ({ id, command, name }: { id: number; command: keyof Commands; name: string }) =>
-  commands[command](name).then(
+process.on('message', ({ id, command, args }: { id: number; command: keyof Commands; args: [string, number] }) =>
+  (commands[command] as (name: string, tickMs: number) => Promise<unknown>)(...args).then(
     (value) => process.send!({ id, value }),
     (error) => process.send!({ id, error: String(error) }),
   ),

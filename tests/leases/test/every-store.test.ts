@@ -1,8 +1,9 @@
-// Goal: what does not depend on the store holds in each of the four, also beside processes of 46ded5b. Method: one server of each kind, which
-// 46ded5b uses first, so that every test runs on the tables and keys that it wrote.
+// Goal: what does not depend on the store holds in each of the four, also beside processes of 46ded5b and addca39. Method: one server of each
+// kind, which 46ded5b uses first, so that every test runs on the tables and keys that it wrote.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { LeaseHolder, RunOnceOptions, TickLease } from '@hearsay/lease'
 import { afterAll, beforeAll, describe, it, type TestContext, vi } from 'vitest'
+import type { Release } from '../../released/sources.ts'
 import { type Backend, backends } from '../src/backends.ts'
 import { clock, type Target } from '../src/holder-log.ts'
 import { HOST } from '../src/processes.ts'
@@ -34,15 +35,16 @@ function longJob() {
 
 // The tests of a store mostly wait for leases to expire, so they all run at once.
 vi.setConfig({ maxConcurrency: 20 })
-afterAll(await buildReleased())
+afterAll(await buildReleased('46ded5b'))
+afterAll(await buildReleased('addca39'))
 
 describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
   let backend: Backend
   let released: ReleasedProcess
   /** The term of 46ded5b that created the lease `upgraded`. */
   let firstTerm: Term
-  const startProcess = () =>
-    startReleased({ kind, host: HOST, port: backend.port, durationMs, ...backend.targetOf(backend.port) })
+  const startProcess = (release: Release = '46ded5b') =>
+    startReleased(release, { kind, host: HOST, port: backend.port, durationMs, ...backend.targetOf(backend.port) })
 
   beforeAll(async () => {
     backend = await backends[kind](durationMs)
@@ -245,6 +247,32 @@ describe.each(Object.keys(backends) as Target['kind'][])('%s', (kind) => {
       overtaken.reduce((sum, count) => sum + count),
       `${overtaken}`,
     ).toBeLessThanOrEqual(6 * 6)
+  })
+
+  describe.concurrent('beside addca39', () => {
+    it("each reads the other's tick records and leases, also after a crash", async (test) => {
+      const { expect } = test
+      const recent = await startProcess('addca39')
+      test.onTestFinished(recent.kill)
+      const { leases } = replica(test)
+      const here = async (minute: number, options = {}) =>
+        (await leases.runOnce('shared', nothing, { tick: tickAt(minute), ...options })).reason ?? 'ran'
+      const there = (minute: number) => recent.call('runTick', 'shared', tickAt(minute).getTime())
+      expect([await there(0), await here(0), await here(1), await there(1)]).toEqual(['ran', 'taken', 'ran', 'taken'])
+
+      const job = longJob()
+      const running = leases.runOnce('shared', job.run, { tick: tickAt(2) })
+      await job.started
+      expect([await there(3), await recent.call('tryRun', 'shared')]).toEqual(['overlap', 'HELD'])
+      job.end()
+      await running
+
+      await recent.call('startTick', 'shared', tickAt(4).getTime())
+      await expect(leases.run('shared', nothing, { waitMs: 0 })).rejects.toMatchObject({ code: 'HELD' })
+      recent.kill()
+      // The record says that the run did not finish.
+      expect([await here(4, { onCrash: 'retry' }), await here(4, { onCrash: 'retry' })]).toEqual(['ran', 'taken'])
+    })
   })
 
   describe.concurrent('beside 46ded5b', () => {

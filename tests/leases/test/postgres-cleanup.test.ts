@@ -1,4 +1,4 @@
-// Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of 46ded5b.
+// Goal: the rows of unused leases are deleted from PostgreSQL while fences keep growing, also for processes of 46ded5b and addca39.
 import { setTimeout as sleep } from 'node:timers/promises'
 import {
   createLeases,
@@ -93,39 +93,42 @@ describe.concurrent('cleanup', () => {
     }
   })
 
-  it('keeps one holder and growing fences while both versions compete for names that are being deleted', async () => {
-    const database = await createDatabase()
-    const { postgresLeases: releasedLeases } = await releasedPostgres()
-    const sweeperPool = database.open()
-    await useMany(releasedLeases(sweeperPool), 1)
-    // These rows stay the most recent ones, so every sweep deletes the contested names. Their fences are ahead of the clock.
-    await database.admin.query(`UPDATE hearsay_leases SET fence = fence + 1e9; INSERT INTO hearsay_leases
+  it.each(['46ded5b', 'addca39'] as const)(
+    'keeps one holder and growing fences while %s and this version compete for names that are being deleted',
+    async (release) => {
+      const database = await createDatabase()
+      const { postgresLeases: releasedLeases } = await releasedPostgres(release)
+      const sweeperPool = database.open()
+      await useMany(releasedLeases(sweeperPool), 1)
+      // These rows stay the most recent ones, so every sweep deletes the contested names. Their fences are ahead of the clock.
+      await database.admin.query(`UPDATE hearsay_leases SET fence = fence + 1e9; INSERT INTO hearsay_leases
       SELECT 'recent:' || n, NULL, 1, 0, '1 s', now() + interval '1 day' FROM generate_series(1, 100) AS n`)
-    const fences = new Map<string, number>()
-    const holders = new Set<string>()
-    let turns = 0
-    const compete = async (store: LeaseStore, holder: string): Promise<void> => {
-      for (let round = 0; round < 200; round++) {
-        const name = `order:${round % 3}`
-        const state = await store.acquire(ask(name, holder))
-        if (state.holder !== holder) continue
-        expect([holders.has(name), state.fence > (fences.get(name) ?? 0)]).toEqual([false, true])
-        holders.add(name)
-        fences.set(name, state.fence)
-        turns++
-        await sleep(1)
-        holders.delete(name)
-        await store.release(ask(name, holder))
-        // The first release of a store sweeps.
-        await use(postgresLeases(sweeperPool), `sweeper:${holder}`)
+      const fences = new Map<string, number>()
+      const holders = new Set<string>()
+      let turns = 0
+      const compete = async (store: LeaseStore, holder: string): Promise<void> => {
+        for (let round = 0; round < 200; round++) {
+          const name = `order:${round % 3}`
+          const state = await store.acquire(ask(name, holder))
+          if (state.holder !== holder) continue
+          expect([holders.has(name), state.fence > (fences.get(name) ?? 0)]).toEqual([false, true])
+          holders.add(name)
+          fences.set(name, state.fence)
+          turns++
+          await sleep(1)
+          holders.delete(name)
+          await store.release(ask(name, holder))
+          // The first release of a store sweeps.
+          await use(postgresLeases(sweeperPool), `sweeper:${holder}`)
+        }
       }
-    }
-    const stores = [releasedLeases, postgresLeases].flatMap((open) => [open(database.open()), open(database.open())])
-    await Promise.all(stores.map((store, index) => compete(store, `${index}`)))
-    const [floor] = await database.column("SELECT fence::float8 FROM hearsay_leases WHERE holder = 'reserved'")
-    expect(turns).toBeGreaterThan(100)
-    expect(floor).toBeGreaterThan(Date.now() + 1e8)
-  })
+      const stores = [releasedLeases, postgresLeases].flatMap((open) => [open(database.open()), open(database.open())])
+      await Promise.all(stores.map((store, index) => compete(store, `${index}`)))
+      const [floor] = await database.column("SELECT fence::float8 FROM hearsay_leases WHERE holder = 'reserved'")
+      expect(turns).toBeGreaterThan(100)
+      expect(floor).toBeGreaterThan(Date.now() + 1e8)
+    },
+  )
 
   it('tells a role without the rights once, keeps working, and starts when they are granted', async () => {
     const database = await createDatabase(

@@ -4,12 +4,12 @@ import { once } from 'node:events'
 import { join } from 'node:path'
 import { build, type Plugin } from 'esbuild'
 import { temporaryFolder } from '../../leases/src/processes.ts'
-import { checkoutRoot, packagesAt, RELEASED_COMMITS } from '../../released/sources.ts'
+import { checkoutRoot, packagesAt, RELEASED_COMMITS, type Release } from '../../released/sources.ts'
 import type { Settings } from './backends.ts'
 import type { Commands } from './program.ts'
 
 /** 46ded5b is the first release with an adapter. */
-export type Version = 'today' | '46ded5b'
+export type Version = 'today' | Exclude<Release, '607bccd'>
 
 const programs = new Map<Version, Promise<string>>()
 

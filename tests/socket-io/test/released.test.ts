@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest'
 import { flush, withHearsay } from '../src/deployment.ts'
 
-it('does every operation between the released adapter and this one', () =>
+it.each(['46ded5b', 'addca39'] as const)('does every operation between the adapter of %s and this one', (release) =>
   withHearsay(async (deployment) => {
-    const servers = [await deployment.process(), await deployment.process({}, '46ded5b'), await deployment.process()]
+    const servers = [await deployment.process(), await deployment.process({}, release), await deployment.process()]
     for (const server of servers) await expect.poll(() => server.call('serverCount')).toBe(3)
     const clients = await Promise.all(servers.map((server) => deployment.client(server)))
     for (const [index, client] of clients.entries()) client.answer('who', [index, Buffer.from([index])])
@@ -37,9 +37,10 @@ it('does every operation between the released adapter and this one', () =>
     await servers[1]!.call('disconnectSockets', clients[0]!.id)
     await servers[0]!.call('disconnectSockets', clients[1]!.id)
     for (const [reason] of await Promise.all(disconnected)) expect(reason).toBe('io server disconnect')
-  }))
+  }),
+)
 
-it('does not claim to have recovered a client that missed an event of the released adapter', () =>
+it('does not claim to have recovered a client that missed an event of the adapter of 46ded5b', () =>
   withHearsay(async (deployment) => {
     const current = await deployment.process({ connectionStateRecovery: {} })
     const released = await deployment.process({}, '46ded5b')
@@ -50,4 +51,20 @@ it('does not claim to have recovered a client that missed an event of the releas
     await flush(released, [witness])
     expect(await client.reconnect(current.url)).toBe(false)
     expect((await current.call('state')).warnings).toEqual(['HEARSAY_SOCKET_IO_NO_RECOVERY'])
+  }))
+
+it('recovers a client that missed an event of the adapter of addca39', () =>
+  withHearsay(async (deployment) => {
+    const current = await deployment.process({ connectionStateRecovery: {} })
+    const released = await deployment.process({ connectionStateRecovery: {} }, 'addca39')
+    for (const server of [current, released]) await expect.poll(() => server.call('serverCount')).toBe(2)
+    const [client, witness] = [await deployment.client(current), await deployment.client(current)]
+    await current.call('socketsJoin', 'room')
+    await flush(current, [client, witness])
+    await client.drop()
+    await released.call('emitTo', 'room', 'missed')
+    await flush(released, [witness])
+    expect(await client.reconnect(current.url)).toBe(true)
+    await expect.poll(() => client.events).toContainEqual(['missed'])
+    expect((await current.call('state')).warnings).toEqual([])
   }))

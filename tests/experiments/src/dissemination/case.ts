@@ -1,6 +1,6 @@
 /** What a seed stands for: a cluster, its faults and its workload. */
 import { World } from '@hearsay/simulator'
-import type { Release } from '../../../released/sources.ts'
+import { RELEASES, type Release } from '../../../released/sources.ts'
 
 /** `go` is a model: a store without connections on membership with memberlist's policy. The releases are their real stores. */
 export type Program = 'today' | 'go' | Release
@@ -48,7 +48,7 @@ export function drawCase(seed: number, maxNodes: number): DisseminationCase {
   const least = scenario === 'crashes' ? SMALLEST_WITH_RELAYS : 0
   const most = Math.max(least, isMixed ? Math.min(maxNodes, LARGEST_MIXED) : maxNodes)
   const size = pick([Math.min(4, most), 8, 12, 24, 40, 60, 100, 200].filter((each) => each >= least && each <= most))
-  const others = pick<readonly Program[]>([['go'], ['607bccd'], ['46ded5b'], ['go', '607bccd', '46ded5b']])
+  const others = pick<readonly Program[]>([['go'], ['607bccd'], ['46ded5b'], ['addca39'], ['go', ...RELEASES]])
   const otherShare = isMixed ? pick([0.1, 0.5, 0.9]) : 0
   // A rolling upgrade goes by name, so that members of one version are neighbours.
   const isContiguous = random() < 0.5

@@ -5,13 +5,15 @@
 import * as today from '@hearsay/kv'
 import { faithful } from '@hearsay/membership'
 import { Cluster, type FormOptions, type SimNode, type SimProcess } from '@hearsay/simulator'
-import { importReleased } from '../../../released/sources.ts'
+import { importReleased, RELEASES } from '../../../released/sources.ts'
 import type { DisseminationCase, Program } from './case.ts'
 import { Connections, type Endpoint } from './connections.ts'
 import { LinkFaults } from './link-faults.ts'
 
 /** What the simulation uses of a version of `@hearsay/kv`. */
 type KvModule = Pick<typeof today, 'KvStore' | 'register'>
+/** The versions that a case runs. Releases need git history, so they are loaded only if it has them. */
+type Modules = Partial<Record<Program, KvModule>>
 
 /** From the time when all know all until the first write. */
 const SETTLE_MS = 2000
@@ -42,13 +44,12 @@ interface Member extends Endpoint {
   joinedAt: number
 }
 
-let releases: Promise<readonly [KvModule, KvModule]> | undefined
-
 /** `mode`: with `gossip` no member has connections, and all else is the same. */
 export async function measure(each: DisseminationCase, mode: 'connections' | 'gossip'): Promise<Measurement> {
-  releases ??= Promise.all([importReleased<KvModule>('607bccd', 'kv'), importReleased<KvModule>('46ded5b', 'kv')])
-  const [first, second] = await releases
-  const run = new Run(each, mode, { today, go: today, '607bccd': first, '46ded5b': second })
+  const modules: Modules = { today, go: today }
+  for (const release of RELEASES)
+    if (each.programs.includes(release)) modules[release] = await importReleased<KvModule>(release, 'kv')
+  const run = new Run(each, mode, modules)
   await run.form()
   return run.write()
 }
@@ -56,7 +57,7 @@ export async function measure(each: DisseminationCase, mode: 'connections' | 'go
 class Run {
   readonly #case: DisseminationCase
   readonly #hasConnections: boolean
-  readonly #modules: Readonly<Record<Program, KvModule>>
+  readonly #modules: Modules
   readonly #cluster: Cluster
   readonly #connections: Connections
   readonly #members = new Map<string, Member>()
@@ -64,7 +65,7 @@ class Run {
   readonly #doomed = new Set<SimNode>()
   #gossipedCount = 0
 
-  constructor(each: DisseminationCase, mode: 'connections' | 'gossip', modules: Record<Program, KvModule>) {
+  constructor(each: DisseminationCase, mode: 'connections' | 'gossip', modules: Modules) {
     this.#case = each
     this.#hasConnections = mode === 'connections'
     this.#modules = modules
@@ -144,11 +145,11 @@ class Run {
 
   #open(process: SimProcess, program: Program): today.KvDelegate {
     const { node, system } = process
-    const kv = this.#modules[program]
+    const kv = this.#modules[program]!
     const wallNow = () => today.asUnixMs(system.wallNow())
     const store = new kv.KvStore({ system: { ...system, wallNow }, writer: node.name })
     const delegate = store.delegate()
-    const hasConnections = this.#hasConnections && (program === 'today' || program === '46ded5b')
+    const hasConnections = this.#hasConnections && program !== 'go' && program !== '607bccd'
     const member: Member = {
       ...process,
       program,
@@ -165,8 +166,8 @@ class Run {
       ...delegate,
       localState: () => new Uint8Array(0),
       attach: (host) => {
-        // That release is given only members that have connections; today's finds that out by itself.
-        const isOffered = (name: string): boolean => program === 'today' || this.#members.get(name)!.hasConnections
+        // 46ded5b is given only members that have connections; later stores find that out by themselves.
+        const isOffered = (name: string): boolean => program !== '46ded5b' || this.#members.get(name)!.hasConnections
         const peers: today.KvPeers = {
           names: () => host.memberNames!().filter(isOffered),
           send: (to, payload) => this.#connections.send(member, to, payload),

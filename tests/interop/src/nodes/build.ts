@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { build } from 'esbuild'
-import { git, intoPlace, packagesAt, RELEASED_COMMITS, type Release } from '../../../released/sources.ts'
+import { intoPlace, packagesAt, RELEASED_COMMITS, type Release } from '../../../released/sources.ts'
 
 const interop = join(import.meta.dirname, '..', '..')
 const root = join(interop, '..', '..')
@@ -11,7 +11,7 @@ const bin = join(interop, 'bin')
 const source = readFileSync(join(import.meta.dirname, 'program.ts'), 'utf8')
 
 /** Which packages a node is made of. */
-export type Version = 'today' | 'released' | Release
+export type Version = 'today' | Release
 
 /** The path of a program, built from what the source is now and named by its content. */
 export async function nodeProgram(version: Version): Promise<string> {
@@ -19,7 +19,7 @@ export async function nodeProgram(version: Version): Promise<string> {
     stdin: {
       contents: source,
       loader: 'ts',
-      resolveDir: version === 'today' ? interop : packagesAt(commitOf(version)),
+      resolveDir: version === 'today' ? interop : packagesAt(RELEASED_COMMITS[version]),
     },
     // Of others' packages, a node has only this one's dependencies.
     nodePaths: [join(root, 'packages', 'kv', 'node_modules')],
@@ -36,11 +36,4 @@ export async function nodeProgram(version: Version): Promise<string> {
   const program = join(bin, `node-${version}-${createHash('sha256').update(contents).digest('hex').slice(0, 16)}.mjs`)
   if (!existsSync(program)) intoPlace(program, (fresh) => writeFileSync(fresh, contents))
   return program
-}
-
-/** The commit of a version. 607bccd counts as the last release as long as no release has a tag. */
-function commitOf(version: Exclude<Version, 'today'>): string {
-  if (version !== 'released') return RELEASED_COMMITS[version]
-  const [tag] = git('tag', '--list', '@hearsay/node@*', '--sort=-v:refname').toString().split('\n')
-  return tag ? git('rev-list', '-1', tag).toString().trim() : RELEASED_COMMITS['607bccd']
 }
