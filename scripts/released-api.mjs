@@ -50,6 +50,9 @@ function record(release) {
   if (!RELEASES.includes(release)) throw new Error(`${release} is not a release: add it to scripts/releases.mjs first`)
   const checkout = checkOut(release)
   const then = publicApi({ checkout })
+  // Internal entry points may change in any release. Only the snapshot of 46ded5b has them.
+  for (const entry of then.exports.keys())
+    if (entry.endsWith('/internal') && release !== '46ded5b') then.exports.delete(entry)
   const candidates = Array.from(then.exports).flatMap(([entry, symbols]) =>
     symbols.flatMap((exported) => candidatesOf(then.checker, entry, exported)),
   )
