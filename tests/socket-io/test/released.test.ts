@@ -65,6 +65,6 @@ it('recovers a client that missed an event of the adapter of addca39', () =>
     await released.call('emitTo', 'room', 'missed')
     await flush(released, [witness])
     expect(await client.reconnect(current.url)).toBe(true)
-    await expect.poll(() => client.events).toContainEqual(['missed'])
+    await expect.poll(() => client.events).toContainEqual(['missed', expect.any(String)])
     expect((await current.call('state')).warnings).toEqual([])
   }))
