@@ -121,6 +121,8 @@ export interface StreamHandler {
 /** An ordered, reliable connection. */
 export interface TransportStream {
   readonly remote: Address
+  /** Whether the stream runs over TLS. A peer that closes it without replying may then have rejected our certificate. */
+  readonly usesTls?: boolean
   /** Starts reading. A second call throws `ALREADY_STARTED`. */
   receive(handler: StreamHandler): void
   /** Queues bytes for sending. Do not modify them afterwards. Ignored on a closed stream. */

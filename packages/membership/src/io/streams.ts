@@ -275,7 +275,9 @@ export class Streams {
       if (result.kind === 'message') finish(() => this.#reply(effect, result.message))
       else {
         this.#network.refused(result.drop, effect.to)
-        fail(unreadableAnswer(effect.to, result.drop))
+        // Deno can report the reset that follows a rejected certificate as a normal end.
+        const tlsHint = stream.usesTls && !hasAnswer ? ", or reject this member's TLS certificate" : ''
+        fail(unreadableAnswer(effect.to, result.drop) + tlsHint)
       }
     }
     signal.addEventListener('abort', () => finish(() => stream.destroy()), { once: true })

@@ -126,6 +126,10 @@ export class SocketStream implements TransportStream {
     })
   }
 
+  get usesTls(): boolean {
+    return 'encrypted' in this.#socket
+  }
+
   /** Whether `receive` was called. */
   get taken(): boolean {
     return this.#handler !== undefined
