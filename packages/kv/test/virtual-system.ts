@@ -2,13 +2,26 @@ import type { KvSystem } from '../src/system.ts'
 import { asUnixMs } from '../src/system.ts'
 import { START } from './machine-peer.ts'
 
+interface Timer {
+  readonly at: number
+  run(): void
+}
+
 /** A manual clock and a manual event loop. */
 export class VirtualSystem implements KvSystem {
   #now = 0
-  #timers: { at: number; run: () => void }[] = []
+  readonly #timers = new Set<Timer>()
   #afterIo: (() => void)[] = []
   /** How much time each reading of the clock takes, so that slices end. */
   costPerLookMs = 0
+
+  #state = 1
+
+  /** A linear congruential generator with a fixed seed, so that every run picks the same peers. */
+  readonly random = (): number => {
+    this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0
+    return this.#state / 2 ** 32
+  }
 
   now(): number {
     this.#now += this.costPerLookMs
@@ -21,10 +34,8 @@ export class VirtualSystem implements KvSystem {
 
   arm(delayMs: number, run: () => void) {
     const timer = { at: this.#now + Math.max(0, delayMs), run }
-    this.#timers.push(timer)
-    return () => {
-      this.#timers = this.#timers.filter((other) => other !== timer)
-    }
+    this.#timers.add(timer)
+    return () => void this.#timers.delete(timer)
   }
 
   afterIo(run: () => void): void {
@@ -44,9 +55,10 @@ export class VirtualSystem implements KvSystem {
     const until = this.#now + byMs
     await this.settle()
     for (;;) {
-      const next = this.#timers.filter((timer) => timer.at <= until).sort((a, b) => a.at - b.at)[0]
+      let next: Timer | undefined
+      for (const timer of this.#timers) if (timer.at <= until && (!next || timer.at < next.at)) next = timer
       if (next === undefined) break
-      this.#timers = this.#timers.filter((timer) => timer !== next)
+      this.#timers.delete(next)
       this.#now = Math.max(this.#now, next.at)
       next.run()
       await this.settle()
@@ -63,6 +75,6 @@ export class VirtualSystem implements KvSystem {
   }
 
   get armedTimers(): number {
-    return this.#timers.length
+    return this.#timers.size
   }
 }
