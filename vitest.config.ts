@@ -11,10 +11,13 @@ const programs = [
   'apps/node/test/two-copies.test.ts',
   'scripts/test/*.test.js',
 ]
-/** Long runs of clusters on virtual time. */
+/** Long runs of clusters on virtual time, floods, and stores at their size limits. */
 const simulations = [
   'tests/experiments/test/**/*.test.ts',
-  'packages/membership/test/forged-{members,suspicions}.test.ts',
+  'apps/node/test/{overload,silent-connections}.test.ts',
+  'packages/kv/test/{anti-entropy,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
+  'packages/membership/test/{broadcast-queue-scale,forged-members,forged-suspicions,reading-turns}.test.ts',
+  'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
 /** Unit tests that force garbage collections, which are slow in the large heap of a shared worker. */
 const heap = ['**/test/{allocations,ended-streams,ring-cost}.test.ts']

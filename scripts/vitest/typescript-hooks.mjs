@@ -2,16 +2,32 @@
 //
 // Node's type stripping is no substitute: Node.js 20 lacks it, and it initializes class fields that the build only declares.
 
-import { readFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { transformSync } from 'esbuild'
+import { transformSync, version } from 'esbuild'
+import { root } from '../lock.mjs'
 
-const tsconfigRaw = readFileSync(new URL('../../tsconfig.base.json', import.meta.url), 'utf8')
+const tsconfigRaw = readFileSync(join(root, 'tsconfig.base.json'), 'utf8')
+/** Shared by all workers and runs. */
+const cache = join(root, 'node_modules', '.cache', 'compiled-sources')
+mkdirSync(cache, { recursive: true })
 
 /** @type {import('node:module').LoadHook} */
 export function load(url, context, nextLoad) {
   if (!url.startsWith('file:') || !url.endsWith('.ts')) return nextLoad(url, context)
-  const sourcefile = fileURLToPath(url)
+  return { format: 'module', source: compile(fileURLToPath(url)), shortCircuit: true }
+}
+
+function compile(sourcefile) {
+  const source = readFileSync(sourcefile, 'utf8')
   const options = { loader: 'ts', tsconfigRaw, sourcefile, sourcemap: 'inline', sourcesContent: false }
-  return { format: 'module', source: transformSync(readFileSync(sourcefile, 'utf8'), options).code, shortCircuit: true }
+  const cached = join(cache, hash('sha256', JSON.stringify([version, options, source])))
+  if (existsSync(cached)) return readFileSync(cached, 'utf8')
+  const { code } = transformSync(source, options)
+  // Renamed into place, so that no other worker reads a partial file.
+  writeFileSync(`${cached}.${process.pid}`, code)
+  renameSync(`${cached}.${process.pid}`, cached)
+  return code
 }
