@@ -5,11 +5,14 @@ import type { Tuning } from './protocol/tuning.ts'
 /** Individual settings that replace those of a preset. Times are in milliseconds. */
 export type TuningOverrides = { readonly [Name in keyof Tuning]?: Some<Tuning[Name]> | undefined }
 
-const isGroup = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
+const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
+const isRecord = (value: unknown): value is object => isObject(value) && !Array.isArray(value)
 
-/** A preset with single numbers changed. Wrong values and names are kept, for the memberlist to refuse. */
-export function tune(base: Tuning, overrides: TuningOverrides = {}): Tuning {
+/**
+ * Applies overrides to a preset. Invalid values and names are kept, for validation to report. By default an empty array counts as an
+ * empty group, because released versions of `createNode` accept one.
+ */
+export function tune(base: Tuning, overrides: TuningOverrides = {}, isGroup = isObject): Tuning {
   if (!isGroup(overrides)) return overrides as Tuning
   const tuned: Record<string, unknown> = { ...base }
   for (const [name, value] of Object.entries(overrides)) {
@@ -28,7 +31,8 @@ export type WithTuningOverrides<Options> = Omit<Options, 'tuning'> & {
 export const completeTuning = <Options extends { readonly tuning?: Tuning | undefined }>(
   options: WithTuningOverrides<Options>,
   base: Tuning,
-): Options => (options?.tuning === undefined ? options : { ...options, tuning: tune(base, options.tuning) }) as Options
+): Options =>
+  (options?.tuning === undefined ? options : { ...options, tuning: tune(base, options.tuning, isRecord) }) as Options
 
 /**
  * Where containers move, a member that crashed is back within seconds at another address. Others accept the new address once the member
