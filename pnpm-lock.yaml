@@ -229,9 +229,6 @@ importers:
       msgpackr:
         specifier: 2.1.3
         version: 2.1.3
-      playwright-core:
-        specifier: 1.65.1
-        version: 1.65.1
       pnpm:
         specifier: 10.34.9
         version: 10.34.9
