@@ -10,11 +10,10 @@
 // and one line that sums up all suites.
 
 import { execute, SuiteRunner } from './gate/runner.mjs'
+import { NEWEST_NODE, OLDEST_NODE, SUPPORTED_NODES } from './node-binary.mjs'
 
 /** The version of Node.js for every suite that names no other. */
 const DEFAULT_NODE = '24'
-const OLDEST_NODE = '20.19.0'
-const NEWEST_NODE = '26'
 
 /**
  * Lanes that run in parallel. In `waiting`, members, servers and browsers mostly wait for each other, so it has priority over
@@ -52,7 +51,7 @@ const nightly = [
   { name: `npm test on Node.js ${NEWEST_NODE}`, run: 'npm test', node: NEWEST_NODE, lane: 'alone' },
   {
     name: 'the two commands from a source archive',
-    run: `node tests/packages/archive.mjs ${OLDEST_NODE} 22 ${DEFAULT_NODE} ${NEWEST_NODE}`,
+    run: `node tests/packages/archive.mjs ${SUPPORTED_NODES.join(' ')}`,
     smoke: `node tests/packages/archive.mjs ${OLDEST_NODE}`,
     shown: 40,
     lane: 'alone',
@@ -180,7 +179,7 @@ const nightly = [
   { name: 'browser', run: 'node tests/browser/main.mjs', lane: 'waiting' },
   {
     name: 'packages',
-    run: `node tests/packages/main.mjs --node ${OLDEST_NODE},22,${NEWEST_NODE}`,
+    run: `node tests/packages/main.mjs --node ${SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)}`,
     smoke: 'node tests/packages/main.mjs',
     lane: 'building',
     shown: 40,

@@ -5,6 +5,11 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync }
 import { dirname, join } from 'node:path'
 import { root, say } from './lock.mjs'
 
+export const OLDEST_NODE = '20.19.0'
+export const NEWEST_NODE = '26'
+/** One version of each supported release line. */
+export const SUPPORTED_NODES = [OLDEST_NODE, '22', '24', NEWEST_NODE]
+
 const isWindows = process.platform === 'win32'
 /** The package that the npm package `node` installs for this platform. Installing it directly needs no install script. */
 const binaryPackage = `node-${isWindows ? 'win' : process.platform}-${process.arch}`

@@ -17,14 +17,3 @@ jobs:
         with: { go-version: stable, cache: false }
       # Root makes the networks of the suites about faults, and installs what is missing. sudo has a PATH of its own, without Node and Go.
       - run: sudo env "PATH=$PATH" bash .ci/run
-  # What strangers install, on every version of Node that is promised.
-  packages:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    steps:
-      - uses: actions/checkout@v5
-        with: { fetch-depth: 0 }
-      - uses: actions/setup-node@v5
-        with: { node-version: 24, package-manager-cache: false }
-      - run: npx --yes $(node -p "require('./package.json').packageManager") install --frozen-lockfile
-      - run: node tests/packages/main.mjs --node 20.19.0,22,26

@@ -11,16 +11,18 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { freePort } from '../../scripts/free-port.mjs'
 import { root } from '../../scripts/lock.mjs'
+import { NEWEST_NODE, nodeBinary } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { check, finish } from './check.mjs'
 import { assertInstalled, fetchNpms, manualInstalls, runInstall } from './manual-installs.mjs'
 import { checkNext } from './next.mjs'
-import { fetchNode } from './stranger.mjs'
 import { checkTracing } from './tracing.mjs'
 
 /** CPU time allowed for an install from the sources. Other load on the machine changes it much less than the wall time. */
 const BUILD_BUDGET_S = 60
+/** The same for `npm run pack` with nothing built. */
+const PACK_BUDGET_S = 90
 
 /** Two members on loopback that find, ask and tell each other. */
 const cluster = `import { createNode, orSet } from '@hearsay/node'
@@ -54,8 +56,6 @@ const test = (load) => `test('a node starts', async () => {
 })
 `
 
-/** What was built here before is not built again in other checkouts of the same sources. */
-const builds = { TURBO_CACHE_DIR: join(root, '.turbo', 'cache') }
 const work = mkdtempSync(join(tmpdir(), 'hearsay-installs-'))
 try {
   const tools = join(work, 'tools')
@@ -135,13 +135,19 @@ try {
         .map((name) => join(packed, name)),
     ),
   )
-  await check('npm pack in the folder of a package', () => {
-    // Of another checkout: it changes the manifest for a moment, which others may read here.
-    const checkout = join(work, 'checkout')
+  // Another checkout, because `npm pack` changes a manifest for a moment, which other suites may read in this one.
+  const checkout = join(work, 'checkout')
+  await check('npm run pack stays within its CPU budget in a new checkout', () => {
     run('git', ['clone', '--quiet', pathToFileURL(repository).href, checkout], work)
+    run(process.execPath, ['scripts/run.mjs', 'install'], checkout)
+    const seconds = runInstall('npm run pack', process.env, checkout)
+    console.log(`     npm run pack took ${seconds.toFixed(0)} s of CPU, of ${PACK_BUDGET_S} s`)
+    assert.ok(seconds <= PACK_BUDGET_S, 'npm run pack exceeded its CPU budget')
+  })
+  await check('npm pack in the folder of a package', () => {
     const source = join(checkout, 'apps', 'node')
     const folder = project('one')
-    run('npm', ['pack', '--pack-destination', folder], source, builds)
+    run('npm', ['pack', '--pack-destination', folder], source)
     npmInstall(
       folder,
       readdirSync(folder)
@@ -173,7 +179,7 @@ try {
   }
   await check('Jest imports it', () => jest(process.execPath, 'import.test.js', `await import('@hearsay/node')`))
   await check('the newest Node runs it, and Jest requires it there', () => {
-    const node = fetchNode('latest', project('newest'))
+    const node = nodeBinary(NEWEST_NODE)
     run(node, ['cluster.mjs'], user)
     jest(node, 'require.test.js', `require('@hearsay/node')`)
   })

@@ -1,15 +1,17 @@
 // What a user of the published packages gets: each is built, packed and linted, all are installed from their tarballs into an empty
 // folder, and used there: by import, by require, by TypeScript, and as their READMEs say. Each is also checked alone, with its declared
 // dependencies only, and all are published to a local registry and installed from it. Ends with "N passed, N failed".
+// The runtime-dependent code runs on every supported line of Node.js, on Deno and on Bun. The suite needs Go and etcd.
 //
 //   node tests/packages/main.mjs                              with this Node: what the gate runs
-//   node tests/packages/main.mjs --node 20.19.0,22,24,26      with each of these as well; their binaries come from the registry
+//   node tests/packages/main.mjs --node 20.19.0,22,24,26      all programs with each of these as well
 
-import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { root } from '../../scripts/lock.mjs'
+import { nodeBinary, SUPPORTED_NODES } from '../../scripts/node-binary.mjs'
 import { published } from '../../scripts/packages/published.mjs'
 import { run } from '../../scripts/packages/run.mjs'
 import { requireHistory } from '../../scripts/releases.mjs'
@@ -22,7 +24,7 @@ import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRegistry } from './registry.mjs'
 import { checkRuntimes } from './runtimes.mjs'
-import { checkNames, checkTypes, checkUse, fetchNode, writeReadmePrograms } from './stranger.mjs'
+import { checkNames, checkTypes, checkUse, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
 import { checkStored, checkTogether, installEarlier } from './together.mjs'
 import { checkTracing } from './tracing.mjs'
@@ -72,18 +74,9 @@ try {
     await checkTogether([earlier, folder], release)
     await checkStored(earlier, folder, work, release)
   }
-  const nodes = []
-  for (const version of values.node.split(',').filter(Boolean)) {
-    const home = join(work, `node-${version}`)
-    mkdirSync(home)
-    let node
-    await check(`fetch Node ${version}`, () => {
-      node = fetchNode(version, home)
-    })
-    if (node) await checkUse(folder, packages, programs, node)
-    if (node) nodes.push(node)
-  }
-  await checkRuntimes(folder, nodes.length > 0 ? nodes : [process.execPath])
+  for (const version of values.node.split(',').filter(Boolean))
+    await checkUse(folder, packages, programs, nodeBinary(version))
+  await checkRuntimes(folder, SUPPORTED_NODES.map(nodeBinary))
   console.log('\npacked sizes:')
   for (const { name } of packages)
     console.log(`  ${name.padEnd(22)} ${String(statSync(tarballs[name]).size).padStart(8)} bytes`)

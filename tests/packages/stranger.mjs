@@ -120,15 +120,3 @@ export async function checkUse(folder, packages, programs, node = process.execPa
     run(node, ['node_modules/@hearsay/daemon/dist/hearsayd.js', '-version'], folder),
   )
 }
-
-/** The binary of another version of Node, from the registry. */
-export function fetchNode(version, into) {
-  const name = `node-${process.platform === 'win32' ? 'win' : process.platform}-${process.arch}`
-  writeFileSync(join(into, 'package.json'), '{"private":true}')
-  run(
-    'npm',
-    ['install', '--no-audit', '--no-fund', '--loglevel=error', '--no-save', '--ignore-scripts', `${name}@${version}`],
-    into,
-  )
-  return join(into, 'node_modules', name, 'bin', process.platform === 'win32' ? 'node.exe' : 'node')
-}
