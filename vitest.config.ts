@@ -11,13 +11,18 @@ const programs = [
   'apps/node/test/two-copies.test.ts',
   'scripts/test/*.test.js',
 ]
-/** Long runs of clusters on virtual time, floods, and stores at their size limits. */
+/** Long runs of clusters on virtual time. */
 const simulations = [
   'tests/experiments/test/**/*.test.ts',
-  'apps/node/test/{overload,silent-connections}.test.ts',
-  'packages/kv/test/{anti-entropy,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
-  'packages/membership/test/{broadcast-queue-scale,forged-members,forged-suspicions,reading-turns}.test.ts',
+  'packages/kv/test/anti-entropy.test.ts',
+  'packages/membership/test/forged-{members,suspicions}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
+]
+/** Floods and size limits. Some run in real time, so the gate must not starve them of CPU. */
+const load = [
+  'apps/node/test/{overload,silent-connections}.test.ts',
+  'packages/kv/test/{expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
+  'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
 ]
 /** Unit tests that force garbage collections, which are slow in the large heap of a shared worker. */
 const heap = ['**/test/{allocations,ended-streams,ring-cost}.test.ts']
@@ -68,11 +73,12 @@ export default defineConfig({
       // the folder of a package.
       project('unit', {
         include: ['**/test/**/*.test.ts'],
-        exclude: ['**/node_modules', '{docs,examples,tests}/**', ...programs, ...simulations, ...heap],
+        exclude: ['**/node_modules', '{docs,examples,tests}/**', ...programs, ...simulations, ...load, ...heap],
       }),
       project('heap', { include: heap, isolate: true }),
       project('programs', { include: programs }),
       project('simulations', { include: simulations }),
+      project('load', { include: load }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],

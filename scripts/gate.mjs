@@ -29,6 +29,7 @@ const check = [
   { name: 'generated files', run: 'npm run -s generate -- --check', lane: 'building' },
   { name: 'bundled programs', run: 'npm run test:programs', lane: 'waiting' },
   { name: 'the manual and the examples', run: 'npm run test:manual', lane: 'waiting' },
+  { name: 'load tests', run: 'npm run test:load', lane: 'waiting' },
   { name: 'simulation tests', run: 'npm run test:simulations', lane: 'computing' },
 ]
 
@@ -47,6 +48,7 @@ const inFull = 'HEARSAY_TEST_RUNS=full HEARSAY_TEST_SEED=random'
 /** `smoke` is the reduced command for the gate. It defaults to `run`, and `null` leaves the suite to the nightly run. */
 const nightly = [
   { name: 'unit tests in full', run: `${inFull} npm test`, smoke: null, shown: 30, lane: 'alone' },
+  { name: 'load tests in full', run: `${inFull} npm run test:load`, smoke: null, lane: 'alone' },
   { name: 'simulation tests in full', run: `${inFull} npm run test:simulations`, smoke: null, lane: 'computing' },
   { name: `npm test on Node.js ${NEWEST_NODE}`, run: 'npm test', node: NEWEST_NODE, lane: 'alone' },
   {

@@ -25,6 +25,7 @@ const suites = {
   test: vitest('.', 'unit', 'heap'),
   'test:programs': vitest('.', 'programs'),
   'test:simulations': vitest('.', 'simulations'),
+  'test:load': vitest('.', 'load'),
   'test:manual': vitest('.', 'docs', ...readdirSync(join(root, 'examples'))),
   'test:released': vitest('tests/released'),
   interop: { ...vitest('tests/interop'), needs: 'go', app: 'daemon' },
