@@ -471,6 +471,11 @@ export class KvStore {
     }
   }
 
+  /** Whether a membership layer has started with this store's {@link delegate}. Until then, the store is not replicated. */
+  get isAttached(): boolean {
+    return this.#sent.host !== undefined
+  }
+
   /** A signal that aborts when the store is closed. */
   get closing(): AbortSignal {
     return this.#closing.signal

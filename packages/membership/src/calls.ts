@@ -118,8 +118,11 @@ export function memberName(value: unknown): string {
 }
 
 export function demandDelegate<T>(value: T): T {
-  if (typeof value === 'object' && value !== null) return value
-  throw invalid('a delegate must be an object', value)
+  if (typeof value !== 'object' || value === null) throw invalid('a delegate must be an object', value)
+  // Every hook is optional, so a store would pass as a delegate that does nothing.
+  if ('delegate' in value && typeof value.delegate === 'function' && 'snapshot' in value && !('onMessage' in value))
+    throw new MemberlistError('INVALID_ARGUMENT', 'a store is not a delegate. Pass store.delegate() instead.')
+  return value
 }
 
 export function seedList(value: unknown): readonly string[] {

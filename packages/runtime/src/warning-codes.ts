@@ -379,6 +379,11 @@ export type WarningCode =
    */
   | 'HEARSAY_SETTINGS_IGNORED'
   /**
+   * The store given to `watchDeaths` is not attached to the memberlist, so each member sees only itself in a ring. Fix: call
+   * `memberlist.use(store.delegate())` before `start()`.
+   */
+  | 'HEARSAY_STORE_NOT_REPLICATED'
+  /**
    * A Socket.IO server has missed broadcasts, for example during a long partition. By default its clients are forced to
    * reconnect. Fix: have clients reload their state when they connect. Check the network path to `member`.
    */

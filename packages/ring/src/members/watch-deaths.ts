@@ -7,6 +7,7 @@ import {
   flag,
   hasMethods,
   isClockIncarnation,
+  isPartOfNode,
   loggerWith,
   mustWithoutValue,
   required,
@@ -36,6 +37,7 @@ interface WatchedMemberlist {
 
 /** The part of a `KvStore` that a watch uses. */
 type WatchedStore = RingStore & {
+  readonly isAttached?: boolean | undefined
   keys(): readonly string[]
   get(key: string): unknown
   on(type: 'change', listener: (change: StoreChange) => void): unknown
@@ -107,7 +109,15 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     system,
     warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })
+  // A memberlist attaches its delegates before its first event. Rings in other stores, and a node's, may do without.
+  let shouldCheckStore = writesMarks && !isPartOfNode(options)
   const onMember = (event: MemberEvent): void => {
+    if (shouldCheckStore && store.isAttached === false)
+      logger.warn(
+        'the store is not replicated, so this member owns every key of its rings. Call memberlist.use(store.delegate()) before start()',
+        { code: 'HEARSAY_STORE_NOT_REPLICATED' },
+      )
+    shouldCheckStore = false
     merges.memberChanged(event)
     dead.memberChanged(event)
     if (event.member.name === memberlist.name) own.resume()
