@@ -12,6 +12,7 @@ import {
   watchDeaths,
 } from '@hearsay/ring'
 import { RingCache } from '@hearsay/ring/internal'
+import { given } from '@hearsay/runtime'
 import { partOfNode } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
@@ -38,6 +39,7 @@ export class Rings {
     const { ringStore = node.kv } = settings
     this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
     this.#deaths = watchDeaths({
+      ...partOfNode,
       memberlist,
       store: node.kv,
       // Instances in another store may belong to other clusters, where a marked one would count as dead.
@@ -78,7 +80,8 @@ export class Rings {
   #fullOptions(key: string, options: RingOptions): ConstructorParameters<typeof Ring>[0] {
     const { name, address: nodeAddress } = this.#node
     const { logger, system, profile } = this.#settings
-    const { instanceId = name, address = nodeAddress, zone = '', tokensFile, ...rest } = options
+    const own = { id: name, address: nodeAddress, zone: '', ...given(options.instance ?? {}) }
+    const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...rest } = options
     // Clients would connect to their own host.
     if (isWildcard(parseAddress(address)?.ip ?? address))
       logger?.warn(
@@ -104,7 +107,7 @@ export class Rings {
       store: this.store,
       deaths: this.#deaths,
       ask: this.#ask,
-      instance: { id: instanceId, address, zone },
+      instance: { ...own, id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system,
       ...(logger && { logger }),

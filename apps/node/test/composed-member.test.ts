@@ -115,3 +115,38 @@ it('a node gossips its store changes to a composed member that has Messaging, wh
     await soon(() => expect(store.get('key', register)?.value).toBe(value))
   }
 })
+
+it('a memberlist rejects a store that is passed in place of its delegate', () => {
+  const memberlist = new Memberlist({ name: 'one', transport: memoryNetwork() })
+  expect(() => memberlist.use(new KvStore() as never)).toThrow(/Pass store\.delegate\(\)/)
+})
+
+it.each([
+  { isUsed: false, startsFirst: true, codes: ['HEARSAY_STORE_NOT_REPLICATED'] },
+  { isUsed: false, startsFirst: false, codes: ['HEARSAY_STORE_NOT_REPLICATED'] },
+  { isUsed: true, startsFirst: true, codes: [] },
+  { isUsed: true, startsFirst: false, codes: [] },
+])('a watch warns once if the store is not replicated: %j', async ({ isUsed, startsFirst, codes }) => {
+  const network = memoryNetwork()
+  const seed = await startMember('seed', network)
+  const store = new KvStore({ logger: false })
+  const memberlist = new Memberlist({ name: 'one', transport: network, tuning, logger: false })
+  onTestFinished(() => memberlist.close())
+  if (isUsed) memberlist.use(store.delegate())
+  if (startsFirst) await memberlist.start()
+  const warned: unknown[] = []
+  const logger = { warn: (_: string, fields?: { code?: unknown }) => void warned.push(fields?.code) }
+  const deaths = watchDeaths({ memberlist, store, logger })
+  onTestFinished(() => deaths.close())
+  if (!startsFirst) await memberlist.start()
+  await memberlist.join([seed.memberlist.address])
+  expect(warned).toEqual(codes)
+})
+
+it('node.ring takes `instance` as a Ring does', async () => {
+  const node = await start({ name: 'node', transport: memoryNetwork() })
+  const instance = { id: 'mine', address: '10.0.0.9:80', zone: 'east' }
+  const ring = node.ring('workers', { instance })
+  await ring.join()
+  expect(ring.instances()).toMatchObject([instance])
+})

@@ -148,11 +148,12 @@ describe('accepts the options that it shares with createNode', () => {
       heartbeatPeriodMs: 1000,
       heartbeatTimeoutMs: 5000,
       autoForgetAfterMs: Number.POSITIVE_INFINITY,
+      instance: { id: 'a', address: 'a:1' },
     }
     const node = await start({ ...common, transport: memoryNetwork() })
     const place = { ...common, key: 'ring', store: new KvStore() }
     expect(node.ring('ring', options).instances()).toEqual([])
-    expect(new Ring({ ...options, ...place, instance: { id: 'a', address: 'a:1' } }).instances()).toEqual([])
+    expect(new Ring({ ...options, ...place }).instances()).toEqual([])
     expect(new PartitionRing(place).key).toBe('ring')
   })
 })

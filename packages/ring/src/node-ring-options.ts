@@ -1,5 +1,5 @@
 /** The options of `node.ring`. */
-import type { RingOptions as FullRingOptions } from './ring-options.ts'
+import type { RingOptions as FullRingOptions, RingInstanceOptions } from './ring-options.ts'
 
 /** Options of `node.ring`. All readers must use the same replication factor, zone awareness and excluded zones. */
 export interface RingOptions
@@ -7,6 +7,8 @@ export interface RingOptions
     FullRingOptions,
     'replicationFactor' | 'zoneAwareness' | 'excludedZones' | 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'
   > {
+  /** The instance as `new Ring` takes it. `instanceId`, `address` and `zone` override its fields. Default: this node. */
+  readonly instance?: RingInstanceOptions | undefined
   /** The instance id in the ring. Default: the node's name. */
   readonly instanceId?: string | undefined
   /** The `host:port` advertised in the ring. Default: the node's address. */
@@ -34,4 +36,5 @@ export const nodeRingOptionNames: Readonly<Record<keyof RingOptions, true>> = {
   heartbeatTimeoutMs: true,
   autoForgetAfterMs: true,
   tokensFile: true,
+  instance: true,
 }
