@@ -1,6 +1,14 @@
 /** Options of a `Memberlist`, checked all at once. */
 
-import { given, type Logger, loggerOf, type OptionProblem, type OptionProblems, type Some } from '@hearsay/runtime'
+import {
+  given,
+  type Logger,
+  loggerOf,
+  type OptionProblem,
+  type OptionProblems,
+  type Some,
+  shown,
+} from '@hearsay/runtime'
 import {
   assertOptions,
   brandError,
@@ -153,7 +161,11 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
         path,
         `must be a Transport: for '${value}', pass ${factory}({ bindPort }) from @hearsay/transport`,
       )
-    } else if (problems.callable(transport?.listen, path, 'a Transport'))
+    } else if (typeof value === 'function') {
+      problems.require(false, path, 'must be a Transport, not a function: call it, as in tcpTransport({ bindPort })')
+    } else if (
+      problems.require(typeof transport?.listen === 'function', path, `must be a Transport, not ${shown(value)}`)
+    )
       problems.count(transport?.packetBudgetBytes, `${path}.packetBudgetBytes`, MIN_PACKET_BUDGET_BYTES)
   }),
   tuning: (problems, value) => checkTuning(value, problems),

@@ -1,5 +1,6 @@
 /** What the transports on sockets share: where they listen, whose connections they accept, opening and closing. */
 import { isIPv4, type Socket } from 'node:net'
+import { shown } from '@hearsay/runtime'
 import {
   type Checks,
   callable,
@@ -149,7 +150,7 @@ export abstract class SocketTransport implements Transport {
     )
     for (const [name, port] of Object.entries({ bindPort, advertisePort }))
       if (!(Number.isInteger(port) && port >= 0 && port <= 65535))
-        throw invalid(`${name} must be a whole number from 0 to 65535, not ${port}.`)
+        throw invalid(`${name} must be a whole number from 0 to 65535, not ${shown(port)}.`)
     for (const { path, message } of portRangeProblems(options)) throw invalid(`${path} ${message}.`)
     // A wrong address is reported before anything is opened.
     if (advertiseAddress) chooseAdvertiseIp({ advertiseAddress, bindAddress: this.#ips, interfaces: {} })
