@@ -1,5 +1,5 @@
 // Runs the program of docs/composing.md as three processes, in one ring with a createNode member and a dskit member. One of the three is
-// killed, and another leaves. Needs Go.
+// killed and restarted, and another leaves. Needs Go.
 
 import assert from 'node:assert/strict'
 import { fork } from 'node:child_process'
@@ -56,7 +56,7 @@ export async function checkComposing(folder, installInto) {
     typecheckProgram(home, 'member.mjs')
   })
   await check(
-    'docs/composing.md: three members share a ring with a node and dskit, through a crash and a leave',
+    'docs/composing.md: three members share a ring with a node and dskit, through a crash, a restart and a leave',
     () => {
       // The program ends in a loop, so the reporter goes before its last line.
       writeFileSync(
@@ -72,8 +72,8 @@ export async function checkComposing(folder, installInto) {
 
 async function runCluster(home, nodeHome, DskitPeer) {
   const members = []
-  const start = async (name, cwd, seeds) => {
-    const env = { ...process.env, NAME: name, PORT: '0', ...(seeds && { SEEDS: seeds }) }
+  const start = async (name, cwd, seeds, port = '0') => {
+    const env = { ...process.env, NAME: name, PORT: port, ...(seeds && { SEEDS: seeds }) }
     const child = fork('member.mjs', { cwd, env, silent: true })
     const member = { name, child, stdout: '', stderr: '', view: undefined }
     members.push(member)
@@ -90,7 +90,7 @@ async function runCluster(home, nodeHome, DskitPeer) {
     await dskit.watch('workers')
     const a = await start('a', home, node.view.address)
     const b = await start('b', home, dskit.address)
-    const c = await start('c', home, a.view.address)
+    let c = await start('c', home, a.view.address)
 
     /** dskit lists a crashed instance until its heartbeat times out, so its owner is the first replica that has not crashed. */
     const assertAgreement = async (living) => {
@@ -112,11 +112,14 @@ async function runCluster(home, nodeHome, DskitPeer) {
       console.log(`     ${name} moved the keys ${view.movedAfterMs.c.toFixed(1)} ms after it declared c dead`)
     }
 
+    c = await start('c', home, a.view.address, c.view.address.split(':')[1])
+    await eventually(() => assertAgreement([node, a, b, c]))
+
     b.child.kill('SIGTERM')
     await eventually(() => assert.equal(b.child.exitCode, 0, b.stderr))
     await eventually(async () => {
       assert.deepEqual([node.view.statuses.b, a.view.statuses.b], ['left', 'left'])
-      await assertAgreement([node, a])
+      await assertAgreement([node, a, c])
     })
     assert.equal(members.map(({ stderr }) => stderr).join(''), '')
   } finally {

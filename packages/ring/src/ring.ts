@@ -351,6 +351,8 @@ export class Ring {
   /**
    * Yields subsequent changes: instances that join, leave or stop sending heartbeats, and the keys that move as a
    * result. Changes may be coalesced. Ends when the signal aborts or the ring closes.
+   *
+   * Read the initial ownership after {@link join}: a process that restarts and takes over its former entry causes no change.
    */
   changes({ signal }: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<RingChange> {
     this.#demandOpen()
