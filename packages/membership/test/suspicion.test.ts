@@ -1,7 +1,8 @@
 // The timeouts of suspicions and the local health score, compared with the values in memberlist's tests and in the Lifeguard paper.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { noResearch } from '../src/protocol/policy.ts'
+import type { MemberStatus } from '../src/protocol/members.ts'
+import { faithful, improved, noResearch, type Policy } from '../src/protocol/policy.ts'
 import {
   LocalHealth,
   Suspicions,
@@ -155,6 +156,35 @@ describe('a suspicion', () => {
     bench.machine.handle({ kind: 'leave', request: 1, timeoutMs: 1 }, bench.now)
     expect(bench.status('n2')).toBe('alive')
     expect(events(bench.take()).map((event) => event.type)).toContain('alive')
+  })
+})
+
+describe('an unconfirmed suspicion', () => {
+  /** How long n2 stays suspect when the table also has members in these states. */
+  function durationMs(others: readonly MemberStatus[], policy: Policy = improved): number | undefined {
+    const bench = new Bench({ tuning: probing, policy })
+    for (const [index, status] of others.entries()) bench.known(3 + index, status, 1)
+    // The local member is the accuser, so that its own failed probes confirm nothing.
+    bench.known(2, 'suspect', 1, 'me')
+    bench.runTo(24_000)
+    const failure = events(bench.take()).find(({ type, member }) => type === 'fail' && member.name === 'n2')
+    return failure?.evidence.suspectedForMs
+  }
+
+  it('does not wait for confirmations from members that left', () => {
+    expect(durationMs(['left', 'left'])).toBe(4000)
+    expect(durationMs(['left', 'alive', 'left'])).toBe(4000)
+    expect(durationMs(['left', 'dead'])).toBe(4000)
+  })
+
+  it('lasts the maximum timeout if two other members have not left, even if they are dead', () => {
+    expect(durationMs(['left', 'alive', 'alive'])).toBe(24_000)
+    expect(durationMs(['left', 'alive', 'dead'])).toBe(24_000)
+    expect(durationMs(['left', 'dead', 'dead'])).toBe(24_000)
+  })
+
+  it('waits for members that left under the faithful policy, as in memberlist', () => {
+    expect(durationMs(['left', 'left'], faithful)).toBe(24_000)
   })
 })
 

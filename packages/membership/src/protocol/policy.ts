@@ -42,7 +42,7 @@ export interface Policy {
   readonly lenientVersions: boolean
   /**
    * Sends the leave message directly to up to 128 members, since gossip may miss some. Falls back to a stream for those
-   * that do not acknowledge it.
+   * that do not acknowledge it. Also expects no confirmation of a suspicion from members that left.
    */
   readonly directGoodbye: boolean
   /** Verifies after a join that the peer accepted this member. */

@@ -30,7 +30,7 @@ import {
 } from './members.ts'
 import { type AddressChanges, NameClaims, type PreviousAddress, warnOfTwoMembers } from './name-conflict.ts'
 import { deadMessageOf, type Reaper } from './reaping.ts'
-import { Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
+import { lacksConfirmers, Reminders, type Suspicion, suspicionTimetable } from './suspicion.ts'
 import { ACCUSATION_CEILING, MAX_INCARNATION, MAX_MEMBERS, MAX_META_BYTES, MAX_NAME_BYTES } from './tuning.ts'
 
 type Source = Evidence['source']
@@ -117,7 +117,7 @@ export class StatusChanges {
    * the failed probe of the local member.
    */
   suspect(message: Suspect, source: Source, now: number, from?: string, isDecisive = false, probe?: FailedProbe): void {
-    const { table, out, queue, suspicions } = this.#context
+    const { table, out, queue, suspicions, policy } = this.#context
     const peer = this.#accused(message, source, from)
     if (peer === NO_PEER) return
     if (peer === table.selfIndex) return this.#accusedSelf(message, now, from)
@@ -135,7 +135,8 @@ export class StatusChanges {
     queue.control(peer, new Part(message))
     this.#raise(peer, message.incarnation)
     table.setStatus(peer, 'suspect', now)
-    suspicions.begin(peer, message.from, this.#suspicionTimes(table.size, isDecisive), now)
+    const isShortest = isDecisive || (policy.directGoodbye && lacksConfirmers(this.#context, peer))
+    suspicions.begin(peer, message.from, this.#suspicionTimes(table.size, isShortest), now)
     out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}), ...sender(from) })
   }
 

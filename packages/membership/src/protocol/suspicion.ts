@@ -21,6 +21,22 @@ export interface SuspicionTimes {
   readonly maxMs: number
 }
 
+const wantedConfirmations = (tuning: Tuning, research: Pick<Research, 'expectedConfirmations'>): number =>
+  research.expectedConfirmations ?? tuning.suspicion.multiplier - 2
+
+/**
+ * Whether too few members remain to confirm a suspicion of `suspect`, not counting those that left. Dead members count: they
+ * may be alive beyond a partition, and a member that is cut off must not declare the rest dead ever faster.
+ */
+export function lacksConfirmers({ table, tuning, research }: Context, suspect: PeerIndex): boolean {
+  let missing = wantedConfirmations(tuning, research)
+  // Avoids the scan in all but the smallest clusters.
+  if (table.liveCount - 2 >= missing) return false
+  for (let peer = 0; peer < table.capacity && missing > 0; peer++)
+    if (peer !== suspect && peer !== table.selfIndex && table.has(peer) && table.status(peer) !== 'left') missing--
+  return missing > 0
+}
+
 /** The timeouts in a cluster of `n` records. `isDecisive`: the minimum from the start. */
 export function suspicionTimes(
   tuning: Tuning,
@@ -29,7 +45,7 @@ export function suspicionTimes(
   isDecisive = false,
 ): SuspicionTimes {
   const { multiplier, maxTimeoutMultiplier } = tuning.suspicion
-  const wanted = research.expectedConfirmations ?? multiplier - 2
+  const wanted = wantedConfirmations(tuning, research)
   const isFixed = isDecisive || research.fixedSuspicion || n - 2 < wanted
   const scale = Math.floor(Math.max(1, Math.log10(Math.max(1, n))) * 1000)
   const minMs = (multiplier * scale * tuning.probe.intervalMs) / 1000

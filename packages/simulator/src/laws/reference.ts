@@ -33,7 +33,7 @@ export interface ReferenceRecord {
 /** Options that affect the expected state. */
 export interface ReferenceOptions {
   readonly tuning: Tuning
-  readonly policy: Pick<Policy, 'incarnationCeiling' | 'evidenceMemory' | 'provenTakeover'>
+  readonly policy: Pick<Policy, 'incarnationCeiling' | 'evidenceMemory' | 'provenTakeover' | 'directGoodbye'>
 }
 
 const ACCUSATIONS_FROM = 2 ** 32 - 2 ** 16
@@ -192,7 +192,9 @@ export class Reference {
     const { suspicion, probe } = this.#options.tuning
     const n = this.size
     const wanted = Math.max(0, suspicion.multiplier - 2)
-    const expected = n - 2 < wanted ? 0 : wanted
+    const left = [...this.records.values()].filter(({ status }) => status === 'left').length
+    const possibleConfirmers = n - 2 - (this.#options.policy.directGoodbye ? left : 0)
+    const expected = possibleConfirmers < wanted ? 0 : wanted
     const minMs = (suspicion.multiplier * Math.floor(Math.max(1, Math.log10(n)) * 1000) * probe.intervalMs) / 1000
     const maxMs = suspicion.maxTimeoutMultiplier * minMs
     const deadlineMs = now + (expected > 0 ? maxMs : minMs)

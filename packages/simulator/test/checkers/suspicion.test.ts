@@ -84,6 +84,23 @@ describe('suspicion-deadline', () => {
     expect(three(5000)).toEqual([])
     expect(three(25_000)).not.toEqual([])
   })
+
+  it('expects no confirmations from members that left', () => {
+    const afterLeaves = (at: number) => {
+      const history = new History(suspicionDeadline)
+      for (const node of ['d', 'e']) {
+        const input = packet({ type: 'dead', incarnation: 1, node, from: node })
+        history.step({ input, at: 500, leaves: set(node, { status: 'left', statusSinceMs: 500 }) })
+      }
+      history.step({ input: packet(suspect('b', 1)), at: 1000, leaves: suspected })
+      const effects = [event('fail', member('b', { status: 'dead' }))]
+      return history
+        .step({ input: deadline, due: 'suspicion', at, effects, leaves: set('b', { status: 'dead' }) })
+        .end()
+    }
+    expect(afterLeaves(5000)).toEqual([])
+    expect(afterLeaves(25_000)).not.toEqual([])
+  })
 })
 
 describe('confirmations', () => {
