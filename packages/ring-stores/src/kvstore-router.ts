@@ -88,6 +88,7 @@ export function routeKvstores(
           throw error
         }),
     watch: (key, options) => storeOf(key).watch(key, options),
+    entry: (key) => storeOf(key).entry?.(key),
     declare: (type) => gossip.declare?.(type),
     ringKeys: () => all.flatMap((store) => ringKeysOf(store).filter((key) => storeOf(key) === store)),
     start() {

@@ -157,6 +157,11 @@ export class MultiRingStore implements RingStore {
     return stream
   }
 
+  /** Returns the primary store's value including tombstones, if that store keeps any. */
+  entry(key: string): { readonly codecId: string; readonly state: unknown } | undefined {
+    return this.#store.entry?.(key)
+  }
+
   declare(type: ValueType<unknown>): void {
     for (const store of this.#stores.values()) store.declare?.(type)
   }

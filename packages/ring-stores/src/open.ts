@@ -51,6 +51,7 @@ export function openRingStore(settings: KvstoreSettings, { gossip, logger }: Ope
     get: (key, type) => store.get(key, type),
     update: (key, type, fn) => store.update(key, type, fn),
     watch: (key, options) => store.watch(key, options),
+    entry: (key) => store.entry?.(key),
     declare: (type) => store.declare?.(type),
     ringKeys: () => ringKeysOf(store),
     async load(key) {

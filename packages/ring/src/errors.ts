@@ -21,7 +21,10 @@ export type RingErrorCode =
   | 'ALREADY_JOINED'
   /** This instance has not joined the ring. Fix: call `join` first. */
   | 'NOT_JOINED'
-  /** Every attempt to write this instance's entry to the store failed. Fix: see `cause`, which is the last failure. */
+  /**
+   * Every attempt to write this instance's entry failed, or lost to an entry dated ahead of the local clock. Fix: see
+   * `cause`, which is the last failure. If there is none, check the clock.
+   */
   | 'JOIN_FAILED'
   /**
    * The entry could not be removed from the store; see `cause`. Fix: no action is needed, because other instances

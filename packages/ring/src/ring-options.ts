@@ -45,6 +45,11 @@ export interface RingStore {
   ): Promise<{ readonly changed: boolean }>
   /** Yields an arbitrary value for each subsequent change to the key. Ends when the signal aborts. */
   watch(key: string, options: { readonly signal: AbortSignal }): AsyncIterable<unknown>
+  /**
+   * Returns a key's value including tombstones. A store that hides tombstones from `update` needs this, so that an
+   * instance can date its entry after a tombstone that is ahead of its clock.
+   */
+  entry?(key: string): { readonly codecId: string; readonly state: unknown } | undefined
   /** Registers a value type with the store. */
   declare?(type: ValueType<unknown>): void
   /** The keys that are known to hold a ring of instances, for `node.rings()`. */

@@ -27,6 +27,11 @@ export interface DriverOptions<Ring, Input, Effect extends { readonly kind: stri
     handle(input: Input | CommonInput<Ring>, now: number, wallNow: UnixMs): readonly (Effect | EditEffect<Ring>)[]
     nextDeadline(): { readonly at: number } | undefined
   }
+  /**
+   * Adds the lifecycler's own tombstones to the ring that an edit receives, so that the edit can be dated after them.
+   * `stored` returns the ring with all tombstones. It may encode the whole ring, so call it only for a missing entry.
+   */
+  readonly withOwnTombstones: (ring: Ring, stored: () => Ring | undefined) => Ring
   /** Is given every effect but edits. */
   readonly onEffect: (effect: Exclude<Effect, { readonly kind: 'edit' }>) => void
   /** Whether a caller is waiting: the process must not end before. Heartbeats alone do not keep it running. */
@@ -44,14 +49,19 @@ export function driveLifecycler<
   store,
   system,
   machine,
+  withOwnTombstones,
   onEffect,
   isAwaited,
 }: DriverOptions<Ring, Input, Effect>): Driver<Input | CommonInput<Ring>, Effect | EditEffect<Ring>> {
   const ring = (): Ring => store.get(key, type) ?? type.empty()
+  const stored = (): Ring | undefined => {
+    const entry = store.entry?.(key)
+    return entry?.codecId === type.codecId ? (entry.state as Ring) : undefined
+  }
   const change = async (edit: (ring: Ring) => Ring): Promise<void> => {
     let outcome: CommonInput<Ring>
     try {
-      await store.update(key, type, edit)
+      await store.update(key, type, (current) => edit(withOwnTombstones(current, stored)))
       outcome = { kind: 'edited', ring: ring() }
     } catch (error) {
       const cause = codeOf(error) === 'STOPPED' ? storeClosed(key, error) : error
@@ -107,6 +117,12 @@ export function driveLifecycler<
   )
   return driver
 }
+
+/** The end of the message of a failed join. A failure without a `cause` means that every write lost the merge. */
+export const joinAdvice = (cause: unknown): string =>
+  cause === undefined
+    ? ": the ring keeps another entry or tombstone with this id, probably dated ahead of this host's clock. Correct the clock if it is behind; otherwise wait until it has passed that date, or use another instance id"
+    : ''
 
 const isDeadline = (input: { readonly kind: string }): input is DeadlineInput => input.kind === 'deadline'
 

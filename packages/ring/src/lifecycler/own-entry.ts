@@ -105,7 +105,7 @@ export class OwnEntry {
     const found = isNew ? undefined : { state: known?.state ?? this.state, tokens: this.#held(ring) }
     const { tokenCount } = this.#options
     const place = register({ ring, found, fillUp: (tokens) => this.#filledUp(ring, tokens, tokenCount) })
-    // An invisible tombstone may be dated ahead of our clock: larger and larger steps get past it.
+    // A store without `entry` may hide a tombstone that is dated ahead of our clock: growing steps get past it.
     return this.#written(ring, place, 2 ** (attempt - 1) - 1, wallNow)
   }
 
@@ -161,6 +161,11 @@ export class OwnEntry {
     const known = liveEntry(ring, id)
     const before = known ?? this.#last
     const now = Math.floor(wallNow / 1000)
+    // The smallest step that wins: an entry dated in the future looks healthy until then, even after a crash.
+    const timestamp =
+      existing === undefined
+        ? Math.max(now + aheadSeconds, nextSecond(this.#last?.timestamp ?? 0, wallNow))
+        : nextSecond(existing.timestamp, wallNow)
     const isNewFlag = this.#readOnly !== undefined && this.#readOnly !== (before?.readOnly ?? false)
     const isRegistered = known !== undefined && isPlausible(known.registeredTimestamp, wallNow)
     const entry = new InstanceDesc({
@@ -168,7 +173,7 @@ export class OwnEntry {
       ...(isNewFlag ? { readOnly: this.#readOnly!, readOnlyUpdatedTimestamp: now } : {}),
       ...place,
       addr: address,
-      timestamp: existing === undefined ? now + aheadSeconds : nextSecond(existing.timestamp, wallNow),
+      timestamp,
       zone,
       registeredTimestamp: isRegistered ? known.registeredTimestamp : now,
       id,
@@ -218,6 +223,12 @@ export class OwnEntry {
   }
 }
 
+/** Adds the tombstone of instance `id` from `stored`, if the ring has no entry for it. */
+export function withTombstoneOf(id: string, ring: RingDesc, stored: () => RingDesc | undefined): RingDesc {
+  const hidden = ring.get(id) === undefined ? stored()?.get(id) : undefined
+  return hidden?.isTombstone ? ring.with([[id, hidden]]) : ring
+}
+
 /** The entry of an instance, unless it is a tombstone. */
 function liveEntry(ring: RingDesc, id: string): InstanceDesc | undefined {
   const entry = ring.get(id)
@@ -241,7 +252,7 @@ export interface Place {
 
 /** The context passed to a delegate when its instance registers. */
 export interface Registering {
-  /** The current ring, without tombstones. */
+  /** The current ring. It may contain tombstones. */
   readonly ring: RingDesc
   /** The instance's existing entry, minus tokens lost to other instances. An outer delegate may override it. */
   readonly found: Place | undefined

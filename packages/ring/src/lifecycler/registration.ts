@@ -24,7 +24,7 @@ import {
 import { nodeSystem } from '../system.ts'
 import { randomTokens } from '../tokens.ts'
 import { ClassicLifecycler } from './classic-lifecycler.ts'
-import { driveLifecycler } from './driver.ts'
+import { driveLifecycler, joinAdvice } from './driver.ts'
 import { BasicLifecycler, type Lifecycler, type LifecyclerEffect, type LifecyclerInput } from './lifecycler.ts'
 import {
   atMostTokens,
@@ -33,6 +33,7 @@ import {
   type LifecyclerDelegate,
   leaveOnStopping,
   tokensPersistency,
+  withTombstoneOf,
 } from './own-entry.ts'
 import { SilenceWatch } from './silence-watch.ts'
 import { TokenSaver } from './token-saver.ts'
@@ -164,6 +165,7 @@ export class Registration {
       store,
       system,
       machine: lifecyclerOf(this.#options, this.#join, savedTokens ?? new Uint32Array(0), this.#claim?.mark),
+      withOwnTombstones: (ring, stored) => withTombstoneOf(instance.id, ring, stored),
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
@@ -241,11 +243,11 @@ export class Registration {
         this.#end(undefined)
         break
       case 'failed': {
-        const [code, what] =
+        const [code, message] =
           effect.during === 'join'
-            ? (['JOIN_FAILED', 'could not join'] as const)
-            : (['LEAVE_FAILED', 'could not be removed from'] as const)
-        this.#end(new RingError(code, `${instance.id} ${what} ${key}`, { cause: effect.cause }))
+            ? (['JOIN_FAILED', `could not join ${key}${joinAdvice(effect.cause)}`] as const)
+            : (['LEAVE_FAILED', `could not be removed from ${key}`] as const)
+        this.#end(new RingError(code, `${instance.id} ${message}`, { cause: effect.cause }))
         break
       }
       case 'heartbeat-failed':

@@ -73,6 +73,9 @@ export type PartitionLifecyclerEffect =
   /** The owned partition is missing, or the store rejected the edit (`all`). The next check runs as scheduled. */
   | { readonly kind: 'reconcile-failed'; readonly what: 'owned-partition' | 'all'; readonly cause: unknown }
 
+/** How far the clock of an operator who removes a running owner may be ahead of the owner's clock. */
+const TOLERATED_SKEW_MS = 2000
+
 type Phase = 'idle' | 'waiting' | 'joining' | 'running' | 'removing' | 'gone'
 
 /**
@@ -89,6 +92,10 @@ export class PartitionLifecycler {
   #isEditing = false
   #isLeaving = false
   #at: number | undefined
+  /** Monotonic time of the join. */
+  #joinedAt = 0
+  /** The timestamp of our owner entry when the ring last had it, in Unix seconds. */
+  #ownedSince = 0
   /** Of the input that is being handled. */
   #now = 0
   #wallNow = 0 as UnixMs
@@ -138,13 +145,44 @@ export class PartitionLifecycler {
   }
 
   #deadline(ring: PartitionRingDesc): void {
+    if (this.#phase === 'joining' || this.#phase === 'removing') this.#write()
+    else if (this.#phase === 'running') this.#reconcile()
+    else if (hasPartition(ring, this.#options.partition)) this.#attempt('joining')
+    else this.#checkLater()
+  }
+
+  #reconcile(): void {
     const options = this.#options
     const wallNow = this.#wallNow
-    if (this.#phase === 'joining' || this.#phase === 'removing') this.#write()
-    else if (this.#phase === 'running')
-      this.#edit((latest) => withoutAbandoned(activated(latest, options, wallNow), options, wallNow))
-    else if (hasPartition(ring, options.partition)) this.#attempt('joining')
-    else this.#checkLater()
+    const self = { name: this.ownerName, ageMs: this.#now - this.#joinedAt }
+    this.#edit((latest) => {
+      const ring = this.#isSuperseded(latest, wallNow) ? this.#registered(latest, wallNow) : latest
+      return withoutAbandoned(activated(ring, options, self, wallNow), options, wallNow)
+    })
+  }
+
+  /**
+   * Whether a version of our entry from an earlier run, whose clock was ahead, arrived after the join. A removal by an
+   * operator must stay. It is dated now, or one second after our entry.
+   */
+  #isSuperseded(ring: PartitionRingDesc, wallNow: UnixMs): boolean {
+    const entry = ring.owners.get(this.ownerName)
+    if (entry === undefined || this.#isOwner(entry)) return false
+    return entry.updatedTimestamp > Math.max(this.#ownedSince + 1, (wallNow + TOLERATED_SKEW_MS) / 1000)
+  }
+
+  #isOwner(entry: OwnerDesc): boolean {
+    return entry.state === OwnerState.Active && entry.ownedPartition === this.#options.partition
+  }
+
+  /** The ring with our owner entry, and with our partition if we may create it. */
+  #registered(ring: PartitionRingDesc, wallNow: UnixMs): PartitionRingDesc {
+    const { partition, createPartition = true } = this.#options
+    const complete = createPartition ? addPartition(ring, partition, wallNow) : ring
+    const next = addOwner(complete, this.ownerName, partition, wallNow)
+    // Recorded now, because an operator may remove the entry before the store reports this write.
+    this.#ownedSince = Number(next.owners.get(this.ownerName)!.updatedTimestamp)
+    return next
   }
 
   #checkLater(): void {
@@ -159,14 +197,9 @@ export class PartitionLifecycler {
 
   /** Adds or removes our entry. */
   #write(): void {
-    const { partition, createPartition = true } = this.#options
     const wallNow = this.#wallNow
     if (this.#phase === 'removing') this.#edit((ring) => removeOwner(ring, this.ownerName, wallNow))
-    else
-      this.#edit((ring) => {
-        const complete = createPartition ? addPartition(ring, partition, wallNow) : ring
-        return addOwner(complete, this.ownerName, partition, wallNow)
-      })
+    else this.#edit((ring) => this.#registered(ring, wallNow))
   }
 
   #edit(edit: (ring: PartitionRingDesc) => PartitionRingDesc): void {
@@ -184,10 +217,12 @@ export class PartitionLifecycler {
   #edited(ring: PartitionRingDesc): void {
     const { partition } = this.#options
     const entry = ring.owners.get(this.ownerName)
-    const isOwner = entry?.state === OwnerState.Active && entry.ownedPartition === partition
+    const isOwner = entry !== undefined && this.#isOwner(entry)
+    if (isOwner) this.#ownedSince = Number(entry.updatedTimestamp)
     if (this.#isLeaving && this.#phase !== 'removing') this.#leave()
     else if (this.#phase === 'joining' && isOwner) {
       this.#phase = 'running'
+      this.#joinedAt = this.#now
       this.#at = this.#now
       this.#effects.push({ kind: 'joined' })
     } else if (this.#phase === 'removing' && !isOwner) this.#end({ kind: 'left' })
@@ -231,24 +266,43 @@ export class PartitionLifecycler {
   }
 }
 
+/** Adds the tombstones of owner `name` and of partition `id` from `stored`, where the ring has no entry. */
+export function withTombstonesOf(
+  name: string,
+  id: number,
+  ring: PartitionRingDesc,
+  stored: () => PartitionRingDesc | undefined,
+): PartitionRingDesc {
+  const whole = ring.owners.has(name) && ring.partitions.has(id) ? undefined : stored()
+  const owner = whole?.owners.get(name)
+  const partition = whole?.partitions.get(id)
+  const owners = owner && isDeletedOwner(owner) && !ring.owners.has(name) ? [[name, owner] as const] : []
+  const partitions = partition && isDeletedPartition(partition) && !ring.partitions.has(id) ? [partition] : []
+  return owners.length + partitions.length === 0 ? ring : ring.with(partitions, owners)
+}
+
 function hasPartition(ring: PartitionRingDesc, id: number): boolean {
   const found = ring.partitions.get(id)
   return found !== undefined && !isDeletedPartition(found)
 }
 
-/** Our partition becomes Active if it is Pending, not locked, and has had enough owners for long enough. */
+/**
+ * Our partition becomes Active if it is Pending, not locked, and has had enough owners for long enough. The age of
+ * `self` comes from the monotonic clock, because its entry may be dated in the future.
+ */
 function activated(
   ring: PartitionRingDesc,
   { partition, minOwners = 1, minOwnerAgeMs = 10_000 }: PartitionLifecyclerOptions,
+  self: { readonly name: string; readonly ageMs: number },
   wallNow: UnixMs,
 ): PartitionRingDesc {
   const ours = ring.partitions.get(partition)
   if (ours?.state !== PartitionState.Pending || ours.stateChangeLocked) return ring
-  const isSettled = ({ ownedPartition, state, updatedTimestamp }: OwnerDesc): boolean =>
+  const isSettled = ([name, { ownedPartition, state, updatedTimestamp }]: [string, OwnerDesc]): boolean =>
     ownedPartition === partition &&
     state === OwnerState.Active &&
-    Number(updatedTimestamp) * 1000 < wallNow - minOwnerAgeMs
-  const count = [...ring.owners.values()].filter(isSettled).length
+    (Number(updatedTimestamp) * 1000 < wallNow - minOwnerAgeMs || (name === self.name && self.ageMs > minOwnerAgeMs))
+  const count = [...ring.owners].filter(isSettled).length
   return count < minOwners ? ring : changePartitionState(ring, partition, PartitionState.Active, wallNow)
 }
 

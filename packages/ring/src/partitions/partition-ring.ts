@@ -3,7 +3,7 @@
 import type { Driver, ProblemLogger } from '@hearsay/runtime'
 import type { WithPlainClock } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
-import { driveLifecycler } from '../lifecycler/driver.ts'
+import { driveLifecycler, joinAdvice } from '../lifecycler/driver.ts'
 import { deferred } from '../lifecycler/registration.ts'
 import { changeStream } from '../ring-changes.ts'
 import { demandStore, type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
@@ -14,6 +14,7 @@ import {
   type PartitionLifecyclerEffect,
   type PartitionLifecyclerInput,
   type PartitionLifecyclerOptions,
+  withTombstonesOf,
 } from './partition-lifecycler.ts'
 import {
   changePartitionState,
@@ -146,12 +147,14 @@ export class PartitionOwner {
     this.joined = this.#joining.promise
     const { key, store, system = nodeSystem } = settings
     store.declare?.(partitionRingDesc)
+    const machine = new PartitionLifecycler(settings)
     this.#driver = driveLifecycler({
       key,
       type: partitionRingDesc,
       store,
       system,
-      machine: new PartitionLifecycler(settings),
+      machine,
+      withOwnTombstones: (ring, stored) => withTombstonesOf(machine.ownerName, settings.partition, ring, stored),
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
@@ -195,7 +198,7 @@ export class PartitionOwner {
       case 'failed':
         this.#end(
           effect.during === 'join'
-            ? this.#error('JOIN_FAILED', 'did not become an owner of', effect.cause)
+            ? this.#error('JOIN_FAILED', 'did not become an owner of', effect.cause, joinAdvice(effect.cause))
             : this.#error('LEAVE_FAILED', 'was not removed from the owners of', effect.cause),
         )
         break
@@ -227,9 +230,9 @@ export class PartitionOwner {
     else this.#leaving.reject(error)
   }
 
-  #error(code: RingError['code'], what: string, cause?: unknown): RingError {
+  #error(code: RingError['code'], what: string, cause?: unknown, advice = ''): RingError {
     const { instanceId, partition, key } = this.#options
-    return new RingError(code, `${instanceId} ${what} partition ${partition} of ${key}`, { cause })
+    return new RingError(code, `${instanceId} ${what} partition ${partition} of ${key}${advice}`, { cause })
   }
 }
 
