@@ -57,8 +57,8 @@ function project(
         inRoot(`scripts/vitest/${file}.mjs`),
       ),
       server: { deps: { external: [/\/(packages\/[^/]+|apps\/[^/]+|experiments)\/src\//, /\/register-hooks\.mjs$/] } },
-      // A larger young generation means fewer garbage collections of short-lived messages.
-      execArgv: ['--max-semi-space-size=32'],
+      // Fewer garbage collections of short-lived messages, and no helper threads that compete with the other workers.
+      execArgv: ['--max-semi-space-size=32', '--single-threaded-gc'],
       // Concurrent tests mostly wait for timers.
       maxConcurrency: 10,
       ...test,
@@ -82,7 +82,7 @@ export default defineConfig({
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',
     ],
-    // More than the number of cores, because many tests wait for a timer or a process.
-    maxWorkers: Math.max(4, availableParallelism() - 1),
+    // One more than two cores, because many tests wait for a timer. Each further worker loads and optimizes the sources again.
+    maxWorkers: Math.max(3, availableParallelism() - 1),
   },
 })
