@@ -183,6 +183,8 @@ const nightly = [
     name: 'packages',
     run: `node tests/packages/main.mjs --node ${SUPPORTED_NODES.filter((version) => version !== DEFAULT_NODE)}`,
     smoke: 'node tests/packages/main.mjs',
+    // It also runs clusters, whose members would miss their probes at a low priority.
+    isRealTime: true,
     lane: 'building',
     shown: 40,
   },
@@ -229,7 +231,8 @@ if (layer !== undefined) await execute('node scripts/run.mjs install')
 for (const lanes of layer === undefined ? everything : layers[layer])
   await Promise.all(
     lanes.map(async (lane) => {
-      for (const suite of lane) await runner.run(suite, { isLowPriority: lanes.length > 1 && suite.lane !== 'waiting' })
+      for (const suite of lane)
+        await runner.run(suite, { isLowPriority: lanes.length > 1 && suite.lane !== 'waiting' && !suite.isRealTime })
     }),
   )
 await runner.retry()

@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { constants, setPriority, tmpdir } from 'node:os'
+import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { root } from '../lock.mjs'
@@ -111,8 +111,11 @@ export async function execute(command, { cwd = root, isLowPriority = false, node
   const plain = { CI: 'true', TURBO_TELEMETRY_DISABLED: '1', NO_COLOR: '1', FORCE_COLOR: '0' }
   const env = { ...process.env, ...plain, PATH, HEARSAY_GATE_REPORTS: folder }
   try {
-    const child = spawn(command, { cwd, env, shell: true, stdio: ['ignore', 'pipe', 'pipe'] })
-    if (isLowPriority && child.pid) setPriority(child.pid, constants.priority.PRIORITY_LOW)
+    const options = { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] }
+    // Lowering the priority after the start would miss the processes that the shell has already forked.
+    const child = isLowPriority
+      ? spawn('nice', ['-n', '19', 'sh', '-c', command], options)
+      : spawn(command, { ...options, shell: true })
     const chunks = []
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk))
     const status = await new Promise((resolve) => child.on('close', (code, signal) => resolve(code ?? signal)))
