@@ -14,14 +14,14 @@ const programs = [
 /** Long runs of clusters on virtual time. */
 const simulations = [
   'tests/experiments/test/**/*.test.ts',
-  'packages/kv/test/anti-entropy.test.ts',
-  'packages/membership/test/forged-{members,suspicions}.test.ts',
+  'packages/kv/test/{anti-entropy,dissemination}.test.ts',
+  'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
 /** Floods and size limits. Some run in real time, so the gate must not starve them of CPU. */
 const load = [
-  'apps/node/test/{overload,silent-connections}.test.ts',
-  'packages/kv/test/{expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
+  'apps/node/test/{overload,silent-connections,store-input}.test.ts',
+  'packages/kv/test/{accepted-writes,expiry-cost,large-values,size-limits,values-in-parts}.test.ts',
   'packages/membership/test/{broadcast-queue-scale,reading-turns}.test.ts',
 ]
 /** Unit tests that force garbage collections, which are slow in the large heap of a shared worker. */
