@@ -148,7 +148,10 @@ class ClusterNode implements HearsayNode {
     this.#system = system
     this.#settings = settings
     this.#transport = createTransport(settings, () => this.#seeds.ips())
-    this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, (codecId) => this.sends(codecId))
+    const maySend = (codecId: string): boolean => this.sends(codecId)
+    // The store is created first, and may read the time before messaging exists.
+    const clusterOffsetMs = (): number => this.#messages?.clocks.clusterOffsetMs() ?? 0
+    this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, maySend, clusterOffsetMs)
     this.#routing = zoneRouting(settings)
     if (path !== undefined)
       this.#dataDir = new DataDir({ path, name, store: this.kv, snapshotIntervalMs, logger, system })
@@ -386,7 +389,8 @@ class ClusterNode implements HearsayNode {
   }
 
   problems(): readonly MemberProblem[] {
-    return [...this.#memberlist.problems(), ...this.#messages.reports.problems(this.#messages.messaging)]
+    const { reports, messaging, clocks } = this.#messages
+    return [...this.#memberlist.problems(), ...reports.problems(messaging), ...clocks.problems()]
   }
 
   updateMeta(meta: Uint8Array, options?: Abortable): Promise<SpreadResult> {

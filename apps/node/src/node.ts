@@ -119,7 +119,7 @@ export interface HearsayNode extends MemberMessaging {
   join(seeds: readonly string[], options?: Abortable): Promise<JoinResult>
   /** Returns the result of the latest join attempt for each configured seed. */
   seeds(): readonly SeedStatus[]
-  /** Returns the known problems that prevent other members from reaching this node, or this node from accepting their messages. Empty if there are none. */
+  /** Returns the known problems that prevent other members from reaching this node, or this node from accepting their messages, and clocks that disagree. Empty if there are none. */
   problems(): readonly MemberProblem[]
   /**
    * Replaces this member's metadata. The result reports whether the change was gossiped within 10 s; it keeps propagating either way. Rejects with

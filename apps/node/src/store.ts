@@ -1,5 +1,5 @@
 /** The key-value store of a node. */
-import { KvStore } from '@hearsay/kv'
+import { KvStore, nodeSystem } from '@hearsay/kv'
 import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
 import { partOfNode, pick } from '@hearsay/runtime/internal'
@@ -15,6 +15,7 @@ export function createStore(
   bootId: string,
   packetBytes: number,
   maySend: (codecId: string) => boolean,
+  clusterOffsetMs: () => number,
 ): KvStore {
   const { name, logger, values = [] } = settings
   return new KvStore({
@@ -29,7 +30,7 @@ export function createStore(
     // A counter counts by writer, so that a restarted node needs another one.
     writer: `${name}/${bootId}`,
     maySend,
-    system: settings.system,
+    system: { ...(settings.system ?? nodeSystem), clusterOffsetMs },
     logger,
     // So each round of gossip is full, and a new change waits for no other.
     maxGossipedBytes: Math.max(packetBytes, MAX_BURST_BYTES),

@@ -33,6 +33,11 @@ export interface KvSystem {
   afterIo(run: () => void): void
   /** Returns a random number in [0, 1). Default: `Math.random`. */
   random?(): number
+  /**
+   * Milliseconds to add to {@link wallNow} to get the cluster time: the lower median of the clocks of this member and its
+   * peers. It is cheap, and follows a step of the local clock immediately. Default: 0.
+   */
+  clusterOffsetMs?(): number
 }
 
 /** Node's clocks and timers. */

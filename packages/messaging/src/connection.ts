@@ -70,6 +70,8 @@ export class Connection<Call> {
   isPeerClosing = false
   /** Whether the session is written here. A resumable session may have further connections, from which it only reads. */
   isWriting: boolean
+  /** Whether both sides have agreed to exchange clock frames. */
+  hasClocks = false
 
   constructor(id: number, session: Session<Call>, now: number, packetAddress?: string) {
     this.id = id

@@ -6,6 +6,7 @@ import type { DeadlineInput } from '@hearsay/runtime'
 import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admission.ts'
 import { Connection } from './connection.ts'
 import {
+  BatchWriter,
   Flow,
   type FlowFrame,
   type Frame,
@@ -81,6 +82,9 @@ export class Connections<Call> {
         break
       case 'packet':
         this.#sendPacket(input)
+        break
+      case 'clock':
+        this.#sendClock(input)
         break
       case 'open':
         this.#open(input.member)
@@ -261,6 +265,15 @@ export class Connections<Call> {
     this.#effects.push({ kind: 'write', connection: connection.id, batches })
   }
 
+  /** The frame bypasses the queue, where it would age, and does not keep the connection from being idle. */
+  #sendClock({ member, frame }: InputOf<Call, 'clock'>): void {
+    const connection = this.#peers.find(member)?.current
+    if (!connection?.hasClocks) return
+    const writer = new BatchWriter(0)
+    writer.write(frame)
+    this.#effects.push({ kind: 'write', connection: connection.id, batches: [writer.finish()] })
+  }
+
   #setFlow({ member, flow }: InputOf<Call, 'flow'>): void {
     const peer = this.#peers.get(member)
     peer.flow = flow
@@ -317,11 +330,12 @@ export class Connections<Call> {
     if (connection === undefined) return
     const { session } = connection
     const peer = this.#peers.get(session.member)
-    const read = readFrames(bytes, session.isResumable)
+    const read = readFrames(bytes, session.isResumable, connection.hasClocks)
     const calls = read?.taken === undefined ? noCalls : connection.confirmed(read.taken, this.#now)
     if (read === undefined || calls === undefined) return this.#close(connection, 'malformed')
     if (calls.length > 0) this.#effects.push({ kind: 'taken', calls })
     if (read.taken !== undefined && connection.isWriting) this.#retention.acknowledged(peer)
+    if (read.clock) this.#effects.push({ kind: 'clock', member: session.member, frame: read.clock })
     if (read.flow) this.#readFlow(peer, connection, read.flow)
     if (read.epoch !== undefined) connection.peerEpoch = read.epoch
     // A release without sessions has lost this connection and gone on elsewhere: what arrives here only now is too late.
@@ -423,6 +437,7 @@ export class Connections<Call> {
     session.lacksStore = input.lacksStore ?? false
     if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
     const connection = new Connection<Call>(id, session, this.#now, packetAddress)
+    connection.hasClocks = input.hasClocks ?? false
     connection.setFlow(peer.flow)
     this.#byId.set(id, connection)
     peer.open.add(connection)

@@ -36,6 +36,8 @@ export const FrameKind = {
   gap: 15,
   /** The headers of the request in the next frame. Only sent when both sides have also offered headers. */
   headers: 16,
+  /** A reading of the sender's clocks. Only sent when both sides have offered clocks. */
+  clock: 17,
   /** Messages of topics. Only sent to a member that has subscribed. */
   topic: 20,
 } as const
@@ -63,6 +65,10 @@ const WANTS_ACK = 1
 /** Flags in the first byte of a notice. */
 const IS_RESET = 1
 const WAS_DECLARED_DEAD = 2
+/** A clock frame has a count and three 64-bit floats. */
+const CLOCK_BYTES = 25
+/** Frames that may follow the first one of a clock exchange. */
+const MAX_CLOCK_REPLIES = 2
 
 /** Only to be sent: {@link readFrames} gives `messages`. */
 export interface MessageFrame {
@@ -164,6 +170,19 @@ export interface NoticeFrame {
   readonly deadIncarnation: number | undefined
 }
 
+/** One step of a clock exchange. It is never queued, acknowledged or retransmitted. */
+export interface ClockFrame {
+  readonly kind: 'clock'
+  /** The number of frames that are to follow in this exchange, in alternating directions. */
+  readonly replies: number
+  /** The sender's wall clock. */
+  readonly wallMs: number
+  /** The sender's monotonic clock. */
+  readonly sentAtMs: number
+  /** The `sentAtMs` of the frame that this one responds to. */
+  readonly echoMs: number | undefined
+}
+
 /** Frames as {@link readFrames} gives them. */
 export type ReceivedFrame = Exclude<Frame, MessageFrame>
 
@@ -174,6 +193,7 @@ export type ControlFrame =
   | ChunkFrame
   | FlowFrame
   | NoticeFrame
+  | ClockFrame
 
 /** A packet of membership. It is not ordered with other frames, and never queued. */
 export interface PacketFrame {
@@ -284,6 +304,14 @@ export class BatchWriter {
           (resetAt === undefined ? 0 : IS_RESET) | (deadIncarnation === undefined ? 0 : WAS_DECLARED_DEAD)
         this.#uint48(at + 1, resetAt ?? 0)
         return this.#uint32(at + 7, deadIncarnation ?? 0)
+      }
+      case 'clock': {
+        const at = this.#begin(FrameKind.clock, CLOCK_BYTES)
+        const view = new DataView(this.#bytes.buffer, this.#bytes.byteOffset + at, CLOCK_BYTES)
+        view.setUint8(0, frame.replies)
+        view.setFloat64(1, frame.wallMs)
+        view.setFloat64(9, frame.sentAtMs)
+        return view.setFloat64(17, frame.echoMs ?? Number.NaN)
       }
       case 'packet': {
         const at = this.#begin(FrameKind.packet, 1 + frame.body.length)
@@ -444,6 +472,7 @@ export interface FramesRead {
   sequence: number | undefined
   flow: FlowFrame | undefined
   notice: NoticeFrame | undefined
+  clock: ClockFrame | undefined
   isClosing: boolean
   /** Frames of unknown kinds, which were skipped. */
   unknown: number
@@ -453,8 +482,9 @@ export interface FramesRead {
  * The frames of a batch; `undefined` when a length is wrong, or there are too many. Never throws.
  *
  * @param hasSessions Whether the kinds that sessions add are known.
+ * @param hasClocks Whether clock frames are known.
  */
-export function readFrames(bytes: Uint8Array, hasSessions = true): FramesRead | undefined {
+export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = false): FramesRead | undefined {
   const frames: FramesRead['frames'] = []
   const read: FramesRead = {
     frames,
@@ -464,6 +494,7 @@ export function readFrames(bytes: Uint8Array, hasSessions = true): FramesRead | 
     sequence: undefined,
     flow: undefined,
     notice: undefined,
+    clock: undefined,
     isClosing: false,
     unknown: 0,
   }
@@ -491,7 +522,10 @@ export function readFrames(bytes: Uint8Array, hasSessions = true): FramesRead | 
       if (messages > 0) frames.push({ kind: 'messages', count: messages, body: bytes.subarray(messagesAt, at) })
       messages = 0
       if (kind === FrameKind.topic && hasSessions) frames.push({ kind: 'topic', body: bytes.subarray(start, end) })
-      else if (kind === 0 || kind > lastKind) read.unknown++
+      else if (kind === FrameKind.clock && hasClocks) {
+        read.clock = readClock(bytes.subarray(start, end))
+        if (read.clock === undefined) return undefined
+      } else if (kind === 0 || kind > lastKind) read.unknown++
       else if (kind === FrameKind.headers) {
         headers = readRequestHeaders(bytes.subarray(start, end))
         if (headers === undefined || end === bytes.length) return undefined
@@ -576,6 +610,16 @@ function readFrame(kind: number, bytes: Uint8Array, start: number, end: number):
   if (nameEnd > end) return undefined
   const name = readName(bytes, start + 6, nameEnd)
   return { kind: 'request', id, name, format, body: bytes.subarray(nameEnd, end) }
+}
+
+/** The frame may be longer, so that later versions can add fields. */
+function readClock({ buffer, byteOffset, length }: Uint8Array): ClockFrame | undefined {
+  if (length < CLOCK_BYTES) return undefined
+  const view = new DataView(buffer, byteOffset, length)
+  const [wallMs, sentAtMs, echoMs] = [view.getFloat64(1), view.getFloat64(9), view.getFloat64(17)]
+  if (!Number.isSafeInteger(Math.trunc(wallMs))) return undefined
+  const replies = Math.min(view.getUint8(0), MAX_CLOCK_REPLIES)
+  return { kind: 'clock', replies, wallMs, sentAtMs, echoMs: Number.isFinite(echoMs) ? echoMs : undefined }
 }
 
 /** Three strings, each behind its length. */

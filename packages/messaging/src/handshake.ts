@@ -12,6 +12,7 @@ const HAS_SESSIONS = 2
 const HAS_HEADERS = 4
 /** Negative, because releases without this flag do have a store. */
 const LACKS_STORE = 8
+const HAS_CLOCKS = 16
 
 /** The side of this process. */
 export class Handshake {
@@ -22,6 +23,11 @@ export class Handshake {
     this.#features = Uint8Array.of(
       HAS_SESSIONS | HAS_HEADERS | (carriesPackets ? CARRIES_PACKETS : 0) | (lacksStore ? LACKS_STORE : 0),
     )
+  }
+
+  /** Offers clock frames on later connections. */
+  offerClocks(): void {
+    this.#features[0]! |= HAS_CLOCKS
   }
 
   newHello(): Uint8Array {
@@ -43,6 +49,9 @@ export const hasHeaders = (hello: Uint8Array): boolean =>
 
 /** Whether the sender of a hello discards store frames. */
 export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & LACKS_STORE) !== 0
+
+/** Whether the sender of a hello responds to clock frames. */
+export const hasClocks = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_CLOCKS) !== 0
 
 /** Names the process that sent it. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

@@ -1,5 +1,5 @@
 /** Everything that can happen to the connections of a member, and everything that they ask for. */
-import type { Flow, Frame, ReceivedFrame } from './frames.ts'
+import type { ClockFrame, Flow, Frame, ReceivedFrame } from './frames.ts'
 import type { Session } from './session.ts'
 
 /** Why a frame was not taken by the other side. */
@@ -65,6 +65,8 @@ export type ConnectionsInput<Call> =
   | { readonly kind: 'returned'; readonly member: string }
   /** A packet of membership, for which `packetFallback` has found no obstacle. With a `call` it is acknowledged. */
   | { readonly kind: 'packet'; readonly member: string; readonly packet: Uint8Array; readonly call: Call | undefined }
+  /** A clock frame, which is written immediately, or dropped if no connection can take it. */
+  | { readonly kind: 'clock'; readonly member: string; readonly frame: ClockFrame }
   /** Open a connection with nothing to send yet. */
   | { readonly kind: 'open'; readonly member: string }
   /** The answer to a request of this number is no longer wanted. */
@@ -86,6 +88,8 @@ export type ConnectionsInput<Call> =
       readonly hasHeaders?: boolean | undefined
       /** Whether the other side discards store frames. */
       readonly lacksStore?: boolean | undefined
+      /** Whether both sides have agreed to exchange clock frames. */
+      readonly hasClocks?: boolean | undefined
     }
   /** What `connect` asked for failed, or the member knows only memberlist's protocol. */
   | {
@@ -131,6 +135,7 @@ export type ConnectionsEffect<Call> =
       readonly packets: readonly Uint8Array[]
       readonly wantsAck: boolean
     }
+  | { readonly kind: 'clock'; readonly member: string; readonly frame: ClockFrame }
   /** The other side has taken what these calls sent. */
   | { readonly kind: 'taken'; readonly calls: readonly Call[] }
   | {

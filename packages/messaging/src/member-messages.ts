@@ -21,6 +21,7 @@ import { decodeBody, encodePooledBody } from './bodies.ts'
 import { BodyValidation } from './body-validation.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
 import { assertValidRequestName, invalidArgument, tooLarge } from './call-errors.ts'
+import { ClockMonitor } from './clocks/clock-monitor.ts'
 import { MessagingError, type MessagingErrorCode } from './errors.ts'
 import { Format } from './frames.ts'
 import { type Body, type RequestHandler as EncodedHandler, isThenable } from './handlers.ts'
@@ -42,7 +43,7 @@ import type { ReceivedMessages } from './received-messages.ts'
 import { Reports } from './reports.ts'
 import { OutgoingCall, tracedHandler } from './request-tracing.ts'
 import type { Caller } from './requests.ts'
-import { type MessagingSystem, nodeSystem } from './system.ts'
+import { nodeSystem, type SystemWithWallClock } from './system.ts'
 import { Topics } from './topics/topics.ts'
 
 /** Bytes queued for listeners, above which acknowledgements are delayed. */
@@ -73,7 +74,7 @@ interface MessagesOptions {
   /** Differs between the processes that use one member name. */
   readonly bootId: string
   readonly logger: ProblemLogger | undefined
-  readonly system: MessagingSystem | undefined
+  readonly system: SystemWithWallClock | undefined
 }
 
 export class Messages {
@@ -82,6 +83,7 @@ export class Messages {
   readonly readers: MessageReaders
   readonly presences: Presences
   readonly topics: Topics
+  readonly clocks: ClockMonitor
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
   readonly #validation = new BodyValidation()
@@ -126,6 +128,7 @@ export class Messages {
     })
     this.messaging = messaging
     this.topics = new Topics(memberlist, messaging, system, reports)
+    this.clocks = new ClockMonitor({ memberlist, messaging, system, logger })
     const senderGone = (member: string): void => gap(member, false)
     this.#announcements = new Announcements({ memberlist, messaging, system, senderGone })
     this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })

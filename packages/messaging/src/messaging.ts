@@ -7,7 +7,14 @@ import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
 import { Connections } from './connections.ts'
 import { MessagingError } from './errors.ts'
-import { encodeFrame, type Frame, type MessagesFrame, type ReceivedFrame, withOwnBody } from './frames.ts'
+import {
+  type ClockFrame,
+  encodeFrame,
+  type Frame,
+  type MessagesFrame,
+  type ReceivedFrame,
+  withOwnBody,
+} from './frames.ts'
 import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
 import { type Body, Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import type { ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
@@ -16,6 +23,7 @@ import { Counters, type MessagingMetrics } from './metrics.ts'
 import type {
   Broadcast,
   Call,
+  ClocksPort,
   MessagingHost,
   MessagingOptions,
   RetainedCall,
@@ -68,6 +76,7 @@ export class Messaging {
   /** What is sent meanwhile waits for its turn. */
   #isPerforming = false
   #topics: TopicsPort | undefined
+  #clocks: ClocksPort | undefined
   #isFlushAsked = false
   #behindSinceMs: number | undefined
   #hasAnswered = false
@@ -127,7 +136,10 @@ export class Messaging {
     this.#streams = new Streams({
       ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
       lacksStore: options.onStore === undefined,
-      input: (input) => this.#input(input as ConnectionsInput<Call>),
+      input: (input) => {
+        this.#input(input as ConnectionsInput<Call>)
+        if (input.kind === 'opened') this.#clocks?.opened(input.member, input.hasClocks ?? false)
+      },
       onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
       onUnsupported: (member) => this.#packets?.unsupported(member),
     })
@@ -221,6 +233,22 @@ export class Messaging {
   attachTopics(topics: TopicsPort): Counters {
     this.#topics = topics
     return this.#counters
+  }
+
+  /** Offers clock frames on later connections, and routes them to `clocks`. */
+  attachClocks(clocks: ClocksPort): void {
+    this.#clocks = clocks
+    this.#streams.offerClocks()
+  }
+
+  /** Writes a clock frame immediately, or drops it if no connection to the member can take it. */
+  sendClock(member: string, frame: ClockFrame): void {
+    this.#input({ kind: 'clock', member, frame })
+  }
+
+  /** Opens a connection to a member, unless one is open or being opened. */
+  open(member: string): void {
+    this.#input({ kind: 'open', member })
   }
 
   /** Queues an encoded frame of topic messages, which is retained as a broadcast is. The frame must never change. */
@@ -404,7 +432,8 @@ export class Messaging {
   }
 
   metrics(): MessagingMetrics {
-    return { ...this.#counters.all(this.#machine.openCount), ...this.#topics?.gauges() }
+    const clocks = this.#clocks && { clockSkewsMs: this.#clocks.skewsMs() }
+    return { ...this.#counters.all(this.#machine.openCount), ...this.#topics?.gauges(), ...clocks }
   }
 
   /** Closes all connections and rejects pending calls with CLOSED. */
@@ -413,6 +442,7 @@ export class Messaging {
     this.#gathered.send()
     this.#closed = new MessagingError('CLOSED', 'this member was closed')
     this.#topics?.close(this.#closed)
+    this.#clocks?.close()
     this.#packets?.close()
     this.#streams.close()
     // In its turn: whoever sent something before is told, too.
@@ -431,7 +461,7 @@ export class Messaging {
       counters: this.#counters,
       fallbackReason: (member, to, sizeBytes) => this.#machine.packetFallback(member, to, sizeBytes, system.now()),
       write: (member, packet, call) => this.#input({ kind: 'packet', member, packet, call }),
-      open: (member) => this.#input({ kind: 'open', member }),
+      open: (member) => this.open(member),
     }
     return new PacketCarrier(connections, endpoint)
   }
@@ -560,6 +590,8 @@ export class Messaging {
         return this.#notTaken(effect)
       case 'packets':
         return this.#receivePackets(effect)
+      case 'clock':
+        return this.#clocks?.receive(effect.member, effect.frame)
       case 'connect':
         return this.#streams.connect(effect)
       case 'close':

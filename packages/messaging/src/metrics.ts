@@ -36,6 +36,11 @@ export interface MessagingMetrics {
   readonly sentByName: ReadonlyMap<string, RequestMetrics>
   /** Calls of this member's handlers by name, notifications included. Names without a handler, and those beyond the first 100, share the key `_OTHER`. */
   readonly handledByName: ReadonlyMap<string, RequestMetrics>
+  /**
+   * The members that `HEARSAY_CLOCK_SKEW` currently names, with the milliseconds by which each clock is ahead of the majority's (negative if behind). Without a
+   * majority, the reference is the local clock. Only a node compares clocks.
+   */
+  readonly clockSkewsMs?: ReadonlyMap<string, number>
 }
 
 export class Counters {

@@ -2,6 +2,7 @@
 import type { ConnectionHandler, MemberConnection, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
 import type { Encryption } from '@hearsay/wire'
 import type { MessagingError } from './errors.ts'
+import type { ClockFrame } from './frames.ts'
 import type { HandlerFailure, UnfinishedCalls } from './handlers.ts'
 import type { ReceivedMessages } from './received-messages.ts'
 import type { MessagingSystem } from './system.ts'
@@ -80,6 +81,16 @@ export interface TopicsPort {
   /** Receives the content of a topic frame. The bytes are valid only during the call. */
   receive(member: string, content: Uint8Array): void
   close(error: MessagingError): void
+}
+
+/** What messaging needs of the clock monitor. */
+export interface ClocksPort {
+  /** Called for each new connection. `isSupported`: the member exchanges clock frames. */
+  opened(member: string, isSupported: boolean): void
+  receive(member: string, frame: ClockFrame): void
+  /** How far each reported clock is ahead, in milliseconds by member name. */
+  skewsMs(): ReadonlyMap<string, number>
+  close(): void
 }
 
 /** Receives the result of sending a frame: an acknowledgement or an error. */

@@ -3,7 +3,16 @@ import { concatBytes } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
 import type { TransportStream } from '@hearsay/transport'
 import { BatchReader, BatchSealer } from './batches.ts'
-import { carriesPackets, Handshake, hasHeaders, hasSessions, isHello, lacksStore, runOf } from './handshake.ts'
+import {
+  carriesPackets,
+  Handshake,
+  hasClocks,
+  hasHeaders,
+  hasSessions,
+  isHello,
+  lacksStore,
+  runOf,
+} from './handshake.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberConnection, MessagingHost } from './options.ts'
@@ -59,6 +68,10 @@ export class Streams {
       answer: (_member, hello) => (this.#isClosed || !isHello(hello) ? undefined : this.#handshake.newHello()),
       opened: (connection) => this.#opened(connection),
     })
+  }
+
+  offerClocks(): void {
+    this.#handshake.offerClocks()
   }
 
   connect(dial: Dial): void {
@@ -136,6 +149,7 @@ export class Streams {
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
       hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
       lacksStore: lacksStore(hello),
+      hasClocks: hasClocks(hello) && hasClocks(ownHello),
     })
     const { remote } = stream
     const take = (bytes: Uint8Array): void => onBatch(id, bytes, remote)

@@ -8,7 +8,16 @@ export interface MessagingSystem extends DriverSystem {
   afterIo(run: () => void): void
 }
 
-export const nodeSystem: MessagingSystem = { ...nodeClock, arm: (delayMs, run) => nodeClock.arm(delayMs, run, false) }
+/** The system of a node, which also compares its wall clock with those of its peers. */
+export interface SystemWithWallClock extends MessagingSystem {
+  /** Unix time in milliseconds. */
+  wallNow(): number
+}
+
+export const nodeSystem: SystemWithWallClock = {
+  ...nodeClock,
+  arm: (delayMs, run) => nodeClock.arm(delayMs, run, false),
+}
 
 /** Returns `count` cryptographically random bytes. */
 export const randomBytes = (count: number): Uint8Array => randomFillSync(new Uint8Array(count))

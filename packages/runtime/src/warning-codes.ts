@@ -35,6 +35,11 @@ export type WarningCode =
    */
   | 'HEARSAY_CLOCK_BEHIND'
   /**
+   * The clock of `member` is more than 3 s from the majority's or, without a majority, from this member's. Fix:
+   * synchronize the clocks (NTP).
+   */
+  | 'HEARSAY_CLOCK_SKEW'
+  /**
    * Two clusters have merged, for example through a shared seed. Fix: if this is unintended, restart the members of one
    * cluster with a different `label` (`-memberlist.cluster-label`).
    */

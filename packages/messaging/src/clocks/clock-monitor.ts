@@ -1,0 +1,184 @@
+/**
+ * Measures the clocks of peers by request and response, as NTP does, and reports those that disagree. An estimate outlives its connection, which closes
+ * when it is idle, and lasts until the member is gone.
+ */
+import type { Memberlist, MemberProblem } from '@hearsay/membership'
+import type { ProblemLogger } from '@hearsay/runtime'
+import { watchClockJumps } from '@hearsay/runtime/internal'
+import type { ClockFrame } from '../frames.ts'
+import type { Messaging } from '../messaging.ts'
+import type { ClocksPort } from '../options.ts'
+import type { SystemWithWallClock } from '../system.ts'
+import { PeerClocks } from './peer-clocks.ts'
+import { findSkews, type Skew, skewProblem } from './skew.ts'
+
+/** Interval at which one connected peer is measured again, and every peer that is reported or has not responded. */
+const REFRESH_MS = 30_000
+/** Delay between a change of the estimates and their review. It is also the interval between the requests of a survey. */
+const REVIEW_MS = 1000
+/** Requests that a survey sends to a peer before it ends without that peer. */
+const SURVEY_ATTEMPTS = 5
+/** The estimate of a peer without a connection is dropped when it has not responded for this long. */
+const RESPONSE_TIMEOUT_MS = 120_000
+
+interface ClockMonitorOptions {
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging
+  readonly system: SystemWithWallClock
+  readonly logger: ProblemLogger | undefined
+}
+
+export class ClockMonitor implements ClocksPort {
+  readonly #options: ClockMonitorOptions
+  readonly #system: SystemWithWallClock
+  readonly #clocks = new PeerClocks()
+  #skews = new Map<string, Skew>()
+  /** The start of the latest survey, which measures all peers. Older estimates may be outdated, and raise no alarm. */
+  #surveyedAtMs = Number.NEGATIVE_INFINITY
+  /** Reviews left until the current survey ends; 0 if there is none. */
+  #surveyAttempts = 0
+  #cancelReview: (() => void) | undefined
+  #cancelRefresh: (() => void) | undefined
+  #stopWatching: (() => void) | undefined
+  #isClosed = false
+
+  constructor(options: ClockMonitorOptions) {
+    this.#options = options
+    this.#system = options.system
+    options.messaging.attachClocks(this)
+    options.memberlist.on('member', ({ type, member }) => {
+      if (type === 'fail' || type === 'leave') this.#forget(member.name)
+    })
+  }
+
+  /** Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median. */
+  clusterOffsetMs(): number {
+    const ownOriginMs = this.#ownOriginMs
+    return Math.round(this.#clocks.clusterOriginMs(ownOriginMs) - ownOriginMs) || 0
+  }
+
+  problems(): MemberProblem[] {
+    return Array.from(this.#skews.values(), (skew) => skewProblem(skew, this.#options.memberlist.name))
+  }
+
+  /** How far each reported clock is ahead, in milliseconds by member name. */
+  skewsMs(): ReadonlyMap<string, number> {
+    return new Map(Array.from(this.#skews, ([member, { aheadMs }]) => [member, Math.round(aheadMs)]))
+  }
+
+  opened(member: string, isSupported: boolean): void {
+    this.#clocks.add(member, isSupported, (name) => this.#options.messaging.isConnected(name))
+    this.#changed()
+    // The other side does the same, so one response is enough.
+    if (isSupported) this.#send(member, 1)
+    if (this.#stopWatching || this.#isClosed) return
+    this.#stopWatching = watchClockJumps(this.#system, () => this.#survey())
+    this.#cancelRefresh = this.#system.arm(REFRESH_MS, () => this.#refresh())
+  }
+
+  receive(member: string, { replies, wallMs, sentAtMs, echoMs }: ClockFrame): void {
+    this.#clocks.record(member, wallMs, echoMs, this.#system.now())
+    if (replies > 0) this.#send(member, replies - 1, sentAtMs)
+    this.#changed()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#stopWatching?.()
+    this.#cancelRefresh?.()
+    this.#cancelReview?.()
+  }
+
+  get #ownOriginMs(): number {
+    return this.#system.wallNow() - this.#system.now()
+  }
+
+  #send(member: string, replies: number, echoMs?: number): void {
+    const system = this.#system
+    const frame: ClockFrame = { kind: 'clock', replies, wallMs: system.wallNow(), sentAtMs: system.now(), echoMs }
+    this.#options.messaging.sendClock(member, frame)
+  }
+
+  /** Starts an exchange from which both sides get a measurement. A new connection starts one by itself. */
+  #measure(member: string): void {
+    const { messaging } = this.#options
+    const peer = this.#clocks.all.get(member)
+    if (!peer?.isSupported) return
+    peer.requestedAtMs ??= this.#system.now()
+    if (messaging.isConnected(member)) this.#send(member, 2)
+    else messaging.open(member)
+  }
+
+  #forget(member: string): void {
+    this.#skews.delete(member)
+    if (this.#clocks.delete(member)) this.#changed()
+  }
+
+  #changed(): void {
+    if (this.#isClosed) return
+    this.#clocks.update(this.#ownOriginMs)
+    this.#cancelReview ??= this.#system.arm(REVIEW_MS, () => this.#review())
+  }
+
+  /** Finds drift, for which no event exists, at a cost that does not grow with the cluster. */
+  #refresh(): void {
+    const { memberlist, messaging } = this.#options
+    const now = this.#system.now()
+    this.#cancelRefresh = this.#system.arm(REFRESH_MS, () => this.#refresh())
+    let oldest = { member: undefined as string | undefined, measuredAtMs: now - REFRESH_MS }
+    for (const [member, { isSupported, measuredAtMs, requestedAtMs }] of Array.from(this.#clocks.all)) {
+      const isConnected = messaging.isConnected(member)
+      const status = memberlist.member(member)?.status
+      const isLost = (status !== 'alive' && status !== 'suspect') || now - (requestedAtMs ?? now) >= RESPONSE_TIMEOUT_MS
+      if (isLost && !isConnected) this.#forget(member)
+      else if (requestedAtMs !== undefined || this.#skews.has(member)) this.#measure(member)
+      else if (isSupported && isConnected && measuredAtMs <= oldest.measuredAtMs) oldest = { member, measuredAtMs }
+    }
+    if (oldest.member !== undefined) this.#measure(oldest.member)
+    if (this.#skews.size > 0) this.#changed()
+  }
+
+  /** Measures every peer: after a step of the local clock, which they must learn of, and before a new skew is reported. */
+  #survey(): void {
+    this.#surveyedAtMs = this.#system.now()
+    this.#surveyAttempts = SURVEY_ATTEMPTS
+    for (const member of this.#awaited()) this.#measure(member)
+    this.#cancelReview?.()
+    this.#cancelReview = undefined
+    this.#changed()
+  }
+
+  /** Peers that have not responded since the latest survey began. */
+  #awaited(): string[] {
+    return Array.from(this.#clocks.all).flatMap(([member, { isSupported, measuredAtMs }]) =>
+      isSupported && measuredAtMs < this.#surveyedAtMs ? [member] : [],
+    )
+  }
+
+  #review(): void {
+    this.#cancelReview = undefined
+    const isSurveying = this.#surveyAttempts > 0
+    const awaited = isSurveying && --this.#surveyAttempts > 0 ? this.#awaited() : []
+    for (const member of awaited) this.#measure(member)
+    if (awaited.length > 0) return this.#changed()
+    this.#surveyAttempts = 0
+    const skews = this.#findSkews()
+    const added = skews.filter(({ member }) => !this.#skews.has(member))
+    if (added.length > 0 && !isSurveying) return this.#survey()
+    this.#skews = new Map(skews.map((skew) => [skew.member, skew]))
+    for (const skew of added) {
+      const { code, message } = skewProblem(skew, this.#options.memberlist.name)
+      this.#options.logger?.warn(message, { member: skew.member, aheadSeconds: Math.round(skew.aheadMs / 1000), code })
+    }
+  }
+
+  #findSkews(): Skew[] {
+    const isReported = (member: string): boolean => this.#skews.has(member)
+    const peers = Array.from(this.#clocks.all).flatMap(([member, { estimate, measuredAtMs }]) => {
+      const isUsable = estimate && Number.isFinite(estimate.errorMs)
+      return isUsable && (measuredAtMs >= this.#surveyedAtMs || isReported(member)) ? [{ member, ...estimate }] : []
+    })
+    const own = { member: this.#options.memberlist.name, originMs: this.#ownOriginMs, errorMs: 0 }
+    return findSkews(own, peers, isReported)
+  }
+}
