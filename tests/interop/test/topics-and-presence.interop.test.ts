@@ -7,7 +7,12 @@ import { MemberlistPeer } from '../src/memberlist-peer.ts'
 import { aliveIn, ourNode } from '../src/our-node.ts'
 import { waitFor } from '../src/wait-for.ts'
 
-const zoneAware = { 'zone-aware-routing.enabled': true, 'zone-aware-routing.instance-availability-zone': 'a' }
+// In a zone without a bridge, dskit skips zone-aware routing and logs a warning.
+const zoneAware = {
+  'zone-aware-routing.enabled': true,
+  'zone-aware-routing.instance-availability-zone': 'a',
+  'zone-aware-routing.role': 'bridge',
+}
 const peers: [string, () => Promise<MemberlistPeer | DskitPeer>, NodeOptions][] = [
   ['memberlist', () => MemberlistPeer.start({ name: 'go', meta: 'role=db' }), { kvTraffic: false }],
   ['dskit', () => DskitPeer.start('go', zoneAware), { profile: 'mimir', zoneAwareRouting: { zone: 'a' } }],
@@ -31,6 +36,12 @@ it.each(peers)('tags, topics and presence work beside %s', async (_, startGo, op
   entry.untrack()
   await waitFor('the user is offline', () => two.presence('lobby').size === 0)
 
+  // dskit parses the metadata only when it selects gossip targets, which can be later than all of the above.
+  if (go instanceof DskitPeer) {
+    const selections = () => go.metric('memberlist_client_zone_aware_routing_select_nodes_total')
+    const before = await selections()
+    await waitFor('dskit has routed by zone', async () => (await selections()) > before + 1)
+  }
   expect(go.complaints()).toEqual([])
   expect(go.events.filter(({ event }) => event === 'message')).toEqual([])
   expect([...one.problems(), ...two.problems()]).toEqual([])
