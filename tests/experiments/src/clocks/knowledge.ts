@@ -1,0 +1,122 @@
+/**
+ * What each member has certainly received: a lower bound, derived from its own edits, its reads, and the time for which
+ * it has been connected to others. It uses no timestamp of the store.
+ */
+import { type Fault, HOUR_MS, type Key, SETTLE_MS, SNAPSHOT_MS } from './case.ts'
+import type { Moment } from './history.ts'
+
+/** A change reaches a member on an established connection within this time. */
+const SPREAD_MS = 3000
+/** Timestamps further ahead than this may be refused. The limit is an hour; the rest allows for rounding and delays. */
+export const PLAUSIBLE_MS = HOUR_MS - 5000
+
+/** A write or deletion of one part of a key. */
+export interface Operation {
+  readonly key: Key
+  /** `undefined`: the whole key. */
+  readonly part: string | undefined
+  /** `undefined`: a deletion. */
+  readonly value: number | undefined
+  readonly member: number
+  /** Distinguishes the processes of all members. */
+  readonly process: number
+  readonly atMs: number
+  /** Bounds of the wall-clock time at which it expires. They differ only if the model cannot tell which write it continues. */
+  readonly deadline: Deadline
+  /** The latest time by which the store may order it: its writer's clock, or that of an operation that it has to follow. */
+  readonly datedMs: number
+  /** The kept value that it writes back. */
+  readonly copy: number | undefined
+  /** Operations that its writer had seen, which therefore cannot remove it. */
+  readonly follows: ReadonlySet<Operation>
+  /** Writes that must not be visible once it has arrived. */
+  readonly replaces: ReadonlySet<Operation>
+  /** It may take effect, but need not. */
+  readonly isOptional: boolean
+  /** Its writer's clock was more than an hour off, and the writer was warned. Such an operation is optional. */
+  readonly isExcused: boolean
+  /** Whether some member's clock has passed the deadline. */
+  hasLapsed: boolean
+}
+
+export interface Deadline {
+  readonly earliestMs: number
+  readonly latestMs: number
+}
+
+export class Member {
+  offsetMs = 0
+  /** `undefined` while it is stopped. */
+  process: number | undefined
+  isCutOff = false
+  /** When it last started, or its clock was stepped. */
+  disturbedAtMs = 0
+  /** Operations whose effect it has, even if they have expired, with the monotonic time since when. */
+  readonly knows = new Map<Operation, number>()
+  /** Writes whose value it has received, and has not expired by its own clock since. */
+  readonly holds = new Map<Operation, number>()
+
+  /** A member whose clock is far behind may refuse or hide what looks as if it came from the future. */
+  mayRefuse({ datedMs }: Operation, trueMs: number): boolean {
+    return this.offsetMs < 0 && datedMs > trueMs + this.offsetMs + PLAUSIBLE_MS
+  }
+}
+
+export class Knowledge {
+  readonly members: readonly Member[]
+  readonly #hasDataDir: boolean
+  #processCount = 0
+  #partitionedAtMs = 0
+
+  constructor(size: number, hasDataDir: boolean) {
+    this.members = Array.from({ length: size }, () => new Member())
+    this.#hasDataDir = hasDataDir
+  }
+
+  apply(fault: Fault, atMs: number): void {
+    if (fault.kind === 'skip') for (const member of this.members) member.disturbedAtMs = atMs
+    else if (fault.kind === 'partition') {
+      if (fault.members.length > 0 || this.members.some(({ isCutOff }) => isCutOff)) this.#partitionedAtMs = atMs
+      for (const [index, member] of this.members.entries()) member.isCutOff = fault.members.includes(index)
+    } else {
+      const member = this.members[fault.member]!
+      member.disturbedAtMs = atMs
+      if (fault.kind === 'clock') member.offsetMs = fault.offsetMs
+      else if (fault.kind === 'start') member.process = ++this.#processCount
+      else {
+        member.process = undefined
+        const savedAtMs = !this.#hasDataDir ? -1 : fault.kind === 'crash' ? atMs - SNAPSHOT_MS - 500 : atMs
+        for (const known of [member.knows, member.holds])
+          for (const [operation, sinceMs] of known) if (sinceMs > savedAtMs) known.delete(operation)
+      }
+    }
+  }
+
+  /** Lets connected members exchange what they have had for long enough, and applies expiry. */
+  advance(operations: readonly Operation[], now: Moment): void {
+    const running = this.members.filter(({ process }) => process !== undefined)
+    for (const from of running)
+      for (const to of running) {
+        const sinceMs = Math.max(from.disturbedAtMs, to.disturbedAtMs, this.#partitionedAtMs)
+        if (from !== to && from.isCutOff === to.isCutOff && now.atMs - sinceMs >= SETTLE_MS) transfer(from, to, now)
+      }
+    for (const operation of operations)
+      for (const member of this.members) {
+        if (member.process === undefined || now.trueMs + member.offsetMs < operation.deadline.earliestMs) continue
+        operation.hasLapsed = true
+        member.holds.delete(operation)
+      }
+  }
+}
+
+function transfer(from: Member, to: Member, { atMs, trueMs }: Moment): void {
+  for (const kind of ['knows', 'holds'] as const)
+    for (const [operation, sinceMs] of from[kind]) {
+      if (to[kind].has(operation)) continue
+      if (atMs - sinceMs < (operation.process === from.process ? SPREAD_MS : SETTLE_MS)) continue
+      if (from.mayRefuse(operation, trueMs) || to.mayRefuse(operation, trueMs)) continue
+      // While the clock that dated it is still wrong, others refuse it, so their writes are concurrent with it.
+      if (from.offsetMs !== 0 && operation.datedMs > trueMs + to.offsetMs + PLAUSIBLE_MS) continue
+      to[kind].set(operation, atMs)
+    }
+}

@@ -1,0 +1,192 @@
+/**
+ * The model of the store: a list of operations, and for each what its writer had seen. It does not decide between
+ * concurrent operations, so it yields every result that a read may have.
+ */
+import { type Key, MINUTE_MS, typeOf } from './case.ts'
+import type { Edited, Event, Moment } from './history.ts'
+import { type Deadline, type Knowledge, type Member, type Operation, PLAUSIBLE_MS } from './knowledge.ts'
+
+const NEVER = Number.POSITIVE_INFINITY
+/** The store rounds times to milliseconds. */
+const ROUNDING_MS = 2
+const permanent: Deadline = { earliestMs: NEVER, latestMs: NEVER }
+
+const spanning = (deadlines: readonly Deadline[]): Deadline => ({
+  earliestMs: Math.min(...deadlines.map(({ earliestMs }) => earliestMs)),
+  latestMs: Math.max(...deadlines.map(({ latestMs }) => latestMs)),
+})
+
+type EditEvent = Edited & Moment
+type Details = Partial<Pick<Operation, 'value' | 'deadline' | 'copy' | 'isOptional'>>
+
+interface Kept {
+  readonly key: Key
+  readonly parts: readonly { readonly part: string; readonly value: number; readonly deadline: Deadline }[]
+}
+
+export class Model {
+  readonly operations: Operation[] = []
+  readonly #byKey = new Map<Key, Operation[]>()
+  readonly #kept = new Map<number, Kept>()
+  /** The process that made each addition to a counter. */
+  readonly #adders = new Map<string, number>()
+  readonly #knowledge: Knowledge
+  readonly #events: readonly Event[]
+
+  constructor(knowledge: Knowledge, events: readonly Event[]) {
+    this.#knowledge = knowledge
+    this.#events = events
+  }
+
+  /** The operations on a key, or those that affect one of its parts. */
+  on(key: Key, part?: string): readonly Operation[] {
+    const all = this.#byKey.get(key) ?? []
+    return part === undefined ? all : all.filter((each) => (each.part ?? part) === part)
+  }
+
+  /** The operation that a member has, and that rules out a write. */
+  replacementOf(write: Operation, member: Member, trueMs: number): Operation | undefined {
+    return this.on(write.key).find((each) => {
+      if (!each.replaces.has(write) || each.isOptional || member.mayRefuse(each, trueMs)) return false
+      const isOver = each.value === undefined || isExpired(each, member, trueMs)
+      return isOver ? member.knows.has(each) : member.holds.has(each)
+    })
+  }
+
+  /** The writes of a part that a member may read. */
+  readable(key: Key, part: string, member: Member, trueMs: number): Operation[] {
+    return this.on(key, part).filter(
+      (each) =>
+        each.value !== undefined && !isExpired(each, member, trueMs) && !this.replacementOf(each, member, trueMs),
+    )
+  }
+
+  /** A write that a member has, and that no deletion or expiry can have removed. The part must then be visible. */
+  required(key: Key, part: string, member: Member, trueMs: number): Operation | undefined {
+    const all = this.on(key, part)
+    const isHeld = (each: Operation): boolean =>
+      member.holds.has(each) && !each.isOptional && !member.mayRefuse(each, trueMs)
+    const removers = all.filter((each) => each.value === undefined || (each.hasLapsed && !isHeld(each)))
+    return all.findLast((each) => isHeld(each) && removers.every((remover) => each.follows.has(remover)))
+  }
+
+  apply(event: EditEvent): void {
+    const { key, trueMs } = event
+    const member = this.#knowledge.members[event.member]!
+    if (event.kind === 'delete') this.#add(event, undefined)
+    else if (event.kind === 'remove') for (const part of event.parts) this.#add(event, part)
+    else if (event.kind === 'write-back') this.#writeBack(event, this.#kept.get(event.id)!)
+    else if (event.kind === 'keep') {
+      const parts = Object.entries(event.before).map(([part, value]) => {
+        const writes = this.readable(key, part, member, trueMs).filter((each) => each.value === value)
+        // Without any, the read has already been reported.
+        const deadline =
+          writes.length > 0 ? spanning(writes.map((each) => each.deadline)) : { earliestMs: 0, latestMs: NEVER }
+        return { part, value: typeOf(key) === 'counter' ? 1 : value, deadline }
+      })
+      this.#kept.set(event.id, { key, parts })
+    } else {
+      const { ttlMs = NEVER, windowMs } = event.lifetime
+      const clockMs = trueMs + member.offsetMs
+      const endMs = windowMs ? (Math.floor(clockMs / windowMs) + 1) * windowMs : clockMs + ttlMs
+      const deadline = { earliestMs: endMs - ROUNDING_MS, latestMs: endMs + ROUNDING_MS }
+      if (typeOf(key) === 'counter') this.#count(event, event.part, deadline)
+      else this.#add(event, event.part, { value: event.value, deadline })
+    }
+  }
+
+  /** The additions of one process form one count, which expires as a whole, at the latest deadline that any of them has set. */
+  #count(event: EditEvent, part: string, own: Deadline): void {
+    const { key, before, trueMs } = event
+    const member = this.#knowledge.members[event.member]!
+    const earlier = [...this.#adders].filter(([, process]) => process === member.process).map(([name]) => name)
+    const continued = earlier.filter((name) => name in before)
+    const writes = continued.flatMap((name) => this.readable(key, name, member, trueMs))
+    const limits = [own, ...writes.map((each) => each.deadline)].filter(({ earliestMs }) => earliestMs < NEVER)
+    const latest = limits.reduce((a, b) => (b.latestMs > a.latestMs ? b : a), limits[0] ?? permanent)
+    // What survived a concurrent `clear`, or was written back, may be a separate count.
+    const isUnsure =
+      continued.length > 0 &&
+      this.on(key).some(
+        (each) =>
+          each.copy !== undefined ||
+          (each.value === undefined &&
+            continued.some((name) => !writes.some((write) => write.part === name && write.follows.has(each)))),
+      )
+    const deadline = isUnsure ? spanning([own, ...limits]) : latest
+    for (const name of continued) this.#add(event, name, { value: 1, deadline, isOptional: isUnsure })
+    // A count that has expired on its own writer is replaced by the new one.
+    for (const name of earlier)
+      if (!(name in before) && this.on(key, name).some((each) => each.value !== undefined))
+        this.#add(event, name, { isOptional: true })
+    this.#adders.set(part, member.process!)
+    this.#add(event, part, { value: 1, deadline })
+  }
+
+  /** A part without a live counterpart is a new write that keeps its deadline. Otherwise the two merge, and either may win. */
+  #writeBack(event: Extract<EditEvent, { readonly kind: 'write-back' }>, kept: Kept): void {
+    const { key, before, after, id: copy } = event
+    const type = typeOf(key)
+    const present = Object.keys(before)
+    for (const part of present) {
+      const isOmitted = event.via === 'update' && !kept.parts.some((each) => each.part === part)
+      if (type === 'counter' ? !(part in after) : isOmitted) this.#add(event, part)
+    }
+    // A count from another key may replace a concurrent one of the same process.
+    if (type === 'counter' && kept.key !== key) this.#add(event, undefined, { isOptional: true })
+    for (const { part, value, deadline } of kept.parts) {
+      const hasCounterpart = type === 'counter' ? present.length > 0 : part in before
+      const hasLost = hasCounterpart && type !== 'counter' && part in after && after[part] !== value
+      if (!hasLost) this.#add(event, part, { value, deadline, copy, isOptional: hasCounterpart })
+    }
+  }
+
+  #add(event: EditEvent, part: string | undefined, details: Details = {}): void {
+    const { key, atMs, trueMs } = event
+    const { value, deadline = permanent, copy } = details
+    const member = this.#knowledge.members[event.member]!
+    const clockMs = trueMs + member.offsetMs
+    const seen = this.on(key, part).filter((each) => member.knows.has(each) || member.holds.has(each))
+    const dates = [...this.on(key), ...(copy ? this.on(this.#kept.get(copy)!.key) : [])].map((each) => each.datedMs)
+    const datedMs = Math.max(clockMs, ...dates.filter((each) => each <= clockMs + PLAUSIBLE_MS + 10_000))
+    const isFarAhead = datedMs > trueMs + PLAUSIBLE_MS
+    const isFarBehind = member.offsetMs < 0 && Math.max(trueMs, ...dates) > clockMs + PLAUSIBLE_MS
+    const isExcused = (isFarAhead || isFarBehind) && this.#isWarned(event)
+    const isLastWriter = typeOf(key) === 'register' || typeOf(key) === 'map'
+    const isReplaced = (write: Operation): boolean => {
+      if (value === undefined) return member.holds.has(write)
+      if (copy !== undefined) return false
+      // In a set or counter, a process replaces only its own write. Those of others last as long as they would have.
+      return isLastWriter || (write.process === member.process && write.copy === undefined && member.holds.has(write))
+    }
+    // A copy may keep its old timestamp, and then loses to a write that is hidden here but live elsewhere.
+    const isLiveElsewhere = (each: Operation): boolean =>
+      each.value !== undefined &&
+      this.#knowledge.members.some((other) => !isExpired(each, other, trueMs)) &&
+      !this.replacementOf(each, member, trueMs)
+    const operation: Operation = {
+      ...{ key, part, value, deadline, copy, atMs, datedMs, isExcused },
+      member: event.member,
+      process: member.process!,
+      follows: new Set(copy === undefined ? seen : seen.filter((each) => !isLiveElsewhere(each))),
+      replaces: new Set(seen.filter((each) => each.value !== undefined && isReplaced(each))),
+      isOptional: isExcused || (details.isOptional ?? false),
+      hasLapsed: false,
+    }
+    this.operations.push(operation)
+    this.#byKey.set(key, [...this.on(key), operation])
+    member.knows.set(operation, atMs)
+    if (value !== undefined) member.holds.set(operation, atMs)
+  }
+
+  /** Whether the writer got a clock warning after its clock was last stepped, or in the minute for which warnings are throttled. */
+  #isWarned({ member, atMs }: EditEvent): boolean {
+    const own = this.#events.filter((event) => 'member' in event && event.member === member)
+    const steppedAtMs = own.findLast((event) => event.kind === 'clock' && event.atMs <= atMs)?.atMs ?? atMs
+    const sinceMs = Math.min(steppedAtMs, atMs - MINUTE_MS)
+    return own.some((event) => event.kind === 'warning' && event.atMs >= sinceMs)
+  }
+}
+
+export const isExpired = ({ deadline }: Operation, { offsetMs }: Member, trueMs: number): boolean =>
+  trueMs + offsetMs >= deadline.latestMs

@@ -1,0 +1,21 @@
+// Goal: seeds of the whole-node simulation that lose a confirmed write, or bring back a removed one, keep every invariant.
+import { describe, expect, it } from 'vitest'
+import { drawClocksCase } from '../src/clocks/case.ts'
+import { clocksTrial } from '../src/clocks/trial.ts'
+
+describe('known failing seeds of the store under wrong clocks', () => {
+  it.fails.each([
+    [7, 'register/1', 'a value that is written back after its tombstone was purged stays'],
+    [1, 'set/2', 'a value from another key stays in a key that was deleted'],
+    [3, 'counter/1', 'a deleted counter can be written back'],
+    [245, 'map/1', 'a deletion by a clock that was hours ahead does not remove a later write when its time comes'],
+    [165, 'map/2', 'a reader whose clock is ahead does not expire an entry for the others'],
+    [146, 'map/1', 'a value that was replaced twice does not return when the last replacement has expired'],
+    [5, 'register/2', 'a value from a clock that was ahead does not return when its replacement has expired'],
+    [223, 'map/1', 'a deletion by a clock that is ahead does not prolong the next write'],
+    [231, 'map/2', 'a write by a clock that was days behind wins over what its writer had read'],
+  ] as const)('seed %i, %s: %s', { timeout: 60_000 }, async (seed, key, _) => {
+    const { violations } = await clocksTrial(drawClocksCase(seed))
+    expect(violations.filter((violation) => violation.key === key)).toEqual([])
+  })
+})
