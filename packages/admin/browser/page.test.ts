@@ -1,6 +1,7 @@
 // Goal: whoever opens the page sees at a glance whether the cluster is well, and why not. Method: a real Chromium looks at real members
 // on a network inside this process, while one dies and the network is cut; and at five hundred that are only told of.
-import { ringDesc } from '@hearsay/node'
+import { nodeSystem } from '@hearsay/membership'
+import { createNode, ringDesc } from '@hearsay/node'
 import axe from 'axe-core'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -70,6 +71,25 @@ it('opens on the ring with an unhealthy instance, names it, and shows no share f
     expect(shares).toEqual([expect.stringContaining('%'), expect.stringContaining('%'), 'none'])
   } finally {
     await looking.close()
+    await all.close()
+  }
+})
+
+it('names a member whose clock is wrong, until it is corrected', async () => {
+  const all = await cluster(2)
+  let aheadMs = 90_000
+  const system = { ...nodeSystem(), wallNow: () => Date.now() + aheadMs }
+  const fast = await createNode({ name: 'fast', transport: all.network, join: [all.nodes[0]!.address], system })
+  const looking = await look(browser, all.nodes[0]!)
+  try {
+    await headline(looking.page, 'Clocks disagree')
+    await looking.page.getByText(/The clock of fast is \d+ s ahead of the majority/).waitFor()
+    await looking.picture('clock')
+    aheadMs = 0
+    await headline(looking.page, 'All 3 members are healthy')
+  } finally {
+    await looking.close()
+    await fast.close()
     await all.close()
   }
 })

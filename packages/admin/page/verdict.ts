@@ -28,23 +28,28 @@ export function verdict(
   const known = alive.length + suspect.length + dead.length
   const lost = suspect.length + dead.length
   if (!node.joined) return notJoined(node, alive.length)
-  const problem = node.problems?.[0]
+  const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
+  // A wrong clock may be another member's, and must not hide a failure.
+  const problem = node.problems?.find((each) => !skews.includes(each))
+  const clocks = skews.slice(0, 3).map(({ message }) => sentence(message))
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
   const finding = node.findings?.[0]
-  const ringFault = finding ? ` ${finding.summary}.` : ''
+  const otherFaults = [...(finding ? [`${finding.summary}.`] : []), ...clocks].map((text) => ` ${text}`).join('')
   if (lost >= 2 && lost * 3 >= known)
     return {
       tone: 'bad',
       headline: `${count(lost)} of ${count(known)} members are unreachable`,
-      detail: `${names([...dead, ...suspect], 6)}. This many failures at once suggest a network partition.${ringFault}`,
+      detail: `${names([...dead, ...suspect], 6)}. This many failures at once suggest a network partition.${otherFaults}`,
     }
   if (dead.length > 0)
     return {
       tone: 'bad',
       headline: dead.length === 1 ? `${dead[0]} is dead` : `${count(dead.length)} members are dead`,
-      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${others(alive.length)}${ringFault}`,
+      detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${others(alive.length)}${otherFaults}`,
     }
-  if (finding?.severity === 'error') return { tone: 'bad', headline: finding.summary, detail: advice(node) }
+  if (finding?.severity === 'error')
+    return { tone: 'bad', headline: finding.summary, detail: [advice(node), ...clocks].join(' ') }
+  if (clocks.length > 0) return { tone: 'warn', headline: 'Clocks disagree', detail: clocks.join(' ') }
   if (suspect.length > 0)
     return {
       tone: 'warn',

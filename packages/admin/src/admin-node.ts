@@ -73,6 +73,8 @@ export interface MessagingCounters {
   readonly sentByName?: ReadonlyMap<string, RequestCounts>
   /** Calls of this member's handlers, by name. Nodes of earlier releases do not have it. */
   readonly handledByName?: ReadonlyMap<string, RequestCounts>
+  /** How far each clock that disagrees is ahead, in milliseconds by member. Nodes of earlier releases do not have it. */
+  readonly clockSkewsMs?: ReadonlyMap<string, number>
 }
 
 /** The durations of the finished requests of one name, and how many of them failed. */
@@ -118,7 +120,7 @@ export interface AdminNode {
   /** Membership events from now on, until `signal` aborts. */
   events(options: { readonly signal: AbortSignal }): AsyncIterable<MemberEvent>
   seeds(): readonly SeedStatus[]
-  /** Problems that an operator must fix before other members can see this one. Default: no known problems. */
+  /** Problems that an operator must fix, such as an unreachable address or a wrong clock. Default: no known problems. */
   problems?(): readonly MemberProblem[]
   readonly kv: AdminKv
   /** Whether values with this codec are replicated to other members. Default: all are. */

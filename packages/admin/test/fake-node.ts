@@ -148,6 +148,7 @@ export class FakeNode implements AdminNode {
         topicMessagesDelivered: 72,
         topicGaps: 73,
         subscriptions: 74,
+        clockSkewsMs: new Map([['b', -7500]]),
         requestsSent: 53,
         requestsReceived: 54,
         bytesSent: 55,

@@ -37,6 +37,7 @@ describe('the verdict', () => {
   const members = (...states: readonly ('alive' | 'suspect' | 'dead' | 'left')[]) =>
     states.map((status, index) => memberJson(member(`n${index}`, { status })))
 
+  const skew = { code: 'HEARSAY_CLOCK_SKEW', message: 'the clock of n1 is ahead' } as const
   it.each([
     ['All 3 members are healthy', 'good', members('alive', 'alive', 'alive', 'left'), {}],
     ['Healthy, with no peers', 'calm', members('alive'), {}],
@@ -52,6 +53,8 @@ describe('the verdict', () => {
       members('alive', 'alive'),
       { problems: [{ code: 'HEARSAY_MEMBER_UNREACHABLE', message: 'set the address' }] },
     ],
+    ['Clocks disagree', 'warn', members('alive', 'alive'), { problems: [skew] }],
+    ['n2 is dead', 'bad', members('alive', 'alive', 'dead'), { problems: [skew] }],
     ['Joining …', 'warn', members('alive'), { joined: false, seeds: [{ seed: 'a', outcome: 'pending' }] }],
     [
       'Could not join any seed',
@@ -61,6 +64,11 @@ describe('the verdict', () => {
     ],
   ] as const)('%s', (headline, tone, seen, facts) => {
     expect(verdict({ ...node, ...facts } as NodeJson, seen)).toMatchObject({ headline, tone })
+  })
+
+  it.each(['alive', 'dead'] as const)('names a wrong clock while another member is %s', (state) => {
+    const { detail } = verdict({ ...node, problems: [skew] } as NodeJson, members('alive', 'alive', state))
+    expect(detail).toContain('The clock of n1 is ahead.')
   })
 
   // The record of a dead member is removed after half a minute. Nobody may look before.

@@ -274,6 +274,7 @@ describe('/metrics', () => {
       'hearsay_topic_messages_delivered_total 72',
       'hearsay_topic_gaps_total 73',
       'hearsay_topic_subscriptions 74',
+      'hearsay_clock_skew_seconds{member="b"} -7.5',
       'hearsay_calls_failed_total{code="TIMEOUT"} 58',
       'hearsay_request_errors_total{side="caller",name="get"} 59',
       'hearsay_request_duration_seconds_bucket{side="caller",name="get",le="0.1"} 60',

@@ -56,7 +56,7 @@ export interface ReadyJson {
   /** Whether the node has joined a seed or has no seeds. */
   readonly joined: boolean
   readonly seeds: readonly SeedStatus[]
-  /** Problems that must be fixed before other members can see this one. Absent when there are none. */
+  /** Problems that an operator must fix. They do not affect `ready`. Absent when there are none. */
   readonly problems?: readonly MemberProblem[]
 }
 

@@ -38,6 +38,11 @@ export const connectionMetrics: readonly Definition[] = [
     ({ messaging }) => messaging?.topicGaps,
   ),
   gauge('hearsay_topic_subscriptions', 'Subscriptions of this member', ({ messaging }) => messaging?.subscriptions),
+  gauge(
+    'hearsay_clock_skew_seconds',
+    'How far a clock is ahead of the majority, or without one, of this member; only for members that disagree',
+    ({ messaging }) => messaging?.clockSkewsMs && eachOf('member', messaging.clockSkewsMs, (ms) => ms / 1000),
+  ),
   counter(
     'hearsay_calls_failed_total',
     'Messages and requests from this member that failed, by error code',

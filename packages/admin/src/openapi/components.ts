@@ -87,7 +87,7 @@ const membership: Readonly<Record<string, Schema>> = {
     seeds: listOf(ref('Seed')),
     'problems?': meaning(
       listOf(ref('MemberProblem')),
-      'Problems that must be fixed before other members can see this one',
+      'Problems that an operator must fix, such as an unreachable address or a wrong clock',
     ),
     'reason?': meaning(text, 'Why the node is not ready'),
   }),

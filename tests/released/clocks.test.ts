@@ -1,0 +1,37 @@
+// Goal: members of the released commits do not notice that others compare clocks. Method: their real code, on a network in memory.
+import { expect, it, onTestFinished } from 'vitest'
+import { createNode, type HearsayNode, memoryNetwork, register } from '../../apps/node/src/index.ts'
+import { nodeSystem } from '../../packages/membership/src/index.ts'
+import { importReleased, RELEASES } from './sources.ts'
+
+const patience = { timeout: 60_000 }
+
+it.each(RELEASES)(
+  'a member of %s gets no clock frames, and is not named',
+  async (release) => {
+    const { createNode: createOld } = await importReleased<{ createNode: typeof createNode }>(release, 'node')
+    const transport = memoryNetwork()
+    const noticed: unknown[] = []
+    const warn = (...line: unknown[]) => void noticed.push(line)
+    const old = await createOld({ name: 'old', transport, logger: { debug() {}, info() {}, warn, error: warn } })
+    onTestFinished(() => old.close())
+    let aheadMs = 0
+    const nodes: HearsayNode[] = []
+    for (const name of ['a', 'b', 'c']) {
+      const system = { ...nodeSystem(), wallNow: () => Date.now() + (name === 'c' ? aheadMs : 0) }
+      const node = await createNode({ name, transport, join: [old.address], system, logger: false })
+      onTestFinished(() => node.close())
+      nodes.push(node)
+    }
+    aheadMs = 60_000
+    const named = () => nodes.map((node) => [...node.metrics().messaging.clockSkewsMs!.keys()])
+    await expect.poll(named, patience).toEqual([['c'], ['c'], ['c']])
+
+    await nodes[0]!.kv.update('flag', register, (flag) => flag.set(true))
+    await expect.poll(() => old.kv.get('flag', register)?.value, patience).toBe(true)
+    // The first release has no connections.
+    const { messaging } = old.metrics() as Partial<ReturnType<HearsayNode['metrics']>>
+    expect([noticed, [...(messaging?.drops ?? [])]]).toEqual([[], []])
+  },
+  120_000,
+)
