@@ -142,3 +142,24 @@ it('a partition ring uses the clock of its node', async () => {
   const { owners } = partitionRingDesc.toJson(node.kv.get('partitions', partitionRingDesc)!)
   expect(Math.abs(Number(owners.w0!.updatedTimestamp) - process.options.system.wallNow() / 1000)).toBeLessThan(60)
 })
+
+describe.each([undefined, '/data'])('with the dataDir %s', (dataDir) => {
+  it.each([10, 61, 120, -120])(
+    'a member whose clock was %i minutes ahead leaves, and joins with the right time',
+    async (minutes) => {
+      const optionsOf = (host: number) => ({ name: `w${host}`, node: { dataDir } })
+      const cluster = await RingCluster.of(optionsOf)
+      cluster.hosts[2]!.jumpClock(minutes * MINUTE_MS)
+      await cluster.advance(20_000)
+      await cluster.finish(cluster.workers.get(2)!.node.leave())
+      cluster.hosts[2]!.jumpClock(-minutes * MINUTE_MS)
+      await cluster.start(2, optionsOf(2))
+      // A tombstone that was 61 minutes ahead becomes plausible after a minute.
+      for (const stepMs of [2000, 2 * MINUTE_MS]) {
+        await cluster.advance(stepMs)
+        expect(cluster.misownedKeys()).toEqual([])
+        for (const { ring } of cluster.running) expect(ring.working().map(({ id }) => id)).toEqual(NAMES)
+      }
+    },
+  )
+})
