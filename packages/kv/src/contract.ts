@@ -45,6 +45,19 @@ export interface Removal {
 /** Looks up the removal of a part in the deletion log. */
 export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
 
+/** What a store knows about a merge, beyond its arguments. A type can ignore it, and use `wallNow` for every purpose. */
+export interface MergeContext {
+  /** The local wall clock, for expiry deadlines. `wallNow` can be later, so that an edit is ordered after a deletion. */
+  readonly expiryNow: UnixMs
+  /** The earliest timestamp for a local edit. */
+  readonly stampMs: UnixMs
+  /**
+   * Given for a local edit: when the key was last deleted (0 if never), and the logged removals of its parts. An edit
+   * must be stamped after them, and so must a part that is written back with an older timestamp.
+   */
+  readonly deletions?: { readonly keyDeletedAt: UnixMs; readonly find: FindRemoval } | undefined
+}
+
 /**
  * A mergeable value type (a state-based CRDT). States are immutable: no method may modify its arguments.
  *
@@ -100,11 +113,11 @@ export interface ValueType<State, Json = unknown> {
    * Merges two states. If `incoming` is a local edit, `writer` is this store's unique name, and the edit must be
    * stamped with that name and the current time.
    */
-  merge(state: State, incoming: State, wallNow: UnixMs, writer?: string): Merged<State>
+  merge(state: State, incoming: State, wallNow: UnixMs, writer?: string, context?: MergeContext): Merged<State>
   /**
    * Replaces the state with a local edit. Entries in `state` but not in `next` become tombstones with the current time.
    */
-  replace(state: State, next: State, wallNow: UnixMs, writer?: string): Merged<State>
+  replace(state: State, next: State, wallNow: UnixMs, writer?: string, context?: MergeContext): Merged<State>
   /**
    * Returns the reason why a state is too large for {@link decode}, or `undefined` if it fits. The store rejects such a
    * state because no member could read it. Called on every change, so it must be fast.

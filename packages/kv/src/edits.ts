@@ -328,6 +328,11 @@ function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unk
         'CODEC_MISMATCH',
         `${quote(key)}: the stored value does not have type ${codecId}. Use one value type per key.`,
       )
+    case 'deleted':
+      return new KvError(
+        'KEY_DELETED',
+        `${quote(key)}: the value has entries from before a deletion, which would remove them again. Write them as new entries.`,
+      )
     case 'store-full':
       return new KvError('STORE_FULL', `${quote(key)}: the store is full: ${messageOf(cause)}`, { cause })
     default: {

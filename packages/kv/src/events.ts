@@ -404,6 +404,14 @@ export function logUnknownDeletions(
   logger?.warn(unknownDeletionMessages[reason], { reason, ...horizon, code: 'HEARSAY_DELETIONS_UNKNOWN' })
 }
 
+/** Logs that the wall clock is more than an hour behind an earlier reading. */
+export function logClockSetBack(logger: Pick<ProblemLogger, 'warn'> | undefined, byMs: number): void {
+  logger?.warn(
+    "this machine's clock was set back by more than an hour. If it was ahead, other members may have rejected its writes and deletions: repeat them. If it is behind now, synchronize it",
+    { setBackSeconds: Math.round(byMs / 1000), code: 'HEARSAY_CLOCK_SET_BACK' },
+  )
+}
+
 /** Logs what listeners of a store throw. It is then no uncaught exception. */
 export function logFaults(
   store: Pick<KvStore, 'on'>,

@@ -6,7 +6,16 @@ export {
   type MultiClientOptions,
   prefixed,
 } from './clients.ts'
-export type { AnyValueType, FindRemoval, ImplausibleEntry, Merged, Removal, Trimmed, ValueType } from './contract.ts'
+export type {
+  AnyValueType,
+  FindRemoval,
+  ImplausibleEntry,
+  MergeContext,
+  Merged,
+  Removal,
+  Trimmed,
+  ValueType,
+} from './contract.ts'
 export { type CrdtKeyDefinition, defineKey, type KeyDefinition } from './define-key.ts'
 export type { KvBroadcastEnd, KvDelegate, KvHost, KvPeers, KvSource, QueuedBroadcast } from './delegate.ts'
 export * from './deprecated.ts'

@@ -22,6 +22,7 @@ import {
   demandName,
   type KvChange,
   type KvStoreEvents,
+  logClockSetBack,
   logFaults,
   logStoreProblems,
   logUnknownDeletions,
@@ -141,7 +142,7 @@ export class KvStore {
     })
     this.#driver = new Driver<KvInput, KvEffect>(
       {
-        handle: (input, now) => machine.handle(input, now, system.wallNow()),
+        handle: (input, now) => machine.handle(input, now, system.wallNow(), system.clusterOffsetMs?.()),
         nextDeadline: () => machine.nextDeadline(),
       },
       {
@@ -589,6 +590,7 @@ export class KvStore {
       if (this.#sent.host && this.#machine.isLarge) this.#encodeAhead.changed()
       if (this.history.isOn) this.history.sent(effect.item, this.#system.wallNow())
     } else if (effect.kind === 'log-changed') this.#receiver.applyLog(effect.keys)
+    else if (effect.kind === 'clock-set-back') logClockSetBack(this.#logger, effect.byMs)
     else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
     else if (effect.kind === 'received' && effect.report && this.#propagations.isWaitedFor(effect.key))
       this.#propagations.check(effect.report)

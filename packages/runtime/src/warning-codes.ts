@@ -35,6 +35,11 @@ export type WarningCode =
    */
   | 'HEARSAY_CLOCK_BEHIND'
   /**
+   * This machine's clock went back by more than an hour, while running or since the last snapshot. Fix: if it was ahead,
+   * repeat the writes and deletions that other members lack. If it is behind now, synchronize it (NTP).
+   */
+  | 'HEARSAY_CLOCK_SET_BACK'
+  /**
    * The clock of `member` is more than 3 s from the majority's or, without a majority, from this member's. Fix:
    * synchronize the clocks (NTP).
    */

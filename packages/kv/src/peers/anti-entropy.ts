@@ -8,6 +8,7 @@ import { encodeFullState } from '../replication/codec.ts'
 import type { DeletionLog } from '../replication/deletion-log.ts'
 import { type BucketSums, bucketOf, digestOf, selectEntries, sumBuckets, totalOf } from '../replication/digests.ts'
 import type { Entry } from '../replication/entries.ts'
+import { MIN_CLOCK_STEP_MS } from '../replication/store-clock.ts'
 import { asUnixMs, randomBelow, type UnixMs } from '../system.ts'
 import { addDigests } from '../values/common.ts'
 import { LOG_CODEC } from './log-sync.ts'
@@ -150,6 +151,8 @@ export class AntiEntropy {
   }
 
   handle(input: ComparisonInput, now: number, wallNow: UnixMs): readonly ComparisonEffect[] {
+    // Values that were exchanged in vain may have been rejected, or may have expired, because of the clock.
+    if (Math.abs(wallNow - this.#wallNow - (now - this.#now)) > MIN_CLOCK_STEP_MS) this.#attempts.clear()
     this.#now = now
     this.#wallNow = wallNow
     const effects: ComparisonEffect[] = []

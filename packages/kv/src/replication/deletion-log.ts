@@ -47,8 +47,6 @@ export class DeletionLog {
   size = 0
   /** Deletions up to this time were forgotten for lack of room; 0: none were. */
   horizonMs = 0
-  /** No record is later. */
-  latestMs = 0
   /** Grows with each change. */
   revision = 0
 
@@ -80,6 +78,20 @@ export class DeletionLog {
     const isNew = this.#join(record, 0)
     this.#evict()
     return isNew
+  }
+
+  /** Removes the record of a part. Another member that has it brings it back. */
+  remove(key: string, part: string): void {
+    const id = idOf(key, part)
+    const bucket = this.#buckets.get(id[0]!)
+    const offset = bucket ? search(bucket, id, 0) : -1
+    if (bucket === undefined || offset < 0) return
+    bucket.bytes.copyWithin(offset, offset + RECORD_BYTES, bucket.length)
+    bucket.length -= RECORD_BYTES
+    bucket.digest = undefined
+    if (bucket.length === 0) this.#buckets.delete(id[0]!)
+    this.size--
+    this.revision++
   }
 
   /** Merges all or part of an encoded log. Returns the places of the keys that changed, or `undefined` if the bytes are malformed. */
@@ -163,7 +175,6 @@ export class DeletionLog {
       bucket.bytes.writeUIntBE(Math.max(atMs, knownAtMs), offset + TIME_OFFSET, TIME_BYTES)
     }
     bucket.digest = undefined
-    this.latestMs = Math.max(this.latestMs, atMs)
     this.revision++
     return true
   }

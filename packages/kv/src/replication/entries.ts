@@ -207,8 +207,8 @@ export interface TombstoneCount {
 
 /** What a sweep did to a key. */
 export type Swept =
-  /** `change`: what expired; `undefined` if only old tombstones were dropped. */
-  | { readonly kind: 'changed'; readonly entry: Entry; readonly change: unknown }
+  /** `change`: what expired; `undefined` if only old tombstones were dropped. `isSetBack`: the clock is before the last change. */
+  | { readonly kind: 'changed'; readonly entry: Entry; readonly change: unknown; readonly isSetBack: boolean }
   /** Nothing was left of the value, so the key was removed. */
   | { readonly kind: 'purged'; readonly entry: Entry }
   /** The type threw. The value is not tried again until it changes. */
@@ -251,9 +251,18 @@ export class EntryTable {
   readonly #deletedKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
+  readonly #orderNowOf: (type: AnyValueType) => UnixMs
 
-  /** Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their type; 0: never. */
-  constructor(purgeAfterMs: number, retentionOf: (type: AnyValueType) => number) {
+  /**
+   * Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their type; 0: never. Their
+   * timestamps are compared with `orderNowOf` their type.
+   */
+  constructor(
+    purgeAfterMs: number,
+    retentionOf: (type: AnyValueType) => number,
+    orderNowOf: (type: AnyValueType) => UnixMs,
+  ) {
+    this.#orderNowOf = orderNowOf
     this.#purgeAfterMs = purgeAfterMs
     this.#retentionOf = retentionOf
   }
@@ -301,7 +310,7 @@ export class EntryTable {
       // It was written again.
       // mutant: written-again
       if (!entry?.deleted) this.#deletedKeys.delete(key)
-      else if (wallNow - deletionTime(entry, wallNow) > this.#purgeAfterMs) purged.push(key)
+      else if (deletionAge(entry, wallNow, this.#orderNowOf(entry.type)) > this.#purgeAfterMs) purged.push(key)
     }
     for (const key of purged) this.#remove(key)
     this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
@@ -327,6 +336,15 @@ export class EntryTable {
     return swept
   }
 
+  /** The wall clock was set back. Sweeps the keys that changed at a later time, since they may have expired too early. */
+  revisit(wallNow: UnixMs): void {
+    for (const { key, type, updatedAt } of this.byKey.values()) {
+      if (updatedAt <= wallNow || type.writtenAfter === undefined) continue
+      this.#evictable.delete(key)
+      this.#due.set(key, wallNow)
+    }
+  }
+
   /** Sweeps one key ahead of the timer, if something in it has expired. */
   sweepKey(key: string, now: number, wallNow: UnixMs): readonly Swept[] {
     const entry = this.byKey.get(key)
@@ -338,10 +356,12 @@ export class EntryTable {
   #sweep(before: Entry, now: number, wallNow: UnixMs, swept: Swept[]): void {
     const { key, type } = before
     try {
-      const isDue = (before.expiresAt ?? NONE) <= wallNow
+      const isSetBack = before.updatedAt > wallNow
+      const isDue = isSetBack || (before.expiresAt ?? NONE) <= wallNow
       const { state = before.state, change } = (isDue ? type.expire?.(before.state, wallNow) : undefined) ?? {}
       const retentionMs = this.#retentionOfSwept(before)
-      const left = retentionMs > 0 ? type.dropTombstones(state, asUnixMs(wallNow - retentionMs)) : undefined
+      const left =
+        retentionMs > 0 ? type.dropTombstones(state, asUnixMs(this.#orderNowOf(type) - retentionMs)) : undefined
       const kept = left ? left.state : state
       // A key that has just expired stays for the retention time even after a jump of the clock, so that watchers can read the change.
       if (left && change === undefined && isEmpty(type, kept)) {
@@ -351,11 +371,12 @@ export class EntryTable {
       }
       let entry = before
       if (change !== undefined) entry = afterExpiry(before, kept, wallNow)
-      else if (kept !== before.state) entry = new Entry({ ...before, state: kept })
+      else if (kept !== before.state || isSetBack)
+        entry = new Entry({ ...before, state: kept, updatedAt: isSetBack ? wallNow : before.updatedAt })
       if (left && this.tombstones.has(key)) this.#countTombstones(key, left)
       if (entry !== before) {
         this.#put(entry, now)
-        swept.push({ kind: 'changed', entry, change })
+        swept.push({ kind: 'changed', entry, change, isSetBack })
       }
       this.#schedule(entry, left?.remainingCount ?? 0, wallNow)
     } catch (cause) {
@@ -420,7 +441,7 @@ export class EntryTable {
 /** The next version of an entry in which something expired. A deleted key in which nothing is left is deleted again. */
 function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
   const { type, deletedAt, version } = entry
-  const deleted = entry.deleted || (type.writtenAfter !== undefined && deletedAt > NEVER && !hasVisible(type, state))
+  const deleted = type.writtenAfter ? deletedAt > NEVER && !hasVisible(type, state) : entry.deleted
   return new Entry({
     ...entry,
     state,
@@ -432,8 +453,10 @@ function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
 }
 
 /**
- * The time from which a deletion ages. It is the last update where the deletion time is not plausible, and where the value has
+ * The age of a deletion. It counts from the last update where the deletion time is not plausible, and where the value has
  * tombstones that are younger than the deletion: they must not be forgotten before the others have them.
  */
-const deletionTime = ({ type, state, deletedAt, updatedAt }: Entry, wallNow: UnixMs): UnixMs =>
-  isPlausible(deletedAt, wallNow) && !(type.writtenAfter && !isEmpty(type, state)) ? deletedAt : updatedAt
+function deletionAge({ type, state, deletedAt, updatedAt }: Entry, wallNow: UnixMs, orderNow: UnixMs): number {
+  if (!isPlausible(deletedAt, orderNow)) return wallNow - updatedAt
+  return type.writtenAfter && !isEmpty(type, state) ? wallNow - updatedAt : orderNow - deletedAt
+}

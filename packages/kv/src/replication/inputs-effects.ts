@@ -121,6 +121,8 @@ export type KvOutcome =
   | 'type-mismatch'
   /** A local edit has a timestamp too far in the future. */
   | 'implausible'
+  /** A local edit of a custom type has parts that were written before a deletion, which would remove them. */
+  | 'deleted'
   /** The type threw while merging. */
   | 'merge-failed'
   /** The type could not encode a local edit. */
@@ -172,6 +174,8 @@ export type KvEffect =
   | { readonly kind: 'correction'; readonly codecId: string; readonly item: KvBroadcast }
   /** Deleted data may return. The log reaches back to `horizonMs`; 0: it has forgotten nothing. */
   | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
+  /** The wall clock went back so far that stored data can look implausible. */
+  | { readonly kind: 'clock-set-back'; readonly byMs: number }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

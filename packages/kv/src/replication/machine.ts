@@ -5,7 +5,7 @@
 import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts'
 import type { KvMachineOptions } from '../options.ts'
-import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { asUnixMs, isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 import { writerName } from '../values/common.ts'
 import { Capacity, MAX_SENT_STATE_BYTES, StateSize } from './capacity.ts'
 import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
@@ -18,8 +18,10 @@ import {
   Deletions,
   deletionOf,
   type Incoming,
+  type Known,
   type Merge,
   mergeEntry,
+  type NoMerge,
   restoreEntry,
 } from './merge.ts'
 import { LARGE_VALUE_BYTES, Reading } from './reading.ts'
@@ -32,7 +34,9 @@ import {
   isLogged,
   StaleData,
   type UnknownDeletions,
+  usesMergeContext,
 } from './stale-data.ts'
+import { StoreClock } from './store-clock.ts'
 import {
   DEFAULT_HINT_GRACE_MS,
   type SavedPair,
@@ -65,6 +69,7 @@ export class KvMachine {
   readonly #writer: string
   readonly #maySend: (codecId: string) => boolean
   readonly #types = new Map<string, AnyValueType>()
+  readonly #clock = new StoreClock()
   readonly #entries: EntryTable
   readonly #deletions: Deletions
   readonly #snapshot: SnapshotPairs
@@ -95,7 +100,7 @@ export class KvMachine {
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
     this.#writer = writerName(String(options.writer ?? ''))
     this.#maySend = options.maySend ?? (() => true)
-    this.#entries = new EntryTable(purgeAfterMs, this.#tombstoneTimeoutOf)
+    this.#entries = new EntryTable(purgeAfterMs, this.#tombstoneTimeoutOf, (type) => this.#clock.timesOf(type).orderNow)
     this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, this.#entries)
     const maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
     this.#capacity = new Capacity(maxKeys, this.#entries, this.#stateSize, (key) => this.#purged(key))
@@ -106,12 +111,17 @@ export class KvMachine {
     this.#snapshot = new SnapshotPairs(memoryMs, this.#hintGraceMs)
   }
 
-  /** Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock. Never throws because of bytes from a peer. */
-  handle(input: KvInput, now: number, wallNow: UnixMs): readonly KvEffect[] {
+  /**
+   * Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock, and `clusterOffsetMs` how far the cluster's time is ahead
+   * of that. Never throws because of bytes from a peer.
+   */
+  handle(input: KvInput, now: number, wallNow: UnixMs, clusterOffsetMs = 0): readonly KvEffect[] {
     const effects: KvEffect[] = []
     this.#now = now
     this.#wallNow = wallNow
     this.#effects = effects
+    const setBackMs = this.#clock.set(wallNow, clusterOffsetMs)
+    if (setBackMs > 0) this.#clockSetBack(setBackMs)
     // An edit begins with `use-hints`. Neither it nor a merge may find what has expired, however late the timer is.
     const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
     if (key !== undefined) this.#report(this.#entries.sweepKey(key, now, wallNow))
@@ -133,7 +143,7 @@ export class KvMachine {
         break
       case 'remote-log':
         if (input.log) {
-          this.#mergeLog(input.log, 'full-state', wallNow)
+          this.#mergeLog(input.log, 'full-state', this.#clock.times.plausibleNow)
           this.staleData.release()
         }
         this.#reportUnknown(this.staleData.checkSnapshot(input.log !== undefined))
@@ -278,6 +288,11 @@ export class KvMachine {
     return entry?.type === type && entry.isEncodedAs(value) ? entry : undefined
   }
 
+  #clockSetBack(byMs: number): void {
+    this.#entries.revisit(this.#wallNow) // mutant: revisit-expiry
+    if (byMs > MAX_CLOCK_SKEW_MS) this.#effects.push({ kind: 'clock-set-back', byMs })
+  }
+
   /** The first declaration of a codec id stands. */
   #declare(type: AnyValueType): void {
     const { codecId } = type
@@ -297,15 +312,22 @@ export class KvMachine {
     const cause = this.#timeProblem(key, type, state)
     if (cause) return { outcome: 'implausible', cause }
     const incoming = { type, state, mode, writer: this.#writer, deleted: false, deletedAt: NEVER }
-    return this.#merge(key, incoming, 'local')
+    return this.#merge(key, { ...incoming, known: this.#knownOf(key, type) }, 'local')
+  }
+
+  #knownOf(key: string, type: AnyValueType): Known | undefined {
+    if (type.writtenAfter === undefined) return undefined
+    const afterMs = this.#clock.purgedUpTo(this.#tombstoneTimeoutOf(type)) // mutant: stamp-after-purged
+    return { ...this.staleData.deletionsOf(key, type, this.#clock.times.plausibleNow), afterMs }
   }
 
   /** What a local edit adds from the far future. What the store has already may stay, since the clock may have been set back. */
   #timeProblem(key: string, type: AnyValueType, state: unknown): Error | undefined {
     if (!type.withoutImplausible) return undefined
-    const added = type.implausible?.(state, this.#wallNow) ?? []
+    const { plausibleNow } = this.#clock.timesOf(type)
+    const added = type.implausible?.(state, plausibleNow) ?? []
     if (added.length === 0) return undefined
-    const known = type.implausible?.(this.#knownState(type, key) ?? type.empty(), this.#wallNow) ?? []
+    const known = type.implausible?.(this.#knownState(type, key) ?? type.empty(), plausibleNow) ?? []
     const found = added.find(
       (each) => !known.some((old) => old.name === each.name && old.timestampMs === each.timestampMs),
     )
@@ -315,8 +337,9 @@ export class KvMachine {
   #delete(key: string): Result {
     const entry = this.entry(key)
     if (entry === undefined || entry.deleted) return { outcome: 'unchanged' }
+    const deletion = deletionOf(entry, this.#writer, this.#clock.timesOf(entry.type), this.#knownOf(key, entry.type))
     // Sent as a relayed change, so that a shutdown does not wait for it.
-    return this.#merge(key, deletionOf(entry, this.#writer, this.#wallNow), 'relayed')
+    return this.#merge(key, deletion, 'relayed')
   }
 
   #settle(key: string, result: Result): void {
@@ -343,12 +366,13 @@ export class KvMachine {
   #mergePair(input: RemotePair): Result & { readonly state?: unknown } {
     const { pair, channel } = input
     const { key, codecId, deleted: isDeletion, updateTimeMs } = pair
+    const type = this.#types.get(codecId)
+    const { plausibleNow } = this.#clock.timesOf(type)
     // A deletion from the far future would keep the key from being written until then.
-    const isDeletionFar = !isPlausible(updateTimeMs, this.#wallNow)
+    const isDeletionFar = !isPlausible(updateTimeMs, plausibleNow)
     const deleted = isDeletion && !isDeletionFar
     const deletedAt = isDeletionFar ? NEVER : updateTimeMs
     if (key === '') return { outcome: 'empty-key' }
-    const type = this.#types.get(codecId)
     if (type === undefined) {
       // A broadcast has only a change, which must not be shown as the value.
       if (channel === 'full-state' && codecId !== '') this.undeclared.set(pair, this.#wallNow)
@@ -362,9 +386,9 @@ export class KvMachine {
       const same = this.#storedAs(type, key, pair.value)
       if (same) state = same.state
       else state = input.content ? input.content() : type.decode(valueBytes(pair), this.#knownState(type, key))
-      const entries = [...(type.implausible?.(state, this.#wallNow) ?? [])]
+      const entries = [...(type.implausible?.(state, plausibleNow) ?? [])]
       if (entries.length > 0 && type.withoutImplausible) {
-        state = type.withoutImplausible(state, this.#wallNow)
+        state = type.withoutImplausible(state, plausibleNow)
         isWhole = false
       }
       if (isDeletionFar) entries.push({ name: 'deletion', writer: '', timestampMs: updateTimeMs })
@@ -383,9 +407,10 @@ export class KvMachine {
   #withoutDeleted(key: string, value: Correction): unknown {
     const { type } = value
     const current = this.entry(key)
-    const hasOldNews = this.staleData.record(key, value, current, this.#wallNow)
+    const { times } = this.#clock
+    const hasOldNews = this.staleData.record(key, value, current, times.plausibleNow)
     const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
-    const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, this.#wallNow)
+    const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, times.plausibleNow)
     if (theirs && !this.#stopped && this.#maySend(type.codecId)) {
       // The name is that of no part, so that it replaces no change in the gossip queue.
       const item = {
@@ -397,10 +422,10 @@ export class KvMachine {
       } as const
       this.#effects.push({ kind: 'correction', codecId: type.codecId, item })
     }
-    const state = theirs ? corrected(value.state, theirs, this.#wallNow) : value.state
+    const state = theirs ? corrected(value.state, theirs, times) : value.state
     // An old tombstone alone would also remove what was counted here since.
-    const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, this.#wallNow)
-    return ours ? corrected(state, ours, this.#wallNow) : state
+    const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, times.plausibleNow)
+    return ours ? corrected(state, ours, times) : state
   }
 
   #mergeLog(log: Uint8Array, channel: PairChannel, wallNow: UnixMs): void {
@@ -419,7 +444,7 @@ export class KvMachine {
     const current = this.entry(key)
     if (current === undefined) return
     try {
-      const correction = this.staleData.correctionOf(key, current, this.#wallNow)
+      const correction = this.staleData.correctionOf(key, current, this.#clock.times.plausibleNow)
       if (correction === undefined) return
       const pair = correctionPair(key, correction)
       this.#merge(
@@ -447,15 +472,9 @@ export class KvMachine {
     isWhole = true,
   ): Result {
     const current = this.entry(key)
-    let merged: ReturnType<typeof mergeEntry>
+    let merged: Merge | NoMerge
     try {
-      const dated = current === undefined ? this.#deletions.applyBefore(key, incoming, this.#wallNow) : incoming
-      merged = mergeEntry(key, current, dated, this.#wallNow, this.#tombstoneTimeoutOf(incoming.type))
-      const laterAt =
-        !received &&
-        typeof merged !== 'string' &&
-        this.staleData.restampAt(key, merged.entry, merged.change, this.#wallNow)
-      if (laterAt) merged = mergeEntry(key, current, dated, laterAt, this.#tombstoneTimeoutOf(incoming.type))
+      merged = this.#mergeEntry(key, current, incoming)
       const problem = typeof merged === 'string' ? undefined : merged.entry.type.tooLarge?.(merged.entry.state)
       if (problem !== undefined) return { outcome: 'merge-failed', cause: new Error(problem) }
     } catch (cause) {
@@ -492,6 +511,26 @@ export class KvMachine {
     return { outcome, change }
   }
 
+  /** Throws what the type throws. */
+  #mergeEntry(key: string, current: Entry | undefined, given: Incoming): Merge | NoMerge {
+    const { type, known } = given
+    const times = this.#clock.timesOf(type)
+    const incoming = current === undefined ? this.#deletions.applyBefore(key, given, this.#wallNow) : given
+    const merged = mergeEntry(key, current, incoming, times, this.#tombstoneTimeoutOf(type))
+    if (known === undefined || usesMergeContext(type)) return merged
+    // A custom type stamps its edit with the time that it is given, which must be after the logged deletions that would remove the edit.
+    const coveredAt = (result: Merge | NoMerge): number | undefined =>
+      typeof result === 'string'
+        ? undefined
+        : this.staleData.coveredAt(key, result.entry, result.change, times.plausibleNow)
+    const afterMs = coveredAt(merged)
+    if (afterMs === undefined) return merged
+    const later = { ...incoming, known: { ...known, afterMs: Math.max(afterMs, known.afterMs) } }
+    const again = mergeEntry(key, current, later, times, this.#tombstoneTimeoutOf(type))
+    // A part that changes in place can be removed concurrently.
+    return type.changesInPlace || coveredAt(again) === undefined ? again : 'deleted'
+  }
+
   #purged(key: string): void {
     this.#stateSize.delete(key)
     this.#effects.push({ kind: 'purged', key })
@@ -507,6 +546,8 @@ export class KvMachine {
       else {
         this.#stateSize.swept(key)
         if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
+        // What is no longer expired may have been deleted while it was hidden.
+        if (swept.change !== undefined && swept.isSetBack) this.#applyLog(key)
       }
     }
   }
@@ -514,7 +555,8 @@ export class KvMachine {
   /** Logs the deletions in a local edit or a restored pair. */
   #record({ entry: { key, type, deletedAt }, change, told }: Merge, before: Entry | undefined): void {
     try {
-      this.staleData.record(key, { type, state: type.changesInPlace ? told : change, deletedAt }, before, this.#wallNow)
+      const state = type.changesInPlace ? told : change
+      this.staleData.record(key, { type, state, deletedAt }, before, this.#clock.times.plausibleNow)
     } catch (cause) {
       this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause } })
     }
@@ -546,6 +588,8 @@ export class KvMachine {
   #restoreAll(pairs: readonly KvPair[], takenAt: UnixMs): void {
     // After a start with a clock that is far behind, the saved log is not lost.
     const latest = asUnixMs(Math.max(this.#wallNow, takenAt))
+    this.#clock.restored(takenAt)
+    if (!isPlausible(takenAt, this.#wallNow)) this.#clockSetBack(takenAt - this.#wallNow)
     for (const { deletionLog } of pairs) if (deletionLog) this.#mergeLog(deletionLog, 'snapshot', latest)
     const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
     const isCodecLogged = (codecId: string): boolean => isLogged(this.#types.get(codecId))
@@ -568,7 +612,7 @@ export class KvMachine {
           type,
           current,
           this.#deletions,
-          this.#wallNow,
+          this.#clock.timesOf(type),
           this.#tombstoneTimeoutOf(type),
           pair.savedAtMs,
         )

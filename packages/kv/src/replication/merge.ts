@@ -5,10 +5,12 @@
  * were written (`writtenAfter`) have another rule: a deletion removes what was written up to its time, and nothing else. Both the
  * value and the time of the deletion are then joined by taking the later, so the order in which changes arrive does not matter.
  */
-import type { AnyValueType } from '../contract.ts'
+import type { AnyValueType, FindRemoval, MergeContext, Merged } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { MAX_TIMESTAMP_MS } from '../values/common.ts'
 import { type KvPair, valueBytes } from './codec.ts'
 import { Entry, hasVisible, NEVER, type TombstoneCount } from './entries.ts'
+import type { Times } from './store-clock.ts'
 
 /** Default retention for tombstones inside values: Mimir's `left-ingesters-timeout`. */
 export const DEFAULT_TOMBSTONE_TIMEOUT_MS = 5 * 60_000
@@ -25,7 +27,21 @@ export interface Incoming {
   readonly deleted: boolean
   /** When the key was deleted; 0 if it was not. */
   readonly deletedAt: UnixMs
+  /** For a local edit of a type with `writtenAfter`. */
+  readonly known?: Known | undefined
 }
+
+/** What a store knows about a key beyond its entry. A local edit is ordered after all of it. */
+export interface Known {
+  /** The deletion of the key in the deletion log; 0 if there is none. */
+  readonly keyDeletedAt: UnixMs
+  readonly find: FindRemoval
+  /** The edit gets a later timestamp. */
+  readonly afterMs: number
+}
+
+/** As the `wallNow` of `writtenAfter`, it keeps the parts that are ahead of the local clock. That clock may be behind. */
+export const END_OF_TIME: UnixMs = asUnixMs(MAX_TIMESTAMP_MS)
 
 /** A merge that changed something: store `entry` and tell watchers. */
 export interface Merge {
@@ -42,27 +58,28 @@ export interface Merge {
 }
 
 /** Why a merge changed nothing. */
-export type NoMerge = 'unchanged' | 'type-mismatch'
+export type NoMerge = 'unchanged' | 'type-mismatch' | 'deleted'
 
 /** Merges into an entry. `tombstoneTimeoutMs` 0 keeps tombstones forever. Throws what the value type throws. */
 export function mergeEntry(
   key: string,
   current: Entry | undefined,
   incoming: Incoming,
-  wallNow: UnixMs,
+  times: Times,
   tombstoneTimeoutMs: number,
 ): Merge | NoMerge {
+  const { wallNow } = times
   const isDated = incoming.type.writtenAfter !== undefined
   // A purged key is not created again by its own deletion.
   if (current === undefined && incoming.deleted && !isDated) return 'unchanged'
-  const joined = (isDated ? joinDated : joinSticky)(current, incoming, wallNow)
-  if (joined === undefined) return 'type-mismatch'
+  const joined = isDated ? joinDated(current, incoming, times) : joinSticky(current, incoming, wallNow)
+  if (typeof joined === 'string') return joined
   const { type, removed, deleted, deletedAt, isDeletionNew } = joined
   if (current === undefined && incoming.deleted && (deleted || deletedAt === NEVER)) return 'unchanged'
   const changed = joined.change === undefined ? [] : type.names(joined.change)
   if (changed.length === 0 && !isDeletionNew) return 'unchanged'
 
-  const limit = tombstoneLimit(wallNow, tombstoneTimeoutMs)
+  const limit = tombstoneLimit(times.orderNow, tombstoneTimeoutMs)
   const tombstones = limit === undefined ? undefined : type.dropTombstones(joined.state, limit)
   const state = tombstones === undefined ? joined.state : tombstones.state
   const recent =
@@ -80,7 +97,7 @@ export function mergeEntry(
   // When only the deletion is new, other members need the whole value with it.
   const isWhole = recentNames.length === 0
   const change = isWhole ? state : recent
-  const told = removed === undefined ? change : isWhole ? removed : type.merge(removed, recent, wallNow).state
+  const told = removed === undefined ? change : isWhole ? removed : mergeAt(type, removed, recent, times).state
   const names = removed === undefined && !isWhole ? recentNames : type.names(told)
   return { outcome: 'stored', entry, change, names, told, tombstones }
 }
@@ -108,11 +125,12 @@ interface Joined {
   readonly isDeletionNew: boolean
 }
 
-/** The rule of dskit; `undefined`: the key holds a value of another type. */
-function joinSticky(current: Entry | undefined, incoming: Incoming, wallNow: UnixMs): Joined | undefined {
-  if (current !== undefined && current.type.codecId !== incoming.type.codecId) return undefined
+/** The rule of dskit. */
+function joinSticky(current: Entry | undefined, incoming: Incoming, wallNow: UnixMs): Joined | NoMerge {
+  if (current !== undefined && current.type.codecId !== incoming.type.codecId) return 'type-mismatch'
   const type = current?.type ?? incoming.type
-  const { state, change } = joinStates(type, current?.state ?? type.empty(), incoming, current !== undefined, wallNow)
+  const join = current !== undefined && incoming.mode === 'replace' ? 'replace' : 'merge'
+  const { state, change } = type[join](current?.state ?? type.empty(), incoming.state, wallNow, incoming.writer)
   const wasDeleted = current?.deleted ?? false
   const before = current?.deletedAt ?? NEVER
   const isDeletion = incoming.deleted && incoming.deletedAt > before
@@ -121,18 +139,23 @@ function joinSticky(current: Entry | undefined, incoming: Incoming, wallNow: Uni
   return { type, state, change, removed: undefined, deleted, deletedAt, isDeletionNew: deleted !== wasDeleted }
 }
 
-/** The rule of types with `writtenAfter`; `undefined`: the key holds a value of another type. */
-function joinDated(current: Entry | undefined, incoming: Incoming, wallNow: UnixMs): Joined | undefined {
-  const known = plausibleTime(current?.deletedAt ?? NEVER, wallNow)
-  const deletedAt = asUnixMs(Math.max(known, plausibleTime(incoming.deletedAt, wallNow)))
-  const sides = sidesOfOneType(current, incoming, deletedAt, wallNow)
-  if (sides === undefined) return undefined
+/** The rule of types with `writtenAfter`. */
+function joinDated(current: Entry | undefined, incoming: Incoming, times: Times): Joined | NoMerge {
+  const { plausibleNow } = times
+  const applied = plausibleTime(current?.deletedAt ?? NEVER, plausibleNow)
+  const deletedAt = asUnixMs(Math.max(applied, plausibleTime(incoming.deletedAt, plausibleNow)))
+  const sides = sidesOfOneType(current, incoming, deletedAt, times)
+  if (sides === undefined) return 'type-mismatch'
   const { type, before } = sides
-  const base = deletedAt > known ? remaining(type, before, deletedAt, wallNow) : before
-  // A local edit is later than the deletion that it follows, however slow the clock is.
-  const at = incoming.writer === undefined ? wallNow : asUnixMs(Math.max(wallNow, deletedAt + 1))
-  const added = { ...incoming, state: remaining(type, sides.incoming, deletedAt, wallNow) }
-  const { state, change } = joinStates(type, base, added, true, at)
+  const base = deletedAt > applied ? remaining(type, before, deletedAt, plausibleNow) : before
+  // With `withoutImplausible`, only a snapshot has parts from the future at this point.
+  const latest = type.withoutImplausible ? END_OF_TIME : plausibleNow
+  const merged =
+    incoming.writer === undefined
+      ? mergeAt(type, base, remaining(type, sides.incoming, deletedAt, latest), times)
+      : applyEdit(type, base, incoming, deletedAt, times)
+  if (merged === undefined) return 'deleted'
+  const { state, change } = merged
   const deleted = deletedAt > NEVER && !hasVisible(type, change) && !hasVisible(type, state)
   return {
     type,
@@ -145,20 +168,45 @@ function joinDated(current: Entry | undefined, incoming: Incoming, wallNow: Unix
   }
 }
 
-const joinStates = (type: AnyValueType, base: unknown, incoming: Incoming, mayReplace: boolean, wallNow: UnixMs) =>
-  mayReplace && incoming.mode === 'replace'
-    ? type.replace(base, incoming.state, wallNow, incoming.writer)
-    : type.merge(base, incoming.state, wallNow, incoming.writer)
+/** Merges a state that is already stamped. */
+export const mergeAt = (type: AnyValueType, base: unknown, state: unknown, times: Times): Merged<unknown> =>
+  type.merge(base, state, times.plausibleNow, undefined, { expiryNow: times.wallNow, stampMs: times.orderNow })
+
+/**
+ * Applies a local edit, which is stamped after everything that is known about its key, however slow the clock is. Returns `undefined` if
+ * the edit has parts from before a deletion, and the type did not stamp them again.
+ */
+function applyEdit(
+  type: AnyValueType,
+  base: unknown,
+  { state, mode, writer, known }: Incoming,
+  deletedAt: UnixMs,
+  times: Times,
+): Merged<unknown> | undefined {
+  const keyDeletedAt = asUnixMs(Math.max(deletedAt, known?.keyDeletedAt ?? NEVER))
+  const stampMs = asUnixMs(Math.max(times.orderNow, keyDeletedAt + 1, (known?.afterMs ?? 0) + 1))
+  const deletions = { keyDeletedAt, find: known?.find ?? (() => undefined) }
+  const context: MergeContext = { expiryNow: times.wallNow, stampMs, deletions }
+  const merged = type[mode](base, state, asUnixMs(Math.max(times.plausibleNow, stampMs)), writer, context)
+  if (merged.change === undefined) return merged
+  const rest = remaining(type, merged.change, deletedAt, END_OF_TIME)
+  if (rest === merged.change) return merged
+  return visibleCount(type, rest) < visibleCount(type, merged.change) ? undefined : mergeAt(type, base, rest, times)
+}
+
+const visibleCount = (type: AnyValueType, state: unknown): number =>
+  type.names(type.dropTombstones(state, undefined).state).length
 
 /** Both states as values of one type. Of two types the one whose value was deleted, removed or has expired completely gives way. */
-function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedAt: UnixMs, wallNow: UnixMs) {
+function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedAt: UnixMs, times: Times) {
   const { type, state } = incoming
   if (current === undefined) return { type, before: type.empty(), incoming: state }
   if (current.type.codecId === type.codecId) return { type: current.type, before: current.state, incoming: state }
   if (current.type.writtenAfter === undefined) return undefined
-  const hasRest = (of: AnyValueType, value: unknown) => hasVisible(of, remaining(of, value, deletedAt, wallNow))
+  const hasRest = (of: AnyValueType, value: unknown) =>
+    hasVisible(of, remaining(of, value, deletedAt, times.plausibleNow))
   // The incoming side first: if neither has anything left, two members would otherwise swap types without end.
-  const live = incoming.writer === undefined ? (type.expire?.(state, wallNow).state ?? state) : state
+  const live = incoming.writer === undefined ? (type.expire?.(state, times.wallNow).state ?? state) : state
   const isSpent = incoming.writer === undefined && !hasRest(type, live)
   if (isSpent) return { type: current.type, before: current.state, incoming: current.type.empty() }
   return hasRest(current.type, current.state) ? undefined : { type, before: type.empty(), incoming: state }
@@ -173,11 +221,12 @@ const plausibleTime = (deletedAt: UnixMs, wallNow: UnixMs): UnixMs =>
   isPlausible(deletedAt, wallNow) ? deletedAt : NEVER
 
 /** A local deletion. In dskit it sends the whole value once more; otherwise it removes all parts, also those from faster clocks. */
-export function deletionOf({ type, state, deletedAt }: Entry, writer: string, wallNow: UnixMs): Incoming {
-  const now = Math.floor(wallNow)
+export function deletionOf({ type, state, deletedAt }: Entry, writer: string, times: Times, known?: Known): Incoming {
+  const now = Math.floor(times.orderNow)
   if (type.writtenAfter === undefined)
     return { type, state, mode: 'merge', writer: undefined, deleted: true, deletedAt: asUnixMs(now) }
-  const later = asUnixMs(Math.max(now, plausibleTime(deletedAt, wallNow) + 1))
+  const lastMs = Math.max(plausibleTime(deletedAt, times.plausibleNow), known?.keyDeletedAt ?? 0, known?.afterMs ?? 0)
+  const later = asUnixMs(Math.max(now, Math.floor(lastMs) + 1))
   return { type, state: type.empty(), mode: 'replace', writer, deleted: true, deletedAt: later }
 }
 
@@ -187,19 +236,20 @@ export function restoreEntry(
   type: AnyValueType,
   current: Entry | undefined,
   deletions: Deletions,
-  wallNow: UnixMs,
+  times: Times,
   tombstoneTimeoutMs: number,
-  takenAt: UnixMs = wallNow,
+  takenAt: UnixMs,
 ): Merge | NoMerge {
+  const { wallNow } = times
   const { key, deleted, updateTimeMs: deletedAt } = pair
   const isDeletedKey = current === undefined && deleted
   const saved = type.decode(valueBytes(pair))
-  // After a start with a clock that is far behind, what was saved is not lost.
-  const latest = asUnixMs(Math.max(wallNow, takenAt))
+  // The clock may be behind, also when the snapshot was taken. Only dskit's values lose their entries from the future: owners rewrite them.
+  const latest = type.writtenAfter ? END_OF_TIME : asUnixMs(Math.max(wallNow, takenAt)) // mutant: restore-future
   const state = type.implausible?.(saved, latest).length ? (type.withoutImplausible?.(saved, latest) ?? saved) : saved
   const given = { type, state, mode: 'merge', writer: undefined, deleted: deleted && !isDeletedKey, deletedAt } as const
   const incoming = current === undefined ? deletions.applyBefore(key, given, wallNow) : given
-  const merged = mergeEntry(key, current, incoming, wallNow, tombstoneTimeoutMs)
+  const merged = mergeEntry(key, current, incoming, times, tombstoneTimeoutMs)
   if (current !== undefined || typeof merged === 'string' || type.writtenAfter) return merged
   return deletions.applyAfter(isDeletedKey ? asDeleted(merged, deletedAt) : merged, wallNow)
 }

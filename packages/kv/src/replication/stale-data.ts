@@ -1,5 +1,5 @@
 /** What a store writes into its deletion log, and how it finds data in a value that the log says was deleted. */
-import type { AnyValueType } from '../contract.ts'
+import type { AnyValueType, FindRemoval } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { counter } from '../values/counter.ts'
 import { lastWriterMap } from '../values/last-writer-map.ts'
@@ -9,7 +9,8 @@ import { register } from '../values/register.ts'
 import { encodePair, type KvPair } from './codec.ts'
 import { DeletionLog, type LoggedRemoval } from './deletion-log.ts'
 import { type Entry, NEVER } from './entries.ts'
-import type { Incoming } from './merge.ts'
+import { END_OF_TIME, type Incoming, mergeAt } from './merge.ts'
+import type { Times } from './store-clock.ts'
 
 /** The part name of a whole key. Those of value types begin with a digit. */
 const WHOLE_KEY = ''
@@ -37,6 +38,10 @@ export function isLogged(type: AnyValueType | undefined): boolean {
   // An application may have copied the methods of a built-in type into one with other states.
   return !builtInTypes.some(({ removals, merge }) => removals === type.removals && merge !== type.merge)
 }
+
+/** Whether a type stamps its edits after the deletions in its `MergeContext`. Other types may ignore that. */
+export const usesMergeContext = (type: AnyValueType): boolean =>
+  builtInTypes.some(({ merge, replace }) => merge === type.merge && replace === type.replace)
 
 const partOf = ({ codecId }: AnyValueType, part: string): string => `${codecId.length} ${codecId}${part}`
 
@@ -79,18 +84,20 @@ export class StaleData {
     return this.#correctionOf(key, value, wallNow, (removal) => this.#isInEffect(value.type, removal, wallNow))
   }
 
-  /**
-   * The time at which a local change has to be stamped again, because this clock is behind a logged deletion and other members would drop the
-   * change; `undefined`: its stamps are late enough.
-   */
-  restampAt(key: string, { type, deletedAt }: Entry, change: unknown, wallNow: UnixMs): UnixMs | undefined {
-    if (this.log.latestMs < Math.floor(wallNow)) return undefined
-    let latestMs: number = wallNow
+  /** The logged deletions of a key, after which a local edit is stamped. */
+  deletionsOf(key: string, type: AnyValueType, wallNow: UnixMs): { keyDeletedAt: UnixMs; find: FindRemoval } {
+    const keyDeletedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
+    return { keyDeletedAt, find: (part) => this.#find(key, partOf(type, part), wallNow) }
+  }
+
+  /** The time of the latest logged deletion by which other members would drop part of a local change; `undefined`: there is none. */
+  coveredAt(key: string, { type, deletedAt }: Entry, change: unknown, wallNow: UnixMs): number | undefined {
+    let latestMs = 0
     const correction = this.#correctionOf(key, { type, state: change, deletedAt }, wallNow, ({ atMs }) => {
       latestMs = Math.max(latestMs, atMs)
       return true
     })
-    return correction && asUnixMs(Math.max(latestMs, correction.deletedAt) + 1)
+    return correction && Math.max(latestMs, correction.deletedAt)
   }
 
   /** The log as a pair; `undefined` when it is empty. To a member that does not know its field, it is the deletion of an unknown key. */
@@ -146,21 +153,27 @@ export class StaleData {
     counts: (removal: LoggedRemoval) => boolean,
   ): Correction | undefined {
     if (this.log.size === 0 || type.writtenAfter === undefined) return undefined
-    const find = (part: string): LoggedRemoval | undefined => {
-      const removal = this.log.find(key, part)
-      // The clock may have been set back since it was logged.
-      return removal && isPlausible(removal.atMs, wallNow) ? removal : undefined
-    }
     const findPart = (part: string): LoggedRemoval | undefined => {
-      const removal = find(partOf(type, part))
+      const removal = this.#find(key, partOf(type, part), wallNow)
       return removal && counts(removal) ? removal : undefined
     }
     const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
-    const loggedAt = asUnixMs(find(WHOLE_KEY)?.atMs ?? NEVER)
+    const loggedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
     const visible = loggedAt > appliedAt ? type.dropTombstones(state, undefined).state : undefined
-    const isDeleted = visible !== undefined && type.writtenAfter(visible, loggedAt, wallNow) !== visible
+    const isDeleted = visible !== undefined && type.writtenAfter(visible, loggedAt, END_OF_TIME) !== visible
     if (tombstones === undefined && !isDeleted) return undefined
     return { type, state: tombstones ?? type.empty(), deletedAt: isDeleted ? loggedAt : NEVER }
+  }
+
+  /**
+   * A record from the far future was logged before the clock was set back. Other members have refused it, or have their own copy. It is dropped
+   * once data that it covers turns up, which it would otherwise remove when its time comes.
+   */
+  #find(key: string, part: string, wallNow: UnixMs): LoggedRemoval | undefined {
+    const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
+    if (removal === undefined || isPlausible(removal.atMs, wallNow)) return removal
+    this.log.remove(key, part) // mutant: drop-refused
+    return undefined
   }
 
   /**
@@ -174,13 +187,9 @@ export class StaleData {
 }
 
 /** A state without the data that a correction removes. */
-export function corrected(
-  state: unknown,
-  { type, state: tombstones, deletedAt }: Correction,
-  wallNow: UnixMs,
-): unknown {
-  const merged = type.merge(state, tombstones, wallNow).state
-  return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, wallNow) : merged
+export function corrected(state: unknown, { type, state: tombstones, deletedAt }: Correction, times: Times): unknown {
+  const merged = mergeAt(type, state, tombstones, times).state
+  return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, times.plausibleNow) : merged
 }
 
 /** A correction as a change to merge. */

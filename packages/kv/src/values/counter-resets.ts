@@ -1,8 +1,9 @@
 /** Resets of a counter: keeping what was added concurrently, and their records in the deletion log. */
-import type { FindRemoval, Removal } from '../contract.ts'
+import type { FindRemoval, MergeContext, Removal } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
-import { MAX_WRITER_LENGTH, timeAfter } from './common.ts'
+import { MAX_WRITER_LENGTH, timeAfter, writerName } from './common.ts'
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
+import { stampAfter } from './merge-context.ts'
 
 /*
  * A reset removes a writer's whole count, including what the writer adds concurrently. Every release merges that way, so the part that a
@@ -14,8 +15,10 @@ import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './coun
  * - `kept` is live, and is `reached` minus `cleared`.
  *
  * The last two follow from the other lines and only ever grow, so any member may derive them.
+ *
+ * A `restored` line is live, and holds a count that was written back after its removal.
  */
-type LineKind = 'cleared' | 'reached' | 'kept'
+type LineKind = 'cleared' | 'reached' | 'kept' | 'restored'
 
 /** The count of one writer from one epoch on. */
 interface CountId {
@@ -89,6 +92,34 @@ export function clearedLine(counts: Counts, name: string, count: Count, wallNow:
 
 const loggedPart = (what: 'added' | 'subtracted' | 'expiry' | 'replaced', { epochMs, writer }: CountId): string =>
   `${what} ${epochMs} ${writer}`
+
+/**
+ * The line for a live count of a local edit that a known deletion would remove; `undefined` if the count merges as it is. A new epoch under
+ * the writer's own name would replace what that writer counts concurrently. The name is derived, so writing back twice counts once.
+ */
+export function restoredLine(
+  stored: Counts,
+  name: string,
+  count: Count,
+  context: MergeContext,
+): [string, Count] | undefined {
+  const { deletions } = context
+  const ours = stored.get(name)
+  if (deletions === undefined || !isLive(count) || (ours && isLive(ours))) return undefined
+  const id = { writer: name, epochMs: count.epochMs }
+  const isRemoved =
+    count.epochMs <= deletions.keyDeletedAt ||
+    (ours !== undefined && (ours.epochMs > count.epochMs || (ours.epochMs === count.epochMs && ours.resetAtMs > 0))) ||
+    deletions.find(loggedPart('added', id)) !== undefined ||
+    deletions.find(loggedPart('replaced', id)) !== undefined
+  if (!isRemoved) return undefined
+  const restored = name.startsWith('~restored/') ? name : writerName(lineName('restored', id))
+  const last = stored.get(restored)
+  return [
+    restored,
+    { ...count, epochMs: last && isLive(last) ? last.epochMs : stampAfter(last?.epochMs ?? 0, context) },
+  ]
+}
 
 /** How much of a count was cleared, the expiry of a count that had none before, and a live count that a later epoch replaces. */
 export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, void> {

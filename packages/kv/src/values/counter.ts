@@ -1,6 +1,6 @@
 import { shown } from '@hearsay/runtime'
 import { brandValue } from '@hearsay/runtime/internal'
-import type { Merged, Trimmed, ValueType } from '../contract.ts'
+import type { MergeContext, Merged, Trimmed, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { callChecks, checkCallOptions } from '../options.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
@@ -16,12 +16,12 @@ import {
   jsonObject,
   malformedJson,
   numberOf,
-  timeAfter,
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
-import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf } from './counter-resets.ts'
+import { clearedLine, correctionsOf, keepConcurrentAdds, removalsOf, restoredLine } from './counter-resets.ts'
 import { type Count, type Counts, checkExpiry, isLive, joinCounts } from './counts.ts'
+import { contextAt, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 import { editResult } from './unused-edits.ts'
 
@@ -52,20 +52,21 @@ const longer = (a: number | undefined, b: number | undefined): number | undefine
   a === undefined || b === undefined ? (a ?? b) : Math.max(a, b)
 
 /** The next count of a writer. If the last one was reset or has expired, it begins at 0. */
-function countMore(last: Count | undefined, pending: PendingCount, wallNow: UnixMs): Count {
+function countMore(last: Count | undefined, pending: PendingCount, context: MergeContext): Count {
+  const { expiryNow } = context
   const { added, subtracted, ttlMs, windowMs } = pending
-  const current = last && checkExpiry(last, wallNow)
+  const current = last && checkExpiry(last, expiryNow)
   const isNew = !current || !isLive(current)
   const base = isNew ? { added: 0, subtracted: 0, expiresAtMs: 0 } : current
   return {
-    epochMs: isNew ? timeAfter(last?.epochMs ?? 0, wallNow) : current.epochMs,
+    epochMs: isNew ? stampAfter(last?.epochMs ?? 0, context) : current.epochMs,
     added: sum(base.added, added),
     subtracted: sum(base.subtracted, subtracted),
     // Edits never make it expire earlier, so that members agree whichever edits they know.
     expiresAtMs: Math.max(
       base.expiresAtMs,
-      ttlMs ? expiryOf(ttlMs, wallNow) : 0,
-      windowMs ? windowEnd(windowMs, wallNow) : 0,
+      ttlMs ? expiryOf(ttlMs, expiryNow) : 0, // mutant: deadline-from-stamp
+      windowMs ? windowEnd(windowMs, expiryNow) : 0,
     ),
     resetAtMs: 0,
     isExpired: false,
@@ -165,32 +166,46 @@ const withCounts = (state: Counter, changed: Counts): Merged<Counter> =>
     ? { state, change: undefined }
     : { state: new Counter(new Map([...state.counts, ...changed])), change: new Counter(changed) }
 
-function merge(state: Counter, incoming: Counter, wallNow: UnixMs, writer = ''): Merged<Counter> {
+function merge(
+  state: Counter,
+  incoming: Counter,
+  wallNow: UnixMs,
+  writer = '',
+  context = contextAt(wallNow),
+): Merged<Counter> {
+  const { expiryNow } = context
   const news = new Map<string, Count>()
-  for (const [name, count] of incoming.counts) {
-    const ours = state.counts.get(name)
-    if (ours === count) continue
-    const theirs = checkExpiry(count, wallNow)
-    const joined = ours === undefined ? theirs : joinCounts(ours, theirs, wallNow)
+  for (const [from, count] of incoming.counts) {
+    if (state.counts.get(from) === count) continue
+    const checked = checkExpiry(count, expiryNow)
+    const [name, theirs] = restoredLine(state.counts, from, checked, context) ?? [from, checked] // mutant: count-write-back
+    const ours = news.get(name) ?? state.counts.get(name)
+    const joined = ours === undefined ? theirs : joinCounts(ours, theirs, expiryNow)
     if (joined !== ours) news.set(name, joined)
   }
-  keepConcurrentAdds(state.counts, incoming.counts, news, wallNow)
+  keepConcurrentAdds(state.counts, incoming.counts, news, expiryNow)
   const { pending } = incoming
-  if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, wallNow))
+  if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, context))
   return withCounts(state, news)
 }
 
-function replace(state: Counter, next: Counter, wallNow: UnixMs, writer = ''): Merged<Counter> {
+function replace(
+  state: Counter,
+  next: Counter,
+  wallNow: UnixMs,
+  writer = '',
+  context = contextAt(wallNow),
+): Merged<Counter> {
   const resets = new Map<string, Count>()
   const { counts } = next
   for (const [name, count] of state.counts) {
     if (!isLive(count) || counts.has(name)) continue
-    resets.set(name, { ...count, resetAtMs: Math.floor(wallNow) })
-    const cleared = clearedLine(state.counts, name, count, wallNow)
+    resets.set(name, { ...count, resetAtMs: Math.floor(context.stampMs) })
+    const cleared = clearedLine(state.counts, name, count, context.stampMs)
     if (cleared) resets.set(...cleared)
   }
   const reset = withCounts(state, resets)
-  const merged = merge(reset.state, next, wallNow, writer)
+  const merged = merge(reset.state, next, wallNow, writer, context)
   if (reset.change === undefined || merged.change === undefined)
     return { state: merged.state, change: merged.change ?? reset.change }
   return { state: merged.state, change: new Counter(new Map([...resets, ...merged.change.counts])) }
@@ -203,9 +218,12 @@ function keep(state: Counter, keeps: (count: Count) => boolean): Counter {
   return kept.length === 0 && !state.pending ? empty : new Counter(new Map(kept), state.pending)
 }
 
+/** The time from which a tombstone ages. It stays until any new count of its writer has a later epoch. */
+const retainedFrom = ({ resetAtMs, expiresAtMs, epochMs }: Count): number => Math.max(resetAtMs || expiresAtMs, epochMs)
+
 function dropTombstones(state: Counter, olderThan: UnixMs | undefined): Trimmed<Counter> {
   const limit = olderThan ?? Number.POSITIVE_INFINITY
-  const kept = keep(state, (count) => isLive(count) || (count.resetAtMs || count.expiresAtMs) >= limit)
+  const kept = keep(state, (count) => isLive(count) || retainedFrom(count) >= limit)
   const remainingCount = [...kept.counts.values()].filter((count) => !isLive(count)).length
   return { state: kept, removedCount: state.counts.size - kept.counts.size, remainingCount }
 }

@@ -1,7 +1,7 @@
 import { compareBytes } from '@hearsay/encoding'
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
-import type { FindRemoval, Removal, ValueType } from '../contract.ts'
+import type { FindRemoval, MergeContext, Removal, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import type { UnixMs } from '../system.ts'
 import type { ChunkedMap } from './chunked-map.ts'
@@ -16,10 +16,10 @@ import {
   jsonObject,
   lifetimeOf,
   malformedJson,
-  timeAfter,
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
+import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import {
   decodeValue,
   encodeJsonAt,
@@ -80,6 +80,13 @@ function expireAddition(addition: Addition, wallNow: UnixMs): Addition {
   if (expiresAtMs === 0 || expiresAtMs > wallNow || !isLive(addition)) return addition
   return { ...addition, removedUpToMs: addedAtMs, buriedAtMs: expiresAtMs }
 }
+
+/** Whether an addition ended by its expiry, and not by a removal. */
+const isExpired = (addition: Addition): boolean => !isLive(addition) && addition.buriedAtMs === addition.expiresAtMs
+
+/** Whether an addition was expired by a clock that is ahead of the local one. */
+const isExpiredEarly = (addition: Addition, expiryNow: UnixMs): boolean =>
+  addition.expiresAtMs > expiryNow && isExpired(addition)
 
 const lasts = ({ expiresAtMs }: Addition): number => (expiresAtMs === 0 ? Number.POSITIVE_INFINITY : expiresAtMs)
 
@@ -154,7 +161,7 @@ class Element implements Part<Element> {
       earliest = Math.min(earliest, addition.removedUpToMs || addition.addedAtMs)
       if (!isLive(addition)) {
         tombstoneCount++
-        oldest = Math.min(oldest, addition.buriedAtMs)
+        oldest = Math.min(oldest, retainedFrom(addition))
       } else if (addition.expiresAtMs > 0) expiry = Math.min(expiry, addition.expiresAtMs)
     }
     this.isVisible = pending !== undefined || tombstoneCount < additions.size
@@ -177,25 +184,47 @@ class Element implements Part<Element> {
     return this.#value.value
   }
 
-  newsFor(current: Element | undefined, wallNow: UnixMs, writer: string): Element | undefined {
+  newsFor(
+    current: Element | undefined,
+    wallNow: UnixMs,
+    writer: string,
+    context = contextAt(wallNow),
+    name = '',
+  ): Element | undefined {
+    const { expiryNow } = context
     let news: Map<string, Addition> | undefined
+    /** What this member adds: the edit, or the longest-lived addition that was written back after its removal. */
+    let renewed: Addition | undefined
     for (const [from, addition] of this.additions) {
+      if (isExpiredEarly(addition, expiryNow)) continue // mutant: believe-set-expiry
       const ours = current?.additions.get(from)
-      const theirs = expireAddition(addition, wallNow)
-      const joined = ours === undefined ? theirs : join(ours, theirs)
+      const theirs = expireAddition(addition, expiryNow)
+      if (theirs === ours) continue
+      if (context.deletions && isLive(theirs) && theirs.addedAtMs <= knownRemoval(name, from, ours, context)) {
+        if (!current?.isVisible && lasts(theirs) > (renewed ? lasts(renewed) : 0)) renewed = theirs // mutant: add-write-back
+        continue
+      }
+      const joined = ours === undefined ? theirs : join(beforeEarlyExpiry(ours, theirs, expiryNow), theirs)
       if (joined !== ours) news = (news ?? new Map<string, Addition>()).set(from, joined)
     }
     if (this.pending) {
       const { ttlMs, variant } = this.pending
+      renewed = withVariant(
+        { ...noAddition, expiresAtMs: ttlMs === undefined ? 0 : expiryOf(ttlMs, expiryNow) },
+        variant,
+      )
+    }
+    if (renewed) {
+      const { expiresAtMs, variant } = renewed
       const own = keyOf(writer, variant)
       const last = news?.get(own) ?? current?.additions.get(own) ?? withVariant(noAddition, variant)
-      const addedAtMs = timeAfter(Math.max(last.addedAtMs, last.removedUpToMs), wallNow)
-      const added = { ...last, addedAtMs, expiresAtMs: ttlMs === undefined ? 0 : expiryOf(ttlMs, wallNow) }
+      const addedAtMs = stampAfter(Math.max(last.addedAtMs, knownRemoval(name, own, last, context)), context)
+      const added = { ...last, addedAtMs, expiresAtMs }
       news ??= new Map<string, Addition>()
       // The new addition replaces those that it has seen and outlasts. Otherwise each process that ever added the element would stay in it.
       for (const [key, ours] of current?.additions ?? []) {
         const seen = news.get(key) ?? ours
-        if (isLive(seen) && lasts(seen) <= lasts(added)) news.set(key, remove(seen, wallNow))
+        if (isLive(seen) && lasts(seen) <= lasts(added)) news.set(key, remove(seen, context))
       }
       news.set(own, added)
     }
@@ -206,9 +235,14 @@ class Element implements Part<Element> {
     return new Element(this.bytes, new Map([...this.additions, ...news.additions]))
   }
 
-  removalBy(next: Element | undefined, wallNow: UnixMs): Element | undefined {
+  removalBy(
+    next: Element | undefined,
+    wallNow: UnixMs,
+    _writer: string,
+    context = contextAt(wallNow),
+  ): Element | undefined {
     if (!this.isVisible || next?.isVisible) return undefined
-    return this.#changed((addition) => (isLive(addition) ? remove(addition, wallNow) : addition))
+    return this.#changed((addition) => (isLive(addition) ? remove(addition, context) : addition))
   }
 
   expiryAt(wallNow: UnixMs): Element | undefined {
@@ -217,7 +251,7 @@ class Element implements Part<Element> {
 
   withoutTombstones(olderThan: number): Element | undefined {
     if (this.oldestTombstoneMs >= olderThan) return this
-    return this.#keep((addition) => (isLive(addition) || addition.buriedAtMs >= olderThan ? addition : undefined))
+    return this.#keep((addition) => (isLive(addition) || retainedFrom(addition) >= olderThan ? addition : undefined))
   }
 
   writtenAfter(time: UnixMs): Element | undefined {
@@ -252,11 +286,29 @@ class Element implements Part<Element> {
   }
 }
 
-const remove = (addition: Addition, wallNow: UnixMs): Addition => ({
-  ...addition,
-  removedUpToMs: addition.addedAtMs, // mutant: remove-seen
-  buriedAtMs: Math.floor(wallNow),
-})
+function remove(addition: Addition, { stampMs }: MergeContext): Addition {
+  const now = Math.floor(stampMs)
+  return {
+    ...addition,
+    removedUpToMs: addition.addedAtMs, // mutant: remove-seen
+    // A tombstone with the time of the deadline is that of an expiry.
+    buriedAtMs: now === addition.expiresAtMs ? now + 1 : now,
+  }
+}
+
+/** The time from which a tombstone ages. An expiry is not logged, so its tombstone stays until any new addition has a later timestamp. */
+const retainedFrom = (addition: Addition): number =>
+  isExpired(addition) ? Math.max(addition.buriedAtMs, addition.addedAtMs) : addition.buriedAtMs
+
+/** The latest addition of a writer that this member knows to be removed. */
+const knownRemoval = (name: string, key: string, stored: Addition | undefined, context: MergeContext): number =>
+  Math.max(stored?.removedUpToMs ?? 0, removedUpTo(loggedPart(name, key), context))
+
+/** Undoes an expiry after the clock was set back, once a peer has shown whether the addition was removed in the meantime. */
+const beforeEarlyExpiry = (ours: Addition, theirs: Addition, expiryNow: UnixMs): Addition =>
+  isExpiredEarly(ours, expiryNow) && theirs.addedAtMs === ours.addedAtMs
+    ? { ...ours, removedUpToMs: 0, buriedAtMs: 0 }
+    : ours
 
 const nameOfBytes = (bytes: Uint8Array): string => `\u0000${Buffer.from(bytes).toString('base64')}`
 
@@ -452,15 +504,9 @@ function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
   for (const [name, { additions }] of parts.entries())
     for (const [writer, addition] of additions) {
       const { addedAtMs, expiresAtMs, removedUpToMs, buriedAtMs } = addition
-      if (!isLive(addition) && buriedAtMs !== expiresAtMs)
-        yield deletion(loggedPart(name, writer), removedUpToMs, buriedAtMs)
+      if (!isLive(addition) && !isExpired(addition)) yield deletion(loggedPart(name, writer), removedUpToMs, buriedAtMs)
       const last = expiresAtMs > 0 ? before.parts.get(name)?.additions.get(writer) : undefined
-      if (
-        last &&
-        isLive(last) &&
-        last.addedAtMs < addedAtMs &&
-        (last.expiresAtMs || Number.POSITIVE_INFINITY) > expiresAtMs
-      )
+      if (last && (isLive(last) || isExpired(last)) && last.addedAtMs < addedAtMs && lasts(last) > expiresAtMs)
         yield replacement(loggedPart(name, writer), addedAtMs, expiresAtMs)
     }
 }

@@ -1,9 +1,10 @@
 /** A value that is a map of named parts, each of which is merged on its own: the base of `lastWriterMap` and `orSet`. */
-import type { Merged, Trimmed, ValueType } from '../contract.ts'
+import type { MergeContext, Merged, Trimmed, ValueType } from '../contract.ts'
 import { asUnixMs, isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 import { ChunkedMap } from './chunked-map.ts'
 import { addDigests } from './common.ts'
 import { joinLists, splitList } from './lists.ts'
+import { contextAt } from './merge-context.ts'
 import { encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 
 /** A named part. Immutable. */
@@ -21,11 +22,17 @@ export interface Part<Self> {
   /** MessagePack values in its encoding. */
   readonly itemCount: number
   /** What this part has that the `current` one lacks; `undefined`: nothing. Stamps edits with the time and the writer. */
-  newsFor(current: Self | undefined, wallNow: UnixMs, writer: string): Self | undefined
+  newsFor(
+    current: Self | undefined,
+    wallNow: UnixMs,
+    writer: string,
+    context?: MergeContext,
+    name?: string,
+  ): Self | undefined
   /** This part after a merge of `news`, which {@link newsFor} has returned. */
   with(news: Self): Self
   /** Its removal by an edit that has `next` in its place; `undefined`: it is not removed. */
-  removalBy(next: Self | undefined, wallNow: UnixMs, writer: string): Self | undefined
+  removalBy(next: Self | undefined, wallNow: UnixMs, writer: string, context?: MergeContext): Self | undefined
   /** The tombstones of what has expired; `undefined`: nothing has. */
   expiryAt(wallNow: UnixMs): Self | undefined
   /** Itself without older tombstones; `undefined`: nothing is left. */
@@ -183,21 +190,27 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     incoming: Iterable<readonly [string, P]>,
     wallNow: UnixMs,
     writer: string,
+    context: MergeContext,
   ): Merged<State> => {
     const all: News<P> = []
     const parts: News<P> = []
     // mutant: merge-entries
     for (const [name, part] of incoming) {
       const current = state.parts.get(name)
-      const news = part === current ? undefined : part.newsFor(current, wallNow, writer)
+      const news = part === current ? undefined : part.newsFor(current, wallNow, writer, context, name)
       if (news === undefined) continue
       all.push([name, news])
       parts.push([name, current === undefined ? news : current.with(news)])
     }
     return merged(state, all, parts)
   }
-  const merge = (state: State, incoming: State, wallNow: UnixMs, writer = ''): Merged<State> =>
-    mergeParts(state, incoming.parts.entriesUnlike(state.parts), wallNow, writer)
+  const merge = (
+    state: State,
+    incoming: State,
+    wallNow: UnixMs,
+    writer = '',
+    context = contextAt(wallNow),
+  ): Merged<State> => mergeParts(state, incoming.parts.entriesUnlike(state.parts), wallNow, writer, context)
 
   /** Merges what `newsOf` returns for some parts of a state. */
   const update = (
@@ -238,13 +251,17 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     empty: () => empty,
     merge,
     /** The edit began with the visible version, so that only what differs from that has to be looked at. */
-    replace: (state: State, next: State, wallNow: UnixMs, writer = ''): Merged<State> => {
+    replace: (state: State, next: State, wallNow: UnixMs, writer = '', context = contextAt(wallNow)): Merged<State> => {
       const before = visibleVersion<P, State>(state).parts
       const missing = before.entriesUnlike(next.parts)
-      const removed = update(state, missing, (part, name) => part.removalBy(next.parts.get(name), wallNow, writer))
-      const added = mergeParts(removed.state, next.parts.entriesUnlike(before), wallNow, writer)
+      const removed = update(state, missing, (part, name) =>
+        part.removalBy(next.parts.get(name), wallNow, writer, context),
+      )
+      const added = mergeParts(removed.state, next.parts.entriesUnlike(before), wallNow, writer, context)
       if (removed.change === undefined) return added
-      const change = added.change ? merge(removed.change, added.change, wallNow).state : removed.change
+      const change = added.change
+        ? merge(removed.change, added.change, wallNow, '', { ...context, deletions: undefined }).state
+        : removed.change
       return { state: added.state, change }
     },
     encode: ({ parts }: State): Uint8Array => joinLists(parts.joined(encodeParts)),

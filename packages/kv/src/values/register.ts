@@ -1,5 +1,5 @@
 import { brandValue } from '@hearsay/runtime/internal'
-import type { Merged, Trimmed, ValueType } from '../contract.ts'
+import type { MergeContext, Merged, Trimmed, ValueType } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { isPlausible, type UnixMs } from '../system.ts'
 import { callable, type WriteOptions } from './common.ts'
@@ -71,14 +71,14 @@ const changed = (state: Any, written: Written<PlainValue> | undefined, incoming 
   return { state: next, change: next }
 }
 
-function merge(state: Any, incoming: Any, wallNow: UnixMs, writer = ''): Merged<Any> {
+function merge(state: Any, incoming: Any, wallNow: UnixMs, writer = '', context?: MergeContext): Merged<Any> {
   demandRegister(incoming)
-  return changed(state, incoming.written?.newsFor(state.written, wallNow, writer), incoming)
+  return changed(state, incoming.written?.newsFor(state.written, wallNow, writer, context, NAME), incoming)
 }
 
-function replace(state: Any, next: Any, wallNow: UnixMs, writer = ''): Merged<Any> {
-  const merged = merge(state, next, wallNow, writer)
-  return next.written ? merged : changed(state, state.written?.removalBy(undefined, wallNow, writer))
+function replace(state: Any, next: Any, wallNow: UnixMs, writer = '', context?: MergeContext): Merged<Any> {
+  const merged = merge(state, next, wallNow, writer, context)
+  return next.written ? merged : changed(state, state.written?.removalBy(undefined, wallNow, writer, context))
 }
 
 function dropTombstones(state: Any, olderThan: UnixMs | undefined): Trimmed<Any> {

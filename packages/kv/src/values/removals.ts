@@ -6,12 +6,26 @@ import { Written } from './written.ts'
 /** Everything up to the time `upTo` was deleted. */
 export const deletion = (part: string, upTo: number, atMs: number): Removal => ({ part: `deleted ${part}`, upTo, atMs })
 
-/** A write that expires has replaced one that would outlive it. An ordinary expiry is not logged, because every copy expires by itself. */
-export const replacement = (part: string, writtenAtMs: number, expiresAtMs: number): Removal => ({
-  part: `replaced ${part}`,
-  upTo: expiresAtMs,
-  atMs: writtenAtMs - 1,
-})
+/** The lifetime in a {@link replacement} has 11 bits, on a logarithmic scale that is accurate to 1.5%. */
+const LIFETIME_STEPS = 2048
+const STEPS_PER_DOUBLING = 48
+
+/**
+ * A write that expires has replaced one that would outlive it. An ordinary expiry is not logged, because every copy expires by itself.
+ *
+ * Records merge by their maximum, so `upTo` has the timestamp above the lifetime: the latest write decides, not the longest lifetime.
+ */
+export function replacement(part: string, writtenAtMs: number, expiresAtMs: number): Removal {
+  const steps = Math.floor(Math.log2(Math.max(1, expiresAtMs - writtenAtMs)) * STEPS_PER_DOUBLING)
+  const upTo = writtenAtMs * LIFETIME_STEPS + Math.min(steps, LIFETIME_STEPS - 1) // mutant: latest-replacement
+  return { part: `superseded ${part}`, upTo, atMs: writtenAtMs - 1 }
+}
+
+/** When the write in a {@link replacement} expires, rounded down. 0 if its timestamp was ahead of its deadline. */
+function replacementExpiry(upTo: number): number {
+  const steps = upTo % LIFETIME_STEPS
+  return steps === 0 ? 0 : (upTo - steps) / LIFETIME_STEPS + 2 ** (steps / STEPS_PER_DOUBLING)
+}
 
 /**
  * The removal that covers a write, if any. A replaced write is removed only once its replacement has expired: until then the replacement
@@ -25,6 +39,10 @@ export function coveringRemoval(
 ): ReturnType<FindRemoval> {
   const deleted = find(`deleted ${part}`)
   if (deleted && writtenAtMs <= deleted.upTo) return deleted
+  const latest = find(`superseded ${part}`)
+  if (latest && writtenAtMs <= latest.atMs && wallNow >= replacementExpiry(latest.upTo))
+    return { upTo: latest.atMs, atMs: latest.atMs }
+  // The record of earlier releases, whose `upTo` is the latest expiry of all replacements.
   const replaced = find(`replaced ${part}`)
   if (replaced === undefined || writtenAtMs > replaced.atMs || wallNow < replaced.upTo) return undefined
   return { upTo: replaced.atMs, atMs: replaced.atMs }
@@ -38,7 +56,9 @@ export function removalOf(
 ): Removal | undefined {
   const { timestampMs, expiresAtMs } = next
   if (expiresAtMs === undefined) return next.isTombstone ? deletion(part, timestampMs, timestampMs) : undefined
-  if (!before?.isVisible || before.timestampMs >= timestampMs) return undefined
+  // One that has expired here can be live on a member with a slower clock.
+  if (before === undefined || (before.isTombstone && before.expiresAtMs === undefined)) return undefined
+  if (before.timestampMs >= timestampMs) return undefined
   const isOutlived = (before.expiresAtMs ?? Number.POSITIVE_INFINITY) > expiresAtMs
   return isOutlived ? replacement(part, timestampMs, expiresAtMs) : undefined
 }

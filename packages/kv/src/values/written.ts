@@ -3,6 +3,7 @@
 import { compareBytes } from '@hearsay/encoding'
 import { scanMsgpack } from '@hearsay/encoding/plain-data'
 import { brandValue } from '@hearsay/runtime/internal'
+import type { MergeContext } from '../contract.ts'
 import { KvError } from '../errors.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import {
@@ -13,9 +14,9 @@ import {
   lifetimeOf,
   MAX_WRITER_LENGTH,
   malformedJson,
-  timeAfter,
   type WriteOptions,
 } from './common.ts'
+import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import {
   decodeValue,
   encodeJsonAt,
@@ -71,9 +72,9 @@ export class Written<T> implements Part<Written<T>> {
     return this.bytes === undefined
   }
 
-  /** When it was removed, or expired. */
+  /** When it was removed, or expired. Never before its timestamp, so that a write after its purge is the later one. */
   get buriedAtMs(): UnixMs {
-    return this.expiresAtMs ?? this.timestampMs
+    return asUnixMs(Math.max(this.expiresAtMs ?? 0, this.timestampMs)) // mutant: outlast-stamp
   }
 
   /** Whether a store has assigned the timestamp. */
@@ -122,31 +123,44 @@ export class Written<T> implements Part<Written<T>> {
     return compareBytes(this.bytes, next.bytes) === 0
   }
 
-  newsFor(current: Written<T> | undefined, wallNow: UnixMs, writer: string): Written<T> | undefined {
-    const { bytes, expiresAtMs: ttlMs } = this
-    const next = this.isStamped
-      ? (this.expiryAt(wallNow) ?? this)
-      : new Written<T>(nextTime(current, wallNow), writer, bytes, ttlMs && expiryOf(ttlMs, wallNow))
-    return current === undefined || compare(next, current, wallNow) > 0 ? next : undefined
+  newsFor(
+    current: Written<T> | undefined,
+    wallNow: UnixMs,
+    writer: string,
+    context: MergeContext = contextAt(wallNow),
+    name = '',
+  ): Written<T> | undefined {
+    const { expiryNow } = context
+    // A peer with a faster clock has expired it.
+    if (this.isStamped && isExpiredEarly(this, expiryNow)) return undefined // mutant: believe-expiry
+    const next = this.expiryAt(expiryNow) ?? this
+    const stamped =
+      next.isStamped && !context.deletions ? next : afterKnown(next, current, wallNow, writer, context, name)
+    return current === undefined || compare(stamped, current, wallNow, expiryNow) > 0 ? stamped : undefined
   }
 
   with(news: Written<T>): Written<T> {
     return news
   }
 
-  removalBy(next: Written<T> | undefined, wallNow: UnixMs, writer: string): Written<T> | undefined {
+  removalBy(
+    next: Written<T> | undefined,
+    wallNow: UnixMs,
+    writer: string,
+    context: MergeContext = contextAt(wallNow),
+  ): Written<T> | undefined {
     return this.isTombstone || next !== undefined
       ? undefined
-      : new Written<T>(nextTime(this, wallNow), writer, undefined)
+      : new Written<T>(stampAfter(plausibleStamp(this, wallNow), context), writer, undefined)
   }
 
   /**
-   * Returns the tombstone for this write if it has expired. Every member derives the same tombstone, so it need not be
-   * replicated. A later concurrent write still wins.
+   * Returns the tombstone for this write if it has expired. Every member derives the same tombstone by its own clock,
+   * so it need not be replicated. A later concurrent write still wins.
    */
   expiryAt(wallNow: UnixMs): Written<T> | undefined {
     const { timestampMs, writer, bytes, expiresAtMs } = this
-    if (bytes === undefined || expiresAtMs === undefined || expiresAtMs > wallNow) return undefined
+    if (bytes === undefined || !this.isStamped || expiresAtMs === undefined || expiresAtMs > wallNow) return undefined
     return new Written<T>(timestampMs, writer, undefined, expiresAtMs)
   }
 
@@ -230,19 +244,47 @@ export interface WrittenJson {
   readonly ttlMs?: number
 }
 
-/** The time of a write over `current`. A time from the far future does not count: it loses anyway. */
-const nextTime = (current: Written<unknown> | undefined, wallNow: UnixMs): UnixMs =>
-  timeAfter(current && isPlausible(current.timestampMs, wallNow) ? current.timestampMs : 0, wallNow)
+/** The timestamp that a write over `current` must exceed. One from the far future does not count: it loses anyway. */
+const plausibleStamp = (current: Written<unknown> | undefined, wallNow: UnixMs): number =>
+  current && isPlausible(current.timestampMs, wallNow) ? current.timestampMs : 0
+
+/** Whether this is the tombstone of an expiry that the local clock has not reached. */
+const isExpiredEarly = ({ bytes, expiresAtMs }: Written<unknown>, expiryNow: UnixMs): boolean =>
+  bytes === undefined && (expiresAtMs ?? 0) > expiryNow
 
 /**
- * Positive when `a` wins. In this order: a time that is not in the far future, the later time, a tombstone, the greater bytes, the greater
- * writer, the later expiry. It is a total order of everything that is encoded, so all members agree.
+ * Stamps a local write after everything that is known about its entry. A value that is written back keeps its timestamp, unless a
+ * known deletion would remove it. It always keeps its deadline.
  */
-function compare(a: Written<unknown>, b: Written<unknown>, wallNow: UnixMs): number {
+function afterKnown<T>(
+  written: Written<T>,
+  current: Written<T> | undefined,
+  wallNow: UnixMs,
+  writer: string,
+  context: MergeContext,
+  name: string,
+): Written<T> {
+  const { bytes, expiresAtMs, isStamped, timestampMs } = written
+  const currentMs = plausibleStamp(current, wallNow)
+  if (isStamped && (bytes === undefined || (currentMs > 0 && current?.isVisible))) return written
+  const knownMs = Math.max(currentMs, removedUpTo(name, context))
+  if (isStamped && timestampMs > knownMs) return written // mutant: stamp-write-back
+  const deadline = isStamped ? expiresAtMs : expiresAtMs && expiryOf(expiresAtMs, context.expiryNow)
+  return new Written<T>(stampAfter(knownMs, context), writer, bytes, deadline)
+}
+
+/**
+ * Positive when `a` wins. In this order: a time that is not in the far future, the later time, a tombstone unless the clock was set back
+ * since it expired, the greater bytes, the greater writer, the later expiry. It is a total order of everything that is encoded, so all
+ * members agree.
+ */
+function compare(a: Written<unknown>, b: Written<unknown>, wallNow: UnixMs, expiryNow: UnixMs): number {
   const plausible = Number(isPlausible(a.timestampMs, wallNow)) - Number(isPlausible(b.timestampMs, wallNow))
   if (plausible !== 0) return plausible
   if (a.timestampMs !== b.timestampMs) return a.timestampMs - b.timestampMs
   if (a.bytes === undefined || b.bytes === undefined) {
+    const early = Number(isExpiredEarly(b, expiryNow)) - Number(isExpiredEarly(a, expiryNow))
+    if (early !== 0) return early // mutant: undo-expiry
     if (a.bytes !== b.bytes) return a.bytes === undefined ? 1 : -1
   } else {
     const order = compareBytes(a.bytes, b.bytes)

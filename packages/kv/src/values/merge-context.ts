@@ -1,0 +1,18 @@
+/** The order of writes: a hybrid logical clock (Kulkarni et al., 2014) for each part of a value. */
+import type { MergeContext } from '../contract.ts'
+import type { UnixMs } from '../system.ts'
+import { timeAfter } from './common.ts'
+
+/** The context of a merge outside a store, where one clock serves every purpose and no deletion is known. */
+export const contextAt = (wallNow: UnixMs): MergeContext => ({ expiryNow: wallNow, stampMs: wallNow })
+
+/** The timestamp of a local write. It is later than `knownMs`, the latest write or removal of the same part that this member knows. */
+export const stampAfter = (knownMs: number, { stampMs }: MergeContext): UnixMs => timeAfter(knownMs, stampMs)
+
+/** The latest timestamp of a part that a known deletion or replacement removes; 0 if there is none, or the merge is no local edit. */
+export function removedUpTo(part: string, { deletions }: MergeContext): number {
+  if (deletions === undefined) return 0
+  const { keyDeletedAt, find } = deletions
+  const replacedMs = Math.max(find(`superseded ${part}`)?.atMs ?? 0, find(`replaced ${part}`)?.atMs ?? 0)
+  return Math.max(keyDeletedAt, find(`deleted ${part}`)?.upTo ?? 0, replacedMs) // mutant: stamp-after-log
+}
