@@ -85,6 +85,7 @@ it('names a member whose clock is wrong, until it is corrected', async () => {
     await headline(looking.page, 'Clocks disagree')
     await looking.page.getByText(/The clock of fast is \d+ s ahead of the majority/).waitFor()
     await looking.picture('clock')
+    expect(looking.faults).toEqual([])
     aheadMs = 0
     await headline(looking.page, 'All 3 members are healthy')
   } finally {

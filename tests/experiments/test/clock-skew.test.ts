@@ -164,6 +164,15 @@ describe('no clock is named', () => {
     expect(cluster.logged).toEqual(all(5, ''))
   })
 
+  it('when all clocks take small steps together, which outdate the estimates unnoticed', async () => {
+    const cluster = await Cluster.of([0, 0, 0, 0, 0, 0])
+    for (let step = 0; step < 20; step++) {
+      for (const { host } of cluster.members) host.jumpClock(1000)
+      await cluster.advance(5000)
+    }
+    expect(cluster.logged).toEqual(all(6, ''))
+  })
+
   it.each([0, 1])('when member %i pauses for 9 s in the middle of a measurement', async (paused) => {
     // A step of all clocks starts measurements within 500 ms, and each takes 300 ms.
     for (let afterMs = 0; afterMs < 900; afterMs += 100) {
