@@ -1,0 +1,77 @@
+// Goal: the model of the clock simulation reports histories that break a guarantee, and accepts those that the manual allows.
+import { describe, expect, it } from 'vitest'
+import { HOUR_MS, type Key, keys, type Lifetime } from '../src/clocks/case.ts'
+import type { Event, Happening } from '../src/clocks/history.ts'
+import { judge } from '../src/clocks/invariants.ts'
+import type { Parts } from '../src/clocks/values.ts'
+
+const key = 'register/1'
+const edit = { key, before: {}, after: {} } as const
+const write = (member: number, value: number, lifetime: Lifetime = {}): Happening => ({
+  ...edit,
+  kind: 'write',
+  member,
+  part: 'value',
+  value,
+  lifetime,
+})
+const deletion = (member: number): Happening => ({ ...edit, kind: 'delete', member })
+const clock = (member: number, offsetMs: number): Happening => ({ kind: 'clock', member, offsetMs })
+const warning = (member: number): Happening => ({ kind: 'warning', member, code: 'HEARSAY_CLOCK_AHEAD' })
+const cut: Happening = { kind: 'partition', members: [0] }
+
+/** What each of the two members reads, with 0 for nothing. */
+function read(first: number, second: number, isFinal = false): Happening {
+  const store = (value: number) =>
+    Object.fromEntries(keys.map((each) => [each, each === key && value > 0 ? { value } : {}])) as Record<Key, Parts>
+  return { kind: 'read', values: [store(first), store(second)], isFinal }
+}
+
+/** A number lets that many seconds pass. */
+function violated(steps: readonly (Happening | number)[]): string[] {
+  const events: Event[] = []
+  let atMs = 0
+  for (const step of [{ kind: 'start', member: 0 } as const, { kind: 'start', member: 1 } as const, 60, ...steps]) {
+    if (typeof step === 'number') atMs += step * 1000
+    else events.push({ ...step, atMs, trueMs: Date.UTC(2026, 0, 1) + atMs })
+  }
+  return judge(events, { size: 2, hasDataDir: true }).violations.map(({ checker }) => checker)
+}
+
+const ttl = { ttlMs: 100_000 }
+
+describe('the model of the store', () => {
+  it.each([
+    ['a write that its writer loses', [write(0, 1), read(0, 0)], 'write-stays'],
+    ['a write that does not spread', [write(0, 1), 5, read(1, 0)], 'write-stays'],
+    ['a write that loses to one it has seen', [write(0, 1), read(1, 1), write(1, 2), read(1, 1)], 'stays-removed'],
+    ['a deleted write that returns', [write(0, 1), deletion(0), 5, read(0, 1)], 'stays-removed'],
+    ['a write that outlives its replacement', [write(0, 1), write(0, 2, ttl), 200, read(1, 0)], 'stays-removed'],
+    ['an expiry by the clock of another member', [write(0, 1, ttl), clock(1, HOUR_MS), read(0, 0)], 'lasts-its-ttl'],
+    ['a late expiry', [write(0, 1, ttl), 101, read(1, 0)], 'expires-on-time'],
+    ['a lost write from far ahead without a warning', [clock(0, 2 * HOUR_MS), write(0, 1), read(0, 0)], 'write-stays'],
+    [
+      'a lost write with a warning to another member',
+      [clock(0, 2 * HOUR_MS), write(0, 1), warning(1), read(0, 0)],
+      'write-stays',
+    ],
+    [
+      'a lost write with a warning about less than an hour',
+      [clock(0, HOUR_MS / 2), write(0, 1), warning(0), read(0, 0)],
+      'write-stays',
+    ],
+    ['concurrent writes that do not converge', [write(0, 1), write(1, 2), 60, read(1, 2, true)], 'convergence'],
+  ] as const)('reports %s', (_, steps, invariant) => {
+    expect(violated(steps)).toEqual([invariant])
+  })
+
+  it.each([
+    ['either of two concurrent writes', [write(0, 1), write(1, 2), 5, read(2, 1)]],
+    ['a concurrent deletion', [deletion(1), write(0, 1), 5, read(0, 0)]],
+    ['a write that a partition holds back', [cut, write(0, 1), 60, read(1, 0)]],
+    ['an expiry by the own clock', [write(0, 1, ttl), clock(1, HOUR_MS), read(1, 0)]],
+    ['a lost write from far ahead with a warning', [clock(0, 2 * HOUR_MS), write(0, 1), warning(0), read(0, 0)]],
+  ] as const)('accepts %s', (_, steps) => {
+    expect(violated(steps)).toEqual([])
+  })
+})
