@@ -112,6 +112,13 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'simulated wrong clocks',
+    run: 'npm run -s simulate -- clocks --seeds 1000',
+    smoke: 'npm run -s simulate -- clocks --seeds 100',
+    shown: 80,
+    lane: 'computing',
+  },
+  {
     name: 'a simulated month',
     run: 'npm run -s simulate -- month --seed 1 && npm run -s simulate -- month --seed 2',
     smoke: 'npm run -s simulate -- month --days 4 --hit-seconds 120',
