@@ -1,10 +1,10 @@
-// Goal: seeds of the whole-node simulation that lose a confirmed write, or bring back a removed one, keep every invariant.
+// Goal: seeds of the whole-node simulation that once lost a confirmed write, or brought back a removed one, keep every invariant.
 import { describe, expect, it } from 'vitest'
 import { drawClocksCase } from '../src/clocks/case.ts'
 import { clocksTrial } from '../src/clocks/trial.ts'
 
-describe('known failing seeds of the store under wrong clocks', () => {
-  it.fails.each([
+describe('the store of whole nodes under wrong clocks', () => {
+  it.each([
     [7, 'register/1', 'a value that is written back after its tombstone was purged stays'],
     [1, 'set/2', 'a value from another key stays in a key that was deleted'],
     [3, 'counter/1', 'a deleted counter can be written back'],
