@@ -7,7 +7,7 @@ describe('the store of whole nodes under wrong clocks', () => {
   it.each([
     [7, 'register/1', 'a value that is written back after its tombstone was purged stays'],
     [1, 'set/2', 'a value from another key stays in a key that was deleted'],
-    [3, 'counter/1', 'a deleted counter can be written back'],
+    [25, 'counter/1', 'a deleted counter can be written back'],
     [245, 'map/1', 'a deletion by a clock that was hours ahead does not remove a later write when its time comes'],
     [165, 'map/2', 'a reader whose clock is ahead does not expire an entry for the others'],
     [146, 'map/1', 'a value that was replaced twice does not return when the last replacement has expired'],

@@ -51,6 +51,10 @@ export class Member {
   isCutOff = false
   /** When it last started, or its clock was stepped. */
   disturbedAtMs = 0
+  /** The highest time by which it may have ordered writes. Later writes may have to follow that. */
+  latestOrderMs = 0
+  /** The highest offset that each other member's clock has had since the two were last connected for a while. */
+  readonly peerOffsetsMs = new Map<Member, number>()
   /** Operations whose effect it has, even if they have expired, with the monotonic time since when. */
   readonly knows = new Map<Operation, number>()
   /** Writes whose value it has received, and has not expired by its own clock since. */
@@ -59,6 +63,13 @@ export class Member {
   /** A member whose clock is far behind may refuse or hide what looks as if it came from the future. */
   mayRefuse({ datedMs }: Operation, trueMs: number): boolean {
     return this.offsetMs < 0 && datedMs > trueMs + this.offsetMs + PLAUSIBLE_MS
+  }
+
+  /** A member whose clock is ahead may accept what correct clocks refuse, and then orders it after their writes. */
+  mayPrefer({ isExcused, datedMs }: Operation, trueMs: number): boolean {
+    return (
+      isExcused && datedMs > trueMs + PLAUSIBLE_MS && datedMs <= trueMs + this.offsetMs + HOUR_MS && this.offsetMs > 0
+    )
   }
 }
 
@@ -92,14 +103,27 @@ export class Knowledge {
     }
   }
 
+  /** The highest offset by which a member may order its writes: its own, or one that two others have reached and outvote it with. */
+  orderOffsetMs({ offsetMs, peerOffsetsMs }: Member): number {
+    const [, secondMs = offsetMs] = [...peerOffsetsMs.values()].sort((a, b) => b - a)
+    return secondMs - offsetMs > HOUR_MS / 2 ? secondMs : offsetMs
+  }
+
   /** Lets connected members exchange what they have had for long enough, and applies expiry. */
   advance(operations: readonly Operation[], now: Moment): void {
     const running = this.members.filter(({ process }) => process !== undefined)
     for (const from of running)
       for (const to of running) {
-        const sinceMs = Math.max(from.disturbedAtMs, to.disturbedAtMs, this.#partitionedAtMs)
-        if (from !== to && from.isCutOff === to.isCutOff && now.atMs - sinceMs >= SETTLE_MS) transfer(from, to, now)
+        if (from === to || from.isCutOff !== to.isCutOff) continue
+        const isSettled = now.atMs - Math.max(from.disturbedAtMs, to.disturbedAtMs, this.#partitionedAtMs) >= SETTLE_MS
+        const knownMs = isSettled ? from.offsetMs : (to.peerOffsetsMs.get(from) ?? from.offsetMs)
+        to.peerOffsetsMs.set(from, Math.max(knownMs, from.offsetMs))
+        if (isSettled) transfer(from, to, now)
       }
+    for (const member of running) {
+      const orderMs = now.trueMs + this.orderOffsetMs(member)
+      if (member.latestOrderMs < orderMs || member.latestOrderMs > orderMs + HOUR_MS) member.latestOrderMs = orderMs
+    }
     for (const operation of operations)
       for (const member of this.members) {
         if (member.process === undefined || now.trueMs + member.offsetMs < operation.deadline.earliestMs) continue

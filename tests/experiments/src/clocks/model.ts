@@ -2,7 +2,7 @@
  * The model of the store: a list of operations, and for each what its writer had seen. It does not decide between
  * concurrent operations, so it yields every result that a read may have.
  */
-import { type Key, MINUTE_MS, typeOf } from './case.ts'
+import { HOUR_MS, type Key, MINUTE_MS, typeOf } from './case.ts'
 import type { Edited, Event, Moment } from './history.ts'
 import { type Deadline, type Knowledge, type Member, type Operation, PLAUSIBLE_MS } from './knowledge.ts'
 
@@ -46,6 +46,7 @@ export class Model {
 
   /** The operation that a member has, and that rules out a write. */
   replacementOf(write: Operation, member: Member, trueMs: number): Operation | undefined {
+    if (member.mayPrefer(write, trueMs)) return undefined
     return this.on(write.key).find((each) => {
       if (!each.replaces.has(write) || each.isOptional || member.mayRefuse(each, trueMs)) return false
       const isOver = each.value === undefined || isExpired(each, member, trueMs)
@@ -67,6 +68,7 @@ export class Model {
     const isHeld = (each: Operation): boolean =>
       member.holds.has(each) && !each.isOptional && !member.mayRefuse(each, trueMs)
     const removers = all.filter((each) => each.value === undefined || (each.hasLapsed && !isHeld(each)))
+    if (removers.some((remover) => member.mayPrefer(remover, trueMs))) return undefined
     return all.findLast((each) => isHeld(each) && removers.every((remover) => each.follows.has(remover)))
   }
 
@@ -127,6 +129,7 @@ export class Model {
   #writeBack(event: Extract<EditEvent, { readonly kind: 'write-back' }>, kept: Kept): void {
     const { key, before, after, id: copy } = event
     const type = typeOf(key)
+    const member = this.#knowledge.members[event.member]!
     const present = Object.keys(before)
     for (const part of present) {
       const isOmitted = event.via === 'update' && !kept.parts.some((each) => each.part === part)
@@ -137,7 +140,11 @@ export class Model {
     for (const { part, value, deadline } of kept.parts) {
       const hasCounterpart = type === 'counter' ? present.length > 0 : part in before
       const hasLost = hasCounterpart && type !== 'counter' && part in after && after[part] !== value
-      if (!hasLost) this.#add(event, part, { value, deadline, copy, isOptional: hasCounterpart })
+      // The counterpart of a count is any other count of its process, also one that is concurrent.
+      const isRival = (each: Operation): boolean =>
+        each.process === this.#adders.get(part) && each.value !== undefined && !member.knows.has(each)
+      const isOptional = hasCounterpart || (type === 'counter' && this.on(key).some(isRival))
+      if (!hasLost) this.#add(event, part, { value, deadline, copy, isOptional })
     }
   }
 
@@ -148,7 +155,9 @@ export class Model {
     const clockMs = trueMs + member.offsetMs
     const seen = this.on(key, part).filter((each) => member.knows.has(each) || member.holds.has(each))
     const dates = [...this.on(key), ...(copy ? this.on(this.#kept.get(copy)!.key) : [])].map((each) => each.datedMs)
-    const datedMs = Math.max(clockMs, ...dates.filter((each) => each <= clockMs + PLAUSIBLE_MS + 10_000))
+    const orderMs = trueMs + this.#knowledge.orderOffsetMs(member)
+    const earlier = [...dates, member.latestOrderMs].filter((each) => each <= orderMs + HOUR_MS)
+    const datedMs = Math.max(orderMs, ...earlier)
     const isFarAhead = datedMs > trueMs + PLAUSIBLE_MS
     const isFarBehind = member.offsetMs < 0 && Math.max(trueMs, ...dates) > clockMs + PLAUSIBLE_MS
     const isExcused = (isFarAhead || isFarBehind) && this.#isWarned(event)
