@@ -1,6 +1,7 @@
 // Goal: this test fails at once when a mutant can no longer be made from the production code.
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { clockMutants } from '../src/clocks/mutants.ts'
 import { disseminationMutants } from '../src/dissemination/mutants.ts'
 import { storeMutants } from '../src/kv/mutants.ts'
 import { leaseMutants } from '../src/leases/mutants.ts'
@@ -14,7 +15,7 @@ const packages = join(import.meta.dirname, '../../../packages')
 
 describe.each([
   ['member', 'membership', mutants],
-  ['store', 'kv', [...storeMutants, ...disseminationMutants, ...publishingMutants]],
+  ['store', 'kv', [...storeMutants, ...disseminationMutants, ...publishingMutants, ...clockMutants]],
   ['ring', 'ring', ringMutants],
   ['seed joiner', 'discovery', joiningMutants],
   ['messaging', 'messaging', messagingMutants],

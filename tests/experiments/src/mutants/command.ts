@@ -5,6 +5,7 @@ import { normalize } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { build, type Plugin } from 'esbuild'
+import { clockMutants } from '../clocks/mutants.ts'
 import { dismiss } from '../command-line/dismiss.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
@@ -19,7 +20,7 @@ import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, dissemination, messaging, leases, ticks or nodes (machine)
+  --of WHAT     machine, store, dissemination, messaging, leases, ticks, nodes or clocks (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -57,6 +58,7 @@ const targets = {
     sources: ['packages/kv/src', 'packages/ring/src', 'packages/discovery/src'],
     search: 'nodes/mutant-search.ts',
   },
+  clocks: { mutants: clockMutants, sources: ['packages/kv/src'], search: 'clocks/mutant-search.ts' },
 } as const satisfies Readonly<Record<string, Target>>
 
 /** Programs built so far. */

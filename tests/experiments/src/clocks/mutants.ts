@@ -1,0 +1,89 @@
+/** The store with one of its rules for time broken. The model of wrong clocks must catch each of them. */
+import { code, condition, drop, leftOf, type Mutant } from '../mutants/mutant.ts'
+
+export const clockMutants: readonly Mutant[] = [
+  {
+    name: 'expiry not revisited',
+    wrong: 'a count that a fast clock has expired stays hidden after the correction',
+    at: 'revisit-expiry',
+    change: drop,
+  },
+  {
+    name: 'purged tombstones forgotten',
+    wrong: 'after a clock was set back, a write is stamped before tombstones that it has purged',
+    at: 'stamp-after-purged',
+    change: code('0'),
+  },
+  {
+    name: 'future not restored',
+    wrong: 'a restart drops saved values that are dated far ahead of the clock',
+    at: 'restore-future',
+    change: code('asUnixMs(Math.max(wallNow, takenAt))'),
+  },
+  {
+    name: 'refused deletion kept',
+    wrong: 'a deletion from the far future stays in the log, and takes effect when its time comes',
+    at: 'drop-refused',
+    change: drop,
+  },
+  {
+    name: 'deadline from the stamp',
+    wrong: 'a count that is stamped after a deletion from a fast clock lives that much longer',
+    at: 'deadline-from-stamp',
+    change: code('ttlMs ? expiryOf(ttlMs, context.stampMs) : 0'),
+  },
+  {
+    name: 'count not restored',
+    wrong: 'a deleted count that is written back is dropped',
+    at: 'count-write-back',
+    change: code('[from, checked]'),
+  },
+  {
+    name: 'log ignored by writes',
+    wrong: 'a write is not stamped after the logged deletion of its part',
+    at: 'stamp-after-log',
+    change: code('keyDeletedAt'),
+  },
+  {
+    name: 'set expiry believed',
+    wrong: 'a fast clock expires set elements for all members',
+    at: 'believe-set-expiry',
+    change: condition(false),
+  },
+  {
+    name: 'element not restored',
+    wrong: 'a deleted set element that is written back is dropped',
+    at: 'add-write-back',
+    change: condition(false),
+  },
+  {
+    name: 'longest replacement decides',
+    wrong: 'a replaced value may return until the longest of its replacements has expired',
+    at: 'latest-replacement',
+    change: code('writtenAtMs * LIFETIME_STEPS + LIFETIME_STEPS - 1'),
+  },
+  {
+    name: 'tombstone purged before its stamp',
+    wrong: 'the tombstone of an expiry is purged while new writes are still stamped before it',
+    at: 'outlast-stamp',
+    change: code('this.expiresAtMs ?? this.timestampMs'),
+  },
+  {
+    name: 'expiry believed',
+    wrong: 'a fast clock expires registers and map entries for all members',
+    at: 'believe-expiry',
+    change: condition(false),
+  },
+  {
+    name: 'old stamp written back',
+    wrong: 'a deleted value that is written back keeps its timestamp, and is deleted again',
+    at: 'stamp-write-back',
+    change: leftOf('&&'),
+  },
+  {
+    name: 'expiry not undone',
+    wrong: 'a value that a fast clock has expired is not taken back after the correction',
+    at: 'undo-expiry',
+    change: condition(false),
+  },
+]
