@@ -13,6 +13,7 @@ const entries = {
   traffic: 'processes/traffic.ts',
   largeState: 'processes/large-state.ts',
   ringStores: 'processes/ring-stores.ts',
+  deletionLog: 'processes/deletion-log.ts',
   storeCost: 'processes/store-cost.ts',
 }
 

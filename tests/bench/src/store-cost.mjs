@@ -1,8 +1,9 @@
-// What the store costs as it grows: processor time of one expiry, and memory of 100,000 keys.
+// What the store costs as it grows: processor time of one expiry, memory of 100,000 keys, and a full deletion log.
 //
-//   npm run bench -- --store [--only expiry|memory]
+//   npm run bench -- --store [--only expiry|memory|log]
 
 import { setTimeout as sleep } from 'node:timers/promises'
+import { deletionLogCost } from './deletion-log.mjs'
 import { ourSide, startOurs } from './our-side.mjs'
 
 const SHAPES = { map: 'entries of a map', set: 'elements of a set', keys: 'keys' }
@@ -18,6 +19,7 @@ export async function storeCost({ only }) {
   await ourSide()
   if (!only || only.includes('expiry')) await expiry()
   if (!only || only.includes('memory')) await memory()
+  if (!only || only.includes('log')) await deletionLogCost()
 }
 
 async function expiry() {
