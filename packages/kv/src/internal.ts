@@ -18,6 +18,7 @@ export {
   type KvPair,
   type Snapshot,
 } from './replication/codec.ts'
+export { concatLogs, EMPTY_LOG, isValidLog } from './replication/deletion-log.ts'
 export { Entry } from './replication/entries.ts'
 export type {
   Content,
@@ -29,6 +30,8 @@ export type {
 } from './replication/inputs-effects.ts'
 export { KvMachine } from './replication/machine.ts'
 export { Reading } from './replication/reading.ts'
+export { LOG_PAIR } from './replication/stale-data.ts'
+export { type SavedStore, savedStoreOf } from './saved-store.ts'
 export { isStorePair } from './shared-channel.ts'
 export { storeDelegate } from './store-delegate.ts'
 export { encodeValueAt } from './values/msgpack.ts'

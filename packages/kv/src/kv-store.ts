@@ -1,5 +1,5 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import type { WithPlainClock } from '@hearsay/runtime/internal'
+import { markUncompressed, type WithPlainClock } from '@hearsay/runtime/internal'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
@@ -38,12 +38,16 @@ import { type Propagation, type PropagationOptions, Propagations } from './propa
 import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
 import { remediesOf } from './remedies.ts'
 import { MAX_SENT_STATE_BYTES } from './replication/capacity.ts'
-import { decodeSnapshot, encodeFullState, encodeSnapshot } from './replication/codec.ts'
+import { decodeSnapshot, encodeSnapshot, prependLog, type Snapshot } from './replication/codec.ts'
+import { EMPTY_LOG } from './replication/deletion-log.ts'
 import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
 import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
+import { type LogMergeTarget, mergeLogInSteps } from './replication/log-merge.ts'
 import { KvMachine } from './replication/machine.ts'
+import { LOG_PAIR } from './replication/stale-data.ts'
 import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged-pairs.ts'
-import { type KvSystem, nodeSystem, randomName } from './system.ts'
+import { SAVED_STORE, type SavedStore } from './saved-store.ts'
+import { asUnixMs, type KvSystem, nodeSystem, randomName } from './system.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
 import { counter } from './values/counter.ts'
 import { lastWriterMap } from './values/last-writer-map.ts'
@@ -52,6 +56,9 @@ import { register } from './values/register.ts'
 
 /** Peers that are asked for their state when a type is declared late. */
 const DECLARE_PUSH_PULL_PEERS = 2
+
+/** A state with a larger log is not compressed. LZW takes about 20 ms per MiB on each side, and a log is mostly hashes. */
+const LARGE_LOG_BYTES = 512 * 1024
 
 /** A key as it is in memory, also one that has expired and that `entry` hides. For checkers of invariants. */
 export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
@@ -126,7 +133,7 @@ export class KvStore {
       // Gossip brings most changes several times. Each time is proof that its sender has it.
       mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
-      mergeLog: (log) => this.#driver.handle({ kind: 'remote-log', log }),
+      mergeLog: (log) => this.#mergeRemoteLog(log),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
     // A simulated store does not speak for the process.
@@ -152,6 +159,17 @@ export class KvStore {
       },
       system,
     )
+    const saved: SavedStore = {
+      log: machine.staleData.log,
+      snapshot: (logPair) => this.#snapshot(logPair),
+      mergeLog: (log) =>
+        this.#mergeLog(log, (part, places) => {
+          // Saved records were accepted once. Checking them against a clock that is behind would drop them.
+          for (const place of saved.log.merge(part, asUnixMs(Number.POSITIVE_INFINITY)) ?? []) places.add(place)
+        }),
+      restore: (snapshot) => this.#restore(snapshot),
+    }
+    Object.defineProperty(this, SAVED_STORE, { value: saved })
     for (const type of [...(settings.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
@@ -379,10 +397,14 @@ export class KvStore {
    * a `type-failed` event.
    */
   snapshot(): Uint8Array {
+    return this.#snapshot()
+  }
+
+  #snapshot(logPair?: Uint8Array): Uint8Array {
     const pairs = this.#machine.pairs((key, cause) => {
       const codecId = this.#machine.entry(key)?.type.codecId ?? ''
       this.#subscribers.note({ kind: 'type-failed', failure: { key, codecId, cause } })
-    })
+    }, logPair)
     this.#subscribers.tell()
     return encodeSnapshot(pairs, this.#system.wallNow())
   }
@@ -397,7 +419,12 @@ export class KvStore {
    */
   restore(snapshot: Uint8Array): void {
     this.closing.throwIfAborted()
-    this.#driver.handle({ kind: 'restore', ...decodeSnapshot(snapshot) })
+    this.#restore(decodeSnapshot(snapshot))
+  }
+
+  #restore(snapshot: Snapshot): void {
+    this.closing.throwIfAborted()
+    this.#driver.handle({ kind: 'restore', ...snapshot })
   }
 
   /** Returns the keys from a stale snapshot that have not been merged yet. */
@@ -516,13 +543,27 @@ export class KvStore {
   /** Puts the deletion log first, so that it is in effect before the values are merged. If it does not fit, a comparison brings it. */
   #withLog(state: Uint8Array): Uint8Array {
     const { maySend, maxStateBytes = MAX_SENT_STATE_BYTES } = this.#options
-    const pair = maySend?.(register.codecId) === false ? undefined : this.#machine.staleData.pair()
-    const log = pair && encodeFullState([pair])
-    if (log === undefined || log.length + state.length > maxStateBytes) return state
-    const both = new Uint8Array(log.length + state.length)
-    both.set(log)
-    both.set(state, log.length)
-    return both
+    const { log } = this.#machine.staleData
+    if (log.isEmpty || maySend?.(register.codecId) === false) return state
+    const both = prependLog(state, LOG_PAIR, log.chunks())
+    if (log.sizeBytes > LARGE_LOG_BYTES) markUncompressed(both)
+    return both.length > maxStateBytes ? state : both
+  }
+
+  *#mergeRemoteLog(encoded: Uint8Array): Generator<void, void> {
+    yield* this.#mergeLog(encoded, (log, places) => this.#driver.handle({ kind: 'remote-log', log, places }))
+    this.#driver.handle({ kind: 'remote-log', log: EMPTY_LOG })
+  }
+
+  #mergeLog(encoded: Uint8Array, mergePart: LogMergeTarget['mergePart']): Generator<void, void> {
+    const machine = this.#machine
+    const onChanged = (keys: readonly string[]): void => this.#receiver.applyLog(keys)
+    return mergeLogInSteps(encoded, {
+      log: machine.staleData.log,
+      entries: () => machine.entries(),
+      mergePart,
+      onChanged,
+    })
   }
 
   #connect(host: KvHost, peers: KvPeers): void {
@@ -548,7 +589,7 @@ export class KvStore {
         const source = isWhole ? 'repair' : isRouted ? 'routed' : 'unrouted'
         this.#receiver.pairs(pairs, { source, member: this.#propagations.processOf(name), onMerged })
       },
-      mergeLog: (log) => this.#driver.handle({ kind: 'remote-log', log }),
+      mergeLog: (log) => (log ? this.#receiver.log(log) : this.#driver.handle({ kind: 'remote-log', log })),
       idle: () => this.idle(),
       gossip: (item) => this.#sent.send(item),
       isGossipSaturated: () => this.#sent.isSaturated,

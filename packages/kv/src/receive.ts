@@ -47,8 +47,8 @@ export interface ReceiverOptions {
    * stored now, or was before.
    */
   readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
-  /** Merges the deletion log in a full state. The bytes are lent. */
-  readonly mergeLog?: ((log: Uint8Array) => void) | undefined
+  /** Merges a deletion log in steps. */
+  readonly mergeLog?: ((log: Uint8Array) => Iterator<void>) | undefined
   /** Called for bytes that are no pairs. */
   readonly reject: (rejection: KvRejection) => void
 }
@@ -60,6 +60,8 @@ interface IncomingState {
   readonly onPair: (pair: KvPair) => void
   readonly onEnd: () => void
   readonly arrivals: Arrivals
+  /** The remaining steps of merging a deletion log. The pairs after it wait, so that it is in effect for them. */
+  logSteps?: Iterator<void> | undefined
 }
 
 /** What arrived between two calls of {@link Receiver.idle}, or since the last one. */
@@ -134,12 +136,15 @@ export class Receiver {
     const keys = new Set<string>()
     const arrivals = this.#arrivals
     const reader = new FullStateReader(state.slice(), MAX_STATE_PAIRS)
-    this.#read({
+    const incoming: IncomingState = {
       reader,
       sizeBytes,
       arrivals,
       onPair: (pair) => {
-        if (pair.deletionLog) return this.#options.mergeLog?.(pair.deletionLog)
+        if (pair.deletionLog) {
+          incoming.logSteps = this.#options.mergeLog?.(pair.deletionLog)
+          return
+        }
         if (onKeys) keys.add(pair.key)
         if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, arrivals }))
           this.#counters.statePairsSkipped++
@@ -154,7 +159,17 @@ export class Receiver {
         }
         if (skippedCount > 0) this.#reject('full-state', 'empty-key')
       },
-    })
+    }
+    this.#read(incoming)
+  }
+
+  /** Takes a part of a deletion log that came over a connection. The bytes are borrowed. */
+  log(records: Uint8Array): void {
+    const sizeBytes = records.length
+    if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) return void this.#counters.peerMessagesDropped++
+    const logSteps = this.#options.mergeLog?.(new Uint8Array(records))
+    const reader = new FullStateReader(new Uint8Array(0))
+    this.#read({ reader, sizeBytes, arrivals: this.#arrivals, logSteps, onPair: () => {}, onEnd: () => {} })
   }
 
   /**
@@ -344,8 +359,11 @@ export class Receiver {
 }
 
 /** Reads some pairs of a state. True: that was the end. */
-function readPairs({ reader, onPair, onEnd }: IncomingState): boolean {
+function readPairs(incoming: IncomingState): boolean {
+  const { reader, onPair, onEnd } = incoming
   for (let count = 0; count < PAIRS_PER_STEP; count++) {
+    if (incoming.logSteps?.next().done === false) return false
+    incoming.logSteps = undefined
     const pair = reader.next()
     if (pair === undefined) {
       onEnd()

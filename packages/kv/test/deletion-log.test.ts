@@ -1,11 +1,13 @@
 // The deletion log: its merge and its bound, how it reaches other stores, and what it does to their values.
+import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/kv-store.ts'
 import type { KvStoreOptions } from '../src/options.ts'
 import { decodeFullState, encodeFullState, encodePair } from '../src/replication/codec.ts'
-import { DeletionLog } from '../src/replication/deletion-log.ts'
+import { DeletionLog, RECORDS_PER_STEP } from '../src/replication/deletion-log.ts'
 import { NEVER } from '../src/replication/entries.ts'
+import { savedStoreOf } from '../src/saved-store.ts'
 import { asUnixMs, MAX_CLOCK_SKEW_MS } from '../src/system.ts'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
@@ -51,6 +53,24 @@ describe('the log', () => {
     other.merge(full.encode(), NOW)
     expect(other.size).toBe(70)
     expect(other.sums()).toEqual(full.sums())
+  })
+
+  it('evicts up to the time that sorting finds', () => {
+    const times = fc.array(fc.oneof(fc.integer({ min: 1, max: NOW }), fc.integer({ min: NOW - 9, max: NOW })), {
+      minLength: 17,
+      maxLength: 17,
+    })
+    fc.assert(
+      fc.property(times, (all) => {
+        const log = logOf([...all.entries()], 16)
+        const horizonMs = all.toSorted((a, b) => a - b)[2]!
+        expect(log.horizonMs).toBe(horizonMs)
+        expect(all.map((_, name) => log.find('k', `${name}`)?.atMs)).toEqual(
+          all.map((atMs) => (atMs > horizonMs ? atMs : undefined)),
+        )
+      }),
+      { numRuns: 20 },
+    )
   })
 
   it('refuses bytes that are no log, and records from the far future', () => {
@@ -174,6 +194,40 @@ describe('a store', () => {
     away.on('change', () => seen.push(away.get('k', lastWriterMap)?.get('x')))
     await tell(a, away)
     expect(seen).toEqual([2])
+  })
+
+  it('sends a large log uncompressed, and merges it in bounded steps before the values after it', async () => {
+    const { system, make } = stores()
+    const [a, away] = [make(), make()]
+    await set(a, 'x')
+    await away.update('deleted', register, (state) => state.set(1))
+    const stale = away.delegate().localState(true)
+    expect(isMarkedUncompressed(a.delegate().localState(true))).toBe(false)
+    const { log } = savedStoreOf(a)!
+    for (let name = 0; name < 10 * RECORDS_PER_STEP; name++) log.add('old', { part: `${name}`, upTo: 1, atMs: 1 }, NOW)
+    log.add('deleted', { part: '', upTo: NOW + 1, atMs: NOW + 1 }, NOW)
+    const state = a.delegate().localState(true)
+    expect(isMarkedUncompressed(state)).toBe(true)
+
+    const turns: (() => void)[] = []
+    const clock = { now: () => 0, wallNow: () => system.wallNow(), arm: () => () => {} }
+    const joiner = make({ mergeSliceMs: 0, system: { ...clock, afterIo: (run) => void turns.push(run) } })
+    const merged = savedStoreOf(joiner)!.log
+    const sizesAtChanges: number[] = []
+    const receive = (bytes: Uint8Array): void => {
+      turns.push(() => joiner.delegate().mergeRemoteState(bytes, true, { from: 'x', channel: 'stream' }))
+      for (let turn = turns.shift(); turn; turn = turns.shift()) {
+        const before = merged.size
+        turn()
+        expect(merged.size - before).toBeLessThanOrEqual(RECORDS_PER_STEP)
+      }
+    }
+    receive(stale)
+    joiner.on('change', () => sizesAtChanges.push(merged.size))
+    receive(state)
+    expect(merged.sums()).toEqual(log.sums())
+    expect([names(joiner), joiner.get('deleted')]).toEqual([['x'], undefined])
+    expect(sizesAtChanges).toEqual([log.size, log.size])
   })
 
   it('sends no log where only dskit’s values may be sent', async () => {

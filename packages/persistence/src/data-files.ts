@@ -1,13 +1,16 @@
 /** The files of `dataDir`: the store, the tokens of instances in rings, and the incarnation. */
 import { dirname, join } from 'node:path'
 import { KvError, type KvStore } from '@hearsay/kv'
+import { decodeSnapshot, savedStoreOf } from '@hearsay/kv/internal'
 import type { IncarnationStore } from '@hearsay/membership'
 import { RingError, type TokenStore } from '@hearsay/ring'
 import { formatTokensFile, MAX_TOKENS_FILE_BYTES, parseTokensFile } from '@hearsay/ring/internal'
 import type { ProblemLogger } from '@hearsay/runtime'
 import { backoff, hexDigits, messageOf, pause } from '@hearsay/runtime/internal'
-import { isMissing, makeDirectory, replaceFile, textOf } from './atomic-files.ts'
+import { makeDirectory, replaceFile, textOf } from './atomic-files.ts'
 import type { Disk, PersistenceSystem } from './host.ts'
+import { LoggedSnapshot } from './logged-snapshot.ts'
+import { readWithin, setAside, TooLargeError } from './read-files.ts'
 import { nodeSystem } from './system.ts'
 
 interface StoreSettings {
@@ -33,6 +36,8 @@ export class StoreFile {
   readonly #disk: Disk
   readonly #path: string
   readonly #store: KvStore
+  /** `undefined` for a store of an older release, whose snapshot contains its deletion log. */
+  readonly #logged: LoggedSnapshot | undefined
   readonly #settings: StoreSettings
   readonly #closing = new AbortController()
   /** The revision that is in the file. `undefined`: the file was not read yet, and must not be replaced. */
@@ -45,6 +50,8 @@ export class StoreFile {
     this.#disk = settings.system.disk
     this.#store = store
     this.#settings = settings
+    const saved = savedStoreOf(store)
+    this.#logged = saved && new LoggedSnapshot(this.#path, saved, this.#disk, settings.logger)
   }
 
   /** Restores the store from the file, if there is one, and begins to write changes. Rejects with the error of the file system. */
@@ -99,14 +106,15 @@ export class StoreFile {
     await makeDirectory(this.#disk, dirname(this.#path))
     try {
       const snapshot = await readWithin(this.#disk, this.#path, MAX_STORE_FILE_BYTES)
-      if (!snapshot) return
-      this.#store.restore(snapshot)
+      if (this.#logged) await this.#logged.restore(snapshot && decodeSnapshot(snapshot))
+      else if (snapshot) this.#store.restore(snapshot)
     } catch (error) {
       if (!(error instanceof TooLargeError || (error instanceof KvError && error.code === 'SNAPSHOT_DAMAGED')))
         throw error
       const file = await setAside(this.#disk, this.#path)
       const what = 'the saved store is corrupt and was renamed; its values can be recovered only from other members'
-      return logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
+      logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
+      return this.#logged?.restore(undefined)
     }
     const keys = this.#store.hints().length
     if (keys > 0)
@@ -122,7 +130,7 @@ export class StoreFile {
       const { revision } = this.#store
       if (this.#written === undefined || revision === this.#written) return
       try {
-        await replaceFile(this.#disk, this.#path, this.#store.snapshot())
+        await (this.#logged?.save() ?? replaceFile(this.#disk, this.#path, this.#store.snapshot()))
         this.#written = revision
         this.#isFailing = false
       } catch (error) {
@@ -236,42 +244,5 @@ export class IncarnationFile implements IncarnationStore {
 
   async save(incarnation: number): Promise<void> {
     await replaceFile(this.#disk, this.#path, `${JSON.stringify({ incarnation })}\n`)
-  }
-}
-
-class TooLargeError extends Error {
-  readonly code = 'TOO_LARGE'
-}
-
-/** The content of a file; `undefined` when there is none. */
-async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | undefined> {
-  const size = await sizeOf(disk, path)
-  if (size === undefined) return undefined
-  if (size > maxBytes) throw new TooLargeError(`the file is too large: ${size} bytes, and the limit is ${maxBytes}`)
-  return unlessMissing(disk.readFile(path))
-}
-
-/** Renames a damaged file to the first of `.damaged`, `.damaged-2` … that no file has. Returns the name. */
-async function setAside(disk: Disk, path: string): Promise<string> {
-  for (let number = 1; ; number++) {
-    const name = number === 1 ? `${path}.damaged` : `${path}.damaged-${number}`
-    if ((await sizeOf(disk, name)) !== undefined) continue
-    // Another process may have set it aside just now.
-    await unlessMissing(disk.rename(path, name))
-    return name
-  }
-}
-
-async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
-  return (await unlessMissing(disk.stat(path)))?.size
-}
-
-/** The result of an operation on a file; `undefined` when there is no such file. */
-async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
-  try {
-    return await operation
-  } catch (error) {
-    if (isMissing(error)) return undefined
-    throw error
   }
 }

@@ -424,8 +424,8 @@ export type WarningCode =
    */
   | 'HEARSAY_STATE_TOO_LARGE'
   /**
-   * `store.snapshot` in `dataDir` was corrupt and has been renamed. Other running members still have the values. Fix:
-   * check the disk.
+   * `store.snapshot` or a `deletions-*.log` in `dataDir` was corrupt and has been renamed, or such a log file is missing.
+   * Other running members still have the data. Fix: check the disk, and copy or restore `dataDir` only as a whole.
    */
   | 'HEARSAY_STORE_DAMAGED'
   /**

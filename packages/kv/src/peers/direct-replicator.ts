@@ -179,17 +179,28 @@ export class DirectReplicator {
   }
 
   #compareLogs(member: string, { totals }: TotalsMessage): void {
-    const { store, mergeLog } = this.#options
+    const { store, mergeLog, idle } = this.#options
     const total = totals.get(LOG_CODEC)
     if (total === undefined) return mergeLog(undefined)
-    const answer = store.log && answerLogTotal(store.log, total)
-    if (answer) this.#post(member, encodeStoreMessage(answer))
+    // A log that is still being merged would differ, and be sent again.
+    void idle().then(() => {
+      const answer = store.log && answerLogTotal(store.log, total)
+      if (answer) this.#post(member, encodeStoreMessage(answer))
+    })
   }
 
-  /** A message that is lost is made up for by the next comparison. */
+  /** Sends one message per turn of the event loop. A message that is lost is made up for by the next comparison. */
   #sendLog(member: string, message: LogBucketsMessage): void {
-    const { log } = this.#options.store
-    if (log) for (const answer of answerLogBuckets(log, message)) this.#post(member, encodeStoreMessage(answer))
+    const { store, system, idle } = this.#options
+    if (store.log === undefined) return
+    const answers = answerLogBuckets(store.log, message)
+    const sendNext = (): void => {
+      const answer = answers.next().value
+      if (!answer || this.#isClosed) return
+      this.#post(member, encodeStoreMessage(answer))
+      system.afterIo(sendNext)
+    }
+    void idle().then(sendNext)
   }
 
   #checkSent(): void {

@@ -2,12 +2,15 @@
 import { crc32 } from 'node:zlib'
 import {
   ByteWriter,
+  concatBytes,
   delimitedSize,
   FieldReader,
   FieldWriter,
   MAX_VARINT_BYTES,
   tagSize,
   textSize,
+  WireType,
+  writeUvarint,
 } from '@hearsay/encoding'
 import { KvError } from '../errors.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
@@ -191,6 +194,18 @@ export function encodeFullState(pairs: readonly Uint8Array[]): Uint8Array {
     offset += LENGTH_BYTES + pair.length
   }
   return state
+}
+
+/** A full state with one more pair in front, which has a deletion log made of `chunks`. They are copied only once, as they may be megabytes. */
+export function prependLog(state: Uint8Array, pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array {
+  const logBytes = chunks.reduce((total, { length }) => total + length, 0)
+  const fields = new ByteWriter(sizeBound(pair) + 2 * MAX_VARINT_BYTES)
+  fields.bytes(encodePair(pair))
+  writeUvarint(fields, (DELETION_LOG << 3) | WireType.bytes)
+  writeUvarint(fields, logBytes)
+  const length = Buffer.alloc(LENGTH_BYTES)
+  length.writeUInt32BE(fields.size + logBytes)
+  return concatBytes([length, fields.finish(), ...chunks, state])
 }
 
 /** Decodes a full state up to `maxPairs`. Never throws. */

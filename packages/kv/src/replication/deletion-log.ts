@@ -17,11 +17,20 @@ import { BUCKETS, type BucketSums, digestOf, placeOf } from './digests.ts'
 /** Maximum number of records in the deletion log, at 26 bytes each. On overflow, the oldest eighth is discarded. */
 export const MAX_LOGGED_DELETIONS = 262_144
 
+/** Maximum number of changed records that are tracked between two saves. Beyond it, the whole log is saved. */
+export const MAX_UNSAVED_DELETIONS = 16_384
+
+/** Number of records that are merged per step, which takes a few milliseconds. */
+export const RECORDS_PER_STEP = 2048
+
 const TIME_BYTES = 6
 const PLACE_OFFSET = 8
 const UP_TO_OFFSET = 12
 const TIME_OFFSET = 20
 const RECORD_BYTES = TIME_OFFSET + TIME_BYTES
+
+/** An encoded log without records or a horizon. */
+export const EMPTY_LOG: Uint8Array = new Uint8Array(TIME_BYTES)
 
 /** What the log has of a removal. */
 export type LoggedRemoval = Omit<Removal, 'part'>
@@ -34,7 +43,12 @@ interface Bucket {
   digest: number | undefined
 }
 
-const timeAt = (bytes: Buffer, offset: number): number => bytes.readUIntBE(offset + TIME_OFFSET, TIME_BYTES)
+/** An eviction reads every time twice, and the methods of `Buffer` are several times slower than this. */
+function timeAt(bytes: Buffer, offset: number): number {
+  const at = offset + TIME_OFFSET
+  const high = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!
+  return high * 2 ** 24 + ((bytes[at + 3]! << 16) | (bytes[at + 4]! << 8) | bytes[at + 5]!)
+}
 const upToAt = (bytes: Buffer, offset: number): number => bytes.readDoubleBE(offset + UP_TO_OFFSET)
 
 /** A cryptographic hash, because names may come from users, and a collision would remove live data. */
@@ -43,6 +57,8 @@ const idOf = (key: string, part: string): Buffer => hash('sha256', encodeText(`$
 export class DeletionLog {
   readonly #buckets = new Map<number, Bucket>()
   readonly #maxSize: number
+  /** Ids of the records that changed since {@link takeChanges}; `undefined`: the changes are not known. */
+  #changedIds: Set<bigint> | undefined
   /** Number of records. */
   size = 0
   /** Deletions up to this time were forgotten for lack of room; 0: none were. */
@@ -57,6 +73,11 @@ export class DeletionLog {
   /** Whether there is nothing to send or to save. */
   get isEmpty(): boolean {
     return this.size === 0 && this.horizonMs === 0
+  }
+
+  /** Length of {@link encode}. */
+  get sizeBytes(): number {
+    return TIME_BYTES + this.size * RECORD_BYTES
   }
 
   find(key: string, part: string): LoggedRemoval | undefined {
@@ -92,12 +113,13 @@ export class DeletionLog {
     if (bucket.length === 0) this.#buckets.delete(id[0]!)
     this.size--
     this.revision++
+    // Saved changes can only add records, so the whole log has to be saved again.
+    this.#changedIds = undefined
   }
 
   /** Merges all or part of an encoded log. Returns the places of the keys that changed, or `undefined` if the bytes are malformed. */
   merge(encoded: Uint8Array, wallNow: UnixMs): ReadonlySet<number> | undefined {
-    const count = (encoded.length - TIME_BYTES) / RECORD_BYTES
-    if (!Number.isInteger(count) || count > MAX_LOGGED_DELETIONS) return undefined
+    if (!isValidLog(encoded)) return undefined
     const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
     const horizonMs = bytes.readUIntBE(0, TIME_BYTES)
     // A horizon in the future would keep new deletions out of the log.
@@ -120,7 +142,31 @@ export class DeletionLog {
   }
 
   encode(): Uint8Array {
-    return this.#withHorizon(this.#records(() => true))
+    return Buffer.concat(this.chunks())
+  }
+
+  /** The bytes of {@link encode}, as views that are valid until the next change. */
+  chunks(): readonly Uint8Array[] {
+    return [this.#withHorizon([]), ...this.#records(() => true)]
+  }
+
+  /**
+   * The horizon and the records that changed since the last call, as an encoded log. Returns `undefined` if only the whole log will do: at the
+   * first call, after too many changes, and after a record was removed other than by the horizon.
+   */
+  takeChanges(): Uint8Array | undefined {
+    const ids = this.#changedIds
+    this.#changedIds = new Set()
+    if (ids === undefined) return undefined
+    const records = Buffer.alloc(ids.size * RECORD_BYTES)
+    let length = 0
+    for (const id of ids) {
+      records.writeBigUInt64BE(id, length)
+      const bucket = this.#buckets.get(records[length]!)
+      const offset = bucket ? search(bucket, records, length) : -1
+      if (bucket && offset >= 0) length += bucket.bytes.copy(records, length, offset, offset + RECORD_BYTES)
+    }
+    return this.#withHorizon([records.subarray(0, length)])
   }
 
   /** The records of the buckets that differ from those of another log, as logs of at most `maxBytes` each. There is at least one. */
@@ -175,18 +221,20 @@ export class DeletionLog {
       bucket.bytes.writeUIntBE(Math.max(atMs, knownAtMs), offset + TIME_OFFSET, TIME_BYTES)
     }
     bucket.digest = undefined
+    if (this.#changedIds && this.#changedIds.add(source.readBigUInt64BE(start)).size > MAX_UNSAVED_DELETIONS)
+      this.#changedIds = undefined
     this.revision++
     return true
   }
 
-  /** Frees an eighth at a time, so that the cost of sorting is spread over many deletions. */
+  /** Frees an eighth at a time, so that the cost of reading all records is spread over many deletions. */
   #evict(): void {
     if (this.size <= this.#maxSize) return
     const times = new Float64Array(this.size)
     let count = 0
     for (const { bytes, length } of this.#buckets.values())
       for (let offset = 0; offset < length; offset += RECORD_BYTES) times[count++] = timeAt(bytes, offset)
-    this.#forget(times.sort()[this.size - Math.floor((7 * this.#maxSize) / 8) - 1]!)
+    this.#forget(timeOfRank(times, this.size - Math.floor((7 * this.#maxSize) / 8) - 1))
   }
 
   #forget(horizonMs: number): void {
@@ -194,19 +242,71 @@ export class DeletionLog {
     this.horizonMs = horizonMs
     this.revision++
     for (const [index, bucket] of this.#buckets) {
-      const { bytes, length } = bucket
-      let kept = 0
-      for (let offset = 0; offset < length; offset += RECORD_BYTES) {
-        if (timeAt(bytes, offset) <= horizonMs) continue
-        bytes.copyWithin(kept, offset, offset + RECORD_BYTES)
-        kept += RECORD_BYTES
-      }
-      this.size -= (length - kept) / RECORD_BYTES
+      const kept = keepAfter(bucket, horizonMs)
+      this.size -= (bucket.length - kept) / RECORD_BYTES
       bucket.length = kept
       bucket.digest = undefined
       if (kept === 0) this.#buckets.delete(index)
     }
   }
+}
+
+/** Whether bytes have the length of an encoded log. */
+export function isValidLog({ length }: Uint8Array): boolean {
+  const count = (length - TIME_BYTES) / RECORD_BYTES
+  return Number.isInteger(count) && count <= MAX_LOGGED_DELETIONS
+}
+
+/** Splits an encoded log into logs of at most {@link RECORDS_PER_STEP} records. There is at least one. Malformed bytes stay in one piece. */
+export function* splitLog(encoded: Uint8Array): Generator<Uint8Array, void> {
+  const stepBytes = RECORDS_PER_STEP * RECORD_BYTES
+  if (encoded.length <= TIME_BYTES + stepBytes || !isValidLog(encoded)) return yield encoded
+  for (let start = TIME_BYTES, end = start; start < encoded.length; start = end) {
+    end = Math.min(start + stepBytes, encoded.length)
+    // A bucket stays in one part if it fits, so that `merge` can skip it when it is unchanged.
+    if (encoded[end] !== encoded[start])
+      while (end - RECORD_BYTES > start && encoded[end - RECORD_BYTES] === encoded[end]) end -= RECORD_BYTES
+    yield Buffer.concat([encoded.subarray(0, TIME_BYTES), encoded.subarray(start, end)])
+  }
+}
+
+/** One encoded log with the horizon of the later one and the records of both. An id may occur twice. */
+export const concatLogs = (earlier: Uint8Array, later: Uint8Array): Uint8Array =>
+  Buffer.concat([later, earlier.subarray(TIME_BYTES)])
+
+/** The time that sorting would put at an index. A radix selection, 16 bits per pass, which is several times faster than sorting. */
+function timeOfRank(times: Float64Array, rank: number): number {
+  let from = 0
+  let left = rank
+  for (const width of [2 ** 32, 2 ** 16, 1]) {
+    const counts = countDigits(times, from, width)
+    let digit = 0
+    while (left >= counts[digit]!) left -= counts[digit++]!
+    from += digit * width
+  }
+  return from
+}
+
+function countDigits(times: Float64Array, from: number, width: number): Uint32Array {
+  const counts = new Uint32Array(2 ** 16)
+  for (let index = 0; index < times.length; index++) {
+    const digit = Math.floor((times[index]! - from) / width)
+    if (digit >= 0 && digit < counts.length) counts[digit]!++
+  }
+  return counts
+}
+
+/** Moves the records after a time to the front of a bucket, in runs. Returns their length in bytes. */
+function keepAfter({ bytes, length }: Bucket, horizonMs: number): number {
+  let kept = 0
+  let runStart = 0
+  for (let offset = 0; offset <= length; offset += RECORD_BYTES) {
+    if (offset < length && timeAt(bytes, offset) > horizonMs) continue
+    if (kept < runStart) bytes.copyWithin(kept, runStart, offset)
+    kept += offset - runStart
+    runStart = offset + RECORD_BYTES
+  }
+  return kept
 }
 
 /** The offset of the record with the id at `start` of `source`. If there is none, the bitwise complement of where it belongs. */

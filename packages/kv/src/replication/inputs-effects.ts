@@ -61,7 +61,12 @@ export type KvInput =
   /** Merge the hint of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
   /** The deletion log of another member, or a part of it, which is lent for the call; `undefined`: the member's release keeps none. */
-  | { readonly kind: 'remote-log'; readonly log: Uint8Array | undefined }
+  | {
+      readonly kind: 'remote-log'
+      readonly log: Uint8Array | undefined
+      /** Given while further parts follow. It collects the places of the keys that changed, instead of a `log-changed` for each part. */
+      readonly places?: Set<number> | undefined
+    }
   /** Remove from a key what the deletion log covers. */
   | { readonly kind: 'apply-log'; readonly key: string }
   /** A deadline was reached. One of those that are due is handled. */

@@ -142,10 +142,9 @@ export class KvMachine {
         this.#restoreAll(input.pairs, input.takenAt)
         break
       case 'remote-log':
-        if (input.log) {
-          this.#mergeLog(input.log, 'full-state', this.#clock.times.plausibleNow)
-          this.staleData.release()
-        }
+        if (input.log) this.#mergeLog(input.log, 'full-state', this.#clock.times.plausibleNow, input.places)
+        if (input.places) return effects
+        if (input.log) this.staleData.release()
         this.#reportUnknown(this.staleData.checkSnapshot(input.log !== undefined))
         break
       case 'apply-log':
@@ -244,9 +243,8 @@ export class KvMachine {
   }
 
   /** Everything for a snapshot: the deletion log, the entries that can be encoded, and what is not merged of the last snapshot. */
-  pairs(onSkipped?: (key: string, cause: unknown) => void): readonly Uint8Array[] {
+  pairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly Uint8Array[] {
     const entries = this.#fullStates.encodable(onSkipped, () => true).map((entry) => entry.pair)
-    const log = this.staleData.pair()
     return [...(log ? [log] : []), ...entries, ...this.#snapshot.all.map(encodePair)]
   }
 
@@ -428,12 +426,13 @@ export class KvMachine {
     return ours ? corrected(state, ours, times) : state
   }
 
-  #mergeLog(log: Uint8Array, channel: PairChannel, wallNow: UnixMs): void {
+  #mergeLog(log: Uint8Array, channel: PairChannel, wallNow: UnixMs, collected?: Set<number>): void {
     const places = this.staleData.log.merge(log, wallNow)
     if (places === undefined) {
       const cause = new Error(`invalid deletion log length: ${log.length} bytes`)
       this.#effects.push({ kind: 'received', key: '', codecId: '', channel, outcome: 'malformed', cause })
-    } else if (places.size > 0) {
+    } else if (collected) for (const place of places) collected.add(place)
+    else if (places.size > 0) {
       const keys = [...this.#entries.byKey.keys()].filter((key) => places.has(placeOf(key)))
       this.#effects.push({ kind: 'log-changed', keys })
     }

@@ -18,6 +18,15 @@ const WHOLE_KEY = ''
 /** A log that overflows is reported when it reaches back less far than this. */
 const EXPECTED_ABSENCE_MS = 7 * 24 * 3_600_000
 
+/** The pair that carries the log. To a member that does not know that field, it is the deletion of an unknown key. */
+export const LOG_PAIR: KvPair = {
+  key: 'hearsay/deletions',
+  codecId: register.codecId,
+  value: encodeValue([]),
+  deleted: true,
+  updateTimeMs: NEVER,
+}
+
 /** Why deleted data may return. */
 export type UnknownDeletions = 'log-overflow' | 'snapshot-older-than-log' | 'member-without-log'
 
@@ -102,9 +111,7 @@ export class StaleData {
 
   /** The log as a pair; `undefined` when it is empty. To a member that does not know its field, it is the deletion of an unknown key. */
   pair(): Uint8Array | undefined {
-    if (this.log.isEmpty) return undefined
-    const empty = { key: 'hearsay/deletions', codecId: register.codecId, value: encodeValue([]) }
-    return encodePair({ ...empty, deleted: true, updateTimeMs: NEVER, deletionLog: this.log.encode() })
+    return this.log.isEmpty ? undefined : encodePair({ ...LOG_PAIR, deletionLog: this.log.encode() })
   }
 
   /** Values of a snapshot that is older than tombstones are kept were merged. */

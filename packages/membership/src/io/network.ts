@@ -1,5 +1,6 @@
 /** The network of a member: what arrives becomes inputs, and effects become packets and streams. */
 import { OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
+import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import type { Address, StreamHandler, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import {
   type DecodedPacket,
@@ -180,7 +181,9 @@ export class Network implements TransportHandler {
 
   /** `label`: that of the request, in an answer. */
   encodeStreamMessage(message: StreamMessage, peer: Address, label: string = this.settings.label): Uint8Array {
-    const { compression, streamCompression, encryption, system } = this.settings
+    const { streamCompression, encryption, system } = this.settings
+    const isPlain = message.type === 'push-pull' && isMarkedUncompressed(message.userState)
+    const compression = isPlain && streamCompression !== 'always' ? 'none' : this.settings.compression
     const clock = Math.min(MAX_CLOCK_SECONDS, Math.max(0, Math.floor(system.wallNow() / 1000)))
     const dated = message.type === 'push-pull' ? { ...message, clock } : message
     const bytes = encodeStreamMessage(dated, { compression, when: streamCompression, label, encryption })

@@ -52,7 +52,8 @@ async function prepare(directory: string, count: number): Promise<string> {
   const now = asUnixMs(Date.now())
   const log = new DeletionLog()
   for (let at = 0; at < count; at++) {
-    const atMs = now - 30 * DAY_MS + 1000 * at
+    // A burst of deletions makes the most compressible log, which is the slowest to send.
+    const atMs = now - 30 * DAY_MS + Math.floor(at / 100)
     log.add(`old-${at}`, { part: '', upTo: atMs, atMs }, now)
   }
   const pair = { key: 'log', codecId: '', value: new Uint8Array(), deleted: true, updateTimeMs: NEVER }
@@ -81,7 +82,12 @@ async function start(dataDir: string, seed: string | undefined): Promise<string>
       if (to.endsWith('store.snapshot')) onSaved()
     },
   }
-  const options = { dataDir, snapshotIntervalMs: HEARTBEAT_MS, system: { ...nodeSystem(), disk }, logger: false } as const
+  const options = {
+    dataDir,
+    snapshotIntervalMs: HEARTBEAT_MS,
+    system: { ...nodeSystem(), disk },
+    logger: false,
+  } as const
   node = await createNode({ ...options, bindAddress: '127.0.0.1', bindPort: 0, join: seed ? [seed] : [] })
   return node.address
 }

@@ -1,0 +1,40 @@
+/** Merges a deletion log in steps. All at once, a full log would block the event loop for half a second. */
+import { type DeletionLog, splitLog } from './deletion-log.ts'
+import { placeOf } from './digests.ts'
+import type { Entry } from './entries.ts'
+
+/** Number of stored keys that are checked against new records per step, which takes a few milliseconds if all of them match. */
+export const KEYS_PER_STEP = 2048
+
+/** What {@link mergeLogInSteps} needs of its store. */
+export interface LogMergeTarget {
+  readonly log: DeletionLog
+  readonly entries: () => Iterable<Entry>
+  /** Merges a part of the log, and adds the places of the keys that changed to `places`. */
+  readonly mergePart: (part: Uint8Array, places: Set<number>) => void
+  /** Called with keys that may have new records. */
+  readonly onChanged: (keys: readonly string[]) => void
+}
+
+/** A small log and a small store take one step. */
+export function* mergeLogInSteps(encoded: Uint8Array, target: LogMergeTarget): Generator<void, void> {
+  const places = new Set<number>()
+  for (const part of splitLog(encoded)) {
+    target.mergePart(part, places)
+    if (part === encoded) break
+    // Otherwise the next comparison would hash the whole log in one turn.
+    target.log.sums()
+    yield
+  }
+  if (places.size === 0) return
+  let keys: string[] = []
+  let count = 0
+  for (const { key } of target.entries()) {
+    if (places.has(placeOf(key))) keys.push(key)
+    if (++count % KEYS_PER_STEP > 0) continue
+    target.onChanged(keys)
+    keys = []
+    yield
+  }
+  target.onChanged(keys)
+}

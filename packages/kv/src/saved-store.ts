@@ -1,0 +1,20 @@
+/** Access to a store for `@hearsay/persistence`, which saves the deletion log apart from the values. */
+import type { Snapshot } from './replication/codec.ts'
+import type { DeletionLog } from './replication/deletion-log.ts'
+
+export interface SavedStore {
+  readonly log: DeletionLog
+  /** Like `KvStore.snapshot`, with an encoded pair in place of the log. */
+  snapshot(logPair: Uint8Array): Uint8Array
+  /** Merges a saved log in steps. */
+  mergeLog(encoded: Uint8Array): Iterable<void>
+  /** Like `KvStore.restore`. */
+  restore(snapshot: Snapshot): void
+}
+
+/** A registered symbol, because the store may come from another copy of this package. */
+export const SAVED_STORE: unique symbol = Symbol.for('hearsay.savedStore.1')
+
+/** Returns `undefined` for a store of an older release. */
+export const savedStoreOf = (store: object): SavedStore | undefined =>
+  (store as { readonly [SAVED_STORE]?: SavedStore })[SAVED_STORE]

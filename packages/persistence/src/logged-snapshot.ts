@@ -1,0 +1,198 @@
+/**
+ * A snapshot whose deletion log is in files beside it, so that a save writes only the records that changed.
+ *
+ * A save writes a log file, then the snapshot with the number of that file, and then removes the files that the new one replaces. Replacing
+ * the snapshot commits both. Without the number, a crash could leave the record of a deletion but not the write that followed it.
+ */
+import { dirname, join } from 'node:path'
+import {
+  concatLogs,
+  EMPTY_LOG,
+  encodePair,
+  encodeSnapshot,
+  type KvPair,
+  LOG_PAIR,
+  type SavedStore,
+  type Snapshot,
+} from '@hearsay/kv/internal'
+import type { ProblemLogger } from '@hearsay/runtime'
+import { replaceFile } from './atomic-files.ts'
+import type { Disk } from './host.ts'
+import {
+  CorruptLogError,
+  decodeLogFile,
+  encodeLogFile,
+  listLogFiles,
+  logFileName,
+  type SaveRange,
+} from './log-files.ts'
+import { readWithin, setAside, TooLargeError } from './read-files.ts'
+
+/** Maximum number of deletion log files in `dataDir`. Beyond it, they are compacted into one. */
+const MAX_LOG_FILES = 512
+/** Maximum size of a deletion log file to read. It exceeds that of a full log. */
+const MAX_LOG_FILE_BYTES = 8 * 1024 * 1024
+/** The newest file is rewritten with further records until it has this size, so that few deletions do not make many files. */
+const TAIL_BYTES = 32 * 1024
+
+const COMMIT_KEY = `${LOG_PAIR.key}/`
+
+/** The pair that names the last log file. Older releases read it as an empty log, or as the deletion of an unknown key at time 0. */
+const commitPair = (last: number): KvPair => ({ ...LOG_PAIR, key: `${COMMIT_KEY}${last}`, deletionLog: EMPTY_LOG })
+
+/** Returns `undefined` for a snapshot of an older release, or one from `KvStore.snapshot`. */
+function committedNumber({ pairs: [first] }: Snapshot): number | undefined {
+  return first?.deletionLog && first.key.startsWith(COMMIT_KEY) ? Number(first.key.slice(COMMIT_KEY.length)) : undefined
+}
+
+interface LogFile extends SaveRange {
+  readonly sizeBytes: number
+}
+
+export class LoggedSnapshot {
+  readonly #path: string
+  readonly #directory: string
+  readonly #store: SavedStore
+  readonly #disk: Disk
+  readonly #logger: ProblemLogger | undefined
+  /** The committed files. */
+  #files: readonly LogFile[] = []
+  /** The number of the last committed save. */
+  #last = 0
+  /** The revision of the log that the files have. */
+  #savedRevision = 0
+  /** What the next file has besides new changes: the records from a save on. `undefined`: it has to have the whole log. */
+  #tail: { readonly first: number; readonly log: Uint8Array } | undefined
+
+  constructor(path: string, store: SavedStore, disk: Disk, logger: ProblemLogger | undefined) {
+    this.#path = path
+    this.#directory = dirname(path)
+    this.#store = store
+    this.#disk = disk
+    this.#logger = logger
+  }
+
+  /** Restores the log and then the values. Rejects with the error of the file system. */
+  async restore(snapshot: Snapshot | undefined): Promise<void> {
+    const { log } = this.#store
+    const committed = snapshot && committedNumber(snapshot)
+    const wasEmpty = log.isEmpty
+    const isComplete = await this.#loadFiles(committed)
+    if (isComplete && wasEmpty) {
+      log.takeChanges()
+      this.#savedRevision = log.revision
+      this.#tail = { first: this.#last + 1, log: EMPTY_LOG }
+    } else this.#savedRevision = -1
+    if (snapshot === undefined) return
+    for (const { deletionLog } of snapshot.pairs) if (deletionLog) await this.#merge(deletionLog)
+    const { takenAt } = snapshot
+    const pairs = snapshot.pairs.filter(({ deletionLog }) => deletionLog === undefined)
+    // Every log file counts for a snapshot that names none, so it gets its number before the log changes. The next save reports a failure.
+    if (committed !== this.#last || !isComplete)
+      await this.#commit((logPair) => encodeSnapshot([logPair, ...pairs.map(encodePair)], takenAt)).catch(() => {})
+    this.#store.restore({ pairs, takenAt })
+  }
+
+  /** Rejects with the error of the file system. The previous save is then intact, and the next one has the changes. */
+  save(): Promise<void> {
+    return this.#commit((logPair) => this.#store.snapshot(logPair))
+  }
+
+  async #commit(encode: (logPair: Uint8Array) => Uint8Array): Promise<void> {
+    const { revision } = this.#store.log
+    // The log and the values are read in one turn, so that they belong together.
+    const next = revision === this.#savedRevision ? undefined : this.#nextFile()
+    const snapshot = encode(encodePair(commitPair(next?.last ?? this.#last)))
+    if (next === undefined) return replaceFile(this.#disk, this.#path, snapshot)
+    const { first, last, log } = next
+    await this.#yield()
+    await replaceFile(this.#disk, this.#pathOf(next), encodeLogFile(log))
+    await replaceFile(this.#disk, this.#path, snapshot)
+    const replaced = this.#files.filter((file) => file.last >= first)
+    this.#files = [...this.#files.filter((file) => file.last < first), { first, last, sizeBytes: log.length }]
+    this.#last = last
+    this.#savedRevision = revision
+    this.#tail = log.length < TAIL_BYTES ? { first, log } : { first: last + 1, log: EMPTY_LOG }
+    // The next start removes what is left.
+    for (const file of replaced) await this.#remove(file).catch(() => {})
+  }
+
+  /** The changes, or the whole log once half of what the files have is obsolete. That keeps the bytes written per record constant. */
+  #nextFile(): SaveRange & { readonly log: Uint8Array } {
+    const { log } = this.#store
+    const changes = log.takeChanges()
+    const tail = changes && this.#tail && { ...this.#tail, log: concatLogs(this.#tail.log, changes) }
+    const fileBytes = this.#files.reduce((sum, { sizeBytes }) => sum + sizeBytes, tail?.log.length ?? 0)
+    const isWasteful = fileBytes > 2 * (log.sizeBytes + TAIL_BYTES) || this.#files.length >= MAX_LOG_FILES
+    // Kept for the next attempt, in case this one fails.
+    this.#tail = isWasteful || (tail && tail.log.length > log.sizeBytes) ? undefined : tail
+    return { last: this.#last + 1, ...(this.#tail ?? { first: 1, log: log.encode() }) }
+  }
+
+  /** Merges the committed files, and removes the others. Returns whether none is corrupt or missing. */
+  async #loadFiles(committed: number | undefined): Promise<boolean> {
+    const found = listLogFiles(await this.#disk.readdir(this.#directory))
+    const newest = found[0]?.last ?? 0
+    // A snapshot from a backup is behind the files as well, but then its own file is gone or several others follow it.
+    const isInterrupted = committed === newest - 1 && (committed === 0 || found.some(({ last }) => last === committed))
+    this.#last = isInterrupted ? newest - 1 : Math.max(newest, committed ?? 0)
+    let expected = this.#last
+    let hasGap = false
+    let isIntact = true
+    // The newest first: its horizon keeps out the evicted records in the others.
+    for (const file of found) {
+      if (file.last > expected) {
+        await this.#remove(file)
+        continue
+      }
+      hasGap ||= file.last < expected
+      expected = file.first - 1
+      if (!(await this.#loadFile(file))) isIntact = false
+    }
+    if (!hasGap && expected === 0) return isIntact
+    this.#logger?.warn(
+      'a file of the saved deletion log is missing; its records can be recovered only from other members',
+      {
+        file: join(this.#directory, 'deletions-*.log'),
+        code: 'HEARSAY_STORE_DAMAGED',
+      },
+    )
+    return false
+  }
+
+  /** Returns false if the file is corrupt. */
+  async #loadFile(range: SaveRange): Promise<boolean> {
+    const path = this.#pathOf(range)
+    try {
+      const content = await readWithin(this.#disk, path, MAX_LOG_FILE_BYTES)
+      const log = decodeLogFile(content ?? new Uint8Array(0))
+      await this.#merge(log)
+      this.#files = [...this.#files, { ...range, sizeBytes: log.length }]
+      return true
+    } catch (error) {
+      if (!(error instanceof CorruptLogError || error instanceof TooLargeError)) throw error
+      const file = await setAside(this.#disk, path)
+      const what =
+        'the saved deletion log is corrupt and was renamed; its records can be recovered only from other members'
+      this.#logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
+      return false
+    }
+  }
+
+  async #merge(encoded: Uint8Array): Promise<void> {
+    for (const _step of this.#store.mergeLog(encoded)) await this.#yield()
+  }
+
+  /** Lets the event loop turn. A file operation does that sooner than a timer, and also while an injected clock is paused. */
+  async #yield(): Promise<void> {
+    await this.#disk.stat(this.#directory)
+  }
+
+  #remove(file: SaveRange): Promise<void> {
+    return this.#disk.rm(this.#pathOf(file), { force: true })
+  }
+
+  #pathOf(file: SaveRange): string {
+    return join(this.#directory, logFileName(file))
+  }
+}

@@ -1,0 +1,40 @@
+/** Reading files that may be missing, too large or corrupt. */
+import { isMissing } from './atomic-files.ts'
+import type { Disk } from './host.ts'
+
+export class TooLargeError extends Error {
+  readonly code = 'TOO_LARGE'
+}
+
+/** The content of a file; `undefined` when there is none. */
+export async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | undefined> {
+  const size = await sizeOf(disk, path)
+  if (size === undefined) return undefined
+  if (size > maxBytes) throw new TooLargeError(`the file is too large: ${size} bytes, and the limit is ${maxBytes}`)
+  return unlessMissing(disk.readFile(path))
+}
+
+/** Renames a damaged file to the first of `.damaged`, `.damaged-2` … that no file has. Returns the name. */
+export async function setAside(disk: Disk, path: string): Promise<string> {
+  for (let number = 1; ; number++) {
+    const name = number === 1 ? `${path}.damaged` : `${path}.damaged-${number}`
+    if ((await sizeOf(disk, name)) !== undefined) continue
+    // Another process may have set it aside just now.
+    await unlessMissing(disk.rename(path, name))
+    return name
+  }
+}
+
+async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
+  return (await unlessMissing(disk.stat(path)))?.size
+}
+
+/** The result of an operation on a file; `undefined` when there is no such file. */
+async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
+  try {
+    return await operation
+  } catch (error) {
+    if (isMissing(error)) return undefined
+    throw error
+  }
+}

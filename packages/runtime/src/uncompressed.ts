@@ -1,0 +1,7 @@
+/** Lets a delegate ask the membership layer to send one of its states without compression. */
+const marked = new WeakSet<Uint8Array>()
+
+/** Marks a state whose compression would block the event loop and save little. */
+export const markUncompressed = (state: Uint8Array): void => void marked.add(state)
+
+export const isMarkedUncompressed = (state: Uint8Array): boolean => marked.has(state)
