@@ -219,6 +219,12 @@ describe('a start', () => {
 
   it('with a clock that is far behind loses nothing on disk, however often it is repeated', async () => {
     const member = await saved(5)
+    // Records of a whole key, and of parts, whose values were written again.
+    await member.store.update('key', register, (state) => state.clear())
+    await member.set('key', 1)
+    await member.set('deleted', 1)
+    await member.store.delete('deleted')
+    await member.save()
     let { files } = member.disk
     for (let start = 0; start < 2; start++) {
       const behind = await open(files, NOW - 365 * DAY_MS)

@@ -160,26 +160,37 @@ export class StaleData {
     counts: (removal: LoggedRemoval) => boolean,
   ): Correction | undefined {
     if (this.log.size === 0 || type.writtenAfter === undefined) return undefined
+    const findFuture = (part: string): LoggedRemoval | undefined => {
+      const removal = this.log.find(key, partOf(type, part))
+      return removal && !isPlausible(removal.atMs, wallNow) ? removal : undefined
+    }
+    let isCovered: boolean | undefined
+    const coversParts = (): boolean =>
+      (isCovered ??= type.tombstonesFor?.(state, findFuture, END_OF_TIME) !== undefined)
+    const coversKey = (atMs: number): boolean => {
+      const visible = type.dropTombstones(state, undefined).state
+      return type.writtenAfter?.(visible, asUnixMs(atMs), END_OF_TIME) !== visible
+    }
     const findPart = (part: string): LoggedRemoval | undefined => {
-      const removal = this.#find(key, partOf(type, part), wallNow)
+      const removal = this.#find(key, partOf(type, part), wallNow, coversParts)
       return removal && counts(removal) ? removal : undefined
     }
     const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
-    const loggedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
-    const visible = loggedAt > appliedAt ? type.dropTombstones(state, undefined).state : undefined
-    const isDeleted = visible !== undefined && type.writtenAfter(visible, loggedAt, END_OF_TIME) !== visible
+    const loggedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow, coversKey)?.atMs ?? NEVER)
+    const isDeleted = loggedAt > appliedAt && coversKey(loggedAt)
     if (tombstones === undefined && !isDeleted) return undefined
     return { type, state: tombstones ?? type.empty(), deletedAt: isDeleted ? loggedAt : NEVER }
   }
 
   /**
    * A record from the far future was logged before the clock was set back. Other members have refused it, or have their own copy. It is dropped
-   * once data that it covers turns up, which it would otherwise remove when its time comes.
+   * once data that it covers turns up, which it would otherwise remove when its time comes. Until then it is kept, because it may be the
+   * clock that is behind.
    */
-  #find(key: string, part: string, wallNow: UnixMs): LoggedRemoval | undefined {
+  #find(key: string, part: string, wallNow: UnixMs, covers = (_atMs: number) => true): LoggedRemoval | undefined {
     const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
     if (removal === undefined || isPlausible(removal.atMs, wallNow)) return removal
-    this.log.remove(key, part) // mutant: drop-refused
+    if (covers(removal.atMs)) this.log.remove(key, part) // mutant: drop-refused
     return undefined
   }
 
