@@ -1,0 +1,70 @@
+// Goal: a `dataDir` survives an upgrade from each release and a rollback to it. Method: their real nodes, on one real directory.
+
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import * as today from '../../apps/node/src/index.ts'
+import { savedStoreOf } from '../../packages/kv/src/internal.ts'
+import { DataDir } from '../../packages/persistence/src/index.ts'
+import { importReleased, RELEASES } from './sources.ts'
+
+type Version = Pick<typeof today, 'createNode' | 'register'>
+
+async function directory(): Promise<string> {
+  const path = await mkdtemp(join(tmpdir(), 'hearsay-'))
+  onTestFinished(() => rm(path, { recursive: true }))
+  return path
+}
+
+/** Starts a node, writes one key and deletes another, and returns the values and the logged deletions that it started with. */
+async function run({ createNode, register }: Version, dataDir: string, name: string) {
+  const warnings: string[] = []
+  const warn = (message: string): void => void warnings.push(message)
+  const logger = { debug() {}, info() {}, warn, error: warn }
+  const node = await createNode({ name: 'a', bindAddress: '127.0.0.1', bindPort: 0, dataDir, logger })
+  const { kv } = node
+  const values = kv.keys().flatMap((key) => (Object(kv.get(key)).value === 1 ? [key] : []))
+  const records = savedStoreOf(kv)?.log.size
+  for (const key of [name, `${name}/deleted`]) await kv.update(key, register, (state) => state.set(1))
+  await kv.delete(`${name}/deleted`)
+  await node.close()
+  expect(warnings).toEqual([])
+  return { values, records }
+}
+
+describe.each(RELEASES)('a dataDir of %s', (release) => {
+  it('opens whole after an upgrade, a rollback and another upgrade', async () => {
+    const released = await importReleased<Version>(release, 'node')
+    const dataDir = await directory()
+    await run(released, dataDir, 'old')
+    // Without a log in the snapshot, the record comes from the tombstone.
+    expect(await run(today, dataDir, 'upgraded')).toEqual({ values: ['old'], records: 1 })
+    expect(await readdir(dataDir)).toContainEqual(expect.stringMatching(/^deletions-/))
+    expect((await run(released, dataDir, 'rolled-back')).values).toEqual(['old', 'upgraded'])
+    expect(await run(today, dataDir, 'again')).toEqual({ values: ['old', 'upgraded', 'rolled-back'], records: 3 })
+  })
+})
+
+it('keeps a log of addca39 whose tombstones are purged, also when DataDir is given a store of that release', async () => {
+  const released = await importReleased<typeof import('../../packages/kv/src/index.ts')>('addca39', 'kv')
+  const path = await directory()
+  const old = new released.KvStore({ obsoleteEntriesTimeoutMs: 10, leftIngestersTimeoutMs: 10 })
+  const first = new DataDir({ path, name: 'a', store: old })
+  await first.open()
+  const keys = Array.from({ length: 3000 }, (_, index) => `key-${index}`)
+  for (const key of keys) {
+    await old.update(key, released.register, (state) => state.set(1))
+    await old.delete(key)
+  }
+  await expect.poll(() => old.keys()).toEqual([])
+  old.close()
+  await first.close()
+  // The first start converts the directory, and the second reads the result.
+  for (let start = 0; start < 2; start++) {
+    const node = await today.createNode({ bindAddress: '127.0.0.1', bindPort: 0, dataDir: path })
+    const { log } = savedStoreOf(node.kv)!
+    await node.close()
+    expect(keys.filter((key) => log.find(key, '') === undefined)).toEqual([])
+  }
+})
