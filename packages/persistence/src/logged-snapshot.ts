@@ -154,7 +154,7 @@ export class LoggedSnapshot {
       'a file of the saved deletion log is missing; its records can be recovered only from other members',
       {
         file: join(this.#directory, 'deletions-*.log'),
-        code: 'HEARSAY_STORE_DAMAGED',
+        code: 'HEARSAY_DELETION_LOG_DAMAGED',
       },
     )
     return false
@@ -174,7 +174,7 @@ export class LoggedSnapshot {
       const file = await setAside(this.#disk, path)
       const what =
         'the saved deletion log is corrupt and was renamed; its records can be recovered only from other members'
-      this.#logger?.warn(what, { why: error.message, file, code: 'HEARSAY_STORE_DAMAGED' })
+      this.#logger?.warn(what, { why: error.message, file, code: 'HEARSAY_DELETION_LOG_DAMAGED' })
       return false
     }
   }

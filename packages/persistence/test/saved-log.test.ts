@@ -200,7 +200,7 @@ describe('a start', () => {
     if (damaged) files.set('deletions-1-1.log', damaged)
     else files.delete('deletions-1-1.log')
     const next = await open(files)
-    expect(next.warnings).toMatchObject([{ code: 'HEARSAY_STORE_DAMAGED' }])
+    expect(next.warnings).toMatchObject([{ code: 'HEARSAY_DELETION_LOG_DAMAGED' }])
     expect(next.disk.files.get('deletions-1-1.log.damaged')).toBe(damaged)
     expect(next.content().values).toEqual([['key', 1]])
     expect([0, 100].map((index) => next.log.find(`old-${index}`, '') !== undefined)).toEqual([false, true])

@@ -85,6 +85,11 @@ export type WarningCode =
    * delete the data again. Empty any `dataDir` older than `logBeginsAt` before using it.
    */
   | 'HEARSAY_DELETIONS_UNKNOWN'
+  /**
+   * A `deletions-*.log` in `dataDir` is missing, or was corrupt and has been renamed. The values are intact, and other
+   * running members still have the deletion log. Fix: check the disk, and copy or restore `dataDir` only as a whole.
+   */
+  | 'HEARSAY_DELETION_LOG_DAMAGED'
   /** A ring's `onDrain` hook threw. The instance still leaves the ring. Fix: correct the hook; see `error`. */
   | 'HEARSAY_DRAIN_HOOK_FAILED'
   /**
@@ -424,8 +429,8 @@ export type WarningCode =
    */
   | 'HEARSAY_STATE_TOO_LARGE'
   /**
-   * `store.snapshot` or a `deletions-*.log` in `dataDir` was corrupt and has been renamed, or such a log file is missing.
-   * Other running members still have the data. Fix: check the disk, and copy or restore `dataDir` only as a whole.
+   * `store.snapshot` in `dataDir` was corrupt and has been renamed. Other running members still have the values. Fix:
+   * check the disk.
    */
   | 'HEARSAY_STORE_DAMAGED'
   /**
