@@ -150,7 +150,7 @@ class ClusterNode implements HearsayNode {
     this.#transport = createTransport(settings, () => this.#seeds.ips())
     const maySend = (codecId: string): boolean => this.sends(codecId)
     // The store is created first, and may read the time before messaging exists.
-    const clusterOffsetMs = (): number => this.#messages?.clocks.clusterOffsetMs() ?? 0
+    const clusterOffsetMs = (median: 'lower' | 'upper'): number => this.#messages?.clocks.clusterOffsetMs(median) ?? 0
     this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, maySend, clusterOffsetMs)
     this.#routing = zoneRouting(settings)
     if (path !== undefined)

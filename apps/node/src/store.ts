@@ -1,5 +1,5 @@
 /** The key-value store of a node. */
-import { KvStore, nodeSystem } from '@hearsay/kv'
+import { KvStore, type KvSystem, nodeSystem } from '@hearsay/kv'
 import { MAX_BURST_BYTES } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, replicaDesc, ringDesc } from '@hearsay/ring'
 import { partOfNode, pick } from '@hearsay/runtime/internal'
@@ -15,7 +15,7 @@ export function createStore(
   bootId: string,
   packetBytes: number,
   maySend: (codecId: string) => boolean,
-  clusterOffsetMs: () => number,
+  clusterOffsetMs: NonNullable<KvSystem['clusterOffsetMs']>,
 ): KvStore {
   const { name, logger, values = [] } = settings
   return new KvStore({

@@ -404,8 +404,9 @@ export function logUnknownDeletions(
   logger?.warn(unknownDeletionMessages[reason], { reason, ...horizon, code: 'HEARSAY_DELETIONS_UNKNOWN' })
 }
 
-/** Logs that the wall clock is more than an hour behind an earlier reading. */
+/** Warns if the wall clock is so far behind an earlier reading that stored data can look implausible. */
 export function logClockSetBack(logger: Pick<ProblemLogger, 'warn'> | undefined, byMs: number): void {
+  if (byMs <= MAX_CLOCK_SKEW_MS) return
   logger?.warn(
     "this machine's clock was set back by more than an hour. If it was ahead, other members may have rejected its writes and deletions: repeat them. If it is behind now, synchronize it",
     { setBackSeconds: Math.round(byMs / 1000), code: 'HEARSAY_CLOCK_SET_BACK' },

@@ -1,5 +1,5 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { markUncompressed, type WithPlainClock } from '@hearsay/runtime/internal'
+import { markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
@@ -95,6 +95,7 @@ export class KvStore {
   readonly #driver: Driver<KvInput, KvEffect>
   readonly #logger: Pick<ProblemLogger, 'warn'> | undefined
   readonly #onSkippedValue: (key: string, error: unknown) => void
+  #stopWatchingClock: (() => void) | undefined
   #isQuiesced = false
   /** Recently sent and received messages, if the `messageHistoryBytes` option is set. */
   readonly history: MessageHistory
@@ -106,6 +107,7 @@ export class KvStore {
     const system = settings.system ?? nodeSystem
     const machine = new KvMachine({ ...settings, writer: settings.writer ?? randomName() })
     const remedies = remediesOf(settings)
+    const clusterOffsetMs = system.clusterOffsetMs?.bind(system)
     this.#options = settings
     this.#system = system
     this.#machine = machine
@@ -149,7 +151,7 @@ export class KvStore {
     })
     this.#driver = new Driver<KvInput, KvEffect>(
       {
-        handle: (input, now) => machine.handle(input, now, system.wallNow(), system.clusterOffsetMs?.()),
+        handle: (input, now) => machine.handle(input, now, system.wallNow(), clusterOffsetMs),
         nextDeadline: () => machine.nextDeadline(),
       },
       {
@@ -197,9 +199,9 @@ export class KvStore {
   }
 
   /**
-   * Returns the value of a key without tombstones, or `undefined` if the key is unknown, deleted or fully expired.
-   * Values of dskit types, such as rings, stay readable until the deleted key is purged. If a type is given and the
-   * value has a different one, throws CODEC_MISMATCH.
+   * Returns the value of a key without tombstones, or `undefined` if the key is unknown, deleted or fully expired, or
+   * was emptied longer ago than tombstones are kept. Values of dskit types, such as rings, stay readable until the
+   * deleted key is purged. If a type is given and the value has a different one, throws CODEC_MISMATCH.
    */
   get(key: string): unknown
   get<State>(key: string, type: ValueType<State>): State | undefined
@@ -519,6 +521,7 @@ export class KvStore {
     this.#driver.stop()
     this.#bursts.close()
     this.#peers?.close()
+    this.#stopWatchingClock?.()
     this.#receiver.close()
     this.#encodeAhead.close()
     this.#propagations.close(this.closing.reason)
@@ -595,6 +598,8 @@ export class KvStore {
       isGossipSaturated: () => this.#sent.isSaturated,
     })
     this.#propagations.peers = this.#peers
+    // An idle store would not notice a corrected clock, and would not ask for the values that it has dropped.
+    this.#stopWatchingClock = watchClockJumps(this.#system, () => this.#driver.input({ kind: 'deadline' }))
   }
 
   /** Returns whether all of the pair is stored now, or was before. */
@@ -631,8 +636,10 @@ export class KvStore {
       if (this.#sent.host && this.#machine.isLarge) this.#encodeAhead.changed()
       if (this.history.isOn) this.history.sent(effect.item, this.#system.wallNow())
     } else if (effect.kind === 'log-changed') this.#receiver.applyLog(effect.keys)
-    else if (effect.kind === 'clock-set-back') logClockSetBack(this.#logger, effect.byMs)
-    else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
+    else if (effect.kind === 'clock-stepped') {
+      logClockSetBack(this.#logger, effect.setBackMs)
+      this.#peers?.clockStepped()
+    } else if (effect.kind === 'deletions-unknown') logUnknownDeletions(this.#logger, effect)
     else if (effect.kind === 'received' && effect.report && this.#propagations.isWaitedFor(effect.key))
       this.#propagations.check(effect.report)
   }

@@ -34,10 +34,10 @@ export interface KvSystem {
   /** Returns a random number in [0, 1). Default: `Math.random`. */
   random?(): number
   /**
-   * Milliseconds to add to {@link wallNow} to get the cluster time: the lower median of the clocks of this member and its
-   * peers. It is cheap, and follows a step of the local clock immediately. Default: 0.
+   * Milliseconds to add to {@link wallNow} to get the lower or upper median of the clocks of this member and its peers.
+   * Called for every change, so it must be fast. Default: 0.
    */
-  clusterOffsetMs?(): number
+  clusterOffsetMs?(median: 'lower' | 'upper'): number
 }
 
 /** Node's clocks and timers. */

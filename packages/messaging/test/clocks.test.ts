@@ -17,7 +17,7 @@ function clocksOf(origins: readonly (number | undefined)[], ownOriginMs = 0): Pe
 }
 
 describe('the cluster time', () => {
-  it('is the lower median, in which an older release counts as the local clock, whatever that has stepped to', () => {
+  it('is the median, in which an older release counts as the local clock, whatever that has stepped to', () => {
     const choices = [undefined, -HOUR_MS, 0, HOUR_MS]
     let lists: (number | undefined)[][] = [[]]
     for (let size = 0; size <= 4; size++) {
@@ -25,6 +25,7 @@ describe('the cluster time', () => {
         for (const own of [-2 * HOUR_MS, 0, 5, 2 * HOUR_MS]) {
           const sorted = [own, ...origins.map((origin) => origin ?? own)].sort((a, b) => a - b)
           expect(clocksOf(origins).clusterOriginMs(own)).toBe(sorted[Math.floor(size / 2)])
+          expect(clocksOf(origins).clusterOriginMs(own, 'upper')).toBe(sorted[Math.ceil(size / 2)])
         }
       lists = lists.flatMap((list) => choices.map((choice) => [...list, choice]))
     }

@@ -8,7 +8,6 @@ import { encodeFullState } from '../replication/codec.ts'
 import type { DeletionLog } from '../replication/deletion-log.ts'
 import { type BucketSums, bucketOf, digestOf, selectEntries, sumBuckets, totalOf } from '../replication/digests.ts'
 import type { Entry } from '../replication/entries.ts'
-import { MIN_CLOCK_STEP_MS } from '../replication/store-clock.ts'
 import { asUnixMs, randomBelow, type UnixMs } from '../system.ts'
 import { addDigests } from '../values/common.ts'
 import { LOG_CODEC } from './log-sync.ts'
@@ -80,6 +79,8 @@ export type ComparisonInput =
   | { readonly kind: 'lost'; readonly member: string }
   /** Something was new that others may lack, too. */
   | { readonly kind: 'learned' }
+  /** Values that were exchanged in vain may be accepted now. */
+  | { readonly kind: 'clock-stepped' }
   | { readonly kind: 'message'; readonly member: string; readonly message: Question }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
@@ -151,8 +152,6 @@ export class AntiEntropy {
   }
 
   handle(input: ComparisonInput, now: number, wallNow: UnixMs): readonly ComparisonEffect[] {
-    // Values that were exchanged in vain may have been rejected, or may have expired, because of the clock.
-    if (Math.abs(wallNow - this.#wallNow - (now - this.#now)) > MIN_CLOCK_STEP_MS) this.#attempts.clear()
     this.#now = now
     this.#wallNow = wallNow
     const effects: ComparisonEffect[] = []
@@ -170,6 +169,9 @@ export class AntiEntropy {
         break
       case 'learned':
         this.#compareSoon()
+        break
+      case 'clock-stepped':
+        this.#startOver()
         break
       case 'message':
         this.#ask(input.member, input.message)
@@ -212,11 +214,24 @@ export class AntiEntropy {
       for (const name of gone.keys()) if (!now.has(name)) gone.delete(name)
     if (this.#round && !now.has(this.#round.member)) this.#endRound()
     const added = names.filter((name) => !before.has(name))
-    while (added.length > 0 && this.#due.size < MAX_NEW_MEMBERS)
-      this.#due.add(added.splice(randomBelow(added.length, this.#random), 1)[0]!)
+    this.#makeSomeDue(added)
     if (names.length === 0) this.#nextAt = undefined
     else if (this.#due.size > 0) this.#compareSoon()
     else this.#nextAt ??= this.#now + this.#vary(COMPARE_INTERVAL_MS)
+  }
+
+  /** Removes the chosen members from `candidates`. */
+  #makeSomeDue(candidates: string[]): void {
+    while (candidates.length > 0 && this.#due.size < MAX_NEW_MEMBERS)
+      this.#due.add(candidates.splice(randomBelow(candidates.length, this.#random), 1)[0]!)
+  }
+
+  #startOver(): void {
+    this.#attempts.clear()
+    for (const name of this.#names) this.#lossy.add(name)
+    this.#makeSomeDue([...this.#names])
+    this.#gapMs = FIRST_GAP_MS
+    this.#compareSoon()
   }
 
   /** Members that learned something together do not ask together. */
@@ -401,7 +416,7 @@ export class AntiEntropy {
       for (const place of new Set([...digests.keys(), ...ours.keys()])) {
         const [a, b] = [digests.get(place) ?? 0, ours.get(place) ?? 0]
         if (a === b || (fresh.has(place) && this.#postpone(member, place))) continue
-        if (this.#mayAgree(member, place, a, b)) places.add(place)
+        if (this.#mayAgree(member, place, a, b) || isLossy) places.add(place)
         else disagreements++
       }
     this.#disagreements.set(member, disagreements)

@@ -95,6 +95,11 @@ export class DirectReplicator {
     this.#links.membersChanged()
   }
 
+  /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
+  clockStepped(): void {
+    this.#comparisonDriver.input({ kind: 'clock-stepped' }) // mutant: resync-after-step
+  }
+
   /** Whether a member is expected to get every change over connections, from this member or through relays. */
   isReplicatedDirectly(member: string): boolean {
     const links = this.#links

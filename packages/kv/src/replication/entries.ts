@@ -310,7 +310,7 @@ export class EntryTable {
       // It was written again.
       // mutant: written-again
       if (!entry?.deleted) this.#deletedKeys.delete(key)
-      else if (deletionAge(entry, wallNow, this.#orderNowOf(entry.type)) > this.#purgeAfterMs) purged.push(key)
+      else if (isPurgeable(entry, wallNow, this.#orderNowOf(entry.type), this.#purgeAfterMs)) purged.push(key)
     }
     for (const key of purged) this.#remove(key)
     this.purgeAt = this.#deletedKeys.size > 0 ? now + this.#purgeAfterMs : undefined
@@ -453,10 +453,23 @@ function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
 }
 
 /**
- * The age of a deletion. It counts from the last update where the deletion time is not plausible, and where the value has
- * tombstones that are younger than the deletion: they must not be forgotten before the others have them.
+ * Whether a deleted key is old enough to be purged. Its age counts from the last update where the deletion time is not plausible, and where
+ * the value has tombstones that are younger than the deletion: they must not be forgotten before the others have them.
  */
-function deletionAge({ type, state, deletedAt, updatedAt }: Entry, wallNow: UnixMs, orderNow: UnixMs): number {
-  if (!isPlausible(deletedAt, orderNow)) return wallNow - updatedAt
-  return type.writtenAfter && !isEmpty(type, state) ? wallNow - updatedAt : orderNow - deletedAt
+function isPurgeable(entry: Entry, wallNow: UnixMs, orderNow: UnixMs, afterMs: number): boolean {
+  const { type, state, deletedAt, updatedAt } = entry
+  const isIdle = wallNow - updatedAt > afterMs
+  if (!isPlausible(deletedAt, orderNow)) return isIdle
+  if (type.writtenAfter === undefined || isEmpty(type, state)) return orderNow - deletedAt > afterMs
+  // The tombstone of a write from a faster clock is dated later, and the deletion log takes over only after that time.
+  return isIdle && !hasTombstonesSince(type, state, asUnixMs(orderNow - afterMs)) // mutant: purge-future-tombstones
+}
+
+function hasTombstonesSince(type: AnyValueType, state: unknown, time: UnixMs): boolean {
+  try {
+    return type.dropTombstones(state, time).remainingCount > 0
+  } catch {
+    // Whoever reads the value is told.
+    return false
+  }
 }

@@ -179,8 +179,8 @@ export type KvEffect =
   | { readonly kind: 'correction'; readonly codecId: string; readonly item: KvBroadcast }
   /** Deleted data may return. The log reaches back to `horizonMs`; 0: it has forgotten nothing. */
   | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
-  /** The wall clock went back so far that stored data can look implausible. */
-  | { readonly kind: 'clock-set-back'; readonly byMs: number }
+  /** The wall clock or the cluster's time has stepped, so values that were rejected or had expired may be valid now. */
+  | { readonly kind: 'clock-stepped'; readonly setBackMs: number }
   | { readonly kind: 'purged'; readonly key: string }
   /** A type threw when a value expired. */
   | { readonly kind: 'type-failed'; readonly failure: KvTypeFailure }

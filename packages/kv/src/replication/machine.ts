@@ -5,7 +5,7 @@
 import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts'
 import type { KvMachineOptions } from '../options.ts'
-import { asUnixMs, isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
+import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { writerName } from '../values/common.ts'
 import { Capacity, MAX_SENT_STATE_BYTES, StateSize } from './capacity.ts'
 import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
@@ -36,7 +36,7 @@ import {
   type UnknownDeletions,
   usesMergeContext,
 } from './stale-data.ts'
-import { StoreClock } from './store-clock.ts'
+import { type ClusterOffset, StoreClock } from './store-clock.ts'
 import {
   DEFAULT_HINT_GRACE_MS,
   type SavedPair,
@@ -53,6 +53,8 @@ export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 
 /** In this order the deadlines are handled that are due at the same time. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints']
+
+const noOffset: ClusterOffset = () => 0
 
 type RemotePair = Extract<KvInput, { readonly kind: 'remote-pair' }>
 
@@ -115,13 +117,13 @@ export class KvMachine {
    * Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock, and `clusterOffsetMs` how far the cluster's time is ahead
    * of that. Never throws because of bytes from a peer.
    */
-  handle(input: KvInput, now: number, wallNow: UnixMs, clusterOffsetMs = 0): readonly KvEffect[] {
+  handle(input: KvInput, now: number, wallNow: UnixMs, clusterOffsetMs: ClusterOffset = noOffset): readonly KvEffect[] {
     const effects: KvEffect[] = []
     this.#now = now
     this.#wallNow = wallNow
     this.#effects = effects
-    const setBackMs = this.#clock.set(wallNow, clusterOffsetMs)
-    if (setBackMs > 0) this.#clockSetBack(setBackMs)
+    const step = this.#clock.set(now, wallNow, clusterOffsetMs)
+    if (step) this.#clockStepped(step.setBackMs)
     // An edit begins with `use-hints`. Neither it nor a merge may find what has expired, however late the timer is.
     const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
     if (key !== undefined) this.#report(this.#entries.sweepKey(key, now, wallNow))
@@ -286,9 +288,9 @@ export class KvMachine {
     return entry?.type === type && entry.isEncodedAs(value) ? entry : undefined
   }
 
-  #clockSetBack(byMs: number): void {
-    this.#entries.revisit(this.#wallNow) // mutant: revisit-expiry
-    if (byMs > MAX_CLOCK_SKEW_MS) this.#effects.push({ kind: 'clock-set-back', byMs })
+  #clockStepped(setBackMs: number): void {
+    if (setBackMs > 0) this.#entries.revisit(this.#wallNow) // mutant: revisit-expiry
+    this.#effects.push({ kind: 'clock-stepped', setBackMs })
   }
 
   /** The first declaration of a codec id stands. */
@@ -405,10 +407,10 @@ export class KvMachine {
   #withoutDeleted(key: string, value: Correction): unknown {
     const { type } = value
     const current = this.entry(key)
-    const { times } = this.#clock
+    const { times, logNow } = this.#clock
     const hasOldNews = this.staleData.record(key, value, current, times.plausibleNow)
     const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
-    const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, times.plausibleNow)
+    const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, logNow)
     if (theirs && !this.#stopped && this.#maySend(type.codecId)) {
       // The name is that of no part, so that it replaces no change in the gossip queue.
       const item = {
@@ -422,7 +424,7 @@ export class KvMachine {
     }
     const state = theirs ? corrected(value.state, theirs, times) : value.state
     // An old tombstone alone would also remove what was counted here since.
-    const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, times.plausibleNow)
+    const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, logNow)
     return ours ? corrected(state, ours, times) : state
   }
 
@@ -443,7 +445,7 @@ export class KvMachine {
     const current = this.entry(key)
     if (current === undefined) return
     try {
-      const correction = this.staleData.correctionOf(key, current, this.#clock.times.plausibleNow)
+      const correction = this.staleData.correctionOf(key, current, this.#clock.logNow)
       if (correction === undefined) return
       const pair = correctionPair(key, correction)
       this.#merge(
@@ -588,7 +590,7 @@ export class KvMachine {
     // After a start with a clock that is far behind, the saved log is not lost.
     const latest = asUnixMs(Math.max(this.#wallNow, takenAt))
     this.#clock.restored(takenAt)
-    if (!isPlausible(takenAt, this.#wallNow)) this.#clockSetBack(takenAt - this.#wallNow)
+    if (!isPlausible(takenAt, this.#wallNow)) this.#clockStepped(takenAt - this.#wallNow)
     for (const { deletionLog } of pairs) if (deletionLog) this.#mergeLog(deletionLog, 'snapshot', latest)
     const values = pairs.filter(({ deletionLog }) => deletionLog === undefined)
     const isCodecLogged = (codecId: string): boolean => isLogged(this.#types.get(codecId))

@@ -96,7 +96,7 @@ export class StaleData {
   /** The logged deletions of a key, after which a local edit is stamped. */
   deletionsOf(key: string, type: AnyValueType, wallNow: UnixMs): { keyDeletedAt: UnixMs; find: FindRemoval } {
     const keyDeletedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
-    return { keyDeletedAt, find: (part) => this.#find(key, partOf(type, part), wallNow) }
+    return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow) }
   }
 
   /** The time of the latest logged deletion by which other members would drop part of a local change; `undefined`: there is none. */
@@ -172,7 +172,7 @@ export class StaleData {
       return type.writtenAfter?.(visible, asUnixMs(atMs), END_OF_TIME) !== visible
     }
     const findPart = (part: string): LoggedRemoval | undefined => {
-      const removal = this.#find(key, partOf(type, part), wallNow, coversParts)
+      const removal = this.#findPart(key, type, part, wallNow, coversParts)
       return removal && counts(removal) ? removal : undefined
     }
     const tombstones = isLogged(type) ? type.tombstonesFor?.(state, findPart, wallNow) : undefined
@@ -192,6 +192,18 @@ export class StaleData {
     if (removal === undefined || isPlausible(removal.atMs, wallNow)) return removal
     if (covers(removal.atMs)) this.log.remove(key, part) // mutant: drop-refused
     return undefined
+  }
+
+  /** The removal of a set's addition or of a count covers only what its writer had seen, so it is valid whatever its time. */
+  #findPart(
+    key: string,
+    type: AnyValueType,
+    part: string,
+    wallNow: UnixMs,
+    covers?: () => boolean,
+  ): LoggedRemoval | undefined {
+    const isObserved = type.merge === orSet.merge || type.merge === counter.merge
+    return this.#find(key, partOf(type, part), isObserved ? END_OF_TIME : wallNow, covers)
   }
 
   /**

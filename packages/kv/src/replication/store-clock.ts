@@ -1,6 +1,6 @@
 /** The times of a store. The wall clock decides what has expired. The order of writes has its own time, which resists a wrong wall clock. */
 import type { AnyValueType } from '../contract.ts'
-import { asUnixMs, isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
+import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 
 /**
  * A member whose clock is further than this from the cluster's orders its writes by the cluster's. Any two members are then within
@@ -9,7 +9,7 @@ import { asUnixMs, isPlausible, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system
 const MAX_ORDER_SKEW_MS = MAX_CLOCK_SKEW_MS / 2
 
 /** A smaller step of the wall clock is ordinary clock synchronization. */
-export const MIN_CLOCK_STEP_MS = 1000
+const MIN_STEP_MS = 2000
 
 /** The times at which one input is handled. */
 export interface Times {
@@ -17,33 +17,51 @@ export interface Times {
   readonly wallNow: UnixMs
   /** For timestamps and for the age of tombstones. */
   readonly orderNow: UnixMs
-  /** For rejecting timestamps from the future. Never before `wallNow`, so that peers with slow clocks cannot invalidate stored data. */
+  /** For rejecting timestamps from the future. It differs from `orderNow` if slower clocks are half of the cluster, but no majority. */
   readonly plausibleNow: UnixMs
 }
 
-export const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })
+const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })
+
+export type ClusterOffset = NonNullable<KvSystem['clusterOffsetMs']>
+
+function timesIn(clusterOffsetMs: ClusterOffset, wallNow: UnixMs): Times {
+  const offsetMs = clusterOffsetMs('lower')
+  if (Math.abs(offsetMs) <= MAX_ORDER_SKEW_MS) return timesAt(wallNow) // mutant: order-by-cluster
+  const plausibleMs = Math.max(offsetMs, Math.min(0, clusterOffsetMs('upper')))
+  return { wallNow, orderNow: asUnixMs(wallNow + offsetMs), plausibleNow: asUnixMs(wallNow + plausibleMs) }
+}
+
+/** A step of the wall clock, or of the cluster's time. */
+export interface ClockStep {
+  /** How far the wall clock is now behind its last reading; 0 if it is not. */
+  readonly setBackMs: number
+}
 
 export class StoreClock {
   /** The times for types with `writtenAfter`. */
   times: Times = timesAt(asUnixMs(0))
-  #latestWallMs = 0
-  #latestOrderMs = 0
+  /** Monotonic time of {@link times}. */
+  #now: number | undefined
+  /** The latest `orderNow` so far, unless that is too far ahead for other members to accept. */
+  #latestMs = 0
 
-  /** Returns how far the wall clock was set back since the last call, or 0. */
-  set(wallNow: UnixMs, clusterOffsetMs: number): number {
-    const orderNow = asUnixMs(Math.abs(clusterOffsetMs) > MAX_ORDER_SKEW_MS ? wallNow + clusterOffsetMs : wallNow)
-    this.times = { wallNow, orderNow, plausibleNow: asUnixMs(Math.max(wallNow, orderNow)) }
-    const isRemembered = this.#latestOrderMs > orderNow && isPlausible(this.#latestOrderMs, orderNow)
-    if (!isRemembered) this.#latestOrderMs = orderNow
-    const setBackMs = this.#latestWallMs - wallNow
-    if (setBackMs > 0 && setBackMs < MIN_CLOCK_STEP_MS) return 0
-    this.#latestWallMs = wallNow
-    return Math.max(0, setBackMs)
+  /** Reads the clocks. Returns the step since the last call, if there was one. */
+  set(now: number, wallNow: UnixMs, clusterOffsetMs: ClusterOffset): ClockStep | undefined {
+    const before = this.times
+    const elapsedMs = now - (this.#now ?? Number.NaN)
+    this.#now = now
+    this.times = timesIn(clusterOffsetMs, wallNow)
+    const { orderNow, plausibleNow } = this.times
+    if (this.#latestMs < orderNow || this.#latestMs > orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = orderNow
+    const isStep = (fromMs: number, toMs: number): boolean => Math.abs(toMs - fromMs - elapsedMs) >= MIN_STEP_MS
+    if (!isStep(before.wallNow, wallNow) && !isStep(before.plausibleNow, plausibleNow)) return undefined
+    return { setBackMs: Math.max(0, before.wallNow - wallNow) }
   }
 
   /** An earlier process took a snapshot at this time. */
   restored(takenAt: UnixMs): void {
-    if (isPlausible(takenAt, this.times.orderNow)) this.#latestOrderMs = Math.max(this.#latestOrderMs, takenAt)
+    if (takenAt <= this.times.orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = Math.max(this.#latestMs, takenAt)
   }
 
   /** dskit's values keep dskit's rules, which know only the wall clock. */
@@ -52,11 +70,16 @@ export class StoreClock {
     return type?.writtenAfter || times.orderNow === times.wallNow ? times : timesAt(times.wallNow)
   }
 
+  /** The time at which the deletion log is applied. It does not follow a clock that is set back, since tombstones were purged meanwhile. */
+  get logNow(): UnixMs {
+    return asUnixMs(Math.max(this.#latestMs, this.times.plausibleNow)) // mutant: log-time-set-back
+  }
+
   /**
    * No tombstone with a later timestamp has been purged. It is ahead of the clock only after that was set back, when a write must still
    * win over the purged tombstones that other members hold.
    */
   purgedUpTo(retentionMs: number): number {
-    return retentionMs > 0 ? this.#latestOrderMs - retentionMs : 0
+    return retentionMs > 0 ? this.#latestMs - retentionMs : 0
   }
 }

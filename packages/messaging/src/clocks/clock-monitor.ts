@@ -9,7 +9,7 @@ import type { ClockFrame } from '../frames.ts'
 import type { Messaging } from '../messaging.ts'
 import type { ClocksPort } from '../options.ts'
 import type { SystemWithWallClock } from '../system.ts'
-import { PeerClocks } from './peer-clocks.ts'
+import { MAX_AGREEING_SKEW_MS, type Median, PeerClocks } from './peer-clocks.ts'
 import { findSkews, type Skew, skewProblem } from './skew.ts'
 
 /** Interval at which one connected peer is measured again, and every peer that is reported or has not responded. */
@@ -37,6 +37,8 @@ export class ClockMonitor implements ClocksPort {
   #surveyedAtMs = Number.NEGATIVE_INFINITY
   /** Reviews left until the current survey ends; 0 if there is none. */
   #surveyAttempts = 0
+  /** The origin of the local wall clock at the latest measurement. */
+  #measuredOriginMs = 0
   #cancelReview: (() => void) | undefined
   #cancelRefresh: (() => void) | undefined
   #stopWatching: (() => void) | undefined
@@ -51,10 +53,14 @@ export class ClockMonitor implements ClocksPort {
     })
   }
 
-  /** Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median. */
-  clusterOffsetMs(): number {
+  /**
+   * Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median. The upper median is also 0
+   * between a step of the local clock and the next measurement: after a suspend, it is the estimates that are wrong.
+   */
+  clusterOffsetMs(median: Median): number {
     const ownOriginMs = this.#ownOriginMs
-    return Math.round(this.#clocks.clusterOriginMs(ownOriginMs) - ownOriginMs) || 0
+    if (median === 'upper' && Math.abs(ownOriginMs - this.#measuredOriginMs) > MAX_AGREEING_SKEW_MS) return 0
+    return Math.round(this.#clocks.clusterOriginMs(ownOriginMs, median) - ownOriginMs) || 0
   }
 
   problems(): MemberProblem[] {
@@ -78,6 +84,7 @@ export class ClockMonitor implements ClocksPort {
 
   receive(member: string, { replies, wallMs, sentAtMs, echoMs }: ClockFrame): void {
     this.#clocks.record(member, wallMs, echoMs, this.#system.now())
+    if (echoMs !== undefined) this.#measuredOriginMs = this.#ownOriginMs
     if (replies > 0) this.#send(member, replies - 1, sentAtMs)
     this.#changed()
   }

@@ -27,6 +27,9 @@ export interface PeerClock {
   requestedAtMs: number | undefined
 }
 
+/** Which of the two middle clocks is meant, if their number is even. */
+export type Median = 'lower' | 'upper'
+
 export class PeerClocks {
   readonly #peers = new Map<string, PeerClock>()
   /** The origins of all estimates, ascending. */
@@ -86,12 +89,12 @@ export class PeerClocks {
     else if (hasMoved) this.#agreedOriginMs = undefined
   }
 
-  /** The lower median of the local clock and those of the peers, in constant time. A peer of an older release counts as the local clock. */
-  clusterOriginMs(ownOriginMs: number): number {
+  /** The median of the local clock and those of the peers, in constant time. A peer of an older release counts as the local clock. */
+  clusterOriginMs(ownOriginMs: number, median: Median = 'lower'): number {
     const origins = this.#origins
     const ownCount = 1 + this.#unsupportedCount
     if (origins.length + ownCount === 1) return this.#agreedOriginMs ?? ownOriginMs
-    const middle = (origins.length + ownCount - 1) >> 1
+    const middle = (origins.length + ownCount - (median === 'lower' ? 1 : 0)) >> 1
     const lowest = middle >= ownCount ? origins[middle - ownCount]! : Number.NEGATIVE_INFINITY
     return Math.min(Math.max(ownOriginMs, lowest), origins[middle] ?? Number.POSITIVE_INFINITY)
   }
