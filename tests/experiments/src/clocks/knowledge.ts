@@ -7,6 +7,8 @@ import type { Moment } from './history.ts'
 
 /** A change reaches a member on an established connection within this time. */
 const SPREAD_MS = 3000
+/** A comparison with a member that has just been cut off lasts this long, and delays the repair of older differences. */
+const STALLED_ROUND_MS = 60_000
 /** Timestamps further ahead than this may be refused. The limit is an hour; the rest allows for rounding and delays. */
 export const PLAUSIBLE_MS = HOUR_MS - 5000
 
@@ -112,13 +114,16 @@ export class Knowledge {
   /** Lets connected members exchange what they have had for long enough, and applies expiry. */
   advance(operations: readonly Operation[], now: Moment): void {
     const running = this.members.filter(({ process }) => process !== undefined)
+    const isRepairDelayed =
+      this.members.some(({ isCutOff }) => isCutOff) && now.atMs - this.#partitionedAtMs < STALLED_ROUND_MS + SETTLE_MS
     for (const from of running)
       for (const to of running) {
         if (from === to || from.isCutOff !== to.isCutOff) continue
-        const isSettled = now.atMs - Math.max(from.disturbedAtMs, to.disturbedAtMs, this.#partitionedAtMs) >= SETTLE_MS
+        const stableAtMs = Math.max(from.disturbedAtMs, to.disturbedAtMs, this.#partitionedAtMs)
+        const isSettled = now.atMs - stableAtMs >= SETTLE_MS
         const knownMs = isSettled ? from.offsetMs : (to.peerOffsetsMs.get(from) ?? from.offsetMs)
         to.peerOffsetsMs.set(from, Math.max(knownMs, from.offsetMs))
-        if (isSettled) transfer(from, to, now)
+        if (isSettled) transfer(from, to, now, isRepairDelayed ? stableAtMs : 0)
       }
     for (const member of running) {
       const orderMs = now.trueMs + this.orderOffsetMs(member)
@@ -133,10 +138,11 @@ export class Knowledge {
   }
 }
 
-function transfer(from: Member, to: Member, { atMs, trueMs }: Moment): void {
+/** Passes on what `from` has received since `fromMs`. */
+function transfer(from: Member, to: Member, { atMs, trueMs }: Moment, fromMs: number): void {
   for (const kind of ['knows', 'holds'] as const)
     for (const [operation, sinceMs] of from[kind]) {
-      if (to[kind].has(operation)) continue
+      if (to[kind].has(operation) || sinceMs < fromMs) continue
       if (atMs - sinceMs < (operation.process === from.process ? SPREAD_MS : SETTLE_MS)) continue
       if (from.mayRefuse(operation, trueMs) || to.mayRefuse(operation, trueMs)) continue
       // While the clock that dated it is still wrong, others refuse it, so their writes are concurrent with it.
