@@ -86,4 +86,28 @@ export const clockMutants: readonly Mutant[] = [
     at: 'undo-expiry',
     change: condition(false),
   },
+  {
+    name: 'no comparison after a step',
+    wrong: 'a member whose clock is corrected does not fetch what it has refused or expired',
+    at: 'resync-after-step',
+    change: drop,
+  },
+  {
+    name: 'deleted key purged early',
+    wrong: 'a deleted key is purged with tombstones that are dated ahead of the clock',
+    at: 'purge-future-tombstones',
+    change: leftOf('&&'),
+  },
+  {
+    name: 'ordered by a wrong clock',
+    wrong: 'a member orders its writes by its own clock, however far that is from the majority',
+    at: 'order-by-cluster',
+    change: condition(true),
+  },
+  {
+    name: 'log follows the clock back',
+    wrong: 'after a clock was set back, its member ignores the log records that it had accepted',
+    at: 'log-time-set-back',
+    change: code('this.times.plausibleNow'),
+  },
 ]
