@@ -150,8 +150,11 @@ class ClusterNode implements HearsayNode {
     this.#transport = createTransport(settings, () => this.#seeds.ips())
     const maySend = (codecId: string): boolean => this.sends(codecId)
     // The store is created first, and may read the time before messaging exists.
-    const clusterOffsetMs = (median: 'lower' | 'upper'): number => this.#messages?.clocks.clusterOffsetMs(median) ?? 0
-    this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, maySend, clusterOffsetMs)
+    const clocks = {
+      clusterOffsetMs: (): number => this.#messages?.clocks.clusterOffsetMs() ?? 0,
+      isClockOutvoted: (): boolean => this.#messages?.clocks.isClockOutvoted() ?? false,
+    }
+    this.kv = createStore(settings, this.bootId, this.#transport.packetBudgetBytes, maySend, clocks)
     this.#routing = zoneRouting(settings)
     if (path !== undefined)
       this.#dataDir = new DataDir({ path, name, store: this.kv, snapshotIntervalMs, logger, system })

@@ -15,7 +15,7 @@ export function createStore(
   bootId: string,
   packetBytes: number,
   maySend: (codecId: string) => boolean,
-  clusterOffsetMs: NonNullable<KvSystem['clusterOffsetMs']>,
+  clocks: Pick<KvSystem, 'clusterOffsetMs' | 'isClockOutvoted'>,
 ): KvStore {
   const { name, logger, values = [] } = settings
   return new KvStore({
@@ -30,7 +30,7 @@ export function createStore(
     // A counter counts by writer, so that a restarted node needs another one.
     writer: `${name}/${bootId}`,
     maySend,
-    system: { ...(settings.system ?? nodeSystem), clusterOffsetMs },
+    system: { ...(settings.system ?? nodeSystem), ...clocks },
     logger,
     // So each round of gossip is full, and a new change waits for no other.
     maxGossipedBytes: Math.max(packetBytes, MAX_BURST_BYTES),

@@ -107,7 +107,6 @@ export class KvStore {
     const system = settings.system ?? nodeSystem
     const machine = new KvMachine({ ...settings, writer: settings.writer ?? randomName() })
     const remedies = remediesOf(settings)
-    const clusterOffsetMs = system.clusterOffsetMs?.bind(system)
     this.#options = settings
     this.#system = system
     this.#machine = machine
@@ -135,7 +134,7 @@ export class KvStore {
       // Gossip brings most changes several times. Each time is proof that its sender has it.
       mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
-      mergeLog: (log) => this.#mergeRemoteLog(log),
+      mergeLog: (log, onChanged) => this.#mergeRemoteLog(log, onChanged),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
     // A simulated store does not speak for the process.
@@ -151,7 +150,7 @@ export class KvStore {
     })
     this.#driver = new Driver<KvInput, KvEffect>(
       {
-        handle: (input, now) => machine.handle(input, now, system.wallNow(), clusterOffsetMs),
+        handle: (input, now) => machine.handle(input, now, system.wallNow(), system),
         nextDeadline: () => machine.nextDeadline(),
       },
       {
@@ -553,14 +552,17 @@ export class KvStore {
     return both.length > maxStateBytes ? state : both
   }
 
-  *#mergeRemoteLog(encoded: Uint8Array): Generator<void, void> {
-    yield* this.#mergeLog(encoded, (log, places) => this.#driver.handle({ kind: 'remote-log', log, places }))
+  *#mergeRemoteLog(encoded: Uint8Array, onChanged: LogMergeTarget['onChanged']): Generator<void, void> {
+    yield* this.#mergeLog(encoded, (log, places) => this.#driver.handle({ kind: 'remote-log', log, places }), onChanged)
     this.#driver.handle({ kind: 'remote-log', log: EMPTY_LOG })
   }
 
-  #mergeLog(encoded: Uint8Array, mergePart: LogMergeTarget['mergePart']): Generator<void, void> {
+  #mergeLog(
+    encoded: Uint8Array,
+    mergePart: LogMergeTarget['mergePart'],
+    onChanged: LogMergeTarget['onChanged'] = (keys) => this.#receiver.applyLog(keys),
+  ): Generator<void, void> {
     const machine = this.#machine
-    const onChanged = (keys: readonly string[]): void => this.#receiver.applyLog(keys)
     return mergeLogInSteps(encoded, {
       log: machine.staleData.log,
       entries: () => machine.entries(),

@@ -33,6 +33,12 @@ const PAIRS_PER_STEP = 256
 /** Maximum number of recent changes remembered in order to skip duplicates. */
 const MAX_RECENT_CHANGES = 4096
 
+/**
+ * A peer's deletion log is applied to stored values after that peer's values, which follow it within this time. The log also covers a set's
+ * addition that a later one has replaced, and the element would be missing in between.
+ */
+const APPLY_LOG_DELAY_MS = 2000
+
 /** What the receiver needs of its store. */
 export interface ReceiverOptions {
   readonly system: KvSystem
@@ -47,8 +53,8 @@ export interface ReceiverOptions {
    * stored now, or was before.
    */
   readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
-  /** Merges a deletion log in steps. */
-  readonly mergeLog?: ((log: Uint8Array) => Iterator<void>) | undefined
+  /** Merges a deletion log in steps. `onChanged` gets the keys to which it has to be applied. */
+  readonly mergeLog?: ((log: Uint8Array, onChanged: (keys: readonly string[]) => void) => Iterator<void>) | undefined
   /** Called for bytes that are no pairs. */
   readonly reject: (rejection: KvRejection) => void
 }
@@ -90,6 +96,7 @@ export class Receiver {
   #stateBytes = 0
   readonly #runSlice = (): void => this.#slice()
   #isScheduled = false
+  #isClosed = false
   /** When the last slice ended, if it left a backlog. */
   #yieldedAt: number | undefined
   /** Hashes of changes that were merged last. */
@@ -134,6 +141,7 @@ export class Receiver {
       )
     }
     const keys = new Set<string>()
+    const logged: (readonly string[])[] = []
     const arrivals = this.#arrivals
     const reader = new FullStateReader(state.slice(), MAX_STATE_PAIRS)
     const incoming: IncomingState = {
@@ -142,7 +150,7 @@ export class Receiver {
       arrivals,
       onPair: (pair) => {
         if (pair.deletionLog) {
-          incoming.logSteps = this.#options.mergeLog?.(pair.deletionLog)
+          incoming.logSteps = this.#options.mergeLog?.(pair.deletionLog, (changed) => logged.push(changed))
           return
         }
         if (onKeys) keys.add(pair.key)
@@ -150,6 +158,7 @@ export class Receiver {
           this.#counters.statePairsSkipped++
       },
       onEnd: () => {
+        for (const changed of logged) this.applyLog(changed)
         const { skippedCount, fault } = reader
         this.#counters.statePairsSkipped += skippedCount
         if (fault === undefined) onKeys?.(keys)
@@ -167,7 +176,10 @@ export class Receiver {
   log(records: Uint8Array): void {
     const sizeBytes = records.length
     if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) return void this.#counters.peerMessagesDropped++
-    const logSteps = this.#options.mergeLog?.(new Uint8Array(records))
+    const { system, mergeLog } = this.#options
+    const logSteps = mergeLog?.(new Uint8Array(records), (keys) =>
+      system.arm(APPLY_LOG_DELAY_MS, () => this.#isClosed || this.applyLog(keys)),
+    )
     const reader = new FullStateReader(new Uint8Array(0))
     this.#read({ reader, sizeBytes, arrivals: this.#arrivals, logSteps, onPair: () => {}, onEnd: () => {} })
   }
@@ -251,6 +263,7 @@ export class Receiver {
 
   /** Drops everything that waits. */
   close(): void {
+    this.#isClosed = true
     this.#states = new Fifo()
     this.#largeValues = new Fifo()
     this.#stateBytes = 0

@@ -34,10 +34,12 @@ export interface KvSystem {
   /** Returns a random number in [0, 1). Default: `Math.random`. */
   random?(): number
   /**
-   * Milliseconds to add to {@link wallNow} to get the lower or upper median of the clocks of this member and its peers.
-   * Called for every change, so it must be fast. Default: 0.
+   * Milliseconds to add to {@link wallNow} to get the cluster time: the lower median of the clocks of this member and its
+   * peers. Called for every change, so it must be fast. Default: 0.
    */
-  clusterOffsetMs?(median: 'lower' | 'upper'): number
+  clusterOffsetMs?(): number
+  /** Whether most members are behind the local clock, and it has not been the cluster time since its last step. Default: false. */
+  isClockOutvoted?(): boolean
 }
 
 /** Node's clocks and timers. */

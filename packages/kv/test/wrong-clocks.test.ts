@@ -72,6 +72,7 @@ class Cluster {
       arm: (delayMs: number, run: () => void) => base.arm(delayMs, run),
       afterIo: (run: () => void) => base.afterIo(run),
       clusterOffsetMs: () => (member.hasMajority ? -member.offsetMs : 0),
+      isClockOutvoted: () => member.hasMajority,
     }
     const clock = { offsetMs, hasMajority }
     const member = Object.assign(clock, {
@@ -170,6 +171,22 @@ describe.each(kinds)('a %s', (name, kind) => {
       await correct.add()
       await cluster.pass(3 * HOUR_MS)
       expect(await cluster.sync(correct, wrong)).toEqual([1, 1])
+    })
+
+    it('stays when rewritten after a fast clock has learned that it is outvoted', async () => {
+      const cluster = new Cluster(kind)
+      const [correct, fast] = [cluster.start('correct'), cluster.start('fast', 2 * HOUR_MS)]
+      await correct.add()
+      await cluster.sync(correct, fast)
+      await fast[removal]()
+      await cluster.sync(correct, fast)
+      fast.hasMajority = true
+      await cluster.pass(1000)
+      await correct.remove()
+      await correct.add()
+      expect(await cluster.sync(correct, fast)).toEqual([1, 1])
+      await cluster.pass(3 * HOUR_MS)
+      expect(await cluster.sync(correct, fast)).toEqual([1, 1])
     })
 
     it.each([1, PURGE_MS])('lasts its TTL when written %i ms after a fast clock did that', async (waitMs) => {

@@ -31,6 +31,23 @@ describe('the cluster time', () => {
     }
   })
 
+  it('outvotes a local clock that is ahead of a majority, unless it was confirmed before the others went back', () => {
+    const outvoted = (origins: number[]) => {
+      const clocks = new PeerClocks()
+      return (...next: number[]) => {
+        for (const [index, origin] of (next.length > 0 ? next : origins).entries()) {
+          clocks.add(`${index}`, true, () => true)
+          clocks.record(`${index}`, origin, 0, 0)
+        }
+        clocks.update(HOUR_MS)
+        return clocks.isOutvoted(HOUR_MS)
+      }
+    }
+    expect([outvoted([0, 0])(), outvoted([0])(), outvoted([0, 0, HOUR_MS])()]).toEqual([true, false, false])
+    const confirmed = outvoted([HOUR_MS, HOUR_MS])
+    expect([confirmed(), confirmed(0, 0)]).toEqual([false, false])
+  })
+
   it.each([
     ['two peers agreed on it', [0, 0], 0],
     ['there was one peer', [0], HOUR_MS],

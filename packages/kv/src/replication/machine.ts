@@ -36,7 +36,7 @@ import {
   type UnknownDeletions,
   usesMergeContext,
 } from './stale-data.ts'
-import { type ClusterOffset, StoreClock } from './store-clock.ts'
+import { type ClusterClock, StoreClock } from './store-clock.ts'
 import {
   DEFAULT_HINT_GRACE_MS,
   type SavedPair,
@@ -53,8 +53,6 @@ export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 
 /** In this order the deadlines are handled that are due at the same time. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints']
-
-const noOffset: ClusterOffset = () => 0
 
 type RemotePair = Extract<KvInput, { readonly kind: 'remote-pair' }>
 
@@ -114,15 +112,15 @@ export class KvMachine {
   }
 
   /**
-   * Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock, and `clusterOffsetMs` how far the cluster's time is ahead
-   * of that. Never throws because of bytes from a peer.
+   * Handles one input. `now` is monotonic milliseconds, `wallNow` the wall clock, and `cluster` compares that with the clocks of
+   * other members. Never throws because of bytes from a peer.
    */
-  handle(input: KvInput, now: number, wallNow: UnixMs, clusterOffsetMs: ClusterOffset = noOffset): readonly KvEffect[] {
+  handle(input: KvInput, now: number, wallNow: UnixMs, cluster?: ClusterClock): readonly KvEffect[] {
     const effects: KvEffect[] = []
     this.#now = now
     this.#wallNow = wallNow
     this.#effects = effects
-    const step = this.#clock.set(now, wallNow, clusterOffsetMs)
+    const step = this.#clock.set(now, wallNow, cluster)
     if (step) this.#clockStepped(step.setBackMs)
     // An edit begins with `use-hints`. Neither it nor a merge may find what has expired, however late the timer is.
     const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
@@ -378,6 +376,8 @@ export class KvMachine {
       if (channel === 'full-state' && codecId !== '') this.undeclared.set(pair, this.#wallNow)
       return { outcome: 'unknown-codec' }
     }
+    // The deletion alone would also remove what was counted here since. The log may still be waiting to be applied.
+    if (type.changesInPlace && deletedAt > (this.entry(key)?.deletedAt ?? deletedAt)) this.#applyLog(key)
     let state: unknown
     let live: unknown
     let isWhole = !isDeletionFar && !input.isPart

@@ -17,19 +17,20 @@ export interface Times {
   readonly wallNow: UnixMs
   /** For timestamps and for the age of tombstones. */
   readonly orderNow: UnixMs
-  /** For rejecting timestamps from the future. It differs from `orderNow` if slower clocks are half of the cluster, but no majority. */
+  /** For rejecting timestamps from the future. It is before `wallNow` only if that is clearly wrong, so that slow peers cannot invalidate stored data. */
   readonly plausibleNow: UnixMs
 }
 
 const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })
 
-export type ClusterOffset = NonNullable<KvSystem['clusterOffsetMs']>
+/** What a store is told about the clocks of other members. */
+export type ClusterClock = Pick<KvSystem, 'clusterOffsetMs' | 'isClockOutvoted'>
 
-function timesIn(clusterOffsetMs: ClusterOffset, wallNow: UnixMs): Times {
-  const offsetMs = clusterOffsetMs('lower')
+function timesIn(cluster: ClusterClock | undefined, wallNow: UnixMs): Times {
+  const offsetMs = cluster?.clusterOffsetMs?.() ?? 0
   if (Math.abs(offsetMs) <= MAX_ORDER_SKEW_MS) return timesAt(wallNow) // mutant: order-by-cluster
-  const plausibleMs = Math.max(offsetMs, Math.min(0, clusterOffsetMs('upper')))
-  return { wallNow, orderNow: asUnixMs(wallNow + offsetMs), plausibleNow: asUnixMs(wallNow + plausibleMs) }
+  const orderNow = asUnixMs(wallNow + offsetMs)
+  return { wallNow, orderNow, plausibleNow: offsetMs > 0 || cluster?.isClockOutvoted?.() ? orderNow : wallNow }
 }
 
 /** A step of the wall clock, or of the cluster's time. */
@@ -43,16 +44,18 @@ export class StoreClock {
   times: Times = timesAt(asUnixMs(0))
   /** Monotonic time of {@link times}. */
   #now: number | undefined
-  /** The latest `orderNow` so far, unless that is too far ahead for other members to accept. */
+  /** At least the latest `orderNow` so far, unless that is too far ahead for other members to accept. */
   #latestMs = 0
 
   /** Reads the clocks. Returns the step since the last call, if there was one. */
-  set(now: number, wallNow: UnixMs, clusterOffsetMs: ClusterOffset): ClockStep | undefined {
+  set(now: number, wallNow: UnixMs, cluster: ClusterClock | undefined): ClockStep | undefined {
     const before = this.times
     const elapsedMs = now - (this.#now ?? Number.NaN)
     this.#now = now
-    this.times = timesIn(clusterOffsetMs, wallNow)
+    this.times = timesIn(cluster, wallNow)
     const { orderNow, plausibleNow } = this.times
+    // Half speed lets the clock catch up, and still gives successive writes different timestamps.
+    this.#latestMs += (elapsedMs || 0) / 2
     if (this.#latestMs < orderNow || this.#latestMs > orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = orderNow
     const isStep = (fromMs: number, toMs: number): boolean => Math.abs(toMs - fromMs - elapsedMs) >= MIN_STEP_MS
     if (!isStep(before.wallNow, wallNow) && !isStep(before.plausibleNow, plausibleNow)) return undefined

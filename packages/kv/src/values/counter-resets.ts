@@ -128,8 +128,9 @@ export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, 
     const clearedId = countIdOf('cleared', name)
     const id = clearedId ?? { writer: name, epochMs }
     // A reset line also absorbs concurrent adds. Its amounts stand for what was cleared only where an earlier release wrote no `cleared` line.
-    const cleared = atMs > 0 && !clearedId ? lineName('cleared', id) : undefined
-    if (atMs > 0 && !(cleared && (counts.has(cleared) || before.has(cleared)))) {
+    // A change with such an add may lack that line, but then has the `reached` line that follows from it.
+    const has = (kind: LineKind): boolean => counts.has(lineName(kind, id)) || before.has(lineName(kind, id))
+    if (atMs > 0 && (clearedId || !(has('cleared') || has('reached')))) {
       yield { part: loggedPart('added', id), upTo: added, atMs }
       if (subtracted > 0) yield { part: loggedPart('subtracted', id), upTo: subtracted, atMs }
     }

@@ -199,7 +199,7 @@ function replace(
   const resets = new Map<string, Count>()
   const { counts } = next
   for (const [name, count] of state.counts) {
-    if (!isLive(count) || counts.has(name)) continue
+    if (!isLive(count) || counts.get(name)?.epochMs === count.epochMs) continue
     resets.set(name, { ...count, resetAtMs: Math.floor(context.stampMs) })
     const cleared = clearedLine(state.counts, name, count, context.stampMs)
     if (cleared) resets.set(...cleared)

@@ -196,8 +196,10 @@ class Element implements Part<Element> {
     /** What this member adds: the edit, or the longest-lived addition that was written back after its removal. */
     let renewed: Addition | undefined
     for (const [from, addition] of this.additions) {
-      if (isExpiredEarly(addition, expiryNow)) continue // mutant: believe-set-expiry
       const ours = current?.additions.get(from)
+      // An expiry by a faster clock proves only that an older addition was replaced.
+      const isReplacing = ours !== undefined && ours.addedAtMs < addition.addedAtMs
+      if (isExpiredEarly(addition, expiryNow) && !isReplacing) continue // mutant: believe-set-expiry
       const theirs = expireAddition(addition, expiryNow)
       if (theirs === ours) continue
       if (context.deletions && isLive(theirs) && theirs.addedAtMs <= knownRemoval(name, from, ours, context)) {
@@ -304,7 +306,7 @@ const retainedFrom = (addition: Addition): number =>
 const knownRemoval = (name: string, key: string, stored: Addition | undefined, context: MergeContext): number =>
   Math.max(stored?.removedUpToMs ?? 0, removedUpTo(loggedPart(name, key), context))
 
-/** Undoes an expiry after the clock was set back, once a peer has shown whether the addition was removed in the meantime. */
+/** Undoes an expiry that the local clock has not reached, once a peer has shown whether the addition was removed in the meantime. */
 const beforeEarlyExpiry = (ours: Addition, theirs: Addition, expiryNow: UnixMs): Addition =>
   isExpiredEarly(ours, expiryNow) && theirs.addedAtMs === ours.addedAtMs
     ? { ...ours, removedUpToMs: 0, buriedAtMs: 0 }

@@ -131,8 +131,8 @@ export class Written<T> implements Part<Written<T>> {
     name = '',
   ): Written<T> | undefined {
     const { expiryNow } = context
-    // A peer with a faster clock has expired it.
-    if (this.isStamped && isExpiredEarly(this, expiryNow)) return undefined // mutant: believe-expiry
+    // A peer with a faster clock has expired it. That proves only that an older write was replaced.
+    if (current === undefined && this.isStamped && isExpiredEarly(this, expiryNow)) return undefined // mutant: believe-expiry
     const next = this.expiryAt(expiryNow) ?? this
     const stamped =
       next.isStamped && !context.deletions ? next : afterKnown(next, current, wallNow, writer, context, name)
@@ -274,8 +274,8 @@ function afterKnown<T>(
 }
 
 /**
- * Positive when `a` wins. In this order: a time that is not in the far future, the later time, a tombstone unless the clock was set back
- * since it expired, the greater bytes, the greater writer, the later expiry. It is a total order of everything that is encoded, so all
+ * Positive when `a` wins. In this order: a time that is not in the far future, the later time, a tombstone unless it is of an expiry
+ * that the local clock has not reached, the greater bytes, the greater writer, the later expiry. It is a total order of everything that is encoded, so all
  * members agree.
  */
 function compare(a: Written<unknown>, b: Written<unknown>, wallNow: UnixMs, expiryNow: UnixMs): number {

@@ -9,7 +9,7 @@ import type { ClockFrame } from '../frames.ts'
 import type { Messaging } from '../messaging.ts'
 import type { ClocksPort } from '../options.ts'
 import type { SystemWithWallClock } from '../system.ts'
-import { MAX_AGREEING_SKEW_MS, type Median, PeerClocks } from './peer-clocks.ts'
+import { agree, PeerClocks } from './peer-clocks.ts'
 import { findSkews, type Skew, skewProblem } from './skew.ts'
 
 /** Interval at which one connected peer is measured again, and every peer that is reported or has not responded. */
@@ -53,14 +53,16 @@ export class ClockMonitor implements ClocksPort {
     })
   }
 
-  /**
-   * Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median. The upper median is also 0
-   * between a step of the local clock and the next measurement: after a suspend, it is the estimates that are wrong.
-   */
-  clusterOffsetMs(median: Median): number {
+  /** Milliseconds to add to the local wall clock to get the cluster time. Exactly 0 if the local clock is the median. */
+  clusterOffsetMs(): number {
     const ownOriginMs = this.#ownOriginMs
-    if (median === 'upper' && Math.abs(ownOriginMs - this.#measuredOriginMs) > MAX_AGREEING_SKEW_MS) return 0
-    return Math.round(this.#clocks.clusterOriginMs(ownOriginMs, median) - ownOriginMs) || 0
+    return Math.round(this.#clocks.clusterOriginMs(ownOriginMs) - ownOriginMs) || 0
+  }
+
+  /** See {@link PeerClocks.isOutvoted}. False between a step and the next measurement: after a suspend, it is the estimates that are wrong. */
+  isClockOutvoted(): boolean {
+    const ownOriginMs = this.#ownOriginMs
+    return agree(ownOriginMs, this.#measuredOriginMs) && this.#clocks.isOutvoted(ownOriginMs)
   }
 
   problems(): MemberProblem[] {

@@ -27,8 +27,7 @@ export interface PeerClock {
   requestedAtMs: number | undefined
 }
 
-/** Which of the two middle clocks is meant, if their number is even. */
-export type Median = 'lower' | 'upper'
+export const agree = (aMs: number, bMs: number): boolean => Math.abs(aMs - bMs) <= MAX_AGREEING_SKEW_MS
 
 export class PeerClocks {
   readonly #peers = new Map<string, PeerClock>()
@@ -37,6 +36,8 @@ export class PeerClocks {
   #unsupportedCount = 0
   /** The origin of the last cluster time, if at least two peers agreed on it. */
   #agreedOriginMs: number | undefined
+  /** The origin of the local clock when it last was the cluster time, and a peer agreed. */
+  #confirmedOriginMs = Number.NaN
 
   get all(): ReadonlyMap<string, PeerClock> {
     return this.#peers
@@ -82,15 +83,22 @@ export class PeerClocks {
     this.#unsupportedCount = peers.filter(({ isSupported }) => !isSupported).length
     if (this.#origins.length + this.#unsupportedCount === 0) return
     const clusterOriginMs = this.clusterOriginMs(ownOriginMs)
-    const agreeing = this.#origins.filter((originMs) => Math.abs(originMs - clusterOriginMs) <= MAX_AGREEING_SKEW_MS)
-    const hasMoved = Math.abs((this.#agreedOriginMs ?? clusterOriginMs) - clusterOriginMs) > MAX_AGREEING_SKEW_MS
+    const agreeing = this.#origins.filter((originMs) => agree(originMs, clusterOriginMs))
+    const hasMoved = !agree(this.#agreedOriginMs ?? clusterOriginMs, clusterOriginMs)
+    if (agreeing.length > 0 && agree(ownOriginMs, clusterOriginMs)) this.#confirmedOriginMs = ownOriginMs
     // Peers are lost one at a time, so an agreement has to outlast the last but one.
     if (agreeing.length >= 2) this.#agreedOriginMs = clusterOriginMs
     else if (hasMoved) this.#agreedOriginMs = undefined
   }
 
+  /** Whether most clocks are behind the local one. Not if that was confirmed since its last step: then it is the others that have stepped. */
+  isOutvoted(ownOriginMs: number): boolean {
+    const behindMs = ownOriginMs - this.clusterOriginMs(ownOriginMs, 'upper')
+    return behindMs > MAX_AGREEING_SKEW_MS && !agree(ownOriginMs, this.#confirmedOriginMs)
+  }
+
   /** The median of the local clock and those of the peers, in constant time. A peer of an older release counts as the local clock. */
-  clusterOriginMs(ownOriginMs: number, median: Median = 'lower'): number {
+  clusterOriginMs(ownOriginMs: number, median: 'lower' | 'upper' = 'lower'): number {
     const origins = this.#origins
     const ownCount = 1 + this.#unsupportedCount
     if (origins.length + ownCount === 1) return this.#agreedOriginMs ?? ownOriginMs
