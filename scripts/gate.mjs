@@ -151,6 +151,12 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'mutants of the rules for time',
+    run: 'npm run -s simulate -- mutants --of clocks --seeds 60 --nodes 4',
+    shown: 30,
+    lane: 'computing',
+  },
+  {
     name: 'simulated ticks of a scheduled job',
     run: 'npm run -s simulate -- ticks --seeds 120',
     shown: 40,

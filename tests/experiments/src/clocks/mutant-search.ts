@@ -1,6 +1,10 @@
-/** Searches for a seed that catches a mutant of the store's rules for time. */
+/** Searches for a case that catches a mutant of the store's rules for time. The written cases come first, then the seeds from 1. */
 import { answerSearch } from '../mutants/search.ts'
 import { drawClocksCase } from './case.ts'
 import { clocksTrial } from './trial.ts'
+import { writtenCases } from './written-cases.ts'
 
-answerSearch(async (seed, maxNodes) => (await clocksTrial(drawClocksCase(seed, maxNodes))).violations)
+answerSearch(async (number, maxNodes) => {
+  const each = writtenCases[number - 1] ?? drawClocksCase(number - writtenCases.length, maxNodes)
+  return (await clocksTrial(each)).violations
+})

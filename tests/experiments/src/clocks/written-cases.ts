@@ -1,0 +1,64 @@
+/** Cases for mutants that random faults reach too rarely for a short search. The same model judges them. */
+import { type ClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
+
+const key: Key = 'map/1'
+const write = (member: number, ttlMs?: number, part = 'a'): Step => ({
+  kind: 'write',
+  member,
+  key,
+  part,
+  lifetime: ttlMs ? { ttlMs } : {},
+})
+const clock = (member: number, offsetMs: number): Step => ({ kind: 'clock', member, offsetMs })
+const leave = (member: number): Step => ({ kind: 'leave', member })
+const start = (member: number): Step => ({ kind: 'start', member })
+const cutOff = (...members: number[]): Step => ({ kind: 'partition', members })
+const spread: Step = { kind: 'wait', ms: 4000 }
+const settle: Step = { kind: 'wait', ms: SETTLE_MS + 4000 }
+
+const written = (size: number, ...steps: Step[]): ClocksCase => ({ seed: 1, size, hasDataDir: true, steps })
+
+export const writtenCases: readonly ClocksCase[] = [
+  // The only copy of a value is saved and restored while the clock is hours behind.
+  written(2, leave(1), write(0), clock(0, -8 * HOUR_MS), write(0, undefined, 'b'), leave(0), start(0), clock(0, 0)),
+  // A member deletes a key while it is alone and hours ahead, and the key is rewritten after the correction.
+  written(
+    2,
+    write(0),
+    spread,
+    leave(1),
+    settle,
+    clock(0, 2 * HOUR_MS),
+    { kind: 'delete', member: 0, key },
+    clock(0, 0),
+    start(1),
+    settle,
+    write(1),
+    settle,
+  ),
+  // A clock is set back to before a deletion whose tombstone it has purged, and then the deleted entry arrives.
+  written(
+    2,
+    write(0),
+    spread,
+    cutOff(1),
+    { kind: 'remove', member: 0, key, part: 'a' },
+    settle,
+    clock(0, -10 * MINUTE_MS),
+    cutOff(),
+    settle,
+  ),
+  // Entries that are dated after a fast clock expire, a slow clock still shows the last one, and the entry is rewritten.
+  written(
+    3,
+    clock(0, 25 * MINUTE_MS),
+    clock(2, -2 * MINUTE_MS),
+    write(0),
+    spread,
+    write(1, 10_000),
+    write(1, 11_000),
+    settle,
+    write(1),
+    settle,
+  ),
+]
