@@ -7,7 +7,7 @@ import { shared, usual } from './vitest.shared.ts'
 
 /** Tests that bundle an application and run it, and the tests of the gate, which start Vitest. */
 const programs = [
-  'apps/daemon/test/{data-dir,key-rotation,keys-processes,processes,reach}.test.ts',
+  'apps/daemon/test/{clocks,data-dir,key-rotation,keys-processes,processes,reach}.test.ts',
   'apps/node/test/two-copies.test.ts',
   'scripts/test/*.test.js',
 ]

@@ -26,10 +26,15 @@ export function useBundle(): void {
 export const program = (file: string): string => join(bundle, file)
 
 /** Starts a daemon on free ports of loopback; rejects with what it said when it ends instead. */
-export async function start(name: string, ...flags: string[]) {
+export const start = (name: string, ...flags: string[]) => startWithClockAhead(0, name, ...flags)
+
+/** As {@link start}, with a wrong wall clock. */
+export async function startWithClockAhead(aheadMs: number, name: string, ...flags: string[]) {
+  const clock = `data:text/javascript,const { now } = Date; Date.now = () => now() + ${aheadMs}`
   const child = spawn(
     process.execPath,
     [
+      ...(aheadMs === 0 ? [] : ['--import', clock]),
       program('hearsayd.js'),
       '-profile=local',
       '-memberlist.bind-addr=127.0.0.1',
