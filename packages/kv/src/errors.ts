@@ -11,7 +11,8 @@ export type KvErrorCode =
   | 'KEY_UNKNOWN'
   /**
    * The key was recently deleted, and its type rejects writes until the key is purged
-   * (`refusesDeletedKeys`). Fix: retry later, or use another key.
+   * (`refusesDeletedKeys`), or a value of a custom type has entries from before a deletion. Fix: retry later, use
+   * another key, or write the entries anew.
    */
   | 'KEY_DELETED'
   /** The value type was not declared. Fix: add it to `types` of a `KvStore`, or to `values` of `createNode`. */

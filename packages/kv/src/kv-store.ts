@@ -297,7 +297,7 @@ export class KvStore {
     })
   }
 
-  /** Merges `state` into the stored value. Entries missing from `state` are kept. */
+  /** Merges `state` into the stored value. Entries missing from `state` are kept, and deleted ones in it are written again. */
   mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
     return this.#edit('CAS', () => this.#edits.mergeIn(storedKey(key), type, state))
   }

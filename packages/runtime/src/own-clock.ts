@@ -34,13 +34,13 @@ export class OwnClock {
     if (aheadMs > 0)
       this.#warnings.warn(
         'ahead',
-        "this machine's clock is ahead of most peers, which reject its values: synchronize the clocks",
+        "this machine's clock is ahead of most peers, which can reject its values: synchronize the clocks",
         { ...fields, aheadSeconds, code: 'HEARSAY_CLOCK_AHEAD' },
       )
     else
       this.#warnings.warn(
         'behind',
-        "this machine's clock is behind most peers, so it rejects their values: synchronize the clock",
+        "this machine's clock is behind most peers, so it can reject their values: synchronize the clock",
         { ...fields, aheadSeconds, code: 'HEARSAY_CLOCK_BEHIND' },
       )
     return true

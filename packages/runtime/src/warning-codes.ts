@@ -25,13 +25,13 @@ export type WarningCode =
    */
   | 'HEARSAY_BEACON_UNPUBLISHED'
   /**
-   * This machine's clock is more than an hour ahead of most peers, which reject its values. Fix: synchronize the clock
-   * (NTP).
+   * This machine's clock is more than an hour ahead of most peers, which can reject its values. Fix: synchronize the
+   * clock (NTP).
    */
   | 'HEARSAY_CLOCK_AHEAD'
   /**
-   * This machine's clock is more than an hour behind most peers, so it rejects their values. Fix: synchronize the clock
-   * (NTP).
+   * This machine's clock is more than an hour behind most peers, so it can reject their values. Fix: synchronize the
+   * clock (NTP).
    */
   | 'HEARSAY_CLOCK_BEHIND'
   /**
