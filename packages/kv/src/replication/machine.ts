@@ -363,7 +363,7 @@ export class KvMachine {
   /** Also returns the state in the pair, if it could be decoded. */
   #mergePair(input: RemotePair): Result & { readonly state?: unknown } {
     const { pair, channel } = input
-    const { key, codecId, deleted: isDeletion, updateTimeMs } = pair
+    const { key, codecId, deleted: isDeletion, updateTimeMs } = pair // mutant: read-deletion
     const type = this.#types.get(codecId)
     const { plausibleNow } = this.#clock.timesOf(type)
     // A deletion from the far future would keep the key from being written until then.

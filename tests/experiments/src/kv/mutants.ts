@@ -1,6 +1,6 @@
 /** Stores with one thing wrong. The laws about stores must catch each of them within a bounded number of seeds. */
-import type { LastWriterMap } from '@hearsay/kv'
-import type { Entry, KvBroadcast } from '@hearsay/kv/internal'
+import type { LastWriterMap, UnixMs } from '@hearsay/kv'
+import type { Entry, KvBroadcast, KvPair } from '@hearsay/kv/internal'
 import { argument, condition, leftOf, type Mutant, operator, value } from '../mutants/mutant.ts'
 
 type MapEntries = ReturnType<LastWriterMap<unknown>['written']['entries']>
@@ -65,6 +65,13 @@ export const storeMutants: readonly Mutant[] = [
     wrong: 'a deletion also removes what was written in the second after it',
     at: 'written-later',
     change: operator('>', '- 1000 >'),
+  },
+  {
+    // The deletion log repairs this before a run ends, so it is caught only by what a store shows meanwhile (`no-key-resurrection`).
+    name: 'deletion kept to oneself',
+    wrong: 'the time of a deletion is lost when the key is written again',
+    at: 'read-deletion',
+    change: value((pair: KvPair) => (pair.deleted ? pair : { ...pair, updateTimeMs: 0 as UnixMs })),
   },
   {
     name: 'purged with what was written again',
