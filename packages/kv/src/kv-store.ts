@@ -134,7 +134,7 @@ export class KvStore {
       // Gossip brings most changes several times. Each time is proof that its sender has it.
       mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
-      mergeLog: (log, onChanged) => this.#mergeRemoteLog(log, onChanged),
+      mergeLog: (log, onChanged) => this.#mergeRemoteLog(machine.staleData.log.withoutKnown(log), onChanged),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
     // A simulated store does not speak for the process.

@@ -6,7 +6,7 @@ import { BytePages } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
 import type { KvRejection } from './events.ts'
 import type { Counters } from './metrics.ts'
-import { decodePair, FullStateReader, type KvPair, MAX_STATE_PAIRS } from './replication/codec.ts'
+import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from './replication/codec.ts'
 import { digestOf } from './replication/digests.ts'
 import { NEVER } from './replication/entries.ts'
 import type { ChangeSource, Content, PairChannel } from './replication/inputs-effects.ts'
@@ -53,7 +53,7 @@ export interface ReceiverOptions {
    * stored now, or was before.
    */
   readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
-  /** Merges a deletion log in steps. `onChanged` gets the keys to which it has to be applied. */
+  /** Merges a deletion log, which is borrowed for the call, in steps. `onChanged` gets the keys to which it has to be applied. */
   readonly mergeLog?: ((log: Uint8Array, onChanged: (keys: readonly string[]) => void) => Iterator<void>) | undefined
   /** Called for bytes that are no pairs. */
   readonly reject: (rejection: KvRejection) => void
@@ -142,15 +142,21 @@ export class Receiver {
     }
     const keys = new Set<string>()
     const logged: (readonly string[])[] = []
+    const mergeLog = (log: Uint8Array) => this.#options.mergeLog?.(log, (changed) => logged.push(changed))
     const arrivals = this.#arrivals
-    const reader = new FullStateReader(state.slice(), MAX_STATE_PAIRS)
+    // A deletion log comes first. It is not copied with the rest, because it is large and mostly known.
+    const head = new FullStateReader(state, 1)
+    const log = head.next()?.deletionLog
+    const start = log ? fullStateBytes([head.message]) : 0
+    const reader = new FullStateReader(new Uint8Array(state.subarray(start)), MAX_STATE_PAIRS)
     const incoming: IncomingState = {
       reader,
       sizeBytes,
       arrivals,
+      logSteps: log && mergeLog(log),
       onPair: (pair) => {
         if (pair.deletionLog) {
-          incoming.logSteps = this.#options.mergeLog?.(pair.deletionLog, (changed) => logged.push(changed))
+          incoming.logSteps = mergeLog(pair.deletionLog)
           return
         }
         if (onKeys) keys.add(pair.key)
@@ -158,13 +164,13 @@ export class Receiver {
           this.#counters.statePairsSkipped++
       },
       onEnd: () => {
-        for (const changed of logged) this.applyLog(changed)
+        if (logged.length > 0) this.#runLogSteps(this.#applyLogInSteps(logged, arrivals), 0, arrivals)
         const { skippedCount, fault } = reader
         this.#counters.statePairsSkipped += skippedCount
         if (fault === undefined) onKeys?.(keys)
         else {
           this.#counters.statePushesMalformed++
-          this.#reject('full-state', 'malformed', `byte ${fault.offset} of ${sizeBytes}: ${fault.detail}`)
+          this.#reject('full-state', 'malformed', `byte ${start + fault.offset} of ${sizeBytes}: ${fault.detail}`)
         }
         if (skippedCount > 0) this.#reject('full-state', 'empty-key')
       },
@@ -177,11 +183,23 @@ export class Receiver {
     const sizeBytes = records.length
     if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) return void this.#counters.peerMessagesDropped++
     const { system, mergeLog } = this.#options
-    const logSteps = mergeLog?.(new Uint8Array(records), (keys) =>
+    const logSteps = mergeLog?.(records, (keys) =>
       system.arm(APPLY_LOG_DELAY_MS, () => this.#isClosed || this.applyLog(keys)),
     )
+    this.#runLogSteps(logSteps, sizeBytes, this.#arrivals)
+  }
+
+  /** The steps wait their turn like a state without pairs. */
+  #runLogSteps(logSteps: Iterator<void> | undefined, sizeBytes: number, arrivals: Arrivals): void {
     const reader = new FullStateReader(new Uint8Array(0))
-    this.#read({ reader, sizeBytes, arrivals: this.#arrivals, logSteps, onPair: () => {}, onEnd: () => {} })
+    this.#read({ reader, sizeBytes, arrivals, logSteps, onPair: () => {}, onEnd: () => {} })
+  }
+
+  *#applyLogInSteps(batches: readonly (readonly string[])[], arrivals: Arrivals): Generator<void, void> {
+    for (const [index, keys] of batches.entries()) {
+      if (index > 0) yield
+      this.applyLog(keys, arrivals)
+    }
   }
 
   /**
@@ -232,11 +250,11 @@ export class Receiver {
   }
 
   /** Queues keys to which the deletion log has to be applied. They are handled in slices, and {@link idle} waits for them. */
-  applyLog(keys: readonly string[]): void {
+  applyLog(keys: readonly string[], arrivals: Arrivals = this.#arrivals): void {
     const value = new Uint8Array(0)
     for (const key of keys) {
       const pair = { key, value, codecId: '', deleted: false, updateTimeMs: NEVER }
-      if (!this.#queue({ pair, channel: 'full-state', member: undefined, arrivals: this.#arrivals, appliesLog: true }))
+      if (!this.#queue({ pair, channel: 'full-state', member: undefined, arrivals, appliesLog: true }))
         this.#counters.statePairsSkipped++
     }
   }

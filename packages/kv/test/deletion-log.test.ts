@@ -33,7 +33,8 @@ describe('the log', () => {
       fc.property(removals, removals, (left, right) => {
         const [a, b] = [logOf(left), logOf(right)]
         for (const part of a.encodeUnlike(b.sums(), 200)) b.merge(part, NOW)
-        a.merge(b.encode(), NOW)
+        a.merge(a.withoutKnown(b.encode()), NOW)
+        expect(a.withoutKnown(b.encode())).toHaveLength(6)
         const latest = new Map([...left, ...right].sort(([, x], [, y]) => x - y))
         expect(a.sums()).toEqual(b.sums())
         expect(b.size).toBe(latest.size)
@@ -196,7 +197,7 @@ describe('a store', () => {
     expect(seen).toEqual([2])
   })
 
-  it('sends a large log uncompressed, and merges it in bounded steps before the values after it', async () => {
+  it('sends a large log uncompressed, merges it in bounded steps before the values after it, and is idle only then', async () => {
     const { system, make } = stores()
     const [a, away] = [make(), make()]
     await set(a, 'x')
@@ -214,17 +215,23 @@ describe('a store', () => {
     const joiner = make({ mergeSliceMs: 0, system: { ...clock, afterIo: (run) => void turns.push(run) } })
     const merged = savedStoreOf(joiner)!.log
     const sizesAtChanges: number[] = []
-    const receive = (bytes: Uint8Array): void => {
-      turns.push(() => joiner.delegate().mergeRemoteState(bytes, true, { from: 'x', channel: 'stream' }))
-      for (let turn = turns.shift(); turn; turn = turns.shift()) {
+    const receive = async (bytes: Uint8Array): Promise<void> => {
+      let isIdle = false
+      turns.push(() => {
+        joiner.delegate().mergeRemoteState(bytes, true, { from: 'x', channel: 'stream' })
+        void joiner.idle().then(() => {
+          isIdle = true
+        })
+      })
+      while (!isIdle) {
         const before = merged.size
-        turn()
+        await turns.shift()!()
         expect(merged.size - before).toBeLessThanOrEqual(RECORDS_PER_STEP)
       }
     }
-    receive(stale)
+    await receive(stale)
     joiner.on('change', () => sizesAtChanges.push(merged.size))
-    receive(state)
+    await receive(state)
     expect(merged.sums()).toEqual(log.sums())
     expect([names(joiner), joiner.get('deleted')]).toEqual([['x'], undefined])
     expect(sizesAtChanges).toEqual([log.size, log.size])

@@ -48,11 +48,17 @@ export async function deletionLogCost() {
 
     const seed = await start('full')
     await turn('restart', seed)
-    const joiner = await start('joiner', seed.address)
+    let joiner = await start('joiner', seed.address)
     await sleep(SETTLE_MS)
     await turn('join, on the seed', seed)
     await turn('join, on the new member, with its start and first save', joiner)
     if (Number(await joiner.ask('records')) !== FULL) throw new Error('the new member did not get the whole log')
+
+    await joiner.ask('close')
+    joiner = await start('joiner', seed.address)
+    await sleep(SETTLE_MS)
+    await turn('join of a member that has the log, on the seed', seed)
+    await turn('join of a member that has the log, on that member', joiner)
 
     await seed.ask('delete 1')
     await sleep(SETTLE_MS)

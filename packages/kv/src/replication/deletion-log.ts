@@ -125,20 +125,28 @@ export class DeletionLog {
     // A horizon in the future would keep new deletions out of the log.
     if (horizonMs <= wallNow) this.#forget(horizonMs)
     const places = new Set<number>()
-    for (let offset = TIME_BYTES, index = -1; offset < bytes.length; ) {
-      // A member that joins again mostly has the same buckets, and comparing one is much faster than merging it.
-      const known = bytes[offset] === index ? undefined : this.#buckets.get(bytes[offset]!)
-      index = bytes[offset]!
-      if (known?.bytes.subarray(0, known.length).equals(bytes.subarray(offset, offset + known.length))) {
-        offset += known.length
-        continue
-      }
+    for (let offset = TIME_BYTES; offset < bytes.length; offset += RECORD_BYTES)
       if (this.#accepts(upToAt(bytes, offset), timeAt(bytes, offset), wallNow) && this.#join(bytes, offset))
         places.add(bytes.readUInt32BE(offset + PLACE_OFFSET))
-      offset += RECORD_BYTES
-    }
     this.#evict()
     return places
+  }
+
+  /** A copy of an encoded log without the buckets that this log has already. A member that joins again mostly has the same ones. */
+  withoutKnown(encoded: Uint8Array): Uint8Array {
+    if (!isValidLog(encoded)) return new Uint8Array(encoded)
+    const kept: Uint8Array[] = []
+    let keptFrom = 0
+    for (let offset = TIME_BYTES, index = -1; offset < encoded.length; ) {
+      const known = encoded[offset] === index ? undefined : this.#buckets.get(encoded[offset]!)
+      index = encoded[offset]!
+      if (known?.bytes.subarray(0, known.length).equals(encoded.subarray(offset, offset + known.length))) {
+        kept.push(encoded.subarray(keptFrom, offset))
+        offset += known.length
+        keptFrom = offset
+      } else offset += RECORD_BYTES
+    }
+    return Buffer.concat([...kept, encoded.subarray(keptFrom)])
   }
 
   encode(): Uint8Array {
@@ -261,13 +269,8 @@ export function isValidLog({ length }: Uint8Array): boolean {
 export function* splitLog(encoded: Uint8Array): Generator<Uint8Array, void> {
   const stepBytes = RECORDS_PER_STEP * RECORD_BYTES
   if (encoded.length <= TIME_BYTES + stepBytes || !isValidLog(encoded)) return yield encoded
-  for (let start = TIME_BYTES, end = start; start < encoded.length; start = end) {
-    end = Math.min(start + stepBytes, encoded.length)
-    // A bucket stays in one part if it fits, so that `merge` can skip it when it is unchanged.
-    if (encoded[end] !== encoded[start])
-      while (end - RECORD_BYTES > start && encoded[end - RECORD_BYTES] === encoded[end]) end -= RECORD_BYTES
-    yield Buffer.concat([encoded.subarray(0, TIME_BYTES), encoded.subarray(start, end)])
-  }
+  for (let start = TIME_BYTES; start < encoded.length; start += stepBytes)
+    yield Buffer.concat([encoded.subarray(0, TIME_BYTES), encoded.subarray(start, start + stepBytes)])
 }
 
 /** One encoded log with the horizon of the later one and the records of both. An id may occur twice. */
