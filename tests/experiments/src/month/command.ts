@@ -15,8 +15,11 @@ const TIMER_SLACK_MS = 20_000
 
 /** The first days fill the ban list. */
 const BASELINE_DAY = 3
-/** How much each figure may exceed that of the baseline day. */
-const MAX_GROWTH = { keys: 1.5, valueBytes: 2, heapBytes: 1.1 } as const
+/**
+ * How much each figure may exceed that of the baseline day. Two things grow by design, and are therefore not in `valueBytes`: the deletion log,
+ * by 26 bytes per deletion up to its bound, and the counter of bans, by one count per restart.
+ */
+const MAX_GROWTH = { keys: 1.5, valueBytes: 1.5, bytesPerCount: 1.1, heapBytes: 1.1 } as const
 
 export async function run(args: readonly string[]): Promise<number> {
   const { values } = parseArgs({
@@ -42,15 +45,21 @@ export async function run(args: readonly string[]): Promise<number> {
     hitIntervalMs: 1000 * wholeNumber('hit-seconds', values['hit-seconds'], 1),
     timerSlackMs: values.exact ? 0 : TIMER_SLACK_MS,
   })
-  console.log(row('day', 'keys written', 'keys held', 'value bytes', 'snapshot bytes', 'heap bytes'))
+  console.log(row('day', 'keys written', 'keys held', 'value bytes', 'bytes per count', 'snapshot bytes', 'heap bytes'))
   try {
     for await (const report of trial) {
       reports.push(report)
       console.log(
         row(
-          ...[report.day, report.hits, report.keys, report.valueBytes, report.snapshotBytes, report.heapBytes].map(
-            (each) => grouped(each),
-          ),
+          ...[
+            report.day,
+            report.hits,
+            report.keys,
+            report.valueBytes,
+            report.bytesPerCount,
+            report.snapshotBytes,
+            report.heapBytes,
+          ].map((each) => grouped(each)),
         ),
       )
     }

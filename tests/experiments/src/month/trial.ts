@@ -6,7 +6,7 @@ import { Deployment } from '../nodes/deployment.ts'
 import { settledLaws } from '../nodes/laws.ts'
 import { Ledger } from '../nodes/ledger.ts'
 import { advance, finish } from '../nodes/time.ts'
-import { Workload } from './workload.ts'
+import { BAN_COUNTER, Workload } from './workload.ts'
 
 const MINUTE_MS = 60_000
 /** Each round has one ban, many hits and one check of every member. */
@@ -31,8 +31,10 @@ export interface DayReport {
   readonly hits: number
   /** Of the largest store, deleted and expired keys included. */
   readonly keys: number
-  /** The encoded values of the largest store. */
+  /** The encoded values of the largest store, without the counter of bans. */
   readonly valueBytes: number
+  /** The size of that counter, divided by the number of processes that have added to it. */
+  readonly bytesPerCount: number
   /** With the deletion log, which grows up to its bound. */
   readonly snapshotBytes: number
   /** Of this process after a garbage collection: all nodes and the simulator, without compiled code. */
@@ -110,11 +112,18 @@ export async function* monthTrial({
       for (let count = 0; count < ROUNDS_PER_HOUR; count++) await round()
     }
     const stores = deployment.running.map(({ node }) => node.kv)
+    const bytesOf = (isWanted: (key: string) => boolean): number =>
+      Math.max(
+        ...stores.map((kv) =>
+          kv.entries().reduce((sum, { key, sizeBytes }) => sum + (isWanted(key) ? sizeBytes : 0), 0),
+        ),
+      )
     yield {
       day,
       hits: workload.hitCount,
       keys: Math.max(...stores.map((kv) => kv.metrics().storeCount)),
-      valueBytes: Math.max(...stores.map((kv) => kv.entries().reduce((sum, { sizeBytes }) => sum + sizeBytes, 0))),
+      valueBytes: bytesOf((key) => key !== BAN_COUNTER),
+      bytesPerCount: Math.round(bytesOf((key) => key === BAN_COUNTER) / workload.counting.size),
       snapshotBytes: Math.max(...stores.map((kv) => kv.snapshot().length)),
       heapBytes: heapAfterCollection(),
     }

@@ -6,6 +6,9 @@ const TEMPORARY_BAN_MS = 30 * 60_000
 /** Bans that are in force at a time. Each new one lifts the oldest. */
 const BANS = 40
 
+/** A counter that never expires, so it keeps a count for each process that has added to it. */
+export const BAN_COUNTER = 'bans-issued'
+
 const bans = lastWriterMap<string>()
 const blocked = orSet<string>()
 const reason = register<string>()
@@ -15,6 +18,8 @@ const addressOf = (number: number): string => `10.${number >> 16}.${(number >> 8
 export class Workload {
   hitCount = 0
   banCount = 0
+  /** The boot ids of the processes that have added to {@link BAN_COUNTER}. */
+  readonly counting = new Set<string>()
   /** Oldest first. Each is stored in three ways: as a map entry, as an element of a set, and as a key. */
   readonly #banned: string[] = []
   /** With the time at which each ends. */
@@ -26,7 +31,7 @@ export class Workload {
   }
 
   /** Bans one address until further notice and another for a while, and lifts the oldest ban. */
-  async ban({ kv }: HearsayNode, nowMs: number): Promise<void> {
+  async ban({ kv, bootId }: HearsayNode, nowMs: number): Promise<void> {
     const address = addressOf(this.banCount++)
     const visitor = `${address} (temporary)`
     this.#banned.push(address)
@@ -34,7 +39,8 @@ export class Workload {
     await kv.update('bans', bans, (all) => all.set(address, 'abuse').set(visitor, 'rate', { ttlMs: TEMPORARY_BAN_MS }))
     await kv.update('blocked', blocked, (all) => all.add(address))
     await kv.update(`ban/${address}`, reason, (text) => text.set('abuse'))
-    await kv.update('bans-issued', counter, (count) => count.add(1))
+    await kv.update(BAN_COUNTER, counter, (count) => count.add(1))
+    this.counting.add(bootId)
     if (this.#banned.length <= BANS) return
     const lifted = this.#banned.shift()!
     await kv.update('bans', bans, (all) => all.delete(lifted))
@@ -64,7 +70,7 @@ export class Workload {
       const missing = expected.find((each) => !all.includes(each))
       if (missing !== undefined) return `${name} lacks ${missing} in ${what}`
     }
-    const issued = kv.get('bans-issued', counter)?.value ?? 0
+    const issued = kv.get(BAN_COUNTER, counter)?.value ?? 0
     return issued === this.banCount ? undefined : `${name} has counted ${issued} bans of ${this.banCount}`
   }
 }
