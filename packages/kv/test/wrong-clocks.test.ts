@@ -298,6 +298,32 @@ it('ends a window by the wall clock after a fast clock has deleted the counter',
   expect(correct.count()).toBe(0)
 })
 
+it('shows a count again that a fast clock had expired, if the counter is edited right after the correction', async () => {
+  const cluster = new Cluster(kinds[3]![1])
+  const [writer, reader] = [cluster.start('writer'), cluster.start('reader', 2 * MINUTE_MS)]
+  await writer.add({ ttlMs: 118_000 })
+  await reader.add()
+  expect(await cluster.sync(writer, reader)).toEqual([2, 1])
+  reader.offsetMs = 0
+  await reader.add()
+  expect(reader.count()).toBe(3)
+})
+
+it.each([10_001, 10_000 + PURGE_MS])(
+  'restores a count that was read before it got a TTL, %i ms later',
+  async (waitMs) => {
+    const cluster = new Cluster(kinds[3]![1])
+    const [a, b] = [cluster.start('a'), cluster.start('b')]
+    await a.add()
+    const kept = a.store.get('k', counter)!
+    await a.add({ ttlMs: 10_000 })
+    await cluster.sync(a, b)
+    await cluster.pass(waitMs)
+    await b.store.mergeIn('k', counter, kept)
+    expect(await cluster.sync(a, b)).toEqual([1, 1])
+  },
+)
+
 describe('a custom type that ignores the merge context', () => {
   const type: AnyValueType = {
     ...lastWriterMap,

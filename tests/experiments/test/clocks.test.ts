@@ -14,6 +14,10 @@ describe('the store of whole nodes under wrong clocks', () => {
     [5, 'register/2', 'a value from a clock that was ahead does not return when its replacement has expired'],
     [223, 'map/1', 'a deletion by a clock that is ahead does not prolong the next write'],
     [231, 'map/2', 'a write by a clock that was days behind wins over what its writer had read'],
+    [694, 'set/2', 'an element that was added again stays visible on a member that missed the addition'],
+    [549, 'counter/1', 'a count that a fast clock has expired is shown again after the correction'],
+    [301, 'counter/1', 'a count that was read before it got a TTL can be written back after its expiry'],
+    [143, 'map/1', 'a peer whose clock is days behind does not make a member purge its tombstones'],
   ] as const)('seed %i, %s: %s', { timeout: 60_000 }, async (seed, key, _) => {
     const { violations } = await clocksTrial(drawClocksCase(seed))
     expect(violations.filter((violation) => violation.key === key)).toEqual([])

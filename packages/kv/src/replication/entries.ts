@@ -345,11 +345,13 @@ export class EntryTable {
     }
   }
 
-  /** Sweeps one key ahead of the timer, if something in it has expired. */
+  /** Sweeps one key ahead of the timer, if something in it has expired, or may have expired before the clock was set back. */
   sweepKey(key: string, now: number, wallNow: UnixMs): readonly Swept[] {
     const entry = this.byKey.get(key)
     const swept: Swept[] = []
-    if (entry !== undefined && entry.at(wallNow) !== entry) this.#sweep(entry, now, wallNow, swept)
+    if (entry === undefined) return swept
+    const isSetBack = entry.updatedAt > wallNow && entry.type.writtenAfter !== undefined
+    if (isSetBack || entry.at(wallNow) !== entry) this.#sweep(entry, now, wallNow, swept)
     return swept
   }
 
@@ -459,7 +461,7 @@ function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
 function isPurgeable(entry: Entry, wallNow: UnixMs, orderNow: UnixMs, afterMs: number): boolean {
   const { type, state, deletedAt, updatedAt } = entry
   const isIdle = wallNow - updatedAt > afterMs
-  if (!isPlausible(deletedAt, orderNow)) return isIdle
+  if (!isPlausible(deletedAt, asUnixMs(Math.max(wallNow, orderNow)))) return isIdle
   if (type.writtenAfter === undefined || isEmpty(type, state)) return orderNow - deletedAt > afterMs
   // The tombstone of a write from a faster clock is dated later, and the deletion log takes over only after that time.
   return isIdle && !hasTombstonesSince(type, state, asUnixMs(orderNow - afterMs)) // mutant: purge-future-tombstones

@@ -35,6 +35,7 @@ import {
   StaleData,
   type UnknownDeletions,
   usesMergeContext,
+  withReplacements,
 } from './stale-data.ts'
 import { type ClusterClock, StoreClock } from './store-clock.ts'
 import {
@@ -418,7 +419,7 @@ export class KvMachine {
         names: ['\0'],
         version: 0,
         class: 'relayed',
-        payload: encodePair(correctionPair(key, theirs)),
+        payload: encodePair(correctionPair(key, withReplacements(theirs, current, times))),
       } as const
       this.#effects.push({ kind: 'correction', codecId: type.codecId, item })
     }

@@ -4,7 +4,7 @@ import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { counter } from '../values/counter.ts'
 import { lastWriterMap } from '../values/last-writer-map.ts'
 import { encodeValue } from '../values/msgpack.ts'
-import { orSet } from '../values/or-set.ts'
+import { type OrSet, orSet, sameElements } from '../values/or-set.ts'
 import { register } from '../values/register.ts'
 import { encodePair, type KvPair } from './codec.ts'
 import { DeletionLog, type LoggedRemoval } from './deletion-log.ts'
@@ -220,6 +220,14 @@ export class StaleData {
 export function corrected(state: unknown, { type, state: tombstones, deletedAt }: Correction, times: Times): unknown {
   const merged = mergeAt(type, state, tombstones, times).state
   return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, times.plausibleNow) : merged
+}
+
+/** A correction for a peer. If a set's element was added again, the tombstones of its earlier additions alone would hide it there. */
+export function withReplacements(correction: Correction, current: Entry | undefined, times: Times): Correction {
+  const { type, state, deletedAt } = correction
+  if (type.merge !== orSet.merge || current?.type !== type || deletedAt > NEVER) return correction
+  const live = sameElements(current.visible as OrSet<unknown>, state as OrSet<unknown>)
+  return { ...correction, state: mergeAt(type, state, live, times).state }
 }
 
 /** A correction as a change to merge. */

@@ -107,7 +107,11 @@ export function restoredLine(
   const ours = stored.get(name)
   if (deletions === undefined || !isLive(count) || (ours && isLive(ours))) return undefined
   const id = { writer: name, epochMs: count.epochMs }
+  // A copy from before the count was given an expiry would receive that expiry again.
+  const expiresAtMs =
+    ours?.epochMs === count.epochMs ? ours.expiresAtMs : deletions.find(loggedPart('expiry', id))?.upTo
   const isRemoved =
+    (count.expiresAtMs === 0 && (expiresAtMs || Number.POSITIVE_INFINITY) <= context.expiryNow) ||
     count.epochMs <= deletions.keyDeletedAt ||
     (ours !== undefined && (ours.epochMs > count.epochMs || (ours.epochMs === count.epochMs && ours.resetAtMs > 0))) ||
     deletions.find(loggedPart('added', id)) !== undefined ||

@@ -530,6 +530,12 @@ function tombstonesFor({ parts }: Any, find: FindRemoval, wallNow: UnixMs): Any 
   return elements.length === 0 ? undefined : withParts<Element, Any>(empty, elements)
 }
 
+/** The elements of `stored` that have the name of one in `named`. */
+export function sameElements(stored: OrSet<unknown>, named: OrSet<unknown>): OrSet<unknown> {
+  const elements = Array.from(named.parts.entries(), ([name]) => [name, stored.parts.get(name)] as const)
+  return withParts<Element, Any>(empty, elements)
+}
+
 const type: OrSetType<PlainValue> = {
   ...partMapMethods<Element, Any>(empty, itemsOf, decode),
   codecId: 'hearsay.orSet',

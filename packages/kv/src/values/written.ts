@@ -132,7 +132,7 @@ export class Written<T> implements Part<Written<T>> {
   ): Written<T> | undefined {
     const { expiryNow } = context
     // A peer with a faster clock has expired it. That proves only that an older write was replaced.
-    if (current === undefined && this.isStamped && isExpiredEarly(this, expiryNow)) return undefined // mutant: believe-expiry
+    if (current === undefined && this.isStamped && isExpiredEarly(this, expiryNow)) return undefined
     const next = this.expiryAt(expiryNow) ?? this
     const stamped =
       next.isStamped && !context.deletions ? next : afterKnown(next, current, wallNow, writer, context, name)

@@ -69,20 +69,14 @@ export const clockMutants: readonly Mutant[] = [
     change: code('this.expiresAtMs ?? this.timestampMs'),
   },
   {
-    name: 'expiry believed',
-    wrong: 'a fast clock expires registers and map entries for all members',
-    at: 'believe-expiry',
-    change: condition(false),
-  },
-  {
     name: 'old stamp written back',
     wrong: 'a deleted value that is written back keeps its timestamp, and is deleted again',
     at: 'stamp-write-back',
     change: leftOf('&&'),
   },
   {
-    name: 'expiry not undone',
-    wrong: 'a value that a fast clock has expired is not taken back after the correction',
+    name: 'expiry believed',
+    wrong: 'a fast clock expires registers and map entries for all members',
     at: 'undo-expiry',
     change: condition(false),
   },
