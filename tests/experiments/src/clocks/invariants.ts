@@ -61,7 +61,7 @@ export function judge(
         if (at >= 0) report(`m${at}`, problems[at]!)
         else if (disagreement) report(undefined, disagreement)
       }
-    } else if (event.kind !== 'warning' && event.kind !== 'rejected') knowledge.apply(event, event.atMs)
+    } else if (event.kind !== 'warning' && event.kind !== 'rejected') knowledge.apply(event, event)
   }
   counts.operations = model.operations.length
   counts['excused operations'] = model.operations.filter(({ isExcused }) => isExcused).length

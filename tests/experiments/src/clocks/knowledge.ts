@@ -37,8 +37,12 @@ export interface Operation {
   readonly isOptional: boolean
   /** Its writer's clock was more than an hour off, and the writer was warned. Such an operation is optional. */
   readonly isExcused: boolean
+  /** It is excused because its writer's clock was behind, and may be ordered before what it replaces. */
+  readonly isBackdated: boolean
   /** Whether some member's clock has passed the deadline. */
   hasLapsed: boolean
+  /** Hours passed while a member with a fast clock preferred it, so the others no longer refuse it. */
+  hasMatured: boolean
 }
 
 export interface Deadline {
@@ -68,10 +72,8 @@ export class Member {
   }
 
   /** A member whose clock is ahead may accept what correct clocks refuse, and then orders it after their writes. */
-  mayPrefer({ isExcused, datedMs }: Operation, trueMs: number): boolean {
-    return (
-      isExcused && datedMs > trueMs + PLAUSIBLE_MS && datedMs <= trueMs + this.offsetMs + HOUR_MS && this.offsetMs > 0
-    )
+  mayPrefer({ isExcused, datedMs, hasMatured }: Operation, trueMs: number): boolean {
+    return hasMatured || (isExcused && datedMs > trueMs + PLAUSIBLE_MS && this.offsetMs > 0)
   }
 }
 
@@ -86,9 +88,14 @@ export class Knowledge {
     this.#hasDataDir = hasDataDir
   }
 
-  apply(fault: Fault, atMs: number): void {
-    if (fault.kind === 'skip') for (const member of this.members) member.disturbedAtMs = atMs
-    else if (fault.kind === 'partition') {
+  apply(fault: Fault, { atMs, trueMs }: Moment): void {
+    if (fault.kind === 'skip') {
+      for (const member of this.members) {
+        member.disturbedAtMs = atMs
+        for (const operation of [...member.knows.keys(), ...member.holds.keys()])
+          operation.hasMatured ||= fault.ms > HOUR_MS && member.mayPrefer(operation, trueMs - fault.ms)
+      }
+    } else if (fault.kind === 'partition') {
       if (fault.members.length > 0 || this.members.some(({ isCutOff }) => isCutOff)) this.#partitionedAtMs = atMs
       for (const [index, member] of this.members.entries()) member.isCutOff = fault.members.includes(index)
     } else {
@@ -123,7 +130,7 @@ export class Knowledge {
         const isSettled = now.atMs - stableAtMs >= SETTLE_MS
         const knownMs = isSettled ? from.offsetMs : (to.peerOffsetsMs.get(from) ?? from.offsetMs)
         to.peerOffsetsMs.set(from, Math.max(knownMs, from.offsetMs))
-        if (isSettled) transfer(from, to, now, isRepairDelayed ? stableAtMs : 0)
+        if (isSettled) transfer(from, to, now, isRepairDelayed ? stableAtMs + SPREAD_MS : 0)
       }
     for (const member of running) {
       const orderMs = now.trueMs + this.orderOffsetMs(member)

@@ -49,6 +49,8 @@ export class Model {
     if (member.mayPrefer(write, trueMs)) return undefined
     return this.on(write.key).find((each) => {
       if (!each.replaces.has(write) || each.isOptional || member.mayRefuse(each, trueMs)) return false
+      // A backdated operation takes its place, but not its precedence over older writes.
+      if (this.on(write.key).some((later) => later.isBackdated && later.replaces.has(each))) return false
       const isOver = each.value === undefined || isExpired(each, member, trueMs)
       return isOver ? member.knows.has(each) : member.holds.has(each)
     })
@@ -163,10 +165,12 @@ export class Model {
     const isExcused = (isFarAhead || isFarBehind) && this.#isWarned(event)
     const isLastWriter = typeOf(key) === 'register' || typeOf(key) === 'map'
     const isReplaced = (write: Operation): boolean => {
-      if (value === undefined) return member.holds.has(write)
+      // What has expired on the writer is unknown to it, even if a slower clock still shows it.
+      if (!member.holds.has(write)) return false
+      if (value === undefined) return true
       if (copy !== undefined) return false
       // In a set or counter, a process replaces only its own write. Those of others last as long as they would have.
-      return isLastWriter || (write.process === member.process && write.copy === undefined && member.holds.has(write))
+      return isLastWriter || (write.process === member.process && write.copy === undefined)
     }
     // A copy may keep its old timestamp, and then loses to a write that is hidden here but live elsewhere.
     const isLiveElsewhere = (each: Operation): boolean =>
@@ -180,7 +184,9 @@ export class Model {
       follows: new Set(copy === undefined ? seen : seen.filter((each) => !isLiveElsewhere(each))),
       replaces: new Set(seen.filter((each) => each.value !== undefined && isReplaced(each))),
       isOptional: isExcused || (details.isOptional ?? false),
+      isBackdated: isExcused && isFarBehind,
       hasLapsed: false,
+      hasMatured: false,
     }
     this.operations.push(operation)
     this.#byKey.set(key, [...this.on(key), operation])
