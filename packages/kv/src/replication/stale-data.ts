@@ -209,10 +209,11 @@ export class StaleData {
   /**
    * A recent removal of a part is left to its tombstone. The log takes over halfway through the tombstone's life, so that clock differences
    * leave no gap. Deletions of keys are in effect at once, since a member that never had the key keeps no tombstone to pass on.
+   * So is a removal that is dated well ahead: the clock that dated it may have purged the tombstone before it was corrected.
    */
   #isInEffect(type: AnyValueType, { atMs }: LoggedRemoval, wallNow: UnixMs): boolean {
     const timeoutMs = this.#tombstoneTimeoutOf(type)
-    return timeoutMs > 0 && wallNow - atMs >= timeoutMs / 2
+    return timeoutMs > 0 && Math.abs(wallNow - atMs) >= timeoutMs / 2
   }
 }
 

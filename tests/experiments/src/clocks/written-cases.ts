@@ -44,7 +44,7 @@ export const writtenCases: readonly ClocksCase[] = [
     cutOff(1),
     { kind: 'remove', member: 0, key, part: 'a' },
     settle,
-    clock(0, -10 * MINUTE_MS),
+    clock(0, -SETTLE_MS - 8000),
     cutOff(),
     settle,
   ),
