@@ -204,7 +204,12 @@ export class Edits {
       if (state === undefined || state === null)
         return { changed: false, version, attempts: attempt, change: undefined }
 
-      this.#entry(key, expectVersion)
+      const stored = this.#entry(key, expectVersion)
+      // Versions start again after a purge, so an equal one does not prove that this is still the value that was read.
+      if (entry && stored && stored.updatedAt !== entry.updatedAt) {
+        last = 'version-mismatch'
+        continue
+      }
       // Without a stored value there is nothing to compare with: two edits that create the key are merged.
       const mode = version > 0 ? 'replace' : 'merge'
       const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
@@ -213,8 +218,8 @@ export class Edits {
         const result = resultOf(settled, codecId, attempt)
         if (onNoChange === 'retry') return result
         // Read before any await, after which another update may have written.
-        const stored = this.#store.machine.entry(key)
-        return withValue(result, () => (stored === undefined || stored.isGone ? type.empty() : stored.visible))
+        const written = this.#store.machine.entry(key)
+        return withValue(result, () => (written === undefined || written.isGone ? type.empty() : written.visible))
       }
     }
     throw last === 'unchanged'
