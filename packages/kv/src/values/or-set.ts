@@ -19,16 +19,9 @@ import {
   type WriteOptions,
   withoutZeros,
 } from './common.ts'
+import { encodeExactJson } from './exact-json.ts'
 import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
-import {
-  decodeValue,
-  encodeJsonAt,
-  encodeValue,
-  freeze,
-  type PlainValue,
-  toJsonValue,
-  withSortedProperties,
-} from './msgpack.ts'
+import { decodeValue, encodeValue, freeze, type PlainValue, toJsonValue, withSortedProperties } from './msgpack.ts'
 import { type Part, PartMap, partMapMethods, withParts } from './part-map.ts'
 import { coveringRemoval, deletion, replacement } from './removals.ts'
 import { editResult } from './unused-edits.ts'
@@ -485,7 +478,8 @@ function additionFromJson(json: unknown, path: string): Addition {
 function addFromJson(elements: Map<string, Element>, name: string, json: unknown): void {
   const path = `$.elements[${JSON.stringify(name)}]`
   const { value = name, additions, ttlMs } = jsonObject(json, path)
-  const identity = identify(encodeJsonAt(value, `${path}.value`))
+  const encoded = value !== name && name.startsWith('\u0000') ? name.slice(1) : undefined
+  const identity = identify(encodeExactJson(value, encoded, `${path}.value`))
   if (additions === undefined) {
     if (ttlMs !== undefined && !isTimestamp(ttlMs))
       throw malformedJson(`${path}.ttlMs`, 'must be a number of milliseconds')

@@ -16,16 +16,9 @@ import {
   malformedJson,
   type WriteOptions,
 } from './common.ts'
+import { encodeExactJson, isExactInJson } from './exact-json.ts'
 import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
-import {
-  decodeValue,
-  encodeJsonAt,
-  encodeValue,
-  freeze,
-  invalidValue,
-  type PlainValue,
-  toJsonValue,
-} from './msgpack.ts'
+import { decodeValue, encodeValue, freeze, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import type { Part } from './part-map.ts'
 
 /** The time of an edit until the store stamps it. */
@@ -199,7 +192,9 @@ export class Written<T> implements Part<Written<T>> {
   toJson(): WrittenJson {
     const { timestampMs, writer, expiresAtMs } = this
     const times = { timestampMs, writer, ...(expiresAtMs === undefined ? {} : { expiresAtMs }) }
-    return this.isTombstone ? { deleted: true, ...times } : { value: toJsonValue(this.value as PlainValue), ...times }
+    if (this.bytes === undefined) return { deleted: true, ...times }
+    const exact = isExactInJson(this.value) ? {} : { encoded: Buffer.from(this.bytes).toString('base64') }
+    return { value: toJsonValue(this.value as PlainValue), ...exact, ...times }
   }
 
   /**
@@ -207,7 +202,7 @@ export class Written<T> implements Part<Written<T>> {
    * problem.
    */
   static fromJson<T>(json: unknown, path: string): Written<T> {
-    const { value, deleted, timestampMs, writer = '', expiresAtMs, ttlMs } = jsonObject(json, path)
+    const { value, encoded, deleted, timestampMs, writer = '', expiresAtMs, ttlMs } = jsonObject(json, path)
     const demand = (holds: boolean, name: string, problem: string): void => {
       if (!holds) throw malformedJson(path + name, problem)
     }
@@ -215,6 +210,7 @@ export class Written<T> implements Part<Written<T>> {
     demand(deleted === undefined || deleted === true, '.deleted', 'must be true if present')
     demand(!deleted || value === undefined, '', 'cannot have both deleted and value')
     demand(deleted === true || value !== undefined, '.value', 'missing')
+    demand(encoded === undefined || typeof encoded === 'string', '.encoded', 'must be a base64 string')
     demand(isWriter(writer), '.writer', 'invalid writer name')
     demand(isEdit || isTimestamp(timestampMs), '.timestampMs', 'must be a timestamp')
     demand(
@@ -227,7 +223,7 @@ export class Written<T> implements Part<Written<T>> {
       '.ttlMs',
       'must be a number of milliseconds, and cannot be combined with timestampMs',
     )
-    const bytes = deleted ? undefined : encodeJsonAt(value, `${path}.value`)
+    const bytes = deleted ? undefined : encodeExactJson(value, encoded as string | undefined, `${path}.value`)
     const expiry = (expiresAtMs ?? ttlMs) as UnixMs | undefined
     return new Written<T>((timestampMs ?? UNSTAMPED) as UnixMs, writer as string, bytes, expiry)
   }
@@ -236,6 +232,8 @@ export class Written<T> implements Part<Written<T>> {
 /** The JSON form of a value with its timestamp and writer. */
 export interface WrittenJson {
   readonly value?: unknown
+  /** The value in MessagePack and base64, if it has dates, bytes or numbers that `value` shows as strings. */
+  readonly encoded?: string
   readonly deleted?: true
   readonly timestampMs?: number
   readonly writer?: string
