@@ -15,6 +15,7 @@ import {
   type ZoneRouting,
 } from '@hearsay/membership'
 import {
+  hasMetFarClock,
   hasTags,
   type TaggedMember,
   type TaggedMemberEvent,
@@ -229,6 +230,8 @@ class ClusterNode implements HearsayNode {
     const failure = await this.#seeds.joinFirst()
     if (failure) throw joinError(failure)
     if (this.#routing) this.#routing.hasJoined = true
+    // With a wrong clock, the first write would be rejected by the others, or lose to older ones.
+    if (this.#settings.kvTraffic && hasMetFarClock(this.#memberlist)) await this.#messages.clocks.measured()
     // The state of the seeds is merged in slices. After a join, the application finds all of it.
     await this.kv.idle()
     // Without other members, none can have newer values than an old snapshot.

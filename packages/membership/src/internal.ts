@@ -13,6 +13,7 @@ export {
   TaggedMembers,
   tagsInMeta,
 } from './member-tags.ts'
+export { hasMetFarClock } from './memberlist.ts'
 export { checkMemberName, memberlistChecks } from './options.ts'
 export { nameInUse } from './own-problems.ts'
 export { startedAtMs } from './protocol/clock-incarnation.ts'

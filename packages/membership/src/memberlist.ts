@@ -36,11 +36,18 @@ export interface WaitOptions {
 }
 type SignalOption = Pick<WaitOptions, 'signal'>
 
+/** See {@link Network.hasMetFarClock}. */
+export let hasMetFarClock: (memberlist: Memberlist) => boolean
+
 /**
  * One member of a cluster. Construct it, add delegates with `use`, then call `start` and `join`. To shut down, call
  * `leave` and then `close`.
  */
 export class Memberlist {
+  static {
+    hasMetFarClock = (memberlist) => memberlist.#network.hasMetFarClock
+  }
+
   readonly #settings: MemberlistSettings
   readonly #counters = new Counters()
   readonly #input = (input: Input): void => this.#driver?.input(input)

@@ -24,11 +24,20 @@ describe('the cluster time', () => {
       for (const origins of lists)
         for (const own of [-2 * HOUR_MS, 0, 5, 2 * HOUR_MS]) {
           const sorted = [own, ...origins.map((origin) => origin ?? own)].sort((a, b) => a - b)
-          expect(clocksOf(origins).clusterOriginMs(own)).toBe(sorted[Math.floor(size / 2)])
-          expect(clocksOf(origins).clusterOriginMs(own, 'upper')).toBe(sorted[Math.ceil(size / 2)])
+          expect(clocksOf(origins, 7 * HOUR_MS).clusterOriginMs(own)).toBe(sorted[Math.floor(size / 2)])
         }
       lists = lists.flatMap((list) => choices.map((choice) => [...list, choice]))
     }
+  })
+
+  it.each([
+    ['the local clock', -HOUR_MS, 0],
+    ['the only peer', 0, -HOUR_MS],
+  ])('stays what two members had agreed on when %s is set back', (_, ownOriginMs, peerOriginMs) => {
+    const clocks = clocksOf([0], 0)
+    clocks.record('p0', peerOriginMs, 0, 0)
+    clocks.update(ownOriginMs)
+    expect(clocks.clusterOriginMs(ownOriginMs)).toBe(0)
   })
 
   it('outvotes a local clock that is ahead of a majority, unless it was confirmed before the others went back', () => {

@@ -1,5 +1,5 @@
 /** The network of a member: what arrives becomes inputs, and effects become packets and streams. */
-import { OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
 import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import type { Address, StreamHandler, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
 import {
@@ -70,6 +70,8 @@ export class Network implements TransportHandler {
   readonly #largePackets: LargePackets
   readonly #warnings: ThrottledLogger
   readonly #ownClock: OwnClock
+  /** Whether a push/pull has come from a member whose clock is more than 30 minutes from the local one. */
+  hasMetFarClock = false
   #activity = 0
 
   constructor(settings: NetworkSettings, counters: Counters, input: (input: Input) => void) {
@@ -206,7 +208,9 @@ export class Network implements TransportHandler {
   /** A push/pull of a member that is hearsay, too, has the time on its clock. */
   compareClocks(message: StreamMessage, peer: Address): void {
     if (message.type !== 'push-pull' || message.clock === undefined) return
-    this.#ownClock.isWrong(hostOf(peer), this.settings.system.wallNow() - message.clock * 1000)
+    const aheadMs = this.settings.system.wallNow() - message.clock * 1000
+    this.hasMetFarClock ||= Math.abs(aheadMs) > MAX_CLOCK_DIFFERENCE_MS / 2
+    this.#ownClock.isWrong(hostOf(peer), aheadMs)
   }
 }
 

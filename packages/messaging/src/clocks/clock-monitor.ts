@@ -4,7 +4,7 @@
  */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import type { ProblemLogger } from '@hearsay/runtime'
-import { watchClockJumps } from '@hearsay/runtime/internal'
+import { pause, watchClockJumps } from '@hearsay/runtime/internal'
 import type { ClockFrame } from '../frames.ts'
 import type { Messaging } from '../messaging.ts'
 import type { ClocksPort } from '../options.ts'
@@ -20,6 +20,10 @@ const REVIEW_MS = 1000
 const SURVEY_ATTEMPTS = 5
 /** The estimate of a peer without a connection is dropped when it has not responded for this long. */
 const RESPONSE_TIMEOUT_MS = 120_000
+
+/** Maximum time for which a starting member whose clock is far from its seed's waits for the cluster time. */
+const MAX_MEASURE_WAIT_MS = 3000
+const POLL_MS = 50
 
 interface ClockMonitorOptions {
   readonly memberlist: Memberlist
@@ -63,6 +67,15 @@ export class ClockMonitor implements ClocksPort {
   isClockOutvoted(): boolean {
     const ownOriginMs = this.#ownOriginMs
     return agree(ownOriginMs, this.#measuredOriginMs) && this.#clocks.isOutvoted(ownOriginMs)
+  }
+
+  /** Resolves when the cluster time is based on two peers, or on the only one, or after {@link MAX_MEASURE_WAIT_MS}. */
+  async measured(): Promise<void> {
+    const wanted = Math.min(2, this.#options.memberlist.members().length - 1)
+    const count = (): number =>
+      [...this.#clocks.all.values()].filter((peer) => peer.estimate || !peer.isSupported).length
+    for (let waitedMs = 0; count() < wanted && waitedMs < MAX_MEASURE_WAIT_MS && !this.#isClosed; waitedMs += POLL_MS)
+      await pause(this.#system, POLL_MS)
   }
 
   problems(): MemberProblem[] {

@@ -93,12 +93,20 @@ export class PeerClocks {
 
   /** Whether most clocks are behind the local one. Not if that was confirmed since its last step: then it is the others that have stepped. */
   isOutvoted(ownOriginMs: number): boolean {
-    const behindMs = ownOriginMs - this.clusterOriginMs(ownOriginMs, 'upper')
+    const behindMs = ownOriginMs - this.#median(ownOriginMs, 'upper')
     return behindMs > MAX_AGREEING_SKEW_MS && !agree(ownOriginMs, this.#confirmedOriginMs)
   }
 
-  /** The median of the local clock and those of the peers, in constant time. A peer of an older release counts as the local clock. */
-  clusterOriginMs(ownOriginMs: number, median: 'lower' | 'upper' = 'lower'): number {
+  /**
+   * The median of the local clock and those of the peers, in constant time. A peer of an older release counts as the local clock. Of two middle
+   * clocks it is the earlier, unless the later one still has the time on which this member and a peer last agreed.
+   */
+  clusterOriginMs(ownOriginMs: number): number {
+    const upperMs = this.#median(ownOriginMs, 'upper')
+    return agree(upperMs, this.#confirmedOriginMs) ? upperMs : this.#median(ownOriginMs, 'lower')
+  }
+
+  #median(ownOriginMs: number, median: 'lower' | 'upper'): number {
     const origins = this.#origins
     const ownCount = 1 + this.#unsupportedCount
     if (origins.length + ownCount === 1) return this.#agreedOriginMs ?? ownOriginMs
