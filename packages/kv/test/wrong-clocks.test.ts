@@ -324,6 +324,75 @@ it.each([10_001, 10_000 + PURGE_MS])(
   },
 )
 
+it('ends windows on time again after a fast clock was corrected', async () => {
+  const cluster = new Cluster(kinds[3]![1])
+  const stepped = cluster.start('stepped', 20 * MINUTE_MS)
+  const hit = () => stepped.store.update('k', counter, (hits) => hits.add(1, { windowMs: 10_000 }))
+  await hit()
+  stepped.offsetMs = 0
+  await hit()
+  await hit()
+  expect(stepped.count()).toBe(3)
+  await cluster.pass(10_000)
+  expect(stepped.count()).toBe(1)
+})
+
+it('restores a deleted count whose writer has counted again, and a copy from the same millisecond', async () => {
+  const a = new Cluster(kinds[3]![1]).start('a')
+  await a.store.update('other', counter, (hits) => hits.add(5))
+  await a.store.update('k', counter, (hits) => hits.add(3))
+  await a.remove()
+  await a.store.update('k', counter, () => a.store.get('other', counter)!)
+  expect(a.count()).toBe(5)
+
+  const saved = a.store.get('other', counter)!
+  await a.store.delete('other')
+  await a.add({}, 'other')
+  await a.store.mergeIn('other', counter, saved)
+  expect(a.store.get('other', counter)?.value).toBe(6)
+})
+
+it('calls a slow update again when its key was purged and created anew', async () => {
+  const cluster = new Cluster(kinds[1]![1])
+  const a = cluster.start('a')
+  await a.store.update('k', lastWriterMap, (map) => map.set('old', 1))
+  let resume = () => {}
+  const paused = new Promise<void>((resolve) => {
+    resume = resolve
+  })
+  const slow = a.store.update('k', lastWriterMap, (map) => paused.then(() => map.set('slow', 1)))
+  await a.delete()
+  await cluster.pass(PURGE_MS)
+  await a.store.update('k', lastWriterMap, (map) => map.set('new', 1))
+  resume()
+  expect([...(await slow).value].map(([name]) => name)).toEqual(['new', 'slow'])
+})
+
+it('removes a replaced value when the deadline passes, although its replacement was lost', async () => {
+  const cluster = new Cluster(kinds[1]![1])
+  const [writer, away] = [cluster.start('writer'), cluster.start('away')]
+  await writer.add()
+  await cluster.sync(writer, away)
+  await writer.add({ ttlMs: 30_000 })
+  writer.offsetMs = 72 * HOUR_MS
+  await cluster.pass(PURGE_MS)
+  writer.offsetMs = 0
+  await cluster.sync(writer, away)
+  for (let count = 0; count < 3; count++) await cluster.pass(PURGE_MS)
+  expect([writer.count(), away.count()]).toEqual([0, 0])
+})
+
+it('keeps dates, bytes and NaN through the JSON form, also if other fields are edited', async () => {
+  const { store } = new Cluster(kinds[0]![1]).start('a')
+  const value = { at: new Date(5), list: [Uint8Array.of(1), Number.NaN, 2n ** 60n], note: 'before' }
+  await store.update('register', register, (state) => state.set(value))
+  await store.update('set', orSet, (state) => state.add(value))
+  const edited = (type: AnyValueType, key: string) =>
+    type.fromJson(JSON.parse(JSON.stringify(type.toJson(store.get(key))).replace('"before"', '"after"')))
+  expect(edited(register, 'register').value).toEqual({ ...value, note: 'after' })
+  expect([...edited(orSet, 'set')]).toEqual([{ ...value, note: 'after' }])
+})
+
 describe('a custom type that ignores the merge context', () => {
   const type: AnyValueType = {
     ...lastWriterMap,

@@ -75,7 +75,7 @@ export type KvInput =
   | { readonly kind: 'stop' }
 
 /** What a deadline is for. Equal ones are handled in this order. */
-export type KvDeadlineReason = 'notify' | 'expiry' | 'purge' | 'hints'
+export type KvDeadlineReason = 'notify' | 'expiry' | 'purge' | 'hints' | 'log'
 
 /** When the machine needs a `deadline` input. */
 export interface KvDeadline {

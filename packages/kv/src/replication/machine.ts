@@ -7,6 +7,7 @@ import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts
 import type { KvMachineOptions } from '../options.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { writerName } from '../values/common.ts'
+import { counter } from '../values/counter.ts'
 import { Capacity, MAX_SENT_STATE_BYTES, StateSize } from './capacity.ts'
 import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
 import { placeOf } from './digests.ts'
@@ -53,7 +54,10 @@ export const DEFAULT_MAX_KEYS = 262_144
 export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 
 /** In this order the deadlines are handled that are due at the same time. */
-const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints']
+const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints', 'log']
+
+/** Interval at which the deletion log is applied again to keys that have records that are not yet in effect. */
+const PENDING_LOG_INTERVAL_MS = 10_000
 
 type RemotePair = Extract<KvInput, { readonly kind: 'remote-pair' }>
 
@@ -68,6 +72,9 @@ export class KvMachine {
   readonly #notifyIntervalMs: number
   readonly #hintGraceMs: number
   readonly #writer: string
+  /** The writer of counts. It changes when the clock is set back, so that later adds do not inherit a deadline from the wrong clock. */
+  #countWriter: string
+  #setBackCount = 0
   readonly #maySend: (codecId: string) => boolean
   readonly #types = new Map<string, AnyValueType>()
   readonly #clock = new StoreClock()
@@ -80,6 +87,7 @@ export class KvMachine {
   readonly #pendingChanges = new PendingChanges(Number.POSITIVE_INFINITY)
   #notifyAt: number | undefined
   #sweepAt: number | undefined
+  #applyLogAt: number | undefined
   #stopped = false
   /** Of the input that is being handled. */
   #now = 0
@@ -100,6 +108,7 @@ export class KvMachine {
     this.staleData = new StaleData(this.#tombstoneTimeoutOf)
     this.#notifyIntervalMs = options.notifyIntervalMs ?? 0
     this.#writer = writerName(String(options.writer ?? ''))
+    this.#countWriter = this.#writer
     this.#maySend = options.maySend ?? (() => true)
     this.#entries = new EntryTable(purgeAfterMs, this.#tombstoneTimeoutOf, (type) => this.#clock.timesOf(type).orderNow)
     this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, this.#entries)
@@ -163,6 +172,7 @@ export class KvMachine {
         break
     }
     this.#sweepAt = this.#entries.sweepAt(now, wallNow)
+    if (this.staleData.pending.size > 0) this.#applyLogAt ??= now + PENDING_LOG_INTERVAL_MS
     this.#reportUnknown(this.staleData.checkOverflow(wallNow))
     return effects
   }
@@ -170,7 +180,7 @@ export class KvMachine {
   /** When to send a `deadline` input, and what for. */
   nextDeadline(): KvDeadline | undefined {
     let next: KvDeadline | undefined
-    const times = [this.#notifyAt, this.#sweepAt, this.#entries.purgeAt, this.#snapshot.useAt]
+    const times = [this.#notifyAt, this.#sweepAt, this.#entries.purgeAt, this.#snapshot.useAt, this.#applyLogAt]
     for (let index = 0; index < times.length; index++) {
       const at = times[index]
       if (at !== undefined && (next === undefined || at < next.at)) next = { at, reason: deadlineReasons[index]! }
@@ -289,6 +299,7 @@ export class KvMachine {
 
   #clockStepped(setBackMs: number): void {
     if (setBackMs > 0) this.#entries.revisit(this.#wallNow) // mutant: revisit-expiry
+    if (setBackMs > 0) this.#countWriter = writerName(`${this.#writer}+${++this.#setBackCount}`)
     this.#effects.push({ kind: 'clock-stepped', setBackMs })
   }
 
@@ -310,7 +321,8 @@ export class KvMachine {
     if (expectedVersion > 0 && expectedVersion !== this.entry(key)?.version) return { outcome: 'version-mismatch' }
     const cause = this.#timeProblem(key, type, state)
     if (cause) return { outcome: 'implausible', cause }
-    const incoming = { type, state, mode, writer: this.#writer, deleted: false, deletedAt: NEVER }
+    const writer = type.merge === counter.merge ? this.#countWriter : this.#writer
+    const incoming = { type, state, mode, writer, deleted: false, deletedAt: NEVER }
     return this.#merge(key, { ...incoming, known: this.#knownOf(key, type) }, 'local')
   }
 
@@ -647,6 +659,10 @@ export class KvMachine {
       case 'purge':
         for (const key of this.#entries.purge(this.#now, this.#wallNow)) this.#purged(key)
         return
+      case 'log':
+        this.#applyLogAt = undefined
+        this.#effects.push({ kind: 'log-changed', keys: [...this.staleData.pending].filter((key) => this.entry(key)) })
+        return this.staleData.pending.clear()
       case 'hints':
         for (const pair of this.#snapshot.takeHints()) this.#restore(pair)
         return

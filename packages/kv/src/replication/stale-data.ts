@@ -56,6 +56,8 @@ const partOf = ({ codecId }: AnyValueType, part: string): string => `${codecId.l
 
 export class StaleData {
   readonly log: DeletionLog = new DeletionLog()
+  /** Keys with data that a record will remove once it is in effect. The store applies the log to them again, and clears this. */
+  readonly pending = new Set<string>()
   readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
   /** When an old snapshot was taken, until a member has shown how far back the cluster's log reaches. */
   #awaySinceMs: number | undefined
@@ -90,7 +92,16 @@ export class StaleData {
    * applied to it anyway. Throws what the type throws.
    */
   correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
-    return this.#correctionOf(key, value, wallNow, (removal) => this.#isInEffect(value.type, removal, wallNow))
+    const { type, state } = value
+    let hasRecord = false
+    const correction = this.#correctionOf(key, value, wallNow, (removal) => {
+      hasRecord = true
+      return this.#isInEffect(type, removal, wallNow)
+    })
+    const find: FindRemoval = (part) => this.log.find(key, partOf(type, part))
+    if (hasRecord && this.#tombstoneTimeoutOf(type) > 0 && type.tombstonesFor?.(state, find, END_OF_TIME) !== undefined)
+      this.pending.add(key)
+    return correction
   }
 
   /** The logged deletions of a key, after which a local edit is stamped. */

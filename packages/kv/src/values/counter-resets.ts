@@ -107,7 +107,8 @@ export function restoredLine(
 ): [string, Count] | undefined {
   const { deletions } = context
   const ours = stored.get(name)
-  if (deletions === undefined || !isLive(count) || (ours && isLive(ours))) return undefined
+  if (deletions === undefined || !isLive(count)) return undefined
+  if (ours?.epochMs === count.epochMs && isLive(ours)) return undefined
   const id = { writer: name, epochMs: count.epochMs }
   // A copy from before the count was given an expiry would receive that expiry again.
   const expiresAtMs =
@@ -149,11 +150,20 @@ export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, 
   }
 }
 
+/** The removal that had seen all that a `kept` line restores, such as a deletion of the key that was concurrent with the `clear`. */
+function removalOfKept(name: string, kept: Count, find: FindRemoval): ReturnType<FindRemoval> {
+  const id = countIdOf('kept', name)
+  // With subtractions, the amounts of the count cannot be derived from the line.
+  if (id === undefined || find(loggedPart('subtracted', id))) return undefined
+  const removal = find(loggedPart('added', id))
+  return removal && removal.upTo >= Math.max(kept.added, kept.subtracted) ? removal : undefined
+}
+
 /** The lines that a live line has missed, according to the log. A `clear` is replayed as the lines that it wrote. */
 function missedLines(name: string, count: Count, find: FindRemoval): [string, Count][] {
   const id = { writer: name, epochMs: count.epochMs }
   const cleared = find(loggedPart('added', id))
-  const resetAtMs = (cleared ?? find(loggedPart('replaced', id)))?.atMs
+  const resetAtMs = (cleared ?? find(loggedPart('replaced', id)) ?? removalOfKept(name, count, find))?.atMs
   if (resetAtMs === undefined) {
     const expiry = count.expiresAtMs === 0 ? find(loggedPart('expiry', id)) : undefined
     return expiry ? [[name, { ...count, expiresAtMs: expiry.upTo }]] : []

@@ -175,15 +175,19 @@ function merge(
 ): Merged<Counter> {
   const { expiryNow } = context
   const news = new Map<string, Count>()
+  let restored: Set<string> | undefined
   for (const [from, count] of incoming.counts) {
     if (state.counts.get(from) === count) continue
     const checked = checkExpiry(count, expiryNow)
     const [name, theirs] = restoredLine(state.counts, from, checked, context) ?? [from, checked] // mutant: count-write-back
+    if (name !== from) restored = (restored ?? new Set<string>()).add(from)
     const ours = news.get(name) ?? state.counts.get(name)
     const joined = ours === undefined ? theirs : joinCounts(ours, theirs, expiryNow)
     if (joined !== ours) news.set(name, joined)
   }
-  keepConcurrentAdds(state.counts, incoming.counts, news, expiryNow)
+  // A restored count is no concurrent add.
+  const others = restored ? new Map([...incoming.counts].filter(([name]) => !restored.has(name))) : incoming.counts
+  keepConcurrentAdds(state.counts, others, news, expiryNow)
   const { pending } = incoming
   if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, context))
   return withCounts(state, news)

@@ -55,6 +55,8 @@ export class Member {
   /** `undefined` while it is stopped. */
   process: number | undefined
   isCutOff = false
+  /** Whether its clock was set back while this process ran. Its next addition to a counter may then begin a separate count. */
+  wasSetBack = false
   /** When it last started, or its clock was stepped. */
   disturbedAtMs = 0
   /** The highest time by which it may have ordered writes. Later writes may have to follow that. */
@@ -101,6 +103,7 @@ export class Knowledge {
     } else {
       const member = this.members[fault.member]!
       member.disturbedAtMs = atMs
+      member.wasSetBack = fault.kind === 'clock' && (member.wasSetBack || fault.offsetMs < member.offsetMs)
       if (fault.kind === 'clock') member.offsetMs = fault.offsetMs
       else if (fault.kind === 'start') member.process = ++this.#processCount
       else {

@@ -111,12 +111,13 @@ export class Model {
     // What survived a concurrent `clear`, or was written back, may be a separate count.
     const isUnsure =
       continued.length > 0 &&
-      this.on(key).some(
-        (each) =>
-          each.copy !== undefined ||
-          (each.value === undefined &&
-            continued.some((name) => !writes.some((write) => write.part === name && write.follows.has(each)))),
-      )
+      (member.wasSetBack ||
+        this.on(key).some(
+          (each) =>
+            each.copy !== undefined ||
+            (each.value === undefined &&
+              continued.some((name) => !writes.some((write) => write.part === name && write.follows.has(each)))),
+        ))
     const deadline = isUnsure ? spanning([own, ...limits]) : latest
     for (const name of continued) this.#add(event, name, { value: 1, deadline, isOptional: isUnsure })
     // A count that has expired on its own writer is replaced by the new one.
