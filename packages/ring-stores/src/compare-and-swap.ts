@@ -3,6 +3,7 @@ import type { ValueType } from '@hearsay/kv/contract'
 import { backoff, pause } from '@hearsay/runtime/internal'
 import { type Backend, stateIn } from './backend.ts'
 import { RingStoreError } from './errors.ts'
+import { withHiddenEntries } from './hidden-entries.ts'
 import type { Replica, ReplicaEntry } from './replica.ts'
 import { clock } from './system.ts'
 import { emptyValue, type RingValue, stateAs } from './values.ts'
@@ -74,8 +75,11 @@ function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write 
   if (next === state) return undefined
   // dskit removes tombstones only from what it gossips. Here its readers would count them as instances.
   const stored = type.dropTombstones(next, undefined).state
-  const value = type.names(stored).length === 0 ? emptyValue : { type, state: stored }
-  return { base, value, bytes: type.encode(stored) }
+  const names = type.names(stored)
+  const hidden = new Map(base.current.hidden)
+  if (hidden.size > 0) for (const name of names) hidden.delete(name)
+  const value = names.length + hidden.size === 0 ? emptyValue : { type, state: stored, hidden }
+  return { base, value, bytes: withHiddenEntries(type.encode(stored), hidden) }
 }
 
 /** Only a write is verified by the server. An edit that fails or changes nothing may have seen stale data, and runs again after a read. */

@@ -5,11 +5,13 @@ import { partitionRingDesc, ringDesc } from '@hearsay/ring'
 import { MAX_RING_BYTES } from '@hearsay/ring/internal'
 import { messageOf } from '@hearsay/runtime/internal'
 import { RingStoreError } from './errors.ts'
+import { type HiddenEntries, hiddenEntries } from './hidden-entries.ts'
 
 /** A decoded value. A ring without entries has no `type`, since both kinds then have the same bytes. */
 export interface RingValue {
   readonly type: AnyValueType | undefined
   readonly state: unknown
+  readonly hidden?: HiddenEntries
 }
 
 export const emptyValue: RingValue = { type: undefined, state: undefined }
@@ -36,9 +38,11 @@ export function decodeValue(key: string, bytes: Uint8Array, previous?: RingValue
     if (message.length === 0) return emptyValue
     const type = typeOf(message)
     const state = type.decode(bytes, previous?.type === type ? previous?.state : undefined)
+    const visible = type.names(type.dropTombstones(state, undefined).state)
+    const hidden = hiddenEntries(message, type === ringDesc ? 1 : 2, visible)
     // Protobuf skips unknown fields, so the message of another program can pass as an empty ring.
-    if (type.names(state).length === 0) throw new Error('it has only unknown fields')
-    return { type, state }
+    if (visible.length + hidden.size === 0) throw new Error('it has only unknown fields')
+    return { type, state, hidden }
   } catch (cause) {
     const message = `the value of ${JSON.stringify(key)} is not a ring (${messageOf(cause)}). Delete the key, or use another one.`
     return new RingStoreError('VALUE_INVALID', message, { cause })

@@ -1,0 +1,49 @@
+/**
+ * Entries of a stored ring that hearsay's readers never see: those dated 0, which decoding drops as gossip does, and tombstones. In etcd and
+ * Consul dskit keeps both, so a write has to put them back.
+ */
+import { compressSnappy, concatBytes, FieldReader, uncompressSnappy, WireType } from '@hearsay/encoding'
+import { MAX_RING_BYTES } from '@hearsay/ring/internal'
+
+/** Encoded protobuf fields by the name of their entry. */
+export type HiddenEntries = ReadonlyMap<string, Uint8Array>
+
+/** The fields of a protobuf map entry. */
+const KEY_FIELD = 1
+const VALUE_FIELD = 2
+
+/** Returns copies of the entries in a ring's message that are not among `visible`. `mapCount` is the number of its leading fields that are maps. */
+export function hiddenEntries(message: Uint8Array, mapCount: number, visible: readonly string[]): HiddenEntries {
+  const hidden = new Map<string, Uint8Array>()
+  const fields = new FieldReader(message)
+  const entries: { start: number; contentStart: number; end: number }[] = []
+  for (let start = 0; fields.next(); start = fields.offset) {
+    if (fields.number > mapCount) fields.skip()
+    else entries.push({ start, contentStart: fields.content(), end: fields.offset })
+  }
+  if (entries.length === visible.length) return hidden
+  const names = new Set(visible)
+  for (const { start, contentStart, end } of entries) {
+    const name = nameOf(message.subarray(contentStart, end))
+    if (name !== undefined && !names.has(name)) hidden.set(name, Uint8Array.from(message.subarray(start, end)))
+  }
+  return hidden
+}
+
+/** `undefined` for an entry without a value, which dskit never writes. */
+function nameOf(entry: Uint8Array): string | undefined {
+  const fields = new FieldReader(entry)
+  let name = ''
+  let hasValue = false
+  while (fields.next()) {
+    hasValue ||= fields.number === VALUE_FIELD
+    if (fields.number !== KEY_FIELD) fields.skip()
+    else if (fields.wireType === WireType.varint) name = String(fields.int32())
+    else name = fields.text()
+  }
+  return hasValue ? name : undefined
+}
+
+/** Appends entries to an encoded ring. */
+export const withHiddenEntries = (bytes: Uint8Array, hidden: HiddenEntries): Uint8Array =>
+  hidden.size === 0 ? bytes : compressSnappy(concatBytes([uncompressSnappy(bytes, MAX_RING_BYTES), ...hidden.values()]))
