@@ -2,6 +2,7 @@
 export { hostOf, isIngesterRing, stableName } from './checks/components.ts'
 export type { EntryFacts, MemberFacts, MemberView, Silence, Survey, SurveyedRing } from './checks/facts.ts'
 export { counted, type Finding, isFault } from './checks/findings.ts'
+export { whyNotForgettable } from './checks/forget-rule.ts'
 export { isListedAsRunning, liveMembersOf } from './checks/member-checks.ts'
 export { memberFinder } from './checks/member-finder.ts'
 export { RESTART_GRACE_MS } from './checks/ring-checks.ts'

@@ -8,7 +8,7 @@ import { changeKeys, encryptionKeysJson } from './api/encryption-keys.ts'
 import { deleteValue, getValue, keysJson, putValue, watchValue } from './api/kv.ts'
 import { lookup } from './api/lookup.ts'
 import { membersJson, readiness } from './api/members.ts'
-import { forget, ringJson, ringsJson } from './api/rings.ts'
+import { type ForgetLog, forget, ringJson, ringsJson } from './api/rings.ts'
 import { memberlistAction, memberlistJson, memberlistPage, memberlistView } from './dskit/memberlist.ts'
 import { ringAction, ringStatus } from './dskit/rings.ts'
 import type { EventLog, EventStreams } from './http/event-stream.ts'
@@ -69,6 +69,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     if (!node) throw new ProblemError('not-started', 'the node is starting; retry in a moment')
     return node
   }
+  const logForget: ForgetLog = (fields) => options.logger.info?.('removed an instance from the ring on request', fields)
   return {
     '/live': { GET: () => new Response('ok\n') },
     '/ready': {
@@ -124,7 +125,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
       GET: ({ req }) => Response.json(lookup(started(), keyOf(req.url), new URL(req.url).searchParams)),
     },
     '/api/v1/rings/:key/forget': {
-      POST: ({ req }) => forget(started(), keyOf(req.url), req.raw, maxBodyBytes),
+      POST: ({ req }) => forget(started(), keyOf(req.url), req.raw, maxBodyBytes, logForget),
     },
 
     '/api/v1/openapi.json': { GET: () => Response.json(openapi) },
@@ -148,7 +149,7 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/': { GET: () => livePage(started(), options.config !== undefined) },
     '/rings/:key': {
       GET: ({ req }) => ringStatus(started(), keyOf(req.url, 2), wantsJson(req.raw)),
-      POST: ({ req }) => ringAction(started(), keyOf(req.url, 2), req.raw, maxBodyBytes),
+      POST: ({ req }) => ringAction(started(), keyOf(req.url, 2), req.raw, maxBodyBytes, logForget),
     },
     '/memberlist': {
       GET: ({ req }) => {

@@ -55,10 +55,11 @@ describe('the page of a ring', () => {
     })
   })
 
-  it('removes even healthy instances, and answers 302', async () => {
+  it('removes a healthy instance only by force, and answers 302', async () => {
     const { call, ids } = await withRing()
     expect(await (await call('/rings/collectors%2Fring')).text()).toContain('value="alive"')
-    const posted = await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive' })
+    expect((await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive' })).status).toBe(409)
+    const posted = await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive&force=true' })
     expect([posted.status, posted.headers.get('location')]).toEqual([302, '#'])
     expect(await ids()).toEqual(['reading', 'silent'])
     const again = await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive' })

@@ -259,7 +259,8 @@ function addClusterCommands(
       const request = { ring, instance, force: options.force ?? false }
       // A forgotten seed must not send the change to whatever daemon runs here.
       const isDirect =
-        seeds.length > 0 || Object.keys(self.opts()).some((name) => self.getOptionValueSource(name) === 'cli')
+        seeds.length > 0 ||
+        Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
       if (isDirect) await forget(connectionOf(seeds, options, io.environment), request)
       else await forgetThroughDaemon(clientOf(options, io), request)
       io.stdout(forgottenText(request, viewOf(options)))

@@ -1,6 +1,7 @@
 /** `/api/v1/rings`: hash rings, and removing an instance. */
 import type { InstanceView, OwnershipShare } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
+import { whyNotForgettable } from '../checks/forget-rule.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
 /** An entry in the list of rings. */
@@ -100,29 +101,53 @@ export interface ReplicaJson {
   readonly state: string
 }
 
-/** `POST /api/v1/rings/{key}/forget` `{"instance"}`: 204, or a {@link ProblemError}: 404 for an unknown instance, 409 for a healthy one. */
-export async function forget(node: AdminNode, key: string, request: Request, maxBytes: number): Promise<Response> {
-  const body = await readJson(request, maxBytes)
-  const instance = typeof body === 'object' && body !== null && 'instance' in body ? body.instance : undefined
-  if (typeof instance !== 'string' || Object.keys(body as object).length !== 1)
+/** Records a removal that a request caused. */
+export type ForgetLog = (fields: { readonly ring: string; readonly instance: string; readonly force: boolean }) => void
+
+/** `POST /api/v1/rings/{key}/forget` `{"instance", "force"?}`: 204, or a {@link ProblemError}: 404 for an unknown instance, 409 for a running one. */
+export async function forget(
+  node: AdminNode,
+  key: string,
+  request: Request,
+  maxBytes: number,
+  log: ForgetLog,
+): Promise<Response> {
+  const { instance, force = false, ...others }: Record<string, unknown> = Object(await readJson(request, maxBytes))
+  if (typeof instance !== 'string' || Object.keys(others).length > 0)
     throw new ProblemError('request-invalid', 'the body must be {"instance": ID}, with the ID of an instance', {
       path: '$.instance',
     })
-  await forgetInstance(node, key, instance, false)
+  if (typeof force !== 'boolean')
+    throw new ProblemError('request-invalid', 'force must be true or false', { path: '$.force' })
+  await forgetInstance(node, key, instance, force, log)
   return new Response(null, { status: 204 })
 }
 
-/** Removes an instance; throws a {@link ProblemError} where the ring refuses. */
+/** Removes an instance. Throws a {@link ProblemError} if it is unknown, or if it seems to be running and `force` is not set. */
 export async function forgetInstance(
   node: AdminNode,
   key: string,
-  instance: string,
-  evenIfHealthy: boolean,
+  id: string,
+  force: boolean,
+  log: ForgetLog,
 ): Promise<void> {
-  viewOf(node, key)
+  const view = viewOf(node, key)
+  const instance = view.instances.find((each) => each.id === id)
+  // This member is often named after the host of the instance, and its own instances have recent heartbeats.
+  const others = node
+    .members()
+    .filter(({ name, status }) => name !== node.name && (status === 'alive' || status === 'suspect'))
+  const refusal = instance && !force ? whyNotForgettable({ key, view }, instance, others) : undefined
+  if (refusal !== undefined)
+    throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
   try {
-    await node.ring(key).forget(instance, { evenIfHealthy })
+    await node.ring(key).forget(id, { evenIfHealthy: force })
   } catch (error) {
-    throw asProblem(error, { INSTANCE_UNKNOWN: 'instance-unknown', INSTANCE_HEALTHY: 'instance-healthy' }, { instance })
+    throw asProblem(
+      error,
+      { INSTANCE_UNKNOWN: 'instance-unknown', INSTANCE_HEALTHY: 'instance-healthy' },
+      { instance: id },
+    )
   }
+  log({ ring: key, instance: id, force })
 }

@@ -1,7 +1,7 @@
 /** `/rings/{key}` as dskit's products have it, for rings and partition rings: JSON with the same keys, and a page with its forms. */
 import type { InstanceView, OwnershipShare, PartitionRingDesc } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
-import { forgetInstance, viewOf } from '../api/rings.ts'
+import { type ForgetLog, forgetInstance, viewOf } from '../api/rings.ts'
 import { ProblemError, readText } from '../http/requests.ts'
 import { type Html, html, page, table } from '../page/html.ts'
 
@@ -16,9 +16,15 @@ export function ringStatus(node: AdminNode, key: string, asJson: boolean): Respo
 }
 
 /** `POST` of the forms of either page. Throws a {@link ProblemError} when the ring refuses. */
-export async function ringAction(node: AdminNode, key: string, request: Request, maxBytes: number): Promise<Response> {
-  const act = isPartitionRing(node, key) ? changePartition : forget
-  await act(node, key, new URLSearchParams(await readText(request, maxBytes)))
+export async function ringAction(
+  node: AdminNode,
+  key: string,
+  request: Request,
+  maxBytes: number,
+  log: ForgetLog,
+): Promise<Response> {
+  const form = new URLSearchParams(await readText(request, maxBytes))
+  await (isPartitionRing(node, key) ? changePartition(node, key, form) : forget(node, key, form, log))
   return new Response(null, { status: 302, headers: { location: '#' } })
 }
 
@@ -54,11 +60,11 @@ ${table(
   })
 }
 
-/** Removes an instance, healthy or not. A healthy one returns with its next heartbeat. */
-async function forget(node: AdminNode, key: string, form: URLSearchParams): Promise<void> {
+/** Unlike dskit's page, this one removes a running instance only with `force=true`. */
+async function forget(node: AdminNode, key: string, form: URLSearchParams, log: ForgetLog): Promise<void> {
   const id = form.get('forget')
   if (!id) throw new ProblemError('request-invalid', 'POST needs the form value forget=ID')
-  await forgetInstance(node, key, id, true)
+  await forgetInstance(node, key, id, form.get('force') === 'true', log)
 }
 
 const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
@@ -75,7 +81,7 @@ const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
     timestamp,
     instance.tokens.length,
     `${Number(((share?.zone ?? 0) * 100).toPrecision(3))}%`,
-    html`<form method="post"><button name="forget" value="${id}">Forget</button></form>`,
+    html`<form method="post"><button name="forget" value="${id}">Forget</button> <label><input type="checkbox" name="force" value="true"> even if running</label></form>`,
   ]
 }
 

@@ -264,8 +264,8 @@ const operations: Readonly<Record<string, OperationParts>> = {
   'POST /api/v1/rings/{key}/forget': {
     id: 'forgetInstance',
     key: 'The key of a ring',
-    summary: 'Removes an instance that has stopped sending heartbeats',
-    body: object({ instance: text }),
+    summary: 'Removes an instance; one with a recent heartbeat or a live member needs force',
+    body: object({ instance: text, 'force?': { type: 'boolean' } }),
     answers: { 204: { description: 'The instance was removed' } },
     problems: ['ring-unknown', 'request-invalid', 'instance-unknown', 'instance-healthy'],
   },

@@ -1,5 +1,5 @@
 /** `hearsay forget RING INSTANCE`: removes an instance from a ring, as the Forget button of dskit's ring page does. */
-import { liveMembersOf, memberFinder, type Survey } from '@hearsay/admin/internal'
+import { liveMembersOf, type Survey, whyNotForgettable } from '@hearsay/admin/internal'
 import { type FetchOptions, fetchStateAt } from '@hearsay/discovery/internal'
 import { asUnixMs } from '@hearsay/kv'
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
@@ -32,10 +32,11 @@ export const forgottenText = ({ ring, instance }: ForgetRequest, view: View): st
     ? jsonLine({ ring, instance, forgotten: true })
     : `${printable(instance)}: removed from ${printable(ring)}\n`
 
-export async function forgetThroughDaemon(client: Client, { ring, instance }: ForgetRequest): Promise<void> {
+export async function forgetThroughDaemon(client: Client, { ring, instance, force }: ForgetRequest): Promise<void> {
   await client.request(`/api/v1/rings/${encodeURIComponent(ring)}/forget`, {
     method: 'POST',
-    body: JSON.stringify({ instance }),
+    // Released daemons reject a body with `force`.
+    body: JSON.stringify(force ? { instance, force } : { instance }),
     headers: { 'content-type': 'application/json' },
   })
 }
@@ -79,12 +80,8 @@ function assertForgettable(survey: Survey, { ring: key, instance: id, force }: F
   if (!ring) throw refusal(`there is no ring ${key}; hearsay observe lists the rings`, exitCodes.notFound)
   const instance = ring.view.instances.find((each) => each.id === id)
   if (!instance) throw refusal(`${key} has no instance ${id}; hearsay observe lists the instances`, exitCodes.notFound)
-  if (force) return
-  const member = memberFinder(ring, liveMembersOf(survey))(instance)
-  const hasHeartbeat = survey.nowMs - instance.heartbeatAtMs <= ring.heartbeatTimeoutMs
-  if (!hasHeartbeat && member === undefined) return
-  const reason = hasHeartbeat ? `${id} has a recent heartbeat` : `${member}, the member of ${id}, is alive`
-  throw refusal(`${reason}, and a running instance registers again. Stop it first, or pass --force`, exitCodes.conflict)
+  const reason = force ? undefined : whyNotForgettable(ring, instance, liveMembersOf(survey))
+  if (reason !== undefined) throw refusal(`${reason}, or pass --force`, exitCodes.conflict)
 }
 
 /** Sends the tombstone, and nothing else, to the members that hold the entry. Gossip brings it to those that cannot be reached from here. */
