@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net'
 import { type Admin, createAdmin } from '@hearsay/admin'
 import { type HttpServer, serveHttp } from '@hearsay/admin/internal'
 import { type Config, nodeOptions, problemLines } from '@hearsay/config'
-import { effectiveConfig, flagProblem, hostName, profileHint, watchKeys } from '@hearsay/config/internal'
+import { effectiveConfig, flagProblem, hostName, profileHint, watchKeys, withFreeName } from '@hearsay/config/internal'
 import {
   createNode,
   type HearsayNode,
@@ -63,7 +63,8 @@ export interface Daemon {
  * Starts the HTTP server and the node, and prints the ready line once the node is listening and has tried each seed once. `/live` responds
  * immediately; the other routes respond once the node has started. On failure, closes everything and rejects with a `StartError`.
  */
-export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
+export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon> {
+  let config = requested
   const { values } = config
   const log = loggerOf(config, io)
   let node: HearsayNode | undefined
@@ -85,6 +86,7 @@ export async function runDaemon(config: Config, io: DaemonIo): Promise<Daemon> {
   })
   const stores = ringStoresOf(config, log)
   try {
+    config = await withFreeName(config, log)
     node = await (io.createNode ?? createNode)({ ...nodeOptions(config, log), ...stores.nodeOptions, onJoinFailed })
     // `node.ring(key)` without options, as the API calls it, uses the last ones.
     for (const { key, ...options } of config.rings) node.ring(key, options)
@@ -178,10 +180,11 @@ interface RingInstance {
 }
 
 /** Joins the ring of `-ring.key` as an ingester does; `undefined` without that flag. The node leaves it by itself. */
-function joinRing(node: HearsayNode, stores: RingStores, { values }: Config, log: Logger): RingInstance | undefined {
+function joinRing(node: HearsayNode, stores: RingStores, config: Config, log: Logger): RingInstance | undefined {
+  const { values } = config
   const key = values['ring.key']
   if (key === '') return undefined
-  const ring = ownRing(node, key, values)
+  const ring = ownRing(node, key, config)
   const { id } = ring.instance
   const joining = stores.join(ring, {
     lifecycler: 'classic',
@@ -212,7 +215,7 @@ function joinRing(node: HearsayNode, stores: RingStores, { values }: Config, log
   }
 }
 
-function ownRing(node: HearsayNode, key: string, values: Config['values']): Ring {
+function ownRing(node: HearsayNode, key: string, { values, given }: Config): Ring {
   const cut = node.address.lastIndexOf(':')
   const host = values['ring.instance-addr'] || node.address.slice(0, cut).replace(/^\[|\]$/g, '')
   const port = values['ring.instance-port'] || node.address.slice(cut + 1)
@@ -227,7 +230,10 @@ function ownRing(node: HearsayNode, key: string, values: Config['values']): Ring
     excludedZones: values['ring.excluded-zones'],
     heartbeatPeriodMs: values['ring.heartbeat-period'],
     heartbeatTimeoutMs: values['ring.heartbeat-timeout'],
-    autoForgetAfterMs: forgetAfter || Number.POSITIVE_INFINITY,
+    // The node's default has the same period, but spares the instances of other programs.
+    ...(given.has('ring.auto-forget-unhealthy-periods') && {
+      autoForgetAfterMs: forgetAfter || Number.POSITIVE_INFINITY,
+    }),
     ...(values['ring.tokens-file-path'] === '' ? {} : { tokensFile: values['ring.tokens-file-path'] }),
   })
 }

@@ -16,6 +16,7 @@ import {
 } from '@hearsay/membership'
 import {
   hasMetFarClock,
+  alertmanagerRelay,
   hasTags,
   type TaggedMember,
   type TaggedMemberEvent,
@@ -183,12 +184,13 @@ class ClusterNode implements HearsayNode {
       })
     }
     if (otherProgram(settings) === 'serf') this.serf = new SerfMember(this.#memberlist, settings, system.random)
+    if (otherProgram(settings) === 'alertmanager') this.#memberlist.use(alertmanagerRelay())
     this.#listeners = new NodeListeners(this.#memberlist, this.#messages, {
       isOfStore: ({ payload }) => settings.kvTraffic && isStorePair(payload),
       withTags: (event) => this.#members.event(event),
       unknownEvent: (message) => new NodeError('EVENT_UNKNOWN', message),
     })
-    this.#rings = new Rings(this, this.#memberlist, settings, this.#dataDir)
+    this.#rings = new Rings(this, this.#memberlist, this.#transport, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
     this.#memberlist.on('member', (event) => {
       this.#published.memberChanged()

@@ -11,10 +11,10 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { RingCache } from '@hearsay/ring/internal'
+import { RingCache, withOrigin } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
 import { partOfNode } from '@hearsay/runtime/internal'
-import { isWildcard, parseAddress } from '@hearsay/transport'
+import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
 
@@ -29,15 +29,24 @@ export class Rings {
   readonly #settings: Settings
   readonly #deaths: MemberDeathWatch
   readonly #dataDir: DataDir | undefined
+  /** Whether Go programs can register in these rings: through etcd, Consul or dskit's transport, the only one that they gossip over. */
+  readonly #isShared: boolean
   readonly #rings = new RingCache()
   readonly #partitionRings = new Map<string, PartitionRing>()
 
-  constructor(node: RingNode, memberlist: Memberlist, settings: Settings, dataDir: DataDir | undefined) {
+  constructor(
+    node: RingNode,
+    memberlist: Memberlist,
+    transport: Transport,
+    settings: Settings,
+    dataDir: DataDir | undefined,
+  ) {
     this.#dataDir = dataDir
     this.#node = node
     this.#settings = settings
     const { ringStore = node.kv } = settings
     this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
+    this.#isShared = this.store !== node.kv || transport.carriedPackets !== undefined
     this.#deaths = watchDeaths({
       ...partOfNode,
       memberlist,
@@ -99,15 +108,18 @@ export class Rings {
         : new TokensFile(tokensFile, instanceId, logger, system?.disk)
     const { heartbeatTimeoutMs = 60_000 } = options
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
+    // Under `mimir`, entries have only what dskit would write.
+    const origin = this.#isShared && profile !== 'mimir' && { versions: withOrigin(options.instance?.versions) }
     return {
       ...rest,
       ...partOfNode,
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
+      autoForgetOnlyHearsay: this.#isShared && options.autoForgetAfterMs === undefined,
       key,
       store: this.store,
       deaths: this.#deaths,
       ask: this.#ask,
-      instance: { ...own, id: instanceId, address, zone },
+      instance: { ...own, ...origin, id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system,
       ...(logger && { logger }),

@@ -48,6 +48,8 @@ export interface Config {
   readonly ignored: readonly string[]
   /** Whether the file belongs to Mimir, Loki or Tempo but no profile was selected. */
   readonly lacksProfile?: boolean | undefined
+  /** Whether the file belongs to Mimir, Loki or Tempo. */
+  readonly isServerFile?: boolean | undefined
   /** Probable mistakes in the file that do not prevent startup. */
   readonly warnings?: readonly ConfigWarning[] | undefined
   /** Settings for reading other components' rings, taken from their blocks in a shared file. */
@@ -145,6 +147,7 @@ function readRequest(
   const config: Config = {
     profile,
     lacksProfile,
+    isServerFile: file.isOfMimir,
     values,
     given,
     ignored,

@@ -3,6 +3,7 @@ export { configNotes, configYaml, effectiveConfig, flagProblem, profileHint } fr
 export type { Flag, FlagTable } from './flags/flag.ts'
 export { flags, profileNames } from './flags/flags.ts'
 export { parseDuration } from './flags/kinds.ts'
+export { withFreeName } from './member-name.ts'
 export { readMultiSwitch, watchMultiSwitch } from './runtime-config.ts'
 export { decodeKey, keyProblem, keyProblems, mergeKeys, readKeyFile, readToken, watchKeys } from './secrets.ts'
 export { hostName, readAtMost } from './system.ts'

@@ -1,5 +1,6 @@
 /** The machine and its parts, for the other packages of hearsay, simulators and tests. They may change with every release. */
 
+export { alertmanagerRelay } from './alertmanager-relay.ts'
 export { Delegates, delegateHost, type MachineHooks, MergeDecisions, type MergeDecisionsOptions } from './delegates.ts'
 export { checkEncryptionKeys, encryptionOf } from './encryption-options.ts'
 export { demandListener } from './events.ts'

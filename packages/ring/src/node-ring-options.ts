@@ -17,7 +17,8 @@ export interface RingOptions
   readonly zone?: string | undefined
   /**
    * While this node is in the ring, remove instances whose last heartbeat is older than this; `Infinity` disables
-   * removal. Default ten times the heartbeat timeout; never with the `mimir` profile, where Mimir manages its rings.
+   * removal. If set, it also applies to the instances of other programs. Default ten times the heartbeat timeout, for
+   * hearsay's instances only; never with the `mimir` profile.
    */
   readonly autoForgetAfterMs?: number | undefined
   /** The file that persists this instance's tokens across restarts, in dskit's format. Default: one in `dataDir`, if that is set. */

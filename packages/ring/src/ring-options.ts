@@ -8,6 +8,7 @@ import {
   checkOptions,
   count,
   each,
+  flag,
   hasMethods,
   isPartOfNode,
   loggerWith,
@@ -100,6 +101,8 @@ export interface RingOptions extends RingViewOptions {
    * silent. Default: never.
    */
   readonly autoForgetAfterMs?: number | undefined
+  /** Limit `autoForgetAfterMs` to entries that a hearsay node has identified as its own. Default false. */
+  readonly autoForgetOnlyHearsay?: boolean | undefined
   /** Persists this instance's tokens, so that it keeps its keys across restarts. Default: new tokens on every start. */
   readonly tokenStore?: TokenStore | undefined
   /**
@@ -128,6 +131,7 @@ const ringChecks: Checks<RingOptions> = {
   }),
   logger: loggerWith('warn'),
   deaths: mustWithoutValue('the result of watchDeaths()', (value) => hasMethods(value, 'isDead')),
+  autoForgetOnlyHearsay: flag,
   ...each(['heartbeatPeriodMs', 'autoForgetAfterMs', 'tokenStore', 'ask', 'system'], checkedLater),
 }
 

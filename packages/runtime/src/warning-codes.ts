@@ -307,6 +307,11 @@ export type WarningCode =
    */
   | 'HEARSAY_NAME_IN_USE'
   /**
+   * The configuration file fixes a member name that belongs to a Mimir, Loki or Tempo server, so this member took another one. Fix: set
+   * `-memberlist.nodename` to choose it.
+   */
+  | 'HEARSAY_NAME_REPLACED'
+  /**
    * Peers can connect to this member, but their packets do not arrive. Fix: open the port for UDP as well as TCP, or
    * use the TCP transport on all members: `transport: 'tcp'` in `createNode`, `tcpTransport()` for a `Memberlist`.
    */
@@ -354,6 +359,11 @@ export type WarningCode =
    * writes to the ring.
    */
   | 'HEARSAY_RING_ENTRY_REPAIRED'
+  /**
+   * This member removed the instance in `forgotten` from a ring, because its heartbeats had stopped. Fix: if instances should keep their
+   * tokens for longer, raise `autoForgetAfterMs` (`-ring.auto-forget-unhealthy-periods`).
+   */
+  | 'HEARSAY_RING_INSTANCE_FORGOTTEN'
   /**
    * The store rejected a heartbeat. After several missed heartbeats, peers consider the instance unhealthy. Fix: see
    * `error`.

@@ -1,24 +1,14 @@
 // Goal: a member of ours disturbs no Alertmanager. Method: Debian's own on loopback; what their API says is what counts,
 // and none may log a warning.
 
-import { setTimeout as sleep } from 'node:timers/promises'
-import { expect, it } from 'vitest'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { json } from 'node:stream/consumers'
+import { expect, it, onTestFinished } from 'vitest'
 import { Alertmanager } from '../src/agents/alertmanager.ts'
 import { ourNode } from '../src/our-node.ts'
 import { waitFor } from '../src/wait-for.ts'
-
-/**
- * Creates three silences, of which one must arrive before the first push/pull could bring it. An Alertmanager gossips each silence three times
- * to random peers, and our member does not forward it, so a single one occasionally misses the other Alertmanager.
- */
-async function expectGossip(from: Alertmanager, to: Alertmanager, comment: string): Promise<void> {
-  for (let count = 0; count < 3; count++) {
-    await from.silence(comment)
-    // Silences that share a packet would be lost together.
-    await sleep(500)
-  }
-  await waitFor(`the silence "${comment}" is gossiped`, async () => (await to.silences()).includes(comment))
-}
 
 it('our member is listed as a peer of Alertmanagers, last by name, and silences still spread while it is there and after it left', async () => {
   await using first = await Alertmanager.start()
@@ -29,12 +19,56 @@ it('our member is listed as a peer of Alertmanagers, last by name, and silences 
   for (const alertmanager of [first, second])
     await waitFor('all three are listed', async () => (await peers(alertmanager)).length === 3)
   expect((await peers(first)).at(-1)).toBe(node.name)
-  await expectGossip(first, second, 'one')
+  await first.silence('one')
+  await waitFor('the silence gets around', async () => (await second.silences()).includes('one'))
   await node.leave()
   for (const alertmanager of [first, second])
     await waitFor('we are listed no more', async () => !(await peers(alertmanager)).includes(node.name))
-  await expectGossip(second, first, 'two')
+  await second.silence('two')
+  await waitFor('and the next one', async () => (await first.silences()).includes('two'))
   expect([...first.complaints(), ...second.complaints()]).toEqual([])
+})
+
+it('two Alertmanagers among four members of ours share every silence, and notify of each alert once', async () => {
+  const notified: string[] = []
+  await using receiver = createServer(async (request, response) => {
+    const { groupLabels } = (await json(request)) as { groupLabels: { alertname: string } }
+    notified.push(groupLabels.alertname)
+    response.end()
+  }).listen(0, '127.0.0.1')
+  await once(receiver, 'listening')
+  // Only gossip can deliver within the test. The second by name waits for the peer timeout before it notifies.
+  const options = {
+    webhook: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`,
+    flags: ['--cluster.pushpull-interval=1h', '--cluster.peer-timeout=6s', '--cluster.settle-timeout=0s'],
+  }
+  await using first = await Alertmanager.start(options)
+  await using second = await Alertmanager.start({ ...options, join: first.address })
+  const join = [first.address, second.address]
+  for (let count = 0; count < 4; count++) {
+    const node = await ourNode(undefined, { profile: 'alertmanager', join })
+    onTestFinished(() => node.close())
+    join.push(node.address)
+  }
+  for (const each of [first, second])
+    await waitFor('all six are listed', async () => (await each.status()).peers.length === 6)
+
+  const names = Array.from({ length: 20 }, (_, index) => `alert-${index}`)
+  for (const name of names) {
+    await Promise.all([first.alert(name), second.alert(name), first.silence(name)])
+    // One at a time: updates that share a packet are lost together.
+    await waitFor(`the silence ${name} arrives`, async () => (await second.silences()).includes(name))
+  }
+  for (const each of [first, second])
+    await waitFor(
+      'each has decided on every alert',
+      async () => (await each.metric('alertmanager_nflog_queries_total')) >= names.length,
+    )
+  await waitFor('every alert is notified', () => new Set(notified).size === names.length)
+  // An Alertmanager that has ended sends no more.
+  await Promise.all([first.kill(), second.kill()])
+  expect(notified.toSorted()).toEqual(names.toSorted())
+  expect([...first.lines, ...second.lines].filter((line) => /level=(warn|error)/.test(line))).toEqual([])
 })
 
 it('a member with the profile serf is refused by Alertmanagers, and logged', async () => {

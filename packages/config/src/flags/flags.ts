@@ -190,7 +190,7 @@ const ring = flagGroup('Hash ring', {
   'ring.auto-forget-unhealthy-periods': {
     kind: integer(0, 1_000_000),
     default: (profile) => (profile === 'mimir' ? 0 : 10),
-    help: 'Remove instances without a heartbeat for this many heartbeat timeouts; 0: never',
+    help: 'Remove instances without a heartbeat for this many heartbeat timeouts; 0: never. Those of other programs are removed only if this is set',
   },
   'ring.store': {
     kind: oneOf('memberlist', 'consul', 'etcd', 'multi'),

@@ -25,17 +25,16 @@ import { nodeSystem } from '../system.ts'
 import { randomTokens } from '../tokens.ts'
 import { ClassicLifecycler } from './classic-lifecycler.ts'
 import { driveLifecycler, joinAdvice } from './driver.ts'
+import { Forgetter } from './forgetter.ts'
 import { BasicLifecycler, type Lifecycler, type LifecyclerEffect, type LifecyclerInput } from './lifecycler.ts'
 import {
   atMostTokens,
-  autoForget,
   instanceRegister,
   type LifecyclerDelegate,
   leaveOnStopping,
   tokensPersistency,
   withTombstoneOf,
 } from './own-entry.ts'
-import { SilenceWatch } from './silence-watch.ts'
 import { TokenSaver } from './token-saver.ts'
 
 /** Counters since the instance joined. */
@@ -75,6 +74,7 @@ export class Registration {
   readonly #logger: Pick<ProblemLogger, 'warn'>
   readonly #warnings: ThrottledLogger
   readonly #tokenSaver: TokenSaver | undefined
+  readonly #forgetter: Forgetter
   readonly #claim: ReturnType<MemberMarks['claim']> | undefined
   #stopWatchingClock: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
@@ -95,6 +95,7 @@ export class Registration {
       new TokenSaver(options.tokenStore, options.system ?? nodeSystem, (error) =>
         this.#warn('failed to save the tokens', { error: String(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
       )
+    this.#forgetter = new Forgetter(options)
     this.#claim = options.deaths?.marks?.claim(options.key, options.instance.id)
     this.joined = this.#joining.promise
     this.#started = this.#start()
@@ -164,7 +165,13 @@ export class Registration {
       type: ringDesc,
       store,
       system,
-      machine: lifecyclerOf(this.#options, this.#join, savedTokens ?? new Uint32Array(0), this.#claim?.mark),
+      machine: lifecyclerOf(
+        this.#options,
+        this.#join,
+        savedTokens ?? new Uint32Array(0),
+        this.#claim?.mark,
+        this.#forgetter,
+      ),
       withOwnTombstones: (ring, stored) => withTombstoneOf(instance.id, ring, stored),
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
@@ -232,6 +239,7 @@ export class Registration {
         this.#entry = effect.entry
         this.#tokenSaver?.save(effect.entry.tokens)
         this.#requests.entryWritten(effect.entry)
+        this.#forgetter.heartbeatWritten()
         break
       case 'claimed':
         this.#requests.claimed(effect.from, effect.isGranted ? undefined : notLeaving(effect.from, key))
@@ -313,8 +321,9 @@ function lifecyclerOf(
   join: JoinOptions,
   savedTokens: Uint32Array,
   mark: number | undefined,
+  forgetter: Forgetter,
 ): Lifecycler {
-  const { instance, system = nodeSystem, autoForgetAfterMs, deaths } = options
+  const { instance, system = nodeSystem } = options
   const { tokens: tokenCount = DEFAULT_TOKENS, state = 'ACTIVE' } = join
   const common = {
     ...join,
@@ -323,10 +332,7 @@ function lifecyclerOf(
     heartbeatPeriodMs: heartbeatPeriodOf(options),
     generator: join.generator ?? randomTokens(() => system.random()),
   }
-  const wrap = (next: LifecyclerDelegate) =>
-    autoForgetAfterMs === undefined
-      ? next
-      : autoForget(instance.id, autoForgetAfterMs, next, new SilenceWatch(system, deaths?.marks))
+  const wrap = (next: LifecyclerDelegate) => forgetter.wrap(next)
   if (join.lifecycler === 'classic') return new ClassicLifecycler({ ...common, savedTokens, wrap })
   const register = tokensPersistency(savedTokens, InstanceState.ACTIVE, instanceRegister(stateNumber(state)!))
   return new BasicLifecycler({ ...common, delegate: leaveOnStopping(wrap(atMostTokens(tokenCount, register))) })

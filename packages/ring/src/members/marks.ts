@@ -8,6 +8,8 @@ type Versions = ReadonlyMap<bigint, bigint>
 
 /** The component id in `versions`: "hear" in ASCII. Mimir numbers its own components from 0. */
 const MARK_COMPONENT = 0x6865_6172n
+/** The component id that only says that hearsay wrote the entry, where a mark would be misread or may be removed. */
+const ORIGIN_COMPONENT = MARK_COMPONENT + 1n
 /** Short enough to be exact as a JSON number. */
 const MARK_BYTES = 6
 
@@ -31,6 +33,13 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
   else next.set(MARK_COMPONENT, BigInt(mark))
   return next
 }
+
+/** `versions` that identify an entry as hearsay's in a ring that other programs may share. */
+export const withOrigin = (versions: Versions | undefined): Versions => new Map(versions).set(ORIGIN_COMPONENT, 1n)
+
+/** Whether the `versions` of an entry prove that hearsay wrote it. */
+export const isOfHearsay = (versions: Versions): boolean =>
+  versions.has(ORIGIN_COMPONENT) || versions.has(MARK_COMPONENT)
 
 /** Links ring entries to cluster members through an opaque number, the member's mark. */
 export interface MemberMarks {

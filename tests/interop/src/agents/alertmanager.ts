@@ -14,6 +14,13 @@ export interface ClusterStatus {
   readonly peers: readonly { readonly name: string; readonly address: string }[]
 }
 
+export interface AlertmanagerOptions {
+  readonly join?: string
+  /** The URL that is notified of each alert name at once. Default: nobody is notified. */
+  readonly webhook?: string
+  readonly flags?: readonly string[]
+}
+
 export class Alertmanager extends Agent {
   readonly #url: string
   readonly #folder: string
@@ -26,12 +33,14 @@ export class Alertmanager extends Agent {
   }
 
   /** Starts one on free ports of loopback and waits until it answers. */
-  static async start({ join: peer }: { readonly join?: string } = {}): Promise<Alertmanager> {
+  static async start({ join: peer, webhook, flags = [] }: AlertmanagerOptions = {}): Promise<Alertmanager> {
     requirePrograms('a suite with real Alertmanagers', { 'prometheus-alertmanager': 'prometheus-alertmanager' })
     const address = `127.0.0.1:${await freePort()}`
     const web = `127.0.0.1:${await freePort()}`
     const folder = mkdtempSync(join(tmpdir(), 'hearsay-alertmanager-'))
-    writeFileSync(join(folder, 'config.yml'), 'route: { receiver: nobody }\nreceivers: [{ name: nobody }]\n')
+    const route = { receiver: 'only', group_by: ['alertname'], group_wait: '0s' }
+    const receivers = [{ name: 'only', webhook_configs: webhook === undefined ? [] : [{ url: webhook }] }]
+    writeFileSync(join(folder, 'config.yml'), JSON.stringify({ route, receivers }))
     const alertmanager = new Alertmanager(address, web, folder, [
       `--config.file=${folder}/config.yml`,
       `--storage.path=${folder}`,
@@ -41,6 +50,7 @@ export class Alertmanager extends Agent {
       '--log.level=debug',
       '--cluster.probe-interval=5s',
       '--cluster.probe-timeout=4s',
+      ...flags,
       ...(peer === undefined ? [] : [`--cluster.peer=${peer}`]),
     ])
     await waitFor('the Alertmanager answers', () => alertmanager.status().catch(() => undefined), {
@@ -64,6 +74,22 @@ export class Alertmanager extends Agent {
     const matchers = [{ name: 'alertname', value: 'x', isRegex: false }]
     const body = JSON.stringify({ matchers, startsAt, endsAt, createdBy: 'interop', comment })
     await this.#ask('silences', { method: 'POST', body, headers: { 'content-type': 'application/json' } })
+  }
+
+  async alert(alertname: string): Promise<void> {
+    const body = JSON.stringify([{ labels: { alertname } }])
+    const response = await fetch(`${this.#url}/alerts`, {
+      method: 'POST',
+      body,
+      headers: { 'content-type': 'application/json' },
+    })
+    if (!response.ok) throw new Error(`alerts: ${response.status} ${await response.text()}`)
+  }
+
+  /** The value of a metric without labels. */
+  async metric(name: string): Promise<number> {
+    const text = await (await fetch(new URL('/metrics', this.#url))).text()
+    return Number(new RegExp(`^${name} (.*)$`, 'm').exec(text)?.[1])
   }
 
   override async kill(): Promise<void> {

@@ -1,0 +1,58 @@
+/** The automatic removal of silent instances by one registration: which ones it may remove, and the log of those that it did. */
+import type { UnixMs } from '@hearsay/kv/contract'
+import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { ringDesc } from '../instances/merge-and-tombstones.ts'
+import type { RingDesc } from '../instances/ring-desc.ts'
+import { isOfHearsay } from '../members/marks.ts'
+import { type RingOptions, ringLoggerOf } from '../ring-options.ts'
+import { nodeSystem } from '../system.ts'
+import { autoForget, type LifecyclerDelegate } from './own-entry.ts'
+import { SilenceWatch } from './silence-watch.ts'
+
+export class Forgetter {
+  readonly #options: RingOptions
+  /** What the latest edit removed. A store may run an edit several times, and may fail to write it. */
+  readonly #removed = new Map<string, InstanceDesc>()
+
+  constructor(options: RingOptions) {
+    this.#options = options
+  }
+
+  /** Adds the removal to the heartbeats of a delegate, if the options ask for it. */
+  wrap(next: LifecyclerDelegate): LifecyclerDelegate {
+    const { instance, system = nodeSystem, autoForgetAfterMs, autoForgetOnlyHearsay, deaths } = this.#options
+    if (autoForgetAfterMs === undefined) return next
+    const watch = new SilenceWatch(system, deaths?.marks)
+    const silentFor = (durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> => {
+      const silent = watch.silentFor(durationMs, ring, wallNow)
+      return autoForgetOnlyHearsay ? new Set([...silent].filter((id) => isOfHearsay(ring.get(id)!.versions))) : silent
+    }
+    const delegate = autoForget(instance.id, autoForgetAfterMs, next, { silentFor })
+    const heartbeat = (ring: RingDesc, wallNow: UnixMs): RingDesc => {
+      const remaining = delegate.heartbeat?.(ring, wallNow) ?? ring
+      this.#removed.clear()
+      ring.forEachUnlike(remaining, (id, entry, kept) => {
+        if (kept === undefined) this.#removed.set(id, entry)
+      })
+      return remaining
+    }
+    return { ...delegate, heartbeat }
+  }
+
+  /** Logs the removals of a heartbeat that the store has accepted. */
+  heartbeatWritten(): void {
+    const { key, store, instance } = this.#options
+    for (const [id, { addr, timestamp }] of this.#removed) {
+      if (store.get(key, ringDesc)?.get(id)?.isTombstone === false) continue
+      ringLoggerOf(this.#options).warn('removed an instance that stopped sending heartbeats from the ring', {
+        ring: key,
+        instance: instance.id,
+        forgotten: id,
+        address: addr,
+        lastHeartbeat: new Date(Number(timestamp) * 1000).toISOString(),
+        code: 'HEARSAY_RING_INSTANCE_FORGOTTEN',
+      })
+    }
+    this.#removed.clear()
+  }
+}
