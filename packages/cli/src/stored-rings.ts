@@ -1,5 +1,4 @@
 /** Rings that the `kvstore` blocks of a configuration place in etcd or Consul. */
-import { isIngesterRing } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { readMultiSwitch } from '@hearsay/config/internal'
 import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
@@ -46,7 +45,8 @@ export async function readStored(config: Config): Promise<Stored> {
       for (const [key, ring] of own(partitionRings)) stored.partitionRings.set(key, ring)
       // Loki keeps other values under the prefix of its rings.
       for (const [key, error] of own(invalid))
-        if (block.keys.includes(key) || isIngesterRing(key)) stored.failures.set(key, describeStoreError(error))
+        if (block.keys.includes(key) || key === `${block.prefix}ring`)
+          stored.failures.set(key, describeStoreError(error))
     } catch (error) {
       for (const key of block.keys.length > 0 ? block.keys : [`${block.prefix}ring`])
         stored.failures.set(key, describeStoreError(error))

@@ -10,7 +10,10 @@ export type RingStoreErrorCode =
   | 'TLS_FAILED'
   /** The store rejected the ACL token or the credentials, or they do not cover the key. Fix: grant access to the prefix of the rings. */
   | 'ACCESS_DENIED'
-  /** The stored value is not a ring. It is never overwritten. Fix: delete the key, or use another one. */
+  /**
+   * The stored value is not a ring. It is never overwritten. Fix: check the key and its prefix. Remove the value only
+   * if it is a damaged ring.
+   */
   | 'VALUE_INVALID'
   /**
    * The key holds a different kind of ring, or the value type is not a ring type. Fix: use a separate key for each

@@ -46,7 +46,7 @@ function rethrow(error: unknown): never {
   throw error instanceof EtcdError ? translate(error) : error
 }
 
-const utf8 = new TextDecoder()
+const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 
 const stateOf = ({ key, value, modRevision }: Entry): KeyState => ({
   key: utf8.decode(key),

@@ -21,7 +21,7 @@ export interface KvstoreRouter extends RingStore {
   ringKeys(): readonly string[]
   /** Starts watching the rings of all blocks. Failures are logged. */
   start(): void
-  /** Applies a change to each `multi` store. Throws `CONFIG_INVALID` if one of them has no such primary. */
+  /** Applies a change to each `multi` store. Throws `CONFIG_INVALID` if one of them has no such primary; the others are changed. */
   configure(change: MultiSwitch): void
   /**
    * Like `ring.join()`, but retries while etcd or Consul is failing. Rejects with `NOT_JOINED` after
@@ -92,12 +92,23 @@ export function routeKvstores(
     declare: (type) => gossip.declare?.(type),
     ringKeys: () => all.flatMap((store) => ringKeysOf(store).filter((key) => storeOf(key) === store)),
     start() {
-      for (const { settings, store } of routes)
-        for (const key of settings.coversPrefix ? [settings.prefix, ...settings.keys] : settings.keys)
-          store?.load(key).catch(() => {})
+      for (const { settings, store } of routes) {
+        const { coversPrefix, prefix, keys } = settings
+        // The ingesters' ring is loaded by name, so that it is reported if it is damaged.
+        const usual = coversPrefix ? [prefix, `${prefix}ring`] : []
+        for (const key of [...usual, ...keys]) store?.load(key).catch(() => {})
+      }
     },
     configure(change) {
-      for (const { multi } of opened) multi?.configure(change)
+      const errors: unknown[] = []
+      for (const { multi } of opened) {
+        try {
+          multi?.configure(change)
+        } catch (error) {
+          errors.push(error)
+        }
+      }
+      if (errors.length > 0) throw errors[0]
     },
     async join(ring, joinOptions) {
       const store = openedFor(ring.key)

@@ -23,7 +23,8 @@ import { decodeValue, holdsInstances, isRingType, stateAs } from './values.ts'
 export interface RemoteStoreOptions {
   /**
    * Watches all keys with this prefix in a single watch, so that `ringKeys()` also lists rings that have not been
-   * opened. The prefix is not added to keys. Default: each key gets its own watch on first use.
+   * opened. Other values under it are skipped. The prefix is not added to keys. Default: each key gets its own watch on
+   * first use.
    */
   readonly watchPrefix?: string | undefined
   /** Receives warnings; `false` disables them. Default: process warnings. */
@@ -75,6 +76,8 @@ export class RemoteRingStore implements RingStore {
    */
   async load(key: string): Promise<void> {
     await this.#feedOf(key)?.started
+    // The key has its own feed by now if that of the prefix cannot deliver it.
+    await this.#feedOf(key)?.started
     if (this.#closing.signal.aborted) throw stopped()
     const problem = this.problem(key)
     if (problem) throw problem
@@ -83,8 +86,7 @@ export class RemoteRingStore implements RingStore {
   /** Returns the reason why a key's ring may be stale, or `undefined` if no problem is known. */
   problem(key: string): RingStoreError | undefined {
     const current = this.#replica.entries.get(key)?.current
-    const feed = this.#feeds.find(({ scope }) => covers(scope, key))
-    return feed?.problem ?? (current instanceof RingStoreError ? current : undefined)
+    return this.#runningFeed(key)?.problem ?? (current instanceof RingStoreError ? current : undefined)
   }
 
   /** Returns the last valid ring stored under a key, or `undefined` until it is loaded. */
@@ -170,14 +172,30 @@ export class RemoteRingStore implements RingStore {
   #feedOf(key: string): Feed | undefined {
     const { signal } = this.#closing
     if (signal.aborted) return undefined
-    const known = this.#feeds.find(({ scope }) => covers(scope, key))
-    if (known) return known
-    if (this.#feeds.length >= MAX_FOLLOWED_KEYS) throw tooManyKeys()
     const prefix = this.#watchPrefix
-    const scope: Scope = prefix !== undefined && key.startsWith(prefix) ? { prefix } : { key }
-    const feed = new Feed(this.#backend, scope, this.#replica, signal, (error) => this.#warnOfFailure(error))
+    if (key !== prefix) this.#replica.request(key)
+    const known = this.#runningFeed(key)
+    if (known && !this.#needsOwnFeed(key, known)) return known
+    if (this.#feeds.length >= MAX_FOLLOWED_KEYS) throw tooManyKeys()
+    const scope: Scope = !known && prefix !== undefined && key.startsWith(prefix) ? { prefix } : { key }
+    const feed = new Feed(this.#backend, scope, this.#replica, signal, (error) => {
+      this.#warnOfFailure(error)
+      if (!('prefix' in scope)) return
+      for (const each of this.#replica.requested) if (this.#feeds.length < MAX_FOLLOWED_KEYS) this.#feedOf(each)
+    })
     this.#feeds.push(feed)
     return feed
+  }
+
+  /** The feed of a single key is newer than that of its prefix, and takes precedence. */
+  #runningFeed(key: string): Feed | undefined {
+    return this.#feeds.findLast(({ scope }) => covers(scope, key))
+  }
+
+  /** The feed of a prefix does not repeat a value that was skipped, and delivers nothing if the prefix holds too much. */
+  #needsOwnFeed(key: string, { scope, problem }: Feed): boolean {
+    if ('key' in scope || !this.#replica.requested.has(key)) return false
+    return problem?.code === 'TOO_LARGE' || this.#replica.mayHaveSkipped(key)
   }
 
   #warnOfFailure({ code: reason, message: error }: RingStoreError): void {
@@ -195,5 +213,5 @@ const stopped = (): RingStoreError =>
 const tooManyKeys = (): RingStoreError =>
   new RingStoreError(
     'TOO_LARGE',
-    `too many keys: a store watches at most ${MAX_FOLLOWED_KEYS}. Use a dedicated prefix for the rings.`,
+    `too many rings: a store watches at most ${MAX_FOLLOWED_KEYS}. Use a dedicated prefix for the rings.`,
   )

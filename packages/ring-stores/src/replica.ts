@@ -4,8 +4,10 @@ import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
 import { RingStoreError } from './errors.ts'
 import { decodeValue, emptyValue, type RingValue } from './values.ts'
 
-/** Maximum number of keys of one store held in memory. */
+/** Maximum number of rings that one store discovers under its prefix, and of keys that it follows by name. */
 export const MAX_FOLLOWED_KEYS = 1024
+/** Maximum number of other keys under a prefix whose revision is remembered, so that they are decoded only once. */
+const MAX_SKIPPED_KEYS = 100_000
 
 export interface ReplicaEntry {
   readonly state: KeyState
@@ -19,12 +21,15 @@ export interface ReplicaListener {
   onChange(key: string): void
   onDeleted(key: string): void
   onInvalid(key: string, error: RingStoreError): void
-  /** A key was ignored because of {@link MAX_FOLLOWED_KEYS}. */
+  /** A ring was skipped because of {@link MAX_FOLLOWED_KEYS}. */
   onFull(): void
 }
 
 export class Replica {
   readonly #entries = new Map<string, ReplicaEntry>()
+  readonly #requested = new Set<string>()
+  /** The revisions of watched keys that have no entry. Most hold the values of other programs. */
+  readonly #skipped = new Map<string, number>()
   readonly #listener: ReplicaListener
 
   constructor(listener: ReplicaListener) {
@@ -35,9 +40,25 @@ export class Replica {
     return this.#entries
   }
 
+  get requested(): ReadonlySet<string> {
+    return this.#requested
+  }
+
+  /** Marks a key that is expected to hold a ring. It is never skipped from now on, and any other value in it is reported. */
+  request(key: string): void {
+    if (this.#requested.size < MAX_FOLLOWED_KEYS) this.#requested.add(key)
+  }
+
+  /** Whether a watch may have delivered a value for the key that was not kept. */
+  mayHaveSkipped(key: string): boolean {
+    return !this.#entries.has(key) && (this.#skipped.has(key) || this.#skipped.size >= MAX_SKIPPED_KEYS)
+  }
+
   applySnapshot(scope: Scope, { states, revision }: Snapshot, isRewound: boolean): void {
     const existing = new Set(states.map(({ key }) => key))
-    const missing = [...this.#entries.keys()].filter((key) => covers(scope, key) && !existing.has(key))
+    const missing = [...this.#entries.keys(), ...this.#skipped.keys()].filter(
+      (key) => covers(scope, key) && !existing.has(key),
+    )
     for (const key of missing) this.applyWatched({ key, bytes: undefined, revision }, isRewound)
     for (const state of states) this.applyWatched(state, isRewound)
   }
@@ -45,9 +66,21 @@ export class Replica {
   /** A watch can lag behind our own write, so an older revision is ignored unless the store was rewound. */
   applyWatched(state: KeyState, isRewound = false): void {
     const known = this.#entries.get(state.key)
-    if (!known && state.bytes === undefined) return
-    if (!known && this.#entries.size >= MAX_FOLLOWED_KEYS) this.#listener.onFull()
-    else if (!known || isRewound || state.revision >= known.state.revision) this.#set(this.#entryOf(state))
+    if (known) {
+      if (isRewound || state.revision >= known.state.revision) this.#set(this.#entryOf(state))
+    } else if (state.bytes === undefined) this.#skipped.delete(state.key)
+    else if (this.#requested.has(state.key)) this.#set(this.#entryOf(state))
+    else if (isRewound || this.#skipped.get(state.key) !== state.revision) this.#discover(state)
+  }
+
+  /** Keeps a key that nobody has requested only if it holds a ring. Loki, Mimir and Tempo keep other values beside their rings. */
+  #discover(state: KeyState): void {
+    const entry = this.#entryOf(state)
+    if (entry.lastGood && this.#entries.size < MAX_FOLLOWED_KEYS) this.#set(entry)
+    else {
+      if (entry.lastGood) this.#listener.onFull()
+      if (this.#skipped.size < MAX_SKIPPED_KEYS) this.#skipped.set(state.key, state.revision)
+    }
   }
 
   /**
@@ -87,6 +120,7 @@ export class Replica {
     const { state, current, lastGood } = entry
     const known = this.#entries.get(state.key)
     this.#entries.set(state.key, entry)
+    this.#skipped.delete(state.key)
     if (current instanceof RingStoreError && !(known?.current instanceof RingStoreError))
       this.#listener.onInvalid(state.key, current)
     if (state.bytes === undefined && lastGood && known?.state.bytes && !known.state.isLowerBound)

@@ -44,7 +44,7 @@ export function decodeValue(key: string, bytes: Uint8Array, previous?: RingValue
     if (visible.length + hidden.size === 0) throw new Error('it has only unknown fields')
     return { type, state, hidden }
   } catch (cause) {
-    const message = `the value of ${JSON.stringify(key)} is not a ring (${messageOf(cause)}). Delete the key, or use another one.`
+    const message = `the value of ${JSON.stringify(key)} is not a ring (${messageOf(cause)}). It may belong to another program: check the key and its prefix.`
     return new RingStoreError('VALUE_INVALID', message, { cause })
   }
 }

@@ -50,6 +50,21 @@ it('reports one change when the watch repeats our write', () => {
   expect([events, replica.entries.get(key)?.state.revision]).toEqual([['change'], 9])
 })
 
+it('keeps a requested ring when more rings are discovered than it holds', () => {
+  const { replica, names } = start()
+  replica.request(key)
+  for (let at = 0; at <= MAX_FOLLOWED_KEYS; at++) replica.applyWatched({ ...stateOf('a', 1), key: `ring-${at}` })
+  replica.applyWatched(stateOf('requested', 1))
+  expect(names()).toEqual(['requested'])
+})
+
+it('discovers a ring in a key that held another value, and reports nothing about that value', () => {
+  const { replica, events, names } = start()
+  replica.applyWatched({ key, revision: 1, bytes: Buffer.from('{}') })
+  replica.applyWatched(stateOf('a', 2))
+  expect([events, names()]).toEqual([['change'], ['a']])
+})
+
 it('holds a bounded number of keys, and reports the others', () => {
   const { replica, events } = start()
   for (let at = 0; at <= MAX_FOLLOWED_KEYS; at++) replica.applyWatched({ ...stateOf('a', 1), key: `ring-${at}` })

@@ -293,12 +293,13 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_STORE_KEY_DELETED'
   /**
-   * A value in etcd or Consul cannot be decoded as a ring. It is not overwritten, and the last known ring stays
-   * readable. Fix: delete the key, or give the rings their own prefix.
+   * The key of a ring in etcd or Consul holds another value. It is not overwritten, and the last known ring stays
+   * readable. Fix: check the key and its prefix. Remove the value only if it is a damaged ring.
    */
   | 'HEARSAY_RING_STORE_VALUE_INVALID'
   /**
-   * The runtime configuration file cannot be read, so the `multi` store keeps its current settings. Fix: see `error`.
+   * A runtime configuration file is unreadable or invalid, or has a setting that cannot be applied to the `multi` store.
+   * Fix: see `error`.
    */
   | 'HEARSAY_RUNTIME_CONFIG_INVALID'
   /**
