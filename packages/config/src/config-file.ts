@@ -170,7 +170,7 @@ interface Entry {
  */
 export type Value =
   | { readonly kind: 'nothing' }
-  | { readonly kind: 'scalar'; readonly text: string; readonly isQuoted: boolean }
+  | { readonly kind: 'scalar'; readonly text: string; readonly isQuoted: boolean; readonly isString: boolean }
   | { readonly kind: 'list'; readonly items: () => readonly Value[] }
   | { readonly kind: 'block'; readonly entries: () => readonly Entry[] }
 
@@ -182,7 +182,7 @@ interface YamlProblem {
 }
 
 /** The first document of a text, as Go's decoders read it. `hasMore`: there are further documents, which are not read. */
-function readYaml(text: string): {
+export function readYaml(text: string): {
   readonly root: Value
   readonly hasMore: boolean
   readonly problems: readonly YamlProblem[]
@@ -212,7 +212,12 @@ function readYaml(text: string): {
     if (!isScalar(target) || target.value === null) return nothing
     const isQuoted = target.type !== undefined && target.type !== 'PLAIN'
     const written = isQuoted ? undefined : target.source
-    return { kind: 'scalar', text: written ?? String(target.value), isQuoted }
+    return {
+      kind: 'scalar',
+      text: written ?? String(target.value),
+      isQuoted,
+      isString: typeof target.value === 'string',
+    }
   }
   /** A block's own keys win over those of merged blocks (`<<`). `merged`: the blocks so far, since they may merge one another. */
   function entriesOf(block: { readonly items: readonly Pair[] }, merged: Set<unknown>): readonly Entry[] {
@@ -220,7 +225,8 @@ function readYaml(text: string): {
     const entries = new Map<string, Entry>()
     const others: unknown[] = []
     for (const { key: keyNode, value } of block.items) {
-      const key = isScalar(keyNode) ? String(keyNode.value) : String(keyNode)
+      const name = followed(keyNode)
+      const key = isScalar(name) ? String(name.value) : String(keyNode)
       if (key !== '<<') {
         const line = lineOf((keyNode as Node | null)?.range?.[0])
         const end = (value as Node | null)?.range?.[1]
@@ -269,7 +275,7 @@ function readYaml(text: string): {
   return { root: read(document.contents), hasMore, problems, lineOf }
 }
 
-const NOT_YAML = 'is not YAML'
+export const NOT_YAML = 'is not YAML'
 
 function syntaxProblem({ code, message }: { readonly code: string; readonly message: string }, line: string): string {
   if (/\{\{/.test(line)) return 'is a template; render it first'

@@ -141,6 +141,7 @@ function readRequest(
     ...Object.entries<Flag<unknown>>(flags).flatMap(([name, flag]) => (flag.isIgnored ? (given.get(name) ?? []) : [])),
     ...file.ignored,
     ...unsupportedSettings(values, given),
+    ...stores.ignored,
   ].filter((setting) => !stores.used.some((place) => `${place}.`.startsWith(`${setting}.`)))
   const overrides = [...variables.assignments, ...line.assignments]
   const rings = componentRings(file.root, profile === 'mimir')
@@ -150,7 +151,7 @@ function readRequest(
     isServerFile: file.isOfMimir,
     values,
     given,
-    ignored,
+    ignored: [...new Set(ignored)],
     warnings: file.warnings.filter(({ flag }) => !overrides.some(({ name }) => name === flag)),
     rings,
     kvstores: stores.blocks,

@@ -1,10 +1,25 @@
 /** Turns the texts of one `kvstore` block into settings. No problem repeats a value, which may be a secret in the wrong place. */
 import type { KvstoreSettings, Secret, StoreName } from '@hearsay/ring-stores'
+import type { Environment } from './flags/flag.ts'
 import { bool, duration, integer, type Kind, list, text } from './flags/kinds.ts'
 import { readAtMost } from './system.ts'
 
-/** Maximum size of a certificate or key file for etcd. */
+/** Maximum size of a certificate or key file for etcd, or of a token file for Consul. */
 const MAX_PEM_FILE_BYTES = 4 * 1024 * 1024
+/** The longest timeout that the stores accept. */
+const LONGEST_TIMEOUT_MS = 3_600_000
+
+/** Variables of Consul's own tools. dskit overrides what they set, so they have no effect there either. */
+const unusedConsulVariables = [
+  'CONSUL_HTTP_AUTH',
+  'CONSUL_HTTP_SSL',
+  'CONSUL_HTTP_SSL_VERIFY',
+  'CONSUL_CACERT',
+  'CONSUL_CAPATH',
+  'CONSUL_CLIENT_CERT',
+  'CONSUL_CLIENT_KEY',
+  'CONSUL_TLS_SERVER_NAME',
+]
 
 /** The settings of a block, by the ends of their flags. */
 export const blockSettings = [
@@ -34,8 +49,24 @@ export const blockSettings = [
 
 export type BlockSetting = (typeof blockSettings)[number]
 
-/** What is set for a block, each with the flag or the YAML path. */
-export type BlockTexts = Partial<Record<BlockSetting, { readonly text: string; readonly place: string }>>
+export interface SettingText {
+  readonly text: string
+  /** The flag, the variable or the YAML path. */
+  readonly place: string
+  /** Whether the file has a block of keys or a list where a plain value belongs. */
+  readonly isMalformed?: boolean
+}
+
+/** What is set for a block. */
+export type BlockTexts = Partial<Record<BlockSetting, SettingText>>
+
+export interface BlockReading {
+  readonly settings: KvstoreSettings
+  /** The places of the settings that have an effect. */
+  readonly used: readonly string[]
+  /** Settings and variables that have none, some with a reason. */
+  readonly ignored: readonly string[]
+}
 
 const otherKeys: Partial<Record<BlockSetting, string>> = {
   'consul.hostname': 'consul.host',
@@ -50,11 +81,16 @@ const storeNames: readonly StoreName[] = ['memberlist', 'consul', 'etcd']
 const decimal: Kind<number> = {
   ...integer(0, 0),
   placeholder: 'number',
-  read: (given) => (/^\d+(\.\d+)?$/.test(given) ? { value: Number(given) } : { problem: '' }),
+  read: (given) => (given.trim() && Number.isFinite(Number(given)) ? { value: Number(given) } : { problem: '' }),
+}
+
+const signedInteger: Kind<number> = {
+  ...integer(0, 0),
+  read: (given) => (/^-\d+$/.test(given) ? { value: Number(given) } : integer(0, 1_000_000).read(given)),
 }
 
 /** Also takes the words of YAML 1.1, as Go's decoders do. */
-export const yamlBool: Kind<boolean> = {
+const yamlBool: Kind<boolean> = {
   ...bool,
   read: (given) => bool.read(given.replace(/^(y|yes|on)$/i, 'true').replace(/^(n|no|off)$/i, 'false')),
 }
@@ -65,13 +101,25 @@ const secret = (value: string | undefined): Secret | undefined => (value ? () =>
 export function readBlock(
   texts: BlockTexts,
   scope: Pick<KvstoreSettings, 'prefix' | 'keys' | 'coversPrefix'>,
-  usualToken: string | undefined,
-): KvstoreSettings | undefined {
+  environment: Environment,
+): BlockReading | undefined {
   if (!texts.store?.text || texts.store.text === 'inmemory') return undefined
   const problems: string[] = []
+  const ignored: string[] = []
+  const used = new Set<BlockSetting>(['prefix'])
+  const ignoreVariables = (names: readonly string[], reason: string): void => {
+    for (const name of names) if (environment[name]) ignored.push(`${name} (${reason})`)
+  }
+  /** Go's network library reads these, and Node.js does not. */
+  const ignoreVariablesOfGo = (proxy: string, usesSystemRoots: boolean): void => {
+    ignoreVariables([proxy, proxy.toLowerCase()], 'stores are contacted without a proxy')
+    if (usesSystemRoots) ignoreVariables(['SSL_CERT_FILE', 'SSL_CERT_DIR'], 'Node.js reads NODE_EXTRA_CA_CERTS')
+  }
   const read = <T>(setting: BlockSetting, kind: Kind<T>): T | undefined => {
     const given = texts[setting]
-    if (!given?.text) return undefined
+    used.add(setting)
+    if (given?.isMalformed) problems.push(`${given.place} is not a valid ${kind.placeholder}`)
+    if (!given?.text || given.isMalformed) return undefined
     // A password may contain anything, so only a whole value counts as a variable.
     const hasVariable = /token|password/.test(setting) ? /^\$\{.*\}$/.test(given.text) : given.text.includes('${')
     const reading = kind.read(given.text)
@@ -80,21 +128,26 @@ export function readBlock(
     else problems.push(`${given.place} is not a valid ${kind.placeholder}`)
     return undefined
   }
-  const readFile = (setting: BlockSetting): string | undefined => {
-    const file = read(setting, text)
+  const readTimeout = (setting: BlockSetting): number | undefined => {
+    const timeoutMs = read(setting, duration)
+    if (timeoutMs === 0) ignored.push(`${texts[setting]?.place} (the timeout cannot be turned off)`)
+    return timeoutMs ? Math.min(Math.ceil(timeoutMs), LONGEST_TIMEOUT_MS) : undefined
+  }
+  const readFile = (setting: BlockSetting): string | undefined => contentOf(read(setting, text), texts[setting]?.place)
+  const contentOf = (file: string | undefined, place: string | undefined): string | undefined => {
     try {
       return file && readAtMost(file, MAX_PEM_FILE_BYTES).toString()
     } catch (error) {
       problems.push(
-        `${texts[setting]?.place} names a file that cannot be read (${(error as NodeJS.ErrnoException).code ?? 'too large'})`,
+        `${place} names a file that cannot be read (${(error as NodeJS.ErrnoException).code ?? 'too large'})`,
       )
       return undefined
     }
   }
 
   const readMulti = (): KvstoreSettings['multi'] => {
-    const [primary, secondary] = [texts['multi.primary'], texts['multi.secondary']].map((given) =>
-      storeNames.find((name) => name === given?.text),
+    const [primary, secondary] = [read('multi.primary', text), read('multi.secondary', text)].map((given) =>
+      storeNames.find((name) => name === given),
     )
     const mirroring = {
       mirror: read('multi.mirror-enabled', yamlBool),
@@ -104,18 +157,34 @@ export function readBlock(
     problems.push(`multi.primary and multi.secondary must be two of ${storeNames.join(', ')}`)
     return undefined
   }
+  /** The order of Consul's client library: the setting, then the file, then the variable. */
+  const readToken = (): string | undefined => {
+    const { CONSUL_HTTP_TOKEN: variable, CONSUL_HTTP_TOKEN_FILE: file } = environment
+    const given = read('consul.acl-token', text)
+    if (given && given !== variable) return given
+    return file ? contentOf(file, 'CONSUL_HTTP_TOKEN_FILE')?.trim() || given : variable
+  }
   const readConsul = (): NonNullable<KvstoreSettings['consul']> => {
-    const address = read('consul.hostname', text) ?? 'localhost:8500'
+    // dskit has a default host, so the variable applies only if the host is set to nothing.
+    const isHostEmpty = texts['consul.hostname']?.text === ''
+    const address = read('consul.hostname', text) ?? ((isHostEmpty && environment.CONSUL_HTTP_ADDR) || 'localhost:8500')
+    if (!isHostEmpty) ignoreVariables(['CONSUL_HTTP_ADDR'], 'as in dskit, unless consul.host is ""')
+    ignoreVariables(unusedConsulVariables, 'as in dskit')
+    const hasTls = address.startsWith('https://')
+    ignoreVariablesOfGo(hasTls ? 'HTTPS_PROXY' : 'HTTP_PROXY', hasTls)
     const hasCredentials = /[@?]/.test(address)
     if (hasCredentials) problems.push('consul.host must not contain credentials; use consul.acl_token')
-    const burstSize = read('consul.watch-burst-size', integer(0, 1_000_000))
+    const burstSize = read('consul.watch-burst-size', signedInteger)
+    const rateLimit = read('consul.watch-rate-limit', decimal)
     return {
       address: hasCredentials ? '' : address,
-      token: secret(read('consul.acl-token', text) ?? usualToken),
-      timeoutMs: read('consul.client-timeout', duration) || undefined,
+      token: secret(readToken()),
+      namespace: environment.CONSUL_NAMESPACE || undefined,
+      partition: environment.CONSUL_PARTITION || undefined,
+      timeoutMs: readTimeout('consul.client-timeout'),
       consistentReads: read('consul.consistent-reads', yamlBool),
-      watchRateLimit: read('consul.watch-rate-limit', decimal),
-      watchBurstSize: burstSize === 0 ? 1 : burstSize,
+      watchRateLimit: rateLimit && Math.max(rateLimit, 0),
+      watchBurstSize: burstSize === undefined ? undefined : Math.max(burstSize, 1),
     }
   }
   const readEtcd = (): NonNullable<KvstoreSettings['etcd']> => {
@@ -125,8 +194,15 @@ export function readBlock(
       problems.push('etcd.endpoints must not contain credentials; use etcd.username and etcd.password')
     if (endpoints.length === 0) problems.push('etcd.endpoints must name at least one member')
     const hasTls = read('etcd.tls-enabled', yamlBool)
-    if (hasTls && read('etcd.tls-insecure-skip-verify', yamlBool) && !texts['etcd.tls-ca-path']?.text)
-      problems.push('etcd.tls_insecure_skip_verify is not supported; set etcd.tls_ca_path and etcd.tls_server_name')
+    const hasCa = hasTls && Boolean(texts['etcd.tls-ca-path']?.text)
+    if (hasTls && read('etcd.tls-insecure-skip-verify', yamlBool)) {
+      if (hasCa) ignored.push(`${texts['etcd.tls-insecure-skip-verify']?.place} (certificates are always verified)`)
+      else
+        problems.push('etcd.tls_insecure_skip_verify is not supported; set etcd.tls_ca_path and etcd.tls_server_name')
+    }
+    ignoreVariablesOfGo('HTTPS_PROXY', !hasCa && (hasTls || endpoints.some((each) => each.startsWith('https://'))))
+    // etcd's client logs in only if it has both.
+    const hasLogin = Boolean(texts['etcd.username']?.text && texts['etcd.password']?.text)
     const readTls = () => ({
       ca: readFile('etcd.tls-ca-path'),
       cert: readFile('etcd.tls-cert-path'),
@@ -135,9 +211,9 @@ export function readBlock(
     })
     return {
       endpoints: hasCredentials ? [] : endpoints,
-      timeoutMs: read('etcd.dial-timeout', duration) || undefined,
-      username: read('etcd.username', text),
-      password: secret(read('etcd.password', text)),
+      timeoutMs: readTimeout('etcd.dial-timeout'),
+      username: hasLogin ? read('etcd.username', text) : undefined,
+      password: hasLogin ? secret(read('etcd.password', text)) : undefined,
       tls: hasTls ? readTls() : undefined,
     }
   }
@@ -148,7 +224,7 @@ export function readBlock(
   if (store !== 'memberlist') read('prefix', text)
   const multi = store === 'multi' ? readMulti() : undefined
   const selected = multi ? [multi.primary, multi.secondary] : [store]
-  return {
+  const settings: KvstoreSettings = {
     store: store ?? 'memberlist',
     ...scope,
     place: texts.store.place,
@@ -156,5 +232,12 @@ export function readBlock(
     ...(selected.includes('consul') && { consul: readConsul() }),
     ...(selected.includes('etcd') && { etcd: readEtcd() }),
     ...(multi && { multi }),
+  }
+  const given = blockSettings.flatMap((setting) => (texts[setting] ? [{ setting, ...texts[setting] }] : []))
+  const unused = given.filter(({ setting, text }) => !used.has(setting) && text !== '' && text !== 'false')
+  return {
+    settings,
+    used: given.filter(({ setting }) => used.has(setting)).map(({ place }) => place),
+    ignored: [...ignored, ...unused.map(({ place }) => place)],
   }
 }

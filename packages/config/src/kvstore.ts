@@ -36,19 +36,27 @@ export interface Kvstores {
   readonly runtimeConfigFiles: readonly string[]
   /** Flags and YAML paths that were read for etcd, Consul or `multi`, and so have an effect. */
   readonly used: readonly string[]
+  /** Settings and variables for those stores that have no effect. An entry of `used` overrules one. */
+  readonly ignored: readonly string[]
 }
 
 /** Only a block that names its store counts. dskit's own default is Consul on localhost, which must not be contacted unasked. */
 export function readKvstores(sources: KvstoreSources): Kvstores {
   const { root, values, environment } = sources
   const { store, prefix, ...connection } = ownFlags(sources)
-  const textsAt = (path: string): BlockTexts => ({
-    ...fileTexts(root, path),
-    ...flagTexts(sources.argv, flagPrefixes[path] ?? path.replaceAll('_', '-')),
-  })
   const blocks: KvstoreSettings[] = []
   const used: string[] = []
+  const ignored: string[] = []
+  const textsAt = (path: string): BlockTexts => {
+    const inFile = fileTexts(root, path)
+    const inFlags = flagTexts(sources.argv, flagPrefixes[path] ?? path.replaceAll('_', '-'))
+    // dskit adds the endpoints of flags to those of the file.
+    if (inFile['etcd.endpoints']?.text && inFlags['etcd.endpoints'])
+      ignored.push(`${inFile['etcd.endpoints'].place} (replaced by ${inFlags['etcd.endpoints'].place})`)
+    return { ...inFile, ...inFlags }
+  }
   const add = (
+    path: string,
     texts: BlockTexts,
     usualPrefix: string,
     keysUnder: (prefix: string) => string[],
@@ -56,10 +64,15 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
   ): void => {
     const all = { ...texts, ...connection }
     const prefix = all.prefix?.text ?? usualPrefix
-    const block = readBlock(all, { prefix, keys: keysUnder(prefix), coversPrefix }, environment.CONSUL_HTTP_TOKEN)
-    if (!block) return
-    blocks.push(block)
-    if (block.store !== 'memberlist') used.push(...Object.values(all).map(({ place }) => place))
+    const block = readBlock(all, { prefix, keys: keysUnder(prefix), coversPrefix }, environment)
+    if (block) blocks.push(block.settings)
+    if (block?.settings.store === 'memberlist') return
+    used.push(...(block?.used ?? []))
+    ignored.push(...(block?.ignored ?? []), ...unknownKeys(root, path))
+    // Without a store, the servers may use these with their default, which is Consul.
+    if (!all.store?.text)
+      for (const [setting, { text, place }] of Object.entries(texts))
+        if (text && setting.includes('.')) ignored.push(place)
   }
 
   // Loki's rings inherit from its common block. Without that and without memberlist, they use the store of the ingesters.
@@ -68,16 +81,17 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
   const shared = common.store || values['memberlist.join'].length > 0 ? common : lokiIngester
   if (store) {
     const own = { ...common, ...lokiIngester, ...fileTexts(root, 'ring'), store, ...(prefix && { prefix }) }
-    add(own, USUAL_PREFIX, () => (values['ring.key'] ? [values['ring.key']] : []), true)
+    add('ring', own, USUAL_PREFIX, () => (values['ring.key'] ? [values['ring.key']] : []), true)
   }
   for (const [path, usualKey] of [...ringBlocks, ...partitionBlocks]) {
     const texts = textsAt(path)
     const nameAt = usualKey.lastIndexOf('/') + 1
     const usualPrefix = shared.store ? USUAL_PREFIX : usualKey.slice(0, nameAt)
     if (Object.keys(texts).length > 0)
-      add({ ...shared, ...texts }, usualPrefix, (prefix) => [prefix + usualKey.slice(nameAt)], false)
+      add(path, { ...shared, ...texts }, usualPrefix, (prefix) => [prefix + usualKey.slice(nameAt)], false)
+    else ignored.push(...unknownKeys(root, path))
   }
-  add(shared, USUAL_PREFIX, () => [], true)
+  add(shared === common ? 'common.ring' : LOKI_INGESTER, shared, USUAL_PREFIX, () => [], true)
 
   const hasMulti = blocks.some(({ multi }) => multi)
   const files =
@@ -86,7 +100,8 @@ export function readKvstores(sources: KvstoreSources): Kvstores {
     textOf(valueAt(root, 'limits_config.per_tenant_override_config'))
   const reading = list.read((hasMulti && files) || '')
   if (hasMulti) used.push('runtime_config.file', sources.given.get('runtime-config.file') ?? '')
-  return { blocks: merged(blocks), runtimeConfigFiles: 'value' in reading ? reading.value : [], used }
+  if (hasMulti) ignored.push(...keysAt(root, 'runtime_config'))
+  return { blocks: merged(blocks), runtimeConfigFiles: 'value' in reading ? reading.value : [], used, ignored }
 }
 
 /** Joins neighbouring blocks for the same store, so that they share its connections. */
@@ -121,10 +136,32 @@ function fileTexts(root: Value, path: string): BlockTexts {
   const block = valueAt(root, `${path}.kvstore`)
   const texts: BlockTexts = {}
   for (const setting of blockSettings) {
-    const text = textOf(valueAt(block, keyOf(setting)))
-    if (text !== undefined) texts[setting] = { text, place: `${path}.kvstore.${keyOf(setting)}` }
+    const value = valueAt(block, keyOf(setting))
+    if (value.kind === 'nothing') continue
+    const items = value.kind === 'list' ? value.items() : [value]
+    const isMalformed = items.some(({ kind }) => kind === 'block' || kind === 'list')
+    texts[setting] = { text: textOf(value) ?? '{}', place: `${path}.kvstore.${keyOf(setting)}`, isMalformed }
   }
   return texts
+}
+
+/** The paths of the keys in a block. */
+function keysAt(root: Value, path: string): readonly string[] {
+  const block = valueAt(root, path)
+  return block.kind === 'block' ? block.entries().map(({ key }) => `${path}.${key}`) : []
+}
+
+/** What a `kvstore` block has besides the settings that are read, such as `etcd.max_retries`, or a misspelled key. */
+function unknownKeys(root: Value, path: string): readonly string[] {
+  const block = `${path}.kvstore`
+  const known = blockSettings.map((setting) => `${block}.${keyOf(setting)}`)
+  const unknownAt = (at: string): readonly string[] => {
+    if (known.includes(at)) return []
+    const { kind } = valueAt(root, at)
+    const isSection = known.some((each) => each.startsWith(`${at}.`))
+    return isSection && (kind === 'block' || kind === 'nothing') ? keysAt(root, at).flatMap(unknownAt) : [at]
+  }
+  return unknownAt(block)
 }
 
 /** The flags of a component, such as `-ingester.ring.consul.hostname`. They are not in the table of hearsayd. */

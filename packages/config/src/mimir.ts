@@ -45,7 +45,7 @@ const flagsOfMimir = words(`
   usage-tracker use-thanos-objstore validation vault verify-config worker
 
   config.ballast-bytes config.enable-legacy-overrides config.per-user-override-config config.per-user-override-period
-  config.verify log.buffered log.rate-limit-enabled log.rate-limit-logs-burst-size log.rate-limit-logs-per-second
+  config.verify consul.cas-retry-delay log.buffered log.rate-limit-enabled log.rate-limit-logs-burst-size log.rate-limit-logs-per-second
   log.use-buffered log.use-sync ring.prefix server.cluster-validation.additional-labels
   server.cluster-validation.grpc.enabled server.cluster-validation.grpc.soft-validation
   server.cluster-validation.http.enabled server.cluster-validation.http.excluded-paths

@@ -1,33 +1,111 @@
-/** The runtime configuration of Mimir and Loki, of which hearsayd reads `multi_kv_config`. */
+/**
+ * The runtime configuration of Mimir and Loki, of which hearsayd reads `multi_kv_config`. It is read as strictly as the
+ * servers read it: following a file that they reject would switch this member alone to another store.
+ */
 import type { Logger } from '@hearsay/node'
 import type { MultiSwitch } from '@hearsay/ring-stores'
-import { messageOf } from '@hearsay/runtime/internal'
-import { parseDocument } from 'yaml'
-import { yamlBool } from './kvstore-block.ts'
-import { pollFile, readAtMost } from './system.ts'
+import { nearest } from '@hearsay/runtime'
+import { decodeTextFile, messageOf, readFailure } from '@hearsay/runtime/internal'
+import { NOT_YAML, readYaml, type Value } from './config-file.ts'
+import { gunzipAtMost, pollFile, readAtMost } from './system.ts'
 
 /** Maximum size of a runtime configuration file, which also holds the limits of all tenants. */
 const MAX_RUNTIME_CONFIG_BYTES = 16 * 1024 * 1024
 /** Interval between checks for a changed file. */
 const POLL_MS = 1000
 
-/** Reads `multi_kv_config`. A later file wins. Throws if a file is unreadable or invalid. */
-export function readMultiSwitch(files: readonly string[]): MultiSwitch {
-  let change: MultiSwitch = {}
-  for (const file of files) {
-    const document = parseDocument(readAtMost(file, MAX_RUNTIME_CONFIG_BYTES).toString(), { uniqueKeys: false })
-    // The parser's message quotes the file, which may hold secrets.
-    if (document.errors[0]) throw new Error(`${file}:${document.errors[0].linePos?.[0].line}: is not YAML`)
-    const [primary, mirror] = ['primary', 'mirror_enabled'].map((key) =>
-      String(document.getIn(['multi_kv_config', key]) ?? ''),
-    )
-    if (primary) change = { ...change, primary }
-    if (!mirror) continue
-    const reading = yamlBool.read(mirror)
-    if ('problem' in reading) throw new Error(`${file}: multi_kv_config.mirror_enabled must be true or false`)
-    change = { ...change, mirror: reading.value }
+const BLOCK = 'multi_kv_config'
+const KEYS = ['primary', 'mirror_enabled']
+
+interface Setting {
+  readonly value: Value
+  /** The file, the line and the path. */
+  readonly place: string
+}
+
+/**
+ * Reads `multi_kv_config`. Each key of a later file replaces that of an earlier one, even if it is empty. Throws if a
+ * file is unreadable or invalid.
+ *
+ * @param onIgnored Receives a description of each block that dskit does not read either.
+ */
+export function readMultiSwitch(files: readonly string[], onIgnored?: (problem: string) => void): MultiSwitch {
+  const settings = new Map(files.flatMap((file) => settingsIn(file, onIgnored)))
+  const primary = primaryOf(settings.get('primary'))
+  const mirror = mirrorOf(settings.get('mirror_enabled'))
+  return { ...(primary && { primary }), ...(mirror !== undefined && { mirror }) }
+}
+
+function primaryOf(setting: Setting | undefined): string | undefined {
+  if (!setting || setting.value.kind === 'nothing') return undefined
+  if (setting.value.kind === 'scalar') return setting.value.text
+  throw new Error(`${setting.place} must be the name of a store`)
+}
+
+/** Go's decoder takes the words of YAML 1.1 with or without quotes, but `true` and `false` only without. */
+function mirrorOf(setting: Setting | undefined): boolean | undefined {
+  if (!setting || setting.value.kind === 'nothing') return undefined
+  const { value, place } = setting
+  if (value.kind === 'scalar') {
+    if (/^(y|Y|yes|Yes|YES|on|On|ON)$/.test(value.text)) return true
+    if (/^(n|N|no|No|NO|off|Off|OFF)$/.test(value.text)) return false
+    if (!value.isString && /^(true|false)$/i.test(value.text)) return /^t/i.test(value.text)
   }
-  return change
+  throw new Error(`${place} must be true or false, without quotes`)
+}
+
+function settingsIn(file: string, onIgnored: ((problem: string) => void) | undefined): [string, Setting][] {
+  const text = readText(file)
+  const { root, hasMore, problems } = readYaml(text)
+  const [problem] = problems
+  // The parser's message quotes the file, which may hold secrets.
+  if (problem)
+    throw new Error(`${file}:${problem.line}: ${problem.message.startsWith(NOT_YAML) ? NOT_YAML : problem.message}`)
+  if (root.kind !== 'block' && root.kind !== 'nothing')
+    throw new Error(`${file}: must be blocks of keys, such as ${BLOCK}:`)
+  const entries = root.kind === 'block' ? root.entries() : []
+  for (const { key, line } of entries) {
+    if (KEYS.includes(key.trim()))
+      throw new Error(`${file}:${line}: ${key.trim()} must be indented under ${BLOCK}, with ordinary spaces`)
+    if (key !== BLOCK && nearest([BLOCK], key.toLowerCase(), 3))
+      throw new Error(`${file}:${line}: no such block; did you mean ${BLOCK}?`)
+  }
+  const block = entries.find(({ key }) => key === BLOCK)
+  const mentions = text.split('\n').filter((line) => /multi_kv_config["']?\s*:/.test(line.split('#', 1)[0]!)).length
+  if (block ? hasMore && mentions > 1 : mentions > 0)
+    onIgnored?.(`${file}: ${BLOCK} is read only at the top level of the first YAML document; move it there`)
+  if (!block || block.value.kind === 'nothing') return []
+  if (block.value.kind !== 'block')
+    throw new Error(`${file}:${block.line}: ${BLOCK} must be a block with ${KEYS.join(' or ')}`)
+  return block.value.entries().map(({ key, line, value }) => {
+    const place = `${file}:${line}: ${BLOCK}.${key}`
+    if (!KEYS.includes(key)) throw new Error(`${place} is unknown; the keys are ${KEYS.join(' and ')}`)
+    return [key, { value, place }]
+  })
+}
+
+const isUrl = (file: string): boolean => /^https?:\/\//.test(file)
+
+function readText(file: string): string {
+  // The URL is not shown, since it may contain credentials.
+  if (isUrl(file))
+    throw new Error('runtime_config.file: URLs are not supported; name a local copy with -runtime-config.file')
+  let bytes: Uint8Array
+  try {
+    bytes = readAtMost(file, MAX_RUNTIME_CONFIG_BYTES)
+    if (file.endsWith('.gz')) bytes = gunzipAtMost(bytes, MAX_RUNTIME_CONFIG_BYTES)
+  } catch (error) {
+    const reason =
+      error instanceof RangeError ? `larger than ${MAX_RUNTIME_CONFIG_BYTES} bytes` : readFailure(error, file)
+    throw new Error(`${file}: cannot be read${file.endsWith('.gz') ? ' as gzip' : ''} (${reason})`)
+  }
+  if (bytes[0] === 0x1f && bytes[1] === 0x8b) throw new Error(`${file}: is compressed, so its name must end with .gz`)
+  try {
+    // Go's decoder takes a lone CR for a line end, too.
+    return decodeTextFile(bytes, { fatal: true }).replace(/\r\n?/g, '\n')
+  } catch {
+    throw new Error(`${file}: is not UTF-8`)
+  }
 }
 
 /** Applies `multi_kv_config` now and whenever a file changes. Problems are logged. Returns a function that stops watching. */
@@ -37,16 +115,24 @@ export function watchMultiSwitch(
   log: Logger,
 ): () => void {
   let applied = '{}'
+  const warn = (error: string): void =>
+    log.warn('the runtime configuration cannot be used', {
+      files: files.filter((file) => !isUrl(file)).join(),
+      error,
+      code: 'HEARSAY_RUNTIME_CONFIG_INVALID',
+    })
   const reload = (): void => {
     try {
-      const change = readMultiSwitch(files)
+      const change = readMultiSwitch(files, warn)
       if (JSON.stringify(change) === applied) return
+      applied = ''
+      // dskit changes the mirroring even if it has no such primary store.
+      apply({ mirror: change.mirror })
       apply(change)
       applied = JSON.stringify(change)
       log.info('applied multi_kv_config', change)
     } catch (error) {
-      const fields = { files: files.join(), error: messageOf(error), code: 'HEARSAY_RUNTIME_CONFIG_INVALID' }
-      log.warn('the runtime configuration cannot be used', fields)
+      warn(messageOf(error))
     }
   }
   const stops = files.map((file) => pollFile(file, POLL_MS, reload))

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readSync, statSync, unwatchFile, watchFile } from 'node:fs'
 import { hostname } from 'node:os'
+import { gunzipSync } from 'node:zlib'
 import { isAccessDenied } from '@hearsay/runtime/internal'
 
 export const hostName = (): string => hostname()
@@ -29,6 +30,10 @@ export function readAtMost(source: string | 0, maxBytes: number): Buffer {
     if (source !== 0) closeSync(descriptor)
   }
 }
+
+/** Throws a `RangeError` when the result has more than `maxBytes`. */
+export const gunzipAtMost = (bytes: Uint8Array, maxBytes: number): Buffer =>
+  gunzipSync(bytes, { maxOutputLength: maxBytes })
 
 /** Throws when there is nothing at the path. */
 export const isRegularFile = (path: string): boolean => statSync(path).isFile()

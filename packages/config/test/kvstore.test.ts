@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Config, configNotes, configYaml, effectiveConfig, parseConfig, problemLines } from '../src/config.ts'
-import { readMultiSwitch } from '../src/runtime-config.ts'
+import { readMultiSwitch, watchMultiSwitch } from '../src/runtime-config.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-kvstore-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -83,6 +83,8 @@ distributor: {ring: {kvstore: {store: memberlist}}}`)
 
   it.each([
     ['{store: etcd}', 'etcd.endpoints must name at least one member'],
+    ['{store: consul, consul: {host: {c: 8500}}}', 'consul.host is not a valid text'],
+    ['{store: etcd, etcd: {endpoints: [a, {b: 2379}]}}', 'etcd.endpoints is not a valid list'],
     ['{store: zookeeper}', 'the store must be one of'],
     ['{store: multi, multi: {primary: consul, secondary: consul}}', 'must be two of'],
     ['{store: consul, consul: {http_client_timeout: 5}}', 'http_client_timeout is not a valid duration'],
@@ -92,6 +94,40 @@ distributor: {ring: {kvstore: {store: memberlist}}}`)
   ])("reports %s: as a note in a component's block, and as an error in its own", (block, problem) => {
     expect(configNotes(configOf(`ingester: {ring: {kvstore: ${block}}}`))).toContain(problem)
     expect(() => configOf(`ring: {kvstore: ${block}}`)).toThrow(problem.replace('the store ', ''))
+  })
+
+  it.each([
+    ['consul: {host: c, cas_retry_delay: 1s}', 'consul.cas_retry_delay'],
+    ['consul: {hostname: c}', 'consul.hostname'],
+    ['consul: "c:8500"', 'consul'],
+    ['consul: {host: c, http_client_timeout: 0s}', 'consul.http_client_timeout (the timeout cannot be turned off)'],
+    ['consul: {host: c}, etcd: {endpoints: [e]}', 'etcd.endpoints'],
+    ['consul: {host: c}, prefx: a/', 'prefx'],
+    ['etcd: {endpoints: [e], max_retries: 3}', 'etcd.max_retries'],
+    ['etcd: {endpoints: [e], tls_min_version: VersionTLS13}', 'etcd.tls_min_version'],
+    ['etcd: {endpoints: [e], tls_ca_path: ca.pem}', 'etcd.tls_ca_path'],
+    ['etcd: {endpoints: [e], username: u}', 'etcd.username'],
+  ])('names what has no effect in %s', (block, setting) => {
+    const yaml = `ingester: {ring: {kvstore: {store: ${block.split(':')[0]}, ${block}}}}`
+    expect(configOf(yaml).ignored).toEqual([`ingester.ring.kvstore.${setting}`])
+  })
+
+  it('names the address in a block without a store, and skipped verification beside a CA', () => {
+    const etcd = `{endpoints: [e], tls_enabled: true, tls_ca_path: ${fileWith('ca')}, tls_insecure_skip_verify: true}`
+    const { ignored } = configOf(`
+ingester: {ring: {kvstore: {consul: {host: c}}}}
+distributor: {ring: {kvstore: {store: etcd, etcd: ${etcd}}}}`)
+    expect(ignored).toEqual([
+      'ingester.ring.kvstore.consul.host',
+      'distributor.ring.kvstore.etcd.tls_insecure_skip_verify (certificates are always verified)',
+    ])
+  })
+
+  it("names Go's variables for proxies and certificates only where they would apply", () => {
+    const ignoredFor = (host: string) =>
+      configOf('', ['-ring.store=consul', `-consul.hostname=${host}`], { HTTPS_PROXY: 'p', SSL_CERT_FILE: 'f' }).ignored
+    expect(ignoredFor('c:8500')).toEqual([])
+    expect(ignoredFor('https://c:8501').join()).toMatch(/^HTTPS_PROXY .*,SSL_CERT_FILE .*NODE_EXTRA_CA_CERTS/)
   })
 
   it('prints no secret', () => {
@@ -130,6 +166,23 @@ describe('the runtime configuration', () => {
     ])
     expect(readMultiSwitch(runtimeConfigFiles)).toEqual({ primary: 'memberlist', mirror: false })
   })
+
+  it('refuses a URL by name, without showing it', () => {
+    const warnings: unknown[] = []
+    const log = { debug() {}, info() {}, error() {}, warn: (...line: unknown[]) => void warnings.push(line) }
+    watchMultiSwitch(['https://u:s3cret@config.invalid/runtime.yaml'], () => {}, log)()
+    expect(JSON.stringify(warnings)).toContain('URLs are not supported')
+    expect(JSON.stringify(warnings)).not.toContain('s3cret')
+  })
+
+  it.each(['a: 1\n---\nmulti_kv_config: {primary: etcd}', 'overrides:\n  multi_kv_config: {primary: etcd}'])(
+    'reports the misplaced block in %j',
+    (text) => {
+      const problems: string[] = []
+      expect(readMultiSwitch([fileWith(text)], (problem) => problems.push(problem))).toEqual({})
+      expect(problems).toEqual([expect.stringContaining('only at the top level of the first YAML document')])
+    },
+  )
 
   it('names the line of a syntax error without quoting the file', () => {
     const file = fileWith('a: 1\nkey: "s3cret" x\n')

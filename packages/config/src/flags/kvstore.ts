@@ -23,7 +23,7 @@ export const kvstoreFlags = flagGroup('Rings in etcd or Consul (in a file: the k
     'collectors/',
   ),
   'consul.hostname': setting(text, 'Address of Consul; https://host:port for TLS', 'localhost:8500'),
-  'consul.acl-token': setting(secretText, 'ACL token for Consul', 'the variable CONSUL_HTTP_TOKEN'),
+  'consul.acl-token': setting(secretText, 'ACL token for Consul', 'CONSUL_HTTP_TOKEN_FILE or CONSUL_HTTP_TOKEN'),
   'consul.client-timeout': setting(textAs('duration'), 'Timeout for a request to Consul', '5s'),
   'consul.consistent-reads': setting(boolText, "Watch rings on Consul's leader only"),
   'consul.watch-rate-limit': setting(textAs('number'), 'Blocking queries per second of each watch; 0: no limit', '1'),

@@ -1,6 +1,6 @@
 /** The key-value endpoints of Consul's HTTP API. */
 import { messageOf, withTimeout } from '@hearsay/runtime/internal'
-import type { KeyState, Scope, Snapshot } from '../backend.ts'
+import { covers, type KeyState, type Scope, type Snapshot } from '../backend.ts'
 import { RingStoreError } from '../errors.ts'
 import { clock, type HttpClient, type HttpResponse } from '../system.ts'
 
@@ -19,19 +19,33 @@ export interface ReadOptions {
 
 interface ApiSettings {
   readonly name: string
+  /** Precedes `/v1`. Empty, or a path without a trailing slash. */
+  readonly basePath: string
   readonly token: string | undefined
+  readonly namespace: string | undefined
+  readonly partition: string | undefined
   readonly timeoutMs: number
 }
 
 export class ConsulApi {
   readonly name: string
-  readonly #http: HttpClient
+  readonly #http: Pick<HttpClient, 'send' | 'close'>
+  readonly #basePath: string
+  /** Query parameters of every request. */
+  readonly #tenancy: readonly string[]
   readonly #token: string | undefined
   readonly #timeoutMs: number
 
-  constructor(http: HttpClient, { name, token, timeoutMs }: ApiSettings) {
+  constructor(
+    http: Pick<HttpClient, 'send' | 'close'>,
+    { name, basePath, token, namespace, partition, timeoutMs }: ApiSettings,
+  ) {
     this.name = name
     this.#http = http
+    this.#basePath = basePath
+    this.#tenancy = Object.entries({ ns: namespace, partition }).flatMap(([parameter, value]) =>
+      value ? [String(new URLSearchParams({ [parameter]: value }))] : [],
+    )
     this.#token = token
     this.#timeoutMs = timeoutMs
   }
@@ -43,9 +57,10 @@ export class ConsulApi {
     const response = await this.#send(name, query.filter(Boolean).join('&'), undefined, waitMs, signal)
     if (response.status !== 200 && response.status !== 404) throw this.#failure(name, response)
     // Without the header, a 404 is that of a proxy or another server, and does not mean that the ring is gone.
-    const revision = Number(response.headers['x-consul-index'] ?? Number.NaN)
+    const header = String(response.headers['x-consul-index'])
+    const revision = /^\d+$/.test(header) ? Number(header) : Number.NaN
     const states = response.status === 404 ? [] : statesOf(response.text)
-    if (!Number.isSafeInteger(revision) || revision < 0 || !states) throw this.#notConsul()
+    if (!Number.isSafeInteger(revision) || !states?.every(({ key }) => covers(scope, key))) throw this.#notConsul()
     return { revision, states }
   }
 
@@ -69,9 +84,10 @@ export class ConsulApi {
     waitMs: number,
     signal: AbortSignal,
   ): Promise<TextResponse> {
+    const parameters = [query, ...this.#tenancy].filter(Boolean).join('&')
     const call = {
       method: body ? 'PUT' : 'GET',
-      path: `/v1/kv/${pathOf(key)}${query && `?${query}`}`,
+      path: `${this.#basePath}/v1/kv/${pathOf(key)}${parameters && `?${parameters}`}`,
       headers: this.#token ? { 'x-consul-token': this.#token } : {},
       body,
       maxResponseBytes: MAX_RESPONSE_BYTES,
@@ -135,19 +151,31 @@ function pathOf(key: string): string {
   return key.split('/').map(encodeURIComponent).join('/')
 }
 
+interface Entry {
+  readonly Key: string
+  readonly Value: string | null
+  readonly ModifyIndex: number
+}
+
+/** Node.js skips characters that are not base64, and would decode a value that was never stored. */
+const isEntry = ({ Key, Value, ModifyIndex }: Entry): boolean =>
+  typeof Key === 'string' &&
+  (Value === null || (typeof Value === 'string' && !/[^A-Za-z0-9+/=]/.test(Value))) &&
+  Number.isSafeInteger(ModifyIndex) &&
+  ModifyIndex >= 0
+
 /** `undefined`: the text is not a list of Consul's entries. */
 function statesOf(text: string): readonly KeyState[] | undefined {
   try {
-    const entries: readonly { Key: string; Value: string | null; ModifyIndex: number }[] = JSON.parse(text)
-    if (!entries.every(({ Key, ModifyIndex }) => typeof Key === 'string' && Number.isSafeInteger(ModifyIndex)))
-      return undefined
+    const entries: readonly Entry[] = JSON.parse(text)
+    if (!entries.every(isEntry)) return undefined
     return (
       entries
         // Consul's UI creates a folder as an empty key.
         .filter(({ Key, Value }) => Value !== null || !Key.endsWith('/'))
         .map(({ Key, Value, ModifyIndex }) => ({
           key: Key,
-          bytes: Buffer.from(String(Value ?? ''), 'base64'),
+          bytes: Buffer.from(Value ?? '', 'base64'),
           revision: ModifyIndex,
         }))
     )
