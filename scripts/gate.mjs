@@ -63,7 +63,7 @@ const nightly = [
   { name: 'demo in a terminal', run: 'node tests/terminal/demo.mjs', lane: 'waiting' },
   {
     name: 'fuzz',
-    run: 'npm run -s fuzz -- --packets 10000000 --chunks 1000000 --connections 200000',
+    run: 'npm run -s fuzz -- --packets 10000000 --chunks 1000000 --connections 200000 --responses 50000',
     smoke: 'npm run -s fuzz',
     lane: 'computing',
   },

@@ -71,7 +71,8 @@ export async function* watchKeys(
             break
           }
           if (changes.length === 0 || signal.aborted) continue
-          revision = changes.at(-1)!.entry.modRevision
+          // Not that of the last change: if they are out of order, a resumed watch would repeat one.
+          revision = changes.reduce((highest, { entry }) => Math.max(highest, entry.modRevision), known)
           yield { type: 'changes', revision, changes }
         }
       }

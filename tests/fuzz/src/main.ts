@@ -3,7 +3,9 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { toHex } from '@hearsay/encoding'
 import { runConnections } from './connection-stage.ts'
+import { runConsul } from './consul-stage.ts'
 import { runCosts } from './cost-stage.ts'
+import { runEtcd } from './etcd-stage.ts'
 import { Finding } from './finding.ts'
 import { runMembers } from './member-stage.ts'
 import { type Options, readOptions, type Stage, usage } from './options.ts'
@@ -79,7 +81,7 @@ async function runStage(stage: Stage, options: Options, seed: number, untilMs: n
 
 async function linesOf(
   stage: Stage,
-  { packets, chunks, connections, values, deep }: Options,
+  { packets, chunks, connections, values, responses, deep }: Options,
   common: Omit<StageOptions, 'count'>,
 ): Promise<readonly string[]> {
   switch (stage) {
@@ -97,6 +99,10 @@ async function linesOf(
       return runStores({ ...common, count: Math.ceil(packets * deep) })
     case 'members':
       return runMembers({ ...common, count: Math.ceil(packets * deep) })
+    case 'etcd':
+      return runEtcd({ ...common, count: responses })
+    case 'consul':
+      return runConsul({ ...common, count: responses })
     case 'costs': {
       const { lines, findings } = runCosts(real, common.seed)
       for (const line of lines) common.say(line)
@@ -112,6 +118,8 @@ function report({ kind, message, evidence, cause }: Finding, seed: number, stage
   say(`  again: npm run fuzz -- --seed ${seed} --only ${stage}`)
   if (!evidence) return
   const hex = toHex(evidence.input)
+  // `--replay` reads only what members send.
+  if (stage === 'etcd' || stage === 'consul') return say(`  ${evidence.as}: ${hex}`)
   if (evidence.input.length <= MAX_PRINTED_BYTES) return say(`  ${evidence.as}: npm run fuzz -- --replay ${hex}`)
   mkdirSync(folder, { recursive: true })
   const path = join(folder, `${kind}-${evidence.input.length}-${hex.slice(0, 8)}${hex.slice(-8)}.hex`)

@@ -2,7 +2,18 @@
 import { parseArgs } from 'node:util'
 
 /** Parts of a run. */
-export const stages = ['packets', 'streams', 'connections', 'values', 'topics', 'stores', 'members', 'costs'] as const
+export const stages = [
+  'packets',
+  'streams',
+  'connections',
+  'values',
+  'topics',
+  'stores',
+  'members',
+  'etcd',
+  'consul',
+  'costs',
+] as const
 /** See {@link stages}. */
 export type Stage = (typeof stages)[number]
 
@@ -12,6 +23,7 @@ export interface Options {
   readonly chunks: number
   readonly connections: number
   readonly values: number
+  readonly responses: number
   /** Packets that go to whole members, and messages that go to stores, for each that is only decoded. */
   readonly deep: number
   readonly seed: number
@@ -29,6 +41,7 @@ export const usage = `npm run fuzz -- [options]
   --chunks M     hostile pieces of streams to read (50000)
   --connections C  hostile connections to a member (10000)
   --values V     values, and frames of topics, to encode, damage and decode (30000)
+  --responses R  responses of etcd, and of Consul (2000)
   --deep SHARE   packets against whole members, for each that is decoded (0.03)
   --seed S       of the first round (1)
   --minutes T    further rounds, each with the next seed, until the time is over
@@ -45,6 +58,7 @@ export function readOptions(args: readonly string[]): Options {
       chunks: { type: 'string', default: '50000' },
       connections: { type: 'string', default: '10000' },
       values: { type: 'string', default: '30000' },
+      responses: { type: 'string', default: '2000' },
       deep: { type: 'string', default: '0.03' },
       seed: { type: 'string', default: '1' },
       minutes: { type: 'string' },
@@ -64,6 +78,7 @@ export function readOptions(args: readonly string[]): Options {
     chunks: number('chunks', values.chunks),
     connections: number('connections', values.connections),
     values: number('values', values.values),
+    responses: number('responses', values.responses),
     deep: number('deep', values.deep),
     seed: number('seed', values.seed),
     minutes: values.minutes === undefined ? undefined : number('minutes', values.minutes),
