@@ -73,8 +73,13 @@ export class GoPeer {
     this.address = event.address ?? ''
   }
 
-  protected static spawn(program: string, args: readonly string[], options?: GoBuildOptions): ChildProcess {
-    return spawn(goBinary(program, options), args, { stdio: ['pipe', 'pipe', 'inherit'] })
+  protected static spawn(
+    program: string,
+    args: readonly string[],
+    options?: GoBuildOptions,
+    env?: NodeJS.ProcessEnv,
+  ): ChildProcess {
+    return spawn(goBinary(program, options), args, { stdio: ['pipe', 'pipe', 'inherit'], env })
   }
 
   /** Asks and waits; rejects with what Go calls the error, and when the process ends. */

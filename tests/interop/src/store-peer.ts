@@ -14,8 +14,9 @@ const CANCELLED_HEARTBEAT = /context canceled|failed to write to the KV store, s
 export class StorePeer extends GoPeer {
   #complaintsBeforeLeave = Number.POSITIVE_INFINITY
 
-  static async start(flags: readonly string[]): Promise<StorePeer> {
-    const peer = new StorePeer(GoPeer.spawn('dskit-peer', ['stores', ...flags]))
+  /** `environment` is all that the process gets, since Consul's client reads several variables. */
+  static async start(flags: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<StorePeer> {
+    const peer = new StorePeer(GoPeer.spawn('dskit-peer', ['stores', ...flags], {}, environment))
     await peer.ready()
     return peer
   }
@@ -60,6 +61,16 @@ export class StorePeer extends GoPeer {
   /** Applies `multi_kv_config`. */
   switchTo({ primary, mirror }: { readonly primary?: string; readonly mirror?: boolean }): Promise<void> {
     return this.ask('switch', { store: primary, mirror })
+  }
+
+  /** Loads runtime configuration files, and returns their `multi_kv_config`. */
+  runtimeConfig(files: readonly string[]): Promise<{ readonly primary?: string; readonly mirror?: boolean }> {
+    return this.ask('runtimeConfig', { files })
+  }
+
+  /** Writes a value of Mimir's HA tracker. */
+  electReplica(key: string, replica: string): Promise<void> {
+    return this.ask('electReplica', { key, instance: replica })
   }
 
   /** Edits an existing instance `count` times. Returns the milliseconds until a second client saw each edit. */

@@ -22,15 +22,16 @@ import (
 
 // storeRequest is one command for a peer whose rings are in the store that its flags select.
 type storeRequest struct {
-	Command   string `json:"command"`
-	Key       string `json:"key"`
-	Instance  string `json:"instance"`
-	Partition int32  `json:"partition"`
-	Count     int    `json:"count"`
-	PeriodMs  int    `json:"periodMs"`
-	Port      int    `json:"port"`
-	Store     string `json:"store"`
-	Mirror    *bool  `json:"mirror"`
+	Command   string   `json:"command"`
+	Key       string   `json:"key"`
+	Instance  string   `json:"instance"`
+	Partition int32    `json:"partition"`
+	Count     int      `json:"count"`
+	PeriodMs  int      `json:"periodMs"`
+	Port      int      `json:"port"`
+	Store     string   `json:"store"`
+	Mirror    *bool    `json:"mirror"`
+	Files     []string `json:"files"`
 }
 
 type storePeer struct {
@@ -93,6 +94,10 @@ func (p *storePeer) do(ctx context.Context, r storeRequest) (any, error) {
 			each <- kv.MultiRuntimeConfig{PrimaryStore: r.Store, Mirroring: r.Mirror}
 		}
 		return nil, nil
+	case "runtimeConfig":
+		return readRuntimeConfig(ctx, r.Files)
+	case "electReplica":
+		return nil, p.electReplica(ctx, r)
 	case "measure":
 		return p.measure(ctx, r)
 	}
@@ -128,6 +133,17 @@ func (p *storePeer) join(ctx context.Context, r storeRequest) (err error) {
 		time.Sleep(10 * time.Millisecond)
 	}
 	return nil
+}
+
+// electReplica writes what Mimir's HA tracker keeps for one cluster of a tenant.
+func (p *storePeer) electReplica(ctx context.Context, r storeRequest) error {
+	client, err := kv.NewClient(p.config, replicaCodec(), nil, p.logger)
+	if err != nil {
+		return err
+	}
+	return client.CAS(ctx, r.Key, func(any) (any, bool, error) {
+		return &replica{Replica: r.Instance, ReceivedAt: time.Now().UnixMilli()}, true, nil
+	})
 }
 
 func (p *storePeer) ownPartition(ctx context.Context, r storeRequest) error {
