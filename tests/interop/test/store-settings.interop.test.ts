@@ -56,7 +56,7 @@ describe.each(['etcd', 'consul'] as const)('other keys in %s', (store) => {
   it('neither shows nor reports what Loki, Mimir and Tempo keep beside their rings', async () => {
     await using go = await peerFor('loki/')
     await servers[store].put('loki/usagestats_token', seed)
-    // The bytes of "p1" are also a valid protobuf field, so that value can be decoded as a ring.
+    // The bytes of "p1" are also a valid protobuf field, so that value resembles a ring with one entry.
     for (const replica of ['prometheus-0', 'p1']) await go.electReplica(`ha-tracker/tenant/${replica}`, replica)
     await go.electReplica('ha-tracker/tenant/ring', 'a')
     await go.join('ring', 'ingester-0')
