@@ -21,12 +21,16 @@ export type AdminKv = Pick<
 /** A snapshot of a ring. */
 export type AdminRingView = Pick<RingView, 'wallNow' | 'instances' | 'zones' | 'tokenCount' | 'owner' | 'ownership'>
 
-export interface AdminRing extends Pick<Ring, 'replicas' | 'forget' | 'participation' | 'shutdown'> {
+export interface AdminRing
+  extends Pick<Ring, 'replicas' | 'forget' | 'participation' | 'shutdown'>,
+    Partial<Pick<Ring, 'reading'>> {
   /** Returns a snapshot. With `followsMembership`, instances whose process is known to be dead count as unhealthy. */
   view(reading?: {
     readonly followsMembership?: boolean | undefined
     readonly zoneAwareness?: boolean | undefined
-  }): AdminRingView
+    readonly replicationFactor?: number | undefined
+    readonly heartbeatTimeoutMs?: number | undefined
+  }): AdminRingView & Partial<Pick<RingView, 'shard'>>
 }
 
 export interface AdminPartitionRing {

@@ -2,10 +2,13 @@
 import { type Config, type Environment, nodeOptions, parseConfig } from '@hearsay/config'
 import { parseDuration } from '@hearsay/config/internal'
 import type { Logger, ObserveOptions } from '@hearsay/node'
+import { fetchConfigPage, isUrl, withoutUnusedStores } from './config-page.ts'
 import { CommandError, exitCodes } from './errors.ts'
+import { printable } from './output.ts'
+import { type RingFlags, type RingOverrides, ringOverrides } from './ring-settings.ts'
 
 /** Options as commander gives them. */
-export interface ConnectionFlags {
+export interface ConnectionFlags extends RingFlags {
   readonly label?: string
   readonly key?: readonly string[]
   readonly keyFile?: string
@@ -30,44 +33,54 @@ const silent: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 export interface Connection {
   /** Those of the command line, or else of the configuration. May be empty. */
   readonly seeds: readonly string[]
+  /** Whether the command line named the seeds. */
+  readonly hasOwnSeeds: boolean
   readonly config: Config
+  readonly overrides: RingOverrides
   readonly options: MemberOptions & { readonly timeoutMs: number }
 }
 
 type MemberOptions = Pick<ObserveOptions, 'label' | 'encryptionKeys' | 'tls' | 'transport'>
 
-/** Throws a {@link CommandError} for wrong flags or a wrong file. */
-export function connectionOf(
+/** Rejects with a {@link CommandError} for invalid flags, or a configuration that is invalid or cannot be read. */
+export async function connectionOf(
   seeds: readonly string[],
   flags: ConnectionFlags,
   environment: Environment = {},
-): Connection {
+): Promise<Connection> {
   const timeoutMs = parseDuration(flags.timeout)
   if (!timeoutMs || timeoutMs < 0)
     throw new CommandError(`--timeout: ${JSON.stringify(flags.timeout)} is not a duration such as 10s`, exitCodes.usage)
-  const config = configured(flags, environment)
+  const overrides = ringOverrides(flags)
+  const page = flags.config && isUrl(flags.config) ? await fetchConfigPage(flags.config, timeoutMs) : undefined
+  const config = configured(flags, environment, page)
   return {
     seeds: seeds.length > 0 ? seeds : config.values['memberlist.join'],
+    hasOwnSeeds: seeds.length > 0,
     config,
+    overrides,
     options: { ...memberOptions(config), timeoutMs },
   }
 }
 
-function configured(flags: ConnectionFlags, environment: Environment): Config {
-  // A variable in a file is always replaced by its value.
-  const expand = flags.config === undefined ? [] : ['-config.expand-env=true']
+function configured(flags: ConnectionFlags, environment: Environment, page: string | undefined): Config {
+  // A variable in a file is always replaced by its value. A page is already expanded, and must not read this machine's variables.
+  const expand = flags.config === undefined ? [] : [`-config.expand-env=${page === undefined}`]
   const given = Object.entries(sameAs).flatMap(([name, flag]) =>
     [flags[name as keyof typeof sameAs] ?? []].flat().map((value) => `-${flag}=${value}`),
   )
   // A file with TLS is most often one of Mimir, Loki or Tempo. Of the profile, nothing but the transport matters here.
-  const request = parseConfig([...given, ...expand], environment, 'mimir')
-  if (request.kind === 'run') return request.config
+  const request = parseConfig([...given, ...expand], environment, 'mimir', page)
+  if (request.kind === 'run') return withoutUnusedStores(request.config)
   const problems = request.kind === 'invalid' ? request.problems : []
   const named = (flag: string): string => {
     const own = Object.entries(sameAs).find(([, same]) => `-${same}` === flag)?.[0]
     return own ? `--${own.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}` : flag
   }
-  throw new CommandError(problems.map(({ flag, message }) => `${named(flag)}: ${message}`).join('; '), exitCodes.usage)
+  throw new CommandError(
+    printable(problems.map(({ flag, message }) => `${named(flag)}: ${message}`).join('; ')),
+    exitCodes.usage,
+  )
 }
 
 function memberOptions(config: Config): MemberOptions {

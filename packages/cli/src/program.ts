@@ -1,7 +1,7 @@
 /** `hearsay`: its commands and options, from the arguments to the exit status. */
 
 import type { Environment } from '@hearsay/config'
-import { profileNames, readToken } from '@hearsay/config/internal'
+import { productNames, profileNames, readToken } from '@hearsay/config/internal'
 import { Argument, Command, CommanderError, Option } from 'commander'
 import {
   followEvents,
@@ -141,6 +141,8 @@ function build(io: CliIo, end: (status: number) => void): Command {
       new Option('--op <operation>', 'operation type').choices(['write', 'write-no-extend', 'read', 'reporting']),
     )
     .option('--rf <count>', 'replication factor')
+    .option('--heartbeat-timeout <duration>', "the servers' heartbeat timeout")
+    .option('--shard-size <count>', "the tenant's number of ingesters in Mimir; 0 for all")
     .addOption(new Option('--zone-aware <bool>', 'place replicas in different zones').choices(['true', 'false']))
     .action(api((client, view, [ring, key], own: LookupOptions) => lookup(client, ring!, key, own, view)))
   program
@@ -237,10 +239,18 @@ function addClusterCommands(
   withConnection(program.command('doctor [seed...]'), '3s')
     .description('query every member of a cluster without joining it, and report faults with their remedies')
     .option('--ring <key>', 'a ring that must exist; repeatable', collect)
+    .addOption(new Option('--product <name>', 'product whose ring defaults apply').choices(productNames))
+    .option('--heartbeat-timeout <duration>', "the servers' heartbeat timeout, or RING=DURATION; repeatable", collect)
+    .option('--replication-factor <count>', "the servers' replication factor, or RING=COUNT; repeatable", collect)
+    .option('--zone-aware <bool>', 'whether replicas are in different zones, or RING=BOOL; repeatable', collect)
     .addHelpText('after', doctorHelp)
     .action(async (seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<DoctorFlags & GlobalOptions>()
-      const { output, status } = await doctor(connectionOf(seeds, options, io.environment), options, viewOf(options))
+      const { output, status } = await doctor(
+        await connectionOf(seeds, options, io.environment),
+        options,
+        viewOf(options),
+      )
       io.stdout(output)
       end(status)
     })
@@ -249,7 +259,7 @@ function addClusterCommands(
     .addHelpText('after', observeHelp)
     .action(async (seeds: string[], _: object, self: Command) => {
       const options = self.optsWithGlobals<ConnectionFlags & GlobalOptions>()
-      io.stdout(await observeCommand(connectionOf(seeds, options, io.environment), viewOf(options)))
+      io.stdout(await observeCommand(await connectionOf(seeds, options, io.environment), viewOf(options)))
     })
   withConnection(program.command('forget <ring> <instance> [seed...]'), '3s')
     .description('remove a permanently stopped instance from a ring; uses a daemon unless a seed or --config is given')
@@ -261,7 +271,7 @@ function addClusterCommands(
       const isDirect =
         seeds.length > 0 ||
         Object.keys(self.opts()).some((name) => name !== 'force' && self.getOptionValueSource(name) === 'cli')
-      if (isDirect) await forget(connectionOf(seeds, options, io.environment), request)
+      if (isDirect) await forget(await connectionOf(seeds, options, io.environment), request)
       else await forgetThroughDaemon(clientOf(options, io), request)
       io.stdout(forgottenText(request, viewOf(options)))
     })
@@ -279,12 +289,13 @@ const withConnection = (command: Command, timeout: string): Command =>
         'tcp',
       ]),
     )
-    .option('--config <file>', "a member's YAML file, for its seeds, label, keys, TLS and ring settings")
+    .option('--config <file>', "a member's YAML file or /config URL, for its seeds, label, keys, TLS and ring settings")
     .option('--timeout <duration>', 'timeout for each address', timeout)
 
 const doctorHelp = `
-doctor is read-only and leaves no trace in the member list. Without --config, rings are
-checked with a heartbeat timeout of one minute and a replication factor of 3.
+doctor is read-only and leaves no trace in the member list. Pass the URL of a server's
+/config page as --config: unlike the file, it includes the server's flags. Ring settings
+that neither --config nor an option provides are assumed, and the report names them.
 
 Exit status: 0 when there are only notes, 5 for a finding, 1 when no member answers.`
 

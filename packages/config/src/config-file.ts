@@ -52,18 +52,20 @@ export const noConfigFile: ConfigFile = {
 /**
  * Reads a file. Never throws: problems come back, each with its line. `environment`: the variables that replace `${NAME}` and `$NAME`; without
  * it, a variable in the file is a problem. `repairs`: whether unusual line ends and spaces are read as ordinary ones.
+ * `fileText`: the content, if it has already been read.
  */
 export function readConfigFile(
   file: string,
   table: FlagTable,
   environment: Environment | undefined,
   repairs = true,
+  fileText?: string,
 ): ConfigFile {
-  const read = readText(file)
+  const read = fileText === undefined ? readText(file) : { text: fileText }
   if ('problem' in read) return { ...noConfigFile, problems: [{ flag: '-config.file', message: read.problem }] }
   const { text: written, oddSpaceLine } = repairs ? repairWhitespace(read.text) : { ...read, oddSpaceLine: undefined }
   const { text, missing } = environment ? expandVariables(written, environment) : { text: written, missing: [] }
-  const { root, hasMore, problems, lineOf } = readYaml(text)
+  const { root, hasMore, problems, lineOf } = readYaml(withoutPageHeading(text))
   const place = (line: number, path: string) => [`${file}:${line}`, path].filter(Boolean).join(': ')
   const missingOn = ({ line, lastLine }: Pick<Entry, 'line' | 'lastLine'>) =>
     missing.filter(({ offset }) => line <= lineOf(offset) && lineOf(offset) <= lastLine)
@@ -98,6 +100,9 @@ export function readConfigFile(
     ignored: hasMore ? [...ignored, 'further documents'] : ignored,
   }
 }
+
+/** Tempo's configuration page starts with a line that names it. Line numbers and offsets stay the same. */
+const withoutPageHeading = (text: string): string => text.replace(/^G(?=ET \/status\/config\n)/, '#')
 
 function readText(file: string): { readonly text: string } | { readonly problem: string } {
   let bytes: Uint8Array | undefined

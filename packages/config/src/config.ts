@@ -32,7 +32,8 @@ import { flags, profileNames, type Values } from './flags/flags.ts'
 import { kvstoreFlags } from './flags/kvstore.ts'
 import { tlsVersions } from './flags/memberlist.ts'
 import { kvstoreNote, readKvstores } from './kvstore.ts'
-import { type ComponentRing, componentRings, isFlagOfMimir, otherNames } from './mimir.ts'
+import { type ComponentRing, componentRings, isFlagOfMimir, otherNames, serverSettings } from './mimir.ts'
+import type { ServerSettings } from './products.ts'
 import { type ConfiguredKeys, configuredKeys, readToken, withoutKey } from './secrets.ts'
 import { hostName, randomSuffix } from './system.ts'
 import { WHITESPACE_CODE } from './whitespace.ts'
@@ -54,6 +55,8 @@ export interface Config {
   readonly warnings?: readonly ConfigWarning[] | undefined
   /** Settings for reading other components' rings, taken from their blocks in a shared file. */
   readonly rings: readonly ComponentRing[]
+  /** How the distributors route writes, if the file belongs to Mimir, Loki or Tempo. */
+  readonly servers?: ServerSettings | undefined
   /** The `kvstore` blocks that select a store. A ring uses the first block that matches its key, or the gossip store if none does. */
   readonly kvstores?: readonly KvstoreSettings[] | undefined
   /** The first of `kvstores` that selects etcd, Consul or `multi`. */
@@ -96,12 +99,18 @@ Durations are written as 200ms, 30s or 1m30s. Exit status: 0 after leaving, 1 if
  *
  * @param environment Environment variables to read. Default: none.
  * @param usualProfile The profile to use when none is selected.
+ * @param fileText The content of `-config.file`, if the caller has already read it.
  */
-export function parseConfig(argv: readonly string[], environment: Environment = {}, usualProfile?: Profile): Request {
-  const { request, isRepaired } = readRequest(argv, environment, usualProfile, true)
+export function parseConfig(
+  argv: readonly string[],
+  environment: Environment = {},
+  usualProfile?: Profile,
+  fileText?: string,
+): Request {
+  const { request, isRepaired } = readRequest(argv, environment, usualProfile, true, fileText)
   if (request.kind !== 'invalid' || !isRepaired) return request
   // Odd whitespace can hide mistakes. A file that is valid as long as they are hidden starts a member, as in earlier releases.
-  const { request: literal } = readRequest(argv, environment, usualProfile, false)
+  const { request: literal } = readRequest(argv, environment, usualProfile, false, fileText)
   if (literal.kind !== 'run') return request
   const { flag, message } = request.problems.find((problem) => problem.message !== profileHint)!
   const warning: ConfigWarning = {
@@ -117,6 +126,7 @@ function readRequest(
   environment: Environment,
   usualProfile: Profile | undefined,
   repairs: boolean,
+  fileText: string | undefined,
 ): { readonly request: Request; readonly isRepaired?: boolean } {
   const line = readCommandLine(argv)
   const isSet = (...names: string[]) =>
@@ -124,7 +134,7 @@ function readRequest(
   if (isSet('help', 'h')) return { request: { kind: 'help', text: helpText(flags, profileNames, intro) } }
   if (isSet('version')) return { request: { kind: 'version' } }
   const variables = readEnvironment(flags, environment)
-  const file = configFile([variables.assignments, line.assignments], environment, repairs)
+  const file = configFile([variables.assignments, line.assignments], environment, repairs, fileText)
   const sources = [file.assignments, variables.assignments, line.assignments]
   const profileText = sources.flat().findLast(({ name }) => name === 'profile')?.text
   // The profile stays the usual one: with such a file, too, there are clusters of hearsay alone.
@@ -154,6 +164,7 @@ function readRequest(
     ignored: [...new Set(ignored)],
     warnings: file.warnings.filter(({ flag }) => !overrides.some(({ name }) => name === flag)),
     rings,
+    servers: serverSettings(file.root),
     kvstores: stores.blocks,
     kvstore: stores.blocks.find(({ store }) => store !== 'memberlist'),
     runtimeConfigFiles: stores.runtimeConfigFiles,
@@ -190,12 +201,23 @@ function readCommandLine(argv: readonly string[]): ReturnType<typeof readArgumen
 }
 
 /** The configuration file that arguments or variables name. */
-function configFile(sources: readonly (readonly Assignment[])[], environment: Environment, repairs: boolean) {
+function configFile(
+  sources: readonly (readonly Assignment[])[],
+  environment: Environment,
+  repairs: boolean,
+  fileText: string | undefined,
+) {
   const table = { 'config.file': flags['config.file'], 'config.expand-env': flags['config.expand-env'] }
   // Problems of these two flags are reported with those of all others.
   const { values } = resolveFlags(table, sources, 'lan')
   if (values['config.file'] === '') return noConfigFile
-  return readConfigFile(values['config.file'], flags, values['config.expand-env'] ? environment : undefined, repairs)
+  return readConfigFile(
+    values['config.file'],
+    flags,
+    values['config.expand-env'] ? environment : undefined,
+    repairs,
+    fileText,
+  )
 }
 
 /**

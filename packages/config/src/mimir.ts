@@ -1,6 +1,8 @@
 /** What Mimir, Loki and Tempo have in their flags and files, and hearsayd does not: a shared configuration may contain it. */
 import type { Value } from './config-file.ts'
-import { bool, duration, integer, type Kind, list } from './flags/kinds.ts'
+import { duration, integer, type Kind, list } from './flags/kinds.ts'
+import { yamlBool } from './kvstore-block.ts'
+import { productDefaults, productOfFile, type ServerSettings } from './products.ts'
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/))
 
@@ -112,6 +114,7 @@ export const ringBlocks: readonly (readonly [path: string, key: string, replicas
   ['store_gateway.sharding_ring', 'collectors/store-gateway'],
   ['compactor.sharding_ring', 'collectors/compactor', 1],
   ['compactor.compactor_ring', 'collectors/compactor', 1],
+  ['compactor.ring', 'collectors/compactor', 1],
   ['querier.ring', 'collectors/querier', 1],
   ['query_scheduler.ring', 'collectors/query-scheduler', 1],
   ['query_scheduler.scheduler_ring', 'collectors/scheduler', 2],
@@ -142,6 +145,7 @@ export function componentRings(root: Value, isOfMimir: boolean): readonly Compon
   // With one of these keys, Loki gives all rings the store of its common block, and so one prefix.
   const isShared = ['ring', 'instance_addr', 'instance_interface_names'].some((key) => has(root, `common.${key}`))
   const sharedPrefix = isShared ? (textAt(root, 'common.ring.kvstore.prefix') ?? 'collectors/') : undefined
+  const product = productOfFile((path) => valueAt(root, path))
   const rings = new Map<string, ComponentRing>()
   for (const [path, usualKey, replicas] of ringBlocks) {
     if (isShared && usualKey === RULERS_OF_MIMIR) continue
@@ -149,8 +153,9 @@ export function componentRings(root: Value, isOfMimir: boolean): readonly Compon
     const prefix = textAt(block, 'kvstore.prefix') ?? sharedPrefix
     const key = prefix === undefined ? usualKey : prefix + usualKey.replace(/^.*\//, '')
     const isMentioned = block.kind !== 'nothing'
-    if (!isMentioned && (rings.has(key) || !(isOfMimir || has(root, 'common')))) continue
+    if (!isMentioned && (rings.has(key) || !(isOfMimir || product === 'tempo' || has(root, 'common')))) continue
     const options = {
+      ...productDefaults(product, usualKey),
       ...common,
       ...(replicationFactor !== undefined && hasCommonReplicas.has(usualKey) && { replicationFactor }),
       ...ringOptions(block),
@@ -159,6 +164,22 @@ export function componentRings(root: Value, isOfMimir: boolean): readonly Compon
     if (Object.keys(options).length > 0) rings.set(key, { ...options, key })
   }
   return [...rings.values()]
+}
+
+/** How the distributors of a file route writes; `undefined` if it is not a file of Mimir, Loki or Tempo. */
+export function serverSettings(root: Value): ServerSettings | undefined {
+  const product = productOfFile((path) => valueAt(root, path))
+  if (!product && !isFileOfMimir(root)) return undefined
+  // During a migration, Mimir and Loki write to both partitions and ingesters.
+  const writesToIngesters =
+    readAt(root, yamlBool, 'distributor.ingester_writes_enabled') ??
+    (readAt(root, yamlBool, 'ingest_storage.migration.distributor_send_to_ingesters_enabled') || undefined)
+  return {
+    product,
+    ingestStorage:
+      writesToIngesters === undefined ? readAt(root, yamlBool, 'ingest_storage.enabled') : !writesToIngesters,
+    shardSize: readAt(root, integer(0, 1_000_000), 'limits.ingestion_tenant_shard_size'),
+  }
 }
 
 /** Keys of Loki's `common` block that decide how rings are read. */
@@ -177,18 +198,20 @@ function textAt(root: Value, path: string): string | undefined {
   return value.kind === 'scalar' ? value.text : undefined
 }
 
+function readAt<T>(root: Value, kind: Kind<T>, path: string): T | undefined {
+  const text = textAt(root, path)
+  const reading = text === undefined ? undefined : kind.read(text)
+  return reading && 'value' in reading ? reading.value : undefined
+}
+
 function ringOptions(block: Value): Omit<ComponentRing, 'key'> {
-  const read = <T>(kind: Kind<T>, path: string): T | undefined => {
-    const value = valueAt(block, path)
-    const reading = value.kind === 'scalar' ? kind.read(value.text) : undefined
-    return reading && 'value' in reading ? reading.value : undefined
-  }
+  const read = <T>(kind: Kind<T>, path: string): T | undefined => readAt(block, kind, path)
   const timeoutMs = read(duration, 'heartbeat_timeout')
   const options = {
     // There, 0 turns the timeout off.
     heartbeatTimeoutMs: timeoutMs === 0 ? Number.POSITIVE_INFINITY : timeoutMs,
     replicationFactor: read(integer(1, 65_536), 'replication_factor'),
-    zoneAwareness: read(bool, 'zone_awareness_enabled'),
+    zoneAwareness: read(yamlBool, 'zone_awareness_enabled'),
     excludedZones: read(list, 'excluded_zones'),
   }
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== undefined))

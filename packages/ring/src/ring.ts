@@ -122,6 +122,12 @@ export class Ring {
       )
   }
 
+  /** The options for reading that this ring was given. One that was left at its default is `undefined`. */
+  get reading(): Reading {
+    const { replicationFactor, zoneAwareness, heartbeatTimeoutMs } = this.#viewOptions
+    return { replicationFactor, zoneAwareness, heartbeatTimeoutMs }
+  }
+
   /** Whether this instance has joined the ring or is joining it. */
   get isJoined(): boolean {
     return this.#registration !== undefined && !this.#registration.isLeaving

@@ -24,10 +24,10 @@ test.concurrent.for(['etcd', 'consul'] as const)(
   async (store, { expect }) => {
     await using server = await ringServers[store]()
     const endpoint = store === 'etcd' ? { endpoints: [server.address] } : { host: server.address }
-    const configWith = (name: string, timeout: string, kvstore: object = { store }): string => {
+    const configWith = (name: string, timeout: string, kvstore: object = { store }, more: object = {}): string => {
       const path = join(scratch, `${store}-${name}.yaml`)
       const ring = { heartbeat_timeout: timeout, kvstore: { ...kvstore, [store]: endpoint } }
-      writeFileSync(path, JSON.stringify({ ingester: { ring } }))
+      writeFileSync(path, JSON.stringify({ ingester: { ring }, ...more }))
       return `--config=${path}`
     }
     const config = configWith('patient', '10m')
@@ -41,6 +41,16 @@ test.concurrent.for(['etcd', 'consul'] as const)(
     expect(rings).toMatchObject([{ key: RING, store, instances: [{ id: 'ingester-0' }, { id: 'ingester-1' }] }])
     expect(await findings(config)).toEqual([])
     expect((await hearsay('forget', RING, 'ingester-1', config)).status).toBe(4)
+
+    // The port of a stopped member stands for seeds that the servers never use.
+    await using stopped = await DskitPeer.start('go-0')
+    await stopped.kill()
+    const memberlist = { join_members: [stopped.address] }
+    const seedFinding = [{ code: 'SEEDS_UNREACHABLE' }]
+    expect(await findings(configWith('unused', '10m', { store }, { memberlist }))).toEqual([])
+    expect(await findings(config, stopped.address)).toMatchObject(seedFinding)
+    const distributor = { ring: { kvstore: { store: 'memberlist' } } }
+    expect(await findings(configWith('used', '10m', { store }, { memberlist, distributor }))).toMatchObject(seedFinding)
 
     await using gossiping = await DskitPeer.start('go-1')
     await gossiping.register(RING, 'ingester-2', [1])

@@ -393,8 +393,7 @@ describe.concurrent('hearsay doctor', () => {
     await register(labelled, { a: {} })
     const { findings } = await doctor(labelled.address, bare.address, foreign.address, '--label=prod')
     expect(findings).toMatchObject([
-      { code: 'CLUSTER_PARTITIONED' },
-      { code: 'LABEL_MISSING', members: ['go-2'] },
+      { code: 'LABEL_MISSING', members: ['go-2'], consequences: [{ code: 'CLUSTER_PARTITIONED' }] },
       { code: 'SEEDS_UNREACHABLE', members: [foreign.address] },
     ])
     expect(await hearsay('doctor', labelled.address)).toMatchObject({

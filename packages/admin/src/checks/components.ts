@@ -3,23 +3,50 @@
 /** The key of a ring without its prefix. */
 export const baseName = (key: string): string => key.slice(key.lastIndexOf('/') + 1)
 
+export const prefixOf = (key: string): string => key.slice(0, key.lastIndexOf('/') + 1)
+
 export const isIngesterRing = (key: string): boolean => baseName(key) === 'ring' && !key.startsWith('rulers/')
 
 /** Components that use their ring to find each other or to share work. One healthy replica is enough for them. */
 const withoutQuorum: ReadonlySet<string> = new Set([
   'backend-worker',
   'compactor',
+  'dataobj-consumer',
   'distributor',
   'index-gateway',
+  'ingest-limits',
+  'ingest-limits-frontend',
+  'live-store',
+  'metrics-generator',
   'overrides-exporter',
+  'pattern-ring',
   'querier',
   'query-scheduler',
+  'rulers',
   'scheduler',
   'store-gateway',
+  'usage-tracker-instances',
 ])
 
 /** Whether the readers of a ring need a majority of each key's replicas. */
 export const needsQuorum = (key: string): boolean => !withoutQuorum.has(baseName(key)) && !key.startsWith('rulers/')
+
+/** Whether the key is one that a component of Mimir, Loki or Tempo uses. */
+export const isComponentRing = (key: string): boolean =>
+  !needsQuorum(key) || isIngesterRing(key) || baseName(key) === 'alertmanager'
+
+const ownerRings: ReadonlyMap<string, string> = new Map([
+  ['ingester-partitions', 'ring'],
+  ['ingester-partitions-key', 'ring'],
+  ['livestore-partitions', 'live-store'],
+  ['usage-tracker-partitions', 'usage-tracker-instances'],
+  ['dataobj-consumer-partitions-key', 'dataobj-consumer'],
+])
+
+export const partitionRingNames: readonly string[] = [...ownerRings.keys()]
+
+/** The base name of the ring in which the owners of a partition ring register; `undefined` for an unknown partition ring. */
+export const ownerRingName = (key: string): string | undefined => ownerRings.get(baseName(key))
 
 const productsByRing: ReadonlyMap<string, string> = new Map([
   ['store-gateway', 'Mimir'],

@@ -1,6 +1,6 @@
 /** The input of the checks. */
 import type { Member } from '@hearsay/membership'
-import type { RingView } from '@hearsay/ring'
+import type { PartitionRingDesc, RingView } from '@hearsay/ring'
 import type { AdminRingView } from '../admin-node.ts'
 
 export type MemberFacts = Pick<Member, 'name' | 'address' | 'status' | 'incarnation'>
@@ -16,6 +16,19 @@ export interface RingFacts {
   readonly zoneAwareness?: boolean | undefined
   /** The zone of each instance that was removed a short time ago, perhaps for a restart. `undefined`: not known. */
   readonly removedFromZones?: readonly string[] | undefined
+  /** As configured, or the default. The view may use a longer one if it is assumed. `undefined`: dskit's default. */
+  readonly heartbeatTimeoutMs?: number | undefined
+  /** The settings that were assumed, as the options of `doctor` that set them. */
+  readonly assumed?: readonly string[] | undefined
+  /** The partitions that the instances of this ring own. */
+  readonly partitionRing?: PartitionRingFacts | undefined
+  /** Whether the configuration sends writes only to partitions. `undefined`: it does not say. */
+  readonly ingestStorage?: boolean | undefined
+}
+
+export interface PartitionRingFacts {
+  readonly key: string
+  readonly desc: PartitionRingDesc
 }
 
 /** An entry of a ring as one member has it. */
@@ -52,6 +65,8 @@ export interface SurveyedRing extends RingFacts {
   /** `memberlist` for the merged views of all members, or the name of the store that it was read from. */
   readonly store: string
   readonly heartbeatTimeoutMs: number
+  /** Whether the timeout is only a default, which a flag of the servers may have changed. */
+  readonly isTimeoutAssumed: boolean
   /** Entries by id, with tombstones. */
   readonly entries: ReadonlyMap<string, EntryFacts>
 }
@@ -64,6 +79,8 @@ export interface Survey {
   readonly hasDskit: boolean
   readonly views: readonly MemberView[]
   readonly silences: readonly Silence[]
+  /** Whether the seeds come from a file that keeps its rings outside of memberlist, so that nothing needs to listen there. */
+  readonly areSeedsUnused: boolean
   /** Addresses that were not asked because there are too many. */
   readonly unaskedCount: number
   readonly rings: readonly SurveyedRing[]

@@ -1,7 +1,10 @@
 /** What the checks of a cluster report. The checks are pure functions: `hearsay doctor` and the live page give them the facts. */
 
 export const findingCodes = [
+  'LABEL_MISSING',
+  'CLOCK_AHEAD',
   'QUORUM_LOST',
+  'PARTITION_UNAVAILABLE',
   'CLUSTER_PARTITIONED',
   'RING_STORE_UNREADABLE',
   'RING_MISSING',
@@ -9,20 +12,19 @@ export const findingCodes = [
   'INSTANCES_UNHEALTHY',
   'ADDRESS_SHARED',
   'CLUSTERS_MERGED',
-  'LABEL_MISSING',
   'MEMBERS_DOWN',
   'MEMBERS_UNREACHABLE',
   'VIEWS_DIFFER',
-  'CLOCK_AHEAD',
   'RING_IN_OTHER_STORE',
   'ZONES_UNBALANCED',
   'SURVEY_INCOMPLETE',
   'INSTANCES_RESTARTING',
+  'HEARTBEATS_SLOW',
   'SEEDS_UNREACHABLE',
   'LABEL_NOT_SET',
 ] as const
 
-/** Listed in {@link findingCodes} with the most urgent first. */
+/** Listed in {@link findingCodes} with causes before their effects, and otherwise the most urgent first. */
 export type FindingCode = (typeof findingCodes)[number]
 
 /** One result of a check. Its texts contain unescaped names received from the network. */
@@ -39,6 +41,8 @@ export interface Finding {
   readonly remedy: string
   /** The names of the members that it is about; for a seed that is no member, its address. */
   readonly members?: readonly string[]
+  /** Other faults that this one explains. They are not reported separately. */
+  readonly consequences?: readonly Pick<Finding, 'code' | 'summary'>[]
   /** For INSTANCES_UNHEALTHY. */
   readonly instances?: readonly UnhealthyInstance[]
   /** For INSTANCES_UNHEALTHY and QUORUM_LOST, in rings that replicate by quorum. */
@@ -68,8 +72,13 @@ const MAX_DETAILS = 50
 export const limited = (lines: readonly string[]): readonly string[] =>
   lines.length > MAX_DETAILS ? [...lines.slice(0, MAX_DETAILS), `and ${lines.length - MAX_DETAILS} more`] : lines
 
+const severities: readonly Finding['severity'][] = ['error', 'warning', 'note']
+
+const rankOf = ({ severity, code }: Finding): number =>
+  severities.indexOf(severity) * findingCodes.length + findingCodes.indexOf(code)
+
 export const byUrgency = (findings: readonly Finding[]): readonly Finding[] =>
-  [...findings].sort((left, right) => findingCodes.indexOf(left.code) - findingCodes.indexOf(right.code))
+  [...findings].sort((left, right) => rankOf(left) - rankOf(right))
 
 /** Whether a finding is a fault, and not only advice. */
 export const isFault = ({ severity }: Finding): boolean => severity !== 'note'

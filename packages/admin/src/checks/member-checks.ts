@@ -19,7 +19,7 @@ function latest(records: readonly MemberFacts[]): readonly MemberFacts[] {
 }
 
 /** The members that answered, and those that only this machine cannot reach: a firewall must not make an instance look abandoned. */
-export function liveMembersOf({ views, silences }: Survey): readonly MemberFacts[] {
+export function liveMembersOf({ views, silences }: Pick<Survey, 'views' | 'silences'>): readonly MemberFacts[] {
   const silent = new Set(silences.map(({ address }) => address))
   const records = groupBy(
     views.flatMap(({ members }) => members.filter(({ address }) => silent.has(address))),
@@ -36,7 +36,7 @@ export function liveMembersOf({ views, silences }: Survey): readonly MemberFacts
   ]
 }
 
-function checkSilences({ views, silences }: Survey): Finding[] {
+function checkSilences({ views, silences, areSeedsUnused }: Survey): Finding[] {
   const records = groupBy(
     views.flatMap(({ members }) => members),
     ({ name }) => name,
@@ -59,7 +59,7 @@ function checkSilences({ views, silences }: Survey): Finding[] {
     else if (!running.has(stableName(name)))
       down.set(name, `${line}; suspect or dead according to ${doubts} of ${counted(views.length, 'member')}`)
   }
-  const seeds = silences.filter(({ isSeed, address }) => isSeed && !listed.has(address))
+  const seeds = silences.filter(({ isSeed, address }) => isSeed && !areSeedsUnused && !listed.has(address))
   const seedLine = ({ address, reason }: (typeof seeds)[number]): string => `${address} ${reason}`
   const findings: Finding[] = []
   if (down.size > 0)
@@ -101,7 +101,7 @@ function checkSilences({ views, silences }: Survey): Finding[] {
 }
 
 /** Members that answer this machine are running. If they do not list each other, the fault lies between them. */
-function checkConnections(survey: Survey): Finding[] {
+export function checkConnections(survey: Survey): Finding[] {
   const views = survey.views.filter(({ isIdentified }) => isIdentified)
   const listed = new Map(
     views.map((view) => [view, new Set(view.members.filter(isListedAsRunning).map(({ address }) => address))]),

@@ -4,6 +4,7 @@ import { baseName, isIngesterRing } from './components.ts'
 import type { EntryFacts, Survey, SurveyedRing } from './facts.ts'
 import { counted, type Finding, limited } from './findings.ts'
 import { ringEmpty } from './ring-checks.ts'
+import { SLOW_HEARTBEAT_AGE_MS } from './slow-heartbeats.ts'
 
 /** Two of dskit's push/pull intervals. A change that is younger may still be on its way. */
 const PROPAGATION_GRACE_MS = 60_000
@@ -14,7 +15,7 @@ export const checkPlacement = (survey: Survey): readonly Finding[] => [
   ...survey.rings.filter(({ store }) => store === 'memberlist').flatMap((ring) => checkCopies(survey, ring)),
 ]
 
-function checkMissing({ rings, expectedRings, otherStores, unreadableRings, hasDskit }: Survey): Finding[] {
+function checkMissing({ views, rings, expectedRings, otherStores, unreadableRings, hasDskit }: Survey): Finding[] {
   const keys = [...rings.map(({ key }) => key), ...unreadableRings.keys()]
   const missing = (ring: string | undefined, summary: string): Finding => ({
     code: 'RING_MISSING',
@@ -33,6 +34,10 @@ function checkMissing({ rings, expectedRings, otherStores, unreadableRings, hasD
     if (ring) return ring.view.instances.length === 0 && !isIngesterRing(key) ? [ringEmpty(ring)] : []
     return keys.includes(key) ? [] : [missing(key, `${otherStores.get(key) ?? 'memberlist'} has no ring ${key}`)]
   })
+  // The partition ring may be gossiped although the ingesters' ring is not.
+  if (views.length > 0 && unreadableRings.size === 0)
+    for (const { key } of rings.filter(({ ingestStorage, partitionRing }) => ingestStorage && !partitionRing))
+      findings.push(missing(undefined, `Ingest storage is enabled, but the instances of ${key} have no partition ring`))
   // Distributors write to ingesters, or to the live stores of newer Tempo releases.
   const hasIngesters = keys.some((key) => isIngesterRing(key) || baseName(key) === 'live-store')
   const needsIngesters = keys.length === 0 || keys.some((key) => baseName(key) === 'distributor')
@@ -81,7 +86,10 @@ function checkStores({ nowMs, views, rings, otherStores, unreadableRings }: Surv
 }
 
 /** Compares each member's copy of a ring with the latest entries of all. Heartbeats always lag, so only a different verdict counts. */
-function checkCopies({ nowMs, views }: Survey, { key, view, entries, heartbeatTimeoutMs }: SurveyedRing): Finding[] {
+function checkCopies({ nowMs, views }: Survey, ring: SurveyedRing): Finding[] {
+  const { key, view, entries, heartbeatTimeoutMs, isTimeoutAssumed } = ring
+  // A copy that has just missed one slow heartbeat is a whole period old.
+  const staleAfterMs = Math.max(heartbeatTimeoutMs, isTimeoutAssumed ? SLOW_HEARTBEAT_AGE_MS : 0)
   const isSettled = (sinceMs: number): boolean => nowMs - sinceMs > PROPAGATION_GRACE_MS
   const healthy = view.instances.filter(({ isHeartbeatHealthy }) => isHeartbeatHealthy)
   const removed = [...entries].filter(([, { isRemoved, heartbeatAtMs }]) => isRemoved && isSettled(heartbeatAtMs))
@@ -91,9 +99,11 @@ function checkCopies({ nowMs, views }: Survey, { key, view, entries, heartbeatTi
     const lacks = healthy.filter(
       ({ id, registeredAtMs }) => copy?.get(id)?.isRemoved !== false && isSettled(registeredAtMs),
     )
-    const outdated = healthy.filter(({ id }) => {
+    const outdated = healthy.filter(({ id, heartbeatAtMs }) => {
       const entry = copy?.get(id)
-      return entry?.isRemoved === false && nowMs - entry.heartbeatAtMs > heartbeatTimeoutMs
+      return (
+        entry?.isRemoved === false && entry.heartbeatAtMs < heartbeatAtMs && nowMs - entry.heartbeatAtMs > staleAfterMs
+      )
     })
     const kept = removed.filter(([id]) => copy?.get(id)?.isRemoved === false)
     const faults = [

@@ -3,13 +3,15 @@ import { operationMasks } from '../dskit/operations.ts'
 import { needsQuorum } from './components.ts'
 import type { RingFacts } from './facts.ts'
 import type { Quorum } from './findings.ts'
+import { usesPartitions } from './partition-checks.ts'
 
 /** The distributors of Mimir and Loki do not replace a replica that is leaving. */
 const write = operationMasks['write-no-extend']
 
 /** `undefined` for a ring that needs no quorum, or whose view cannot tell. */
-export function quorumOf({ key, view, replicationFactor }: RingFacts): Quorum | undefined {
-  if (!needsQuorum(key) || replicationFactor === 1 || view.tokenCount === 0) return undefined
+export function quorumOf(ring: RingFacts): Quorum | undefined {
+  const { key, view, replicationFactor } = ring
+  if (!needsQuorum(key) || usesPartitions(ring) || replicationFactor === 1 || view.tokenCount === 0) return undefined
   if (!view.get || !view.replicationSet) return undefined
   // If any key lacks a quorum, so does the key just before a token of one of its failing replicas. Key 0 covers a ring that is too small.
   const failing = view.instances.filter((instance) => !instance.serves(write))

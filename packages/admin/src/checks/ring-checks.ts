@@ -1,16 +1,16 @@
 /** Checks that need only one view of a ring. */
 import type { InstanceView } from '@hearsay/ring'
 import { duration, names } from '../text.ts'
+import { checkClocks } from './clock-checks.ts'
 import { isIngesterRing, needsQuorum } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
 import { memberFinder } from './member-finder.ts'
+import { checkPartitions, usesPartitions } from './partition-checks.ts'
 import { describeQuorum, quorumOf } from './quorum.ts'
 
 /** An instance that announced its shutdown may be away for this long before it counts as a fault. */
 export const RESTART_GRACE_MS = 300_000
-/** A heartbeat may be this far in the future. Quick successive changes of an entry are dated a few seconds ahead. */
-const CLOCK_TOLERANCE_MS = 30_000
 /** The largest zone may have this many times the instances of the smallest. */
 const ZONE_RATIO_TOLERANCE = 1.25
 /** dskit's default replication factor. */
@@ -18,17 +18,18 @@ const USUAL_REPLICAS = 3
 
 /** Checks rings. `liveMembers`: the members that are known to run. */
 export function checkRings(rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): readonly Finding[] {
-  return byUrgency(
-    rings.flatMap((ring) =>
+  return byUrgency([
+    ...rings.flatMap((ring) =>
       [
         ...checkHealth(ring, liveMembers),
+        ...checkPartitions(ring),
         ...checkEmpty(ring),
         ...checkAddresses(ring),
-        ...checkClocks(ring),
         ...checkZones(ring),
-      ].map((finding) => ({ ...finding, ring: ring.key })),
+      ].map((finding) => ({ ring: ring.key, ...finding })),
     ),
-  )
+    ...checkClocks(rings),
+  ])
 }
 
 const ageOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => view.wallNow - heartbeatAtMs
@@ -68,10 +69,7 @@ function checkHealth(ring: RingFacts, liveMembers: readonly MemberFacts[]): Find
   return findings
 }
 
-const assumptions = ({ replicationFactor }: RingFacts): readonly string[] =>
-  replicationFactor === undefined
-    ? [`quorum assumes ${USUAL_REPLICAS} replicas, since no replication_factor was given`]
-    : []
+const assumptions = ({ assumed = [] }: RingFacts): readonly string[] => assumed.map((setting) => `assumed: ${setting}`)
 
 const quorumLost = (ring: RingFacts, quorum: Quorum, failing: readonly InstanceView[]): Finding => ({
   code: 'QUORUM_LOST',
@@ -114,16 +112,18 @@ function instancesUnhealthy(
     code: 'INSTANCES_UNHEALTHY',
     severity: 'error',
     summary: `${names(instances.map(({ id }) => id))} ${instances.length === 1 ? 'is' : 'are'} unhealthy in ${ring.key}`,
-    details: [...limited(lines), ...(quorum ? [describeQuorum(quorum), ...assumptions(ring)] : [])],
+    details: [...limited(lines), ...(quorum ? [describeQuorum(quorum)] : []), ...assumptions(ring)],
     remedy: [...new Set(instances.map(({ liveMember }) => (liveMember === null ? gone : stuck)))].join(' '),
     instances,
     ...(quorum && { quorum }),
   }
 }
 
-/** Other rings may be empty on purpose: their component is scaled to zero. */
-const checkEmpty = (ring: RingFacts): Finding[] =>
-  isIngesterRing(ring.key) && ring.view.tokenCount === 0 ? [ringEmpty(ring)] : []
+/** Other rings may be empty on purpose: their component is scaled to zero. Owners of partitions need no tokens. */
+function checkEmpty(ring: RingFacts): Finding[] {
+  const isEmpty = usesPartitions(ring) ? ring.view.instances.length === 0 : ring.view.tokenCount === 0
+  return isIngesterRing(ring.key) && isEmpty ? [ringEmpty(ring)] : []
+}
 
 export const ringEmpty = ({ key, view }: RingFacts): Finding => ({
   code: 'RING_EMPTY',
@@ -136,8 +136,10 @@ export const ringEmpty = ({ key, view }: RingFacts): Finding => ({
 })
 
 function checkAddresses(ring: RingFacts): Finding[] {
+  // Nothing connects to an instance with port 0, such as a distributor of Loki.
+  const reachable = ring.view.instances.filter(({ address }) => address !== '' && !address.endsWith(':0'))
   // During a rollout, a new instance may get the address of one that has just shut down.
-  const present = ring.view.instances.filter((instance) => instance.address !== '' && !isRestarting(ring, instance))
+  const present = reachable.filter((instance) => !isRestarting(ring, instance))
   const shared = [...groupBy(present, ({ address }) => address)].filter(
     // One hearsay member may run several instances on purpose.
     ([, group]) => new Set(group.map(({ id, memberMark }) => memberMark ?? id)).size > 1,
@@ -163,32 +165,16 @@ function checkAddresses(ring: RingFacts): Finding[] {
   ]
 }
 
-function checkClocks(ring: RingFacts): Finding[] {
-  const { instances } = ring.view
-  const ahead = instances.filter((instance) => ageOf(ring, instance) < -CLOCK_TOLERANCE_MS)
-  if (ahead.length === 0) return []
-  return [
-    {
-      code: 'CLOCK_AHEAD',
-      severity: 'warning',
-      summary: `The heartbeat of ${names(ahead.map(({ id }) => id))} in ${ring.key} is dated in the future`,
-      details: limited(ahead.map((each) => `${each.id} at ${each.address} is ${duration(-ageOf(ring, each))} ahead`)),
-      remedy:
-        ahead.length === instances.length
-          ? 'Every instance is ahead, so check the clock of this machine first, and then theirs.'
-          : 'Synchronize the clocks of these hosts. Until that time is reached, dskit ignores updates to these entries and cannot detect a crash.',
-    },
-  ]
-}
-
-function checkZones({ key, view, zoneAwareness, replicationFactor = 0, removedFromZones }: RingFacts): Finding[] {
+function checkZones(ring: RingFacts): Finding[] {
+  const { key, view, zoneAwareness, replicationFactor = 0, removedFromZones } = ring
   if (zoneAwareness === false || !needsQuorum(key) || view.zones.every((zone) => zone === '')) return []
   const sizes = [...groupBy(view.instances, ({ zone }) => zone)].map(([zone, { length }]) => ({ zone, length }))
   // An instance that unregisters on shutdown is missing from its zone for the time of a restart.
   const restarting = (zone: string): number => removedFromZones?.filter((each) => each === zone).length ?? 1
   const smallest = sizes.reduce((least, { zone, length }) => Math.min(least, length + restarting(zone)), Infinity)
   const isUneven = sizes.some(({ length }) => length > smallest * ZONE_RATIO_TOLERANCE)
-  const isShort = zoneAwareness && new Set([...view.zones, ...(removedFromZones ?? [])]).size < replicationFactor
+  const zoneCount = new Set([...view.zones, ...(removedFromZones ?? [])]).size
+  const isShort = zoneAwareness && !usesPartitions(ring) && zoneCount < replicationFactor
   if (!isUneven && !isShort) return []
   return [
     {
@@ -197,7 +183,10 @@ function checkZones({ key, view, zoneAwareness, replicationFactor = 0, removedFr
       summary: isShort
         ? `${key} has fewer zones than its ${replicationFactor} replicas`
         : `The zones of ${key} are unbalanced`,
-      details: limited(sizes.map(({ zone, length }) => `${zone || '(no zone)'}: ${counted(length, 'instance')}`)),
+      details: [
+        ...limited(sizes.map(({ zone, length }) => `${zone || '(no zone)'}: ${counted(length, 'instance')}`)),
+        ...assumptions(ring),
+      ],
       remedy:
         'Each zone holds one replica of every key. Run one zone for each replica, with the same number of instances in each.',
     },

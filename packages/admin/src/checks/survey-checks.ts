@@ -1,20 +1,67 @@
 /** All checks of `hearsay doctor`. */
+import { duration, names } from '../text.ts'
 import type { Survey } from './facts.ts'
-import { byUrgency, type Finding } from './findings.ts'
-import { checkMembers, liveMembersOf } from './member-checks.ts'
+import { byUrgency, type Finding, limited } from './findings.ts'
+import { checkConnections, checkMembers, liveMembersOf } from './member-checks.ts'
 import { checkMerge } from './merge-checks.ts'
 import { checkPlacement } from './placement-checks.ts'
 import { checkRings } from './ring-checks.ts'
 
 /** The findings and notes of a survey, the most urgent first. */
 export const checkSurvey = (survey: Survey): readonly Finding[] =>
-  byUrgency([
-    ...checkRings(survey.rings, liveMembersOf(survey)),
-    ...checkMembers(survey),
-    ...checkMerge(survey),
-    ...checkPlacement(survey),
-    ...checkCompleteness(survey),
-  ])
+  byUrgency(
+    withConsequences(survey, [
+      ...checkRings(survey.rings, liveMembersOf(survey)),
+      ...checkMembers(survey),
+      ...checkMerge(survey),
+      ...checkPlacement(survey),
+      ...checkAssumedTimeouts(survey),
+      ...checkCompleteness(survey),
+    ]),
+  )
+
+/** A missing label splits the cluster and every ring. Those findings move under it, since their remedies would mislead. */
+function withConsequences(survey: Survey, findings: readonly Finding[]): readonly Finding[] {
+  const cause = findings.find(({ code }) => code === 'LABEL_MISSING')
+  if (!cause) return findings
+  const effects = findings.filter(({ code }) => code === 'CLUSTER_PARTITIONED' || code === 'VIEWS_DIFFER')
+  const rings = effects.flatMap(({ ring }) => ring ?? [])
+  const consequences: NonNullable<Finding['consequences']> = [
+    ...effects
+      .filter(({ ring }) => ring === undefined)
+      .map(({ code }) => ({ code, summary: 'Members with and without the label do not see each other' })),
+    ...(rings.length > 0 ? [{ code: 'VIEWS_DIFFER', summary: `Their copies of ${names(rings)} differ` } as const] : []),
+  ]
+  return [
+    { ...cause, consequences },
+    ...findings.filter((finding) => finding !== cause && !effects.includes(finding)),
+    // The label does not explain a split among the members that have it.
+    ...checkConnections({ ...survey, views: survey.views.filter(({ lacksLabel }) => !lacksLabel) }),
+  ]
+}
+
+/** Instances that are healthy only because an assumed timeout was extended. */
+function checkAssumedTimeouts({ nowMs, rings }: Survey): readonly Finding[] {
+  const details = rings.flatMap(({ key, view, heartbeatTimeoutMs }) =>
+    view.instances
+      .filter(
+        ({ isHeartbeatHealthy, heartbeatAtMs }) => isHeartbeatHealthy && nowMs - heartbeatAtMs > heartbeatTimeoutMs,
+      )
+      .map(({ id, heartbeatAtMs }) => `${id} in ${key}: last heartbeat ${duration(nowMs - heartbeatAtMs)} ago`),
+  )
+  if (details.length === 0) return []
+  return [
+    {
+      code: 'HEARTBEATS_SLOW',
+      severity: 'note',
+      summary:
+        "Some heartbeats are older than the default timeout. The servers are assumed to use a longer one, as Grafana's Helm charts and jsonnet do",
+      details: limited(details),
+      remedy:
+        "To be sure, pass --heartbeat-timeout, or the URL of a server's /config page as --config. With the default timeout, these instances are unhealthy.",
+    },
+  ]
+}
 
 function checkCompleteness({ unaskedCount }: Survey): readonly Finding[] {
   if (unaskedCount === 0) return []

@@ -2,6 +2,8 @@
 import type { AdminNode } from '../admin-node.ts'
 import type { RingFacts } from '../checks/facts.ts'
 import { type Finding, isFault } from '../checks/findings.ts'
+import { assumedTimeoutMs, partitionRingsOf } from '../checks/node-evidence.ts'
+import { partitionRingOf } from '../checks/partition-checks.ts'
 import { checkRings } from '../checks/ring-checks.ts'
 
 /** Maximum number of rings that the overview checks each second. */
@@ -12,16 +14,21 @@ const MAX_SHOWN_FINDINGS = 16
 /** A finding without its evidence, which contains ages and would change every second. */
 export type FindingJson = Pick<Finding, 'code' | 'severity' | 'ring' | 'summary' | 'remedy'>
 
-/** The rings of a node. One with zones is read as zone-aware, as a lookup reads it. */
-export const ringFacts = (node: AdminNode): readonly RingFacts[] =>
-  [...node.rings()]
-    .sort()
-    .slice(0, MAX_CHECKED_RINGS)
-    .map((key) => {
-      const ring = node.ring(key)
-      const zoneAwareness = ring.view().zones.some((zone) => zone !== '')
-      return { key, view: ring.view({ followsMembership: true, zoneAwareness }) }
+/** The rings of a node. Settings that the node was not given are assumed as `doctor` assumes them. */
+export function ringFacts(node: AdminNode): readonly RingFacts[] {
+  const keys = [...node.rings()].sort().slice(0, MAX_CHECKED_RINGS)
+  const partitionRings = partitionRingsOf(node, keys)
+  return keys.map((key) => {
+    const ring = node.ring(key)
+    const { zoneAwareness, heartbeatTimeoutMs } = ring.reading ?? {}
+    const view = ring.view({
+      followsMembership: true,
+      zoneAwareness: zoneAwareness ?? ring.view().zones.some((zone) => zone !== ''),
+      heartbeatTimeoutMs: heartbeatTimeoutMs ?? assumedTimeoutMs(node, key),
     })
+    return { key, view, zoneAwareness, heartbeatTimeoutMs, partitionRing: partitionRingOf(key, partitionRings, keys) }
+  })
+}
 
 /** Faults of the rings, the most urgent first. */
 export function ringFindings(node: AdminNode, rings: readonly RingFacts[]): readonly FindingJson[] {

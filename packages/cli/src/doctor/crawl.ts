@@ -9,12 +9,12 @@ import {
 } from '@hearsay/admin/internal'
 import { type FetchOptions, fetchStateAt, seedAddresses } from '@hearsay/discovery/internal'
 import { asUnixMs } from '@hearsay/kv'
-import { RingDesc, ringDesc } from '@hearsay/ring'
+import { PartitionRingDesc, partitionRingDesc, RingDesc, ringDesc } from '@hearsay/ring'
 import { Keyring, type PushPull } from '@hearsay/wire'
 import type { Connection } from '../connection.ts'
 import { ringSettings } from '../ring-settings.ts'
 import { wallNow } from '../system.ts'
-import { entriesOf, membersIn, ringsIn } from './member-state.ts'
+import { entriesOf, membersIn, partitionRingsIn, ringsIn } from './member-state.ts'
 
 /** Maximum number of addresses that one run of `doctor` queries. */
 const MAX_ASKED_ADDRESSES = 5000
@@ -30,6 +30,7 @@ export interface Crawl {
   readonly unaskedCount: number
   /** The latest entries of all members, by key. */
   readonly rings: ReadonlyMap<string, RingDesc>
+  readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
   readonly unreadableRings: ReadonlyMap<string, string>
   /** The connection's options, with the transport that the members turned out to have. */
   readonly options: FetchOptions
@@ -64,6 +65,7 @@ class Crawler implements Crawl {
   readonly silences: Silence[] = []
   unaskedCount = 0
   readonly rings = new Map<string, RingDesc>()
+  readonly partitionRings = new Map<string, PartitionRingDesc>()
   readonly unreadableRings = new Map<string, string>()
   options: FetchOptions
   readonly #connection: Connection
@@ -163,6 +165,11 @@ class Crawler implements Crawl {
       this.rings.set(key, ringDesc.merge(this.rings.get(key) ?? RingDesc.empty, ring, END_OF_TIME).state)
       return [[key, entriesOf(ring)] as const]
     })
+    for (const [key, ring] of partitionRingsIn(state)) {
+      const known = this.partitionRings.get(key) ?? PartitionRingDesc.empty
+      if (typeof ring === 'string') this.unreadableRings.set(key, `${name}: ${ring}`)
+      else this.partitionRings.set(key, partitionRingDesc.merge(known, ring, END_OF_TIME).state)
+    }
     this.views.push({
       name,
       address,
@@ -185,7 +192,8 @@ class Crawler implements Crawl {
   }
 
   #staleInstances(key: string): readonly StaleInstance[] {
-    const oldestMs = wallNow() - ringSettings(this.#connection.config, key).heartbeatTimeoutMs
+    const { config, overrides } = this.#connection
+    const oldestMs = wallNow() - ringSettings(config, key, overrides).heartbeatTimeoutMs
     const stale: StaleInstance[] = []
     this.rings.get(key)?.forEach((id, { addr, timestamp, registeredTimestamp, isTombstone }) => {
       if (!isTombstone && Number(timestamp) * 1000 < oldestMs) stale.push({ id, addr, registeredTimestamp })

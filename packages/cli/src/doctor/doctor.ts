@@ -1,5 +1,5 @@
 /** `hearsay doctor SEED…`: asks every member, and prints findings with their remedies. */
-import { checkSurvey, counted, type Finding, isFault, type Survey } from '@hearsay/admin/internal'
+import { checkSurvey, counted, type Finding, isFault, isIngesterRing, type Survey } from '@hearsay/admin/internal'
 import type { Connection, ConnectionFlags } from '../connection.ts'
 import { exitCodes } from '../errors.ts'
 import { type Colour, jsonLine, painted, printable, type View } from '../output.ts'
@@ -85,7 +85,7 @@ const reportJson = ({ views, silences, rings }: Survey, reported: readonly Repor
   healthy: !reported.some(isFault),
   members: views.map(({ name, address }) => ({ name, address })),
   unanswered: silences.map(({ address, reason }) => ({ address, reason })),
-  rings: rings.map(({ key, store, view }) => ({ key, store, instances: view.instances.length })),
+  rings: rings.map(({ key, store, view, assumed }) => ({ key, store, instances: view.instances.length, assumed })),
   findings: reported.filter(isFault),
   notes: reported.filter((each) => !isFault(each)),
 })
@@ -93,15 +93,19 @@ const reportJson = ({ views, silences, rings }: Survey, reported: readonly Repor
 const colours: Readonly<Record<Finding['severity'], Colour>> = { error: 'red', warning: 'yellow', note: 'grey' }
 
 function reportText({ views, rings }: Survey, reported: readonly Reported[], colour: boolean): string {
-  const blocks = reported.map(({ severity, code, summary, details, remedy, commands }) =>
+  const blocks = reported.map(({ severity, code, summary, details, consequences = [], remedy, commands }) =>
     [
       `${painted(`${severity} ${code}`, colour ? colours[severity] : undefined)}: ${printable(summary)}`,
       ...details.map((line) => `  ${printable(line)}`),
+      ...consequences.map((each) => `  Consequence (${each.code}): ${printable(each.summary)}`),
       `  Remedy: ${printable(remedy)}`,
       ...commands.map((command) => `    ${command}`),
     ].join('\n'),
   )
   const faults = reported.filter(isFault).length
   const total = `${faults === 0 ? 'No findings' : counted(faults, 'finding')}. ${counted(views.length, 'member')} answered, with ${counted(rings.length, 'ring')}.`
-  return `${[...blocks, total].join('\n\n')}\n`
+  const assumptions = rings
+    .filter(({ key, assumed = [] }) => isIngesterRing(key) && assumed.length > 0)
+    .map(({ key, assumed = [] }) => `Assumed for ${printable(key)}: ${assumed.join(' ')}`)
+  return `${[...blocks, [...assumptions, total].join('\n')].join('\n\n')}\n`
 }

@@ -2,7 +2,7 @@
 import type { EntryFacts, MemberFacts } from '@hearsay/admin/internal'
 import { decodeFullState } from '@hearsay/kv/internal'
 import { memberOf, statuses } from '@hearsay/membership/internal'
-import { type RingDesc, ringDesc } from '@hearsay/ring'
+import { type PartitionRingDesc, partitionRingDesc, type RingDesc, ringDesc } from '@hearsay/ring'
 import { decodeRing } from '@hearsay/ring/internal'
 import type { PushPull } from '@hearsay/wire'
 
@@ -36,6 +36,20 @@ export function ringsIn(
       }
     }),
   )
+}
+
+/** The partition rings of a member by key, or why one cannot be read. */
+export function partitionRingsIn({ userState }: PushPull): readonly (readonly [string, PartitionRingDesc | string])[] {
+  return decodeFullState(userState)
+    .pairs.filter(({ codecId, deleted }) => codecId === partitionRingDesc.codecId && !deleted)
+    .slice(0, MAX_RINGS)
+    .map(({ key, value }) => {
+      try {
+        return [key, partitionRingDesc.decode(value)]
+      } catch (error) {
+        return [key, (error as Error).message]
+      }
+    })
 }
 
 export function entriesOf(ring: RingDesc): ReadonlyMap<string, EntryFacts> {

@@ -1,17 +1,16 @@
 /** Turns the answers of members into the facts that the checks take. */
-import { isIngesterRing, RESTART_GRACE_MS, type Survey, type SurveyedRing } from '@hearsay/admin/internal'
+import { isIngesterRing, liveMembersOf, partitionRingOf, productOf, type Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
-import type { UnixMs } from '@hearsay/kv'
+import type { Product } from '@hearsay/config/internal'
 import { startedAtMs } from '@hearsay/membership/internal'
-import { type RingDesc, RingView } from '@hearsay/ring'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
-import { ringSettings } from '../ring-settings.ts'
+import { overriddenRings } from '../ring-settings.ts'
 import { readStored, type Stored } from '../stored-rings.ts'
 import { wallNow } from '../system.ts'
 import { type Crawl, crawl } from './crawl.ts'
-import { entriesOf } from './member-state.ts'
+import { surveyedRing } from './surveyed-ring.ts'
 
 /** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
@@ -35,10 +34,25 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     members.some(({ incarnation }) => startedAtMs(incarnation) === undefined),
   )
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
-  const rings = [...[...crawled.rings].filter(isGossiped), ...stored.rings]
-    .sort(([left], [right]) => (left < right ? -1 : 1))
-    .map(([key, ring]) => surveyedRing(key, ring, stored.blockOf(key)?.store ?? 'memberlist', config, nowMs))
-  const expectedRings = [...new Set([...namedRings, ...configuredRings(config)])]
+  const found = new Map([...[...crawled.rings].filter(isGossiped), ...stored.rings])
+  const keys = [...found.keys()].sort()
+  // Mimir's partition ring has its own block, so it may be gossiped although a block for another store covers its key.
+  const partitionRings = new Map([...crawled.partitionRings, ...stored.partitionRings])
+  const product = connection.overrides.product ?? config.servers?.product ?? productOfRings(keys)
+  const context = {
+    config,
+    overrides: { ...connection.overrides, product },
+    liveMembers: liveMembersOf(crawled),
+    nowMs,
+  }
+  const rings = keys.map((key) => {
+    const store = stored.blockOf(key)?.store ?? 'memberlist'
+    const partitionRing = partitionRingOf(key, partitionRings, keys)
+    return surveyedRing({ key, ring: found.get(key)!, store, partitionRing }, context)
+  })
+  const expectedRings = [
+    ...new Set([...namedRings, ...overriddenRings(connection.overrides), ...configuredRings(config)]),
+  ]
   const otherStores = [...expectedRings, ...crawled.rings.keys(), ...stored.failures.keys()].flatMap((key) => {
     const block = stored.blockOf(key)
     return block ? [[key, block.isMulti ? 'multi' : block.store] as const] : []
@@ -49,6 +63,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     hasDskit: hasGoMember && crawled.options.transport === 'tcp',
     views,
     silences,
+    areSeedsUnused: views.length === 0 && !connection.hasOwnSeeds && avoidsGossip(config),
     unaskedCount,
     rings,
     expectedRings,
@@ -78,14 +93,12 @@ function configuredRings({ kvstores = [], values }: Config): readonly string[] {
   return [...ingesters, ...inherited, ...(values['ring.key'] ? [values['ring.key']] : [])]
 }
 
-function surveyedRing(key: string, ring: RingDesc, store: string, config: Config, nowMs: UnixMs): SurveyedRing {
-  const settings = ringSettings(config, key)
-  const removedFromZones: string[] = []
-  let hasZones = false
-  ring.forEach((_, { zone, timestamp, isTombstone }) => {
-    if (!isTombstone) hasZones ||= zone !== ''
-    else if (nowMs - Number(timestamp) * 1000 < RESTART_GRACE_MS) removedFromZones.push(zone)
-  })
-  const view = new RingView(ring, nowMs, { ...settings, zoneAwareness: settings.zoneAwareness ?? hasZones })
-  return { ...settings, key, store, view, entries: entriesOf(ring), removedFromZones }
+/** The product that the keys of the rings point to, if that is Tempo. Mimir and Loki have the same defaults. */
+function productOfRings(keys: readonly string[]): Product | undefined {
+  const products = new Set(keys.flatMap((key) => productOf(key) ?? []))
+  return products.size === 1 && products.has('Tempo') ? 'tempo' : undefined
 }
+
+/** Whether the configuration puts every ring that it mentions into etcd or Consul. The servers then never start to gossip. */
+const avoidsGossip = ({ kvstores = [] }: Config): boolean =>
+  kvstores.length > 0 && kvstores.every(({ store }) => store === 'etcd' || store === 'consul')

@@ -1,0 +1,56 @@
+/** Finds hosts whose clocks are ahead, from the dates of their heartbeats. */
+import type { InstanceView } from '@hearsay/ring'
+import { duration, names } from '../text.ts'
+import { isIngesterRing } from './components.ts'
+import type { RingFacts } from './facts.ts'
+import { byUrgency, type Finding, limited } from './findings.ts'
+
+/** A heartbeat may be this far in the future. Quick successive changes of an entry are dated a few seconds ahead. */
+const CLOCK_TOLERANCE_MS = 30_000
+/** dskit's default heartbeat timeout. */
+const USUAL_TIMEOUT_MS = 60_000
+
+/** One process is often in several rings. Its clock is reported once, for the ring in which it does the most harm. */
+export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
+  const ingesterRings = rings.filter(({ key }) => isIngesterRing(key))
+  const ahead = new Map(
+    [...new Set([...ingesterRings, ...rings])].flatMap((ring) => {
+      const instances = ring.view.instances.filter((instance) => leadOf(ring, instance) > CLOCK_TOLERANCE_MS)
+      return instances.length === 0 ? [] : [[clockAhead(ring, instances, ingesterRings), instances] as const]
+    }),
+  )
+  const reported = new Set<string>()
+  return byUrgency([...ahead.keys()]).filter((finding) => {
+    const count = reported.size
+    for (const { id } of ahead.get(finding) ?? []) reported.add(id)
+    return reported.size > count
+  })
+}
+
+const leadOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => heartbeatAtMs - view.wallNow
+
+function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRings: readonly RingFacts[]): Finding {
+  const clockMs = ahead.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
+  // A distributor is not in the ingesters' ring, but judges their heartbeats by its own clock.
+  const misjudged = [...ingesterRings, ring].find(({ view, heartbeatTimeoutMs = USUAL_TIMEOUT_MS }) =>
+    view.instances.some((each) => each.isHeartbeatHealthy && clockMs - each.heartbeatAtMs > heartbeatTimeoutMs),
+  )
+  const effect = misjudged && [
+    `that exceeds the heartbeat timeout of ${misjudged.key}: such a host sees healthy instances as unhealthy, and fails its writes and queries`,
+    ...(misjudged.assumed ?? []).map((setting) => `assumed: ${setting}`),
+  ]
+  return {
+    code: 'CLOCK_AHEAD',
+    severity: misjudged ? 'error' : 'warning',
+    ring: ring.key,
+    summary: `The heartbeat of ${names(ahead.map(({ id }) => id))} in ${ring.key} is dated in the future`,
+    details: [
+      ...limited(ahead.map((each) => `${each.id} at ${each.address} is ${duration(leadOf(ring, each))} ahead`)),
+      ...(effect ?? []),
+    ],
+    remedy:
+      !misjudged && ahead.length === ring.view.instances.length
+        ? 'Every instance is ahead, so check the clock of this machine first, and then theirs.'
+        : 'Synchronize the clocks of these hosts. Until that time is reached, dskit ignores updates to these entries and cannot detect a crash.',
+  }
+}

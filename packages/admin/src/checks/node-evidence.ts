@@ -1,0 +1,23 @@
+/** What a node's members and store reveal about the settings of other programs' rings. */
+import type { PartitionRingDesc } from '@hearsay/ring'
+import type { AdminNode } from '../admin-node.ts'
+import { partitionRingNames, prefixOf } from './components.ts'
+import { extendedTimeoutMs } from './slow-heartbeats.ts'
+
+/** The timeout for a ring that was given none. `undefined`: the default fits. */
+export function assumedTimeoutMs(node: AdminNode, key: string): number | undefined {
+  const alive = node.members().filter(({ status }) => status === 'alive')
+  return extendedTimeoutMs({ key, view: node.ring(key).view() }, alive)
+}
+
+/** The gossiped partition rings beside these rings, or under the default prefix. The store may be too large to search. */
+export function partitionRingsOf(node: AdminNode, ringKeys: readonly string[]): ReadonlyMap<string, PartitionRingDesc> {
+  const prefixes = new Set([...ringKeys.map(prefixOf), 'collectors/'])
+  const keys = [...prefixes].flatMap((prefix) => partitionRingNames.map((name) => prefix + name))
+  return new Map(
+    keys.flatMap((key) => {
+      const entry = node.kv.entry(key)
+      return entry?.codecId === 'partitionRingDesc' && !entry.deleted ? [[key, entry.state as PartitionRingDesc]] : []
+    }),
+  )
+}

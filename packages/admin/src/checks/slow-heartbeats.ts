@@ -1,0 +1,33 @@
+/** Tells slow heartbeats from missing ones in a ring whose heartbeat timeout is not known. */
+import { isComponentRing } from './components.ts'
+import type { MemberFacts, RingFacts } from './facts.ts'
+import { memberFinder } from './member-finder.ts'
+
+/** The longest heartbeat period in Grafana's Helm charts and jsonnet, two minutes, plus time for gossip. */
+export const SLOW_HEARTBEAT_AGE_MS = 150_000
+/** The longest heartbeat timeout in Grafana's Helm charts and jsonnet. */
+const LONGEST_TIMEOUT_MS = 600_000
+/** Twice the longest default heartbeat period. */
+const USUAL_HEARTBEAT_AGE_MS = 30_000
+/** The view that uses the result is taken slightly later. */
+const MARGIN_MS = 1000
+
+/**
+ * Returns a timeout under which the running instances of a ring are healthy, or `undefined` if the view's own timeout needs no extension.
+ * An instance that has lost its member never extends it, and neither does a single very old heartbeat among fresh ones.
+ */
+export function extendedTimeoutMs(ring: RingFacts, liveMembers: readonly MemberFacts[]): number | undefined {
+  const { instances, wallNow } = ring.view
+  if (!isComponentRing(ring.key) || instances.every(({ isHeartbeatHealthy }) => isHeartbeatHealthy)) return undefined
+  const memberOf = memberFinder(ring, liveMembers)
+  const withMember = instances.filter((instance) => memberOf(instance) !== undefined)
+  // Without members, as for a ring in etcd, only the ages are evidence.
+  const running = withMember.length > 0 ? withMember : instances.filter(({ state }) => state !== 'LEAVING')
+  const slowCount = withMember.filter(({ heartbeatAtMs }) => wallNow - heartbeatAtMs > USUAL_HEARTBEAT_AGE_MS).length
+  const limitMs = slowCount > 1 ? LONGEST_TIMEOUT_MS : SLOW_HEARTBEAT_AGE_MS
+  const oldestMs = running
+    .filter(({ isHeartbeatHealthy, isDead }) => !isHeartbeatHealthy && !isDead)
+    .map(({ heartbeatAtMs }) => wallNow - heartbeatAtMs)
+    .reduce((oldest, ageMs) => (ageMs < limitMs ? Math.max(oldest, ageMs) : oldest), 0)
+  return oldestMs > 0 ? oldestMs + MARGIN_MS : undefined
+}

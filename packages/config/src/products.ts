@@ -1,0 +1,39 @@
+/** Which of Mimir, Loki and Tempo a file belongs to, and what differs between them. */
+import type { Value } from './config-file.ts'
+
+export const productNames = ['mimir', 'loki', 'tempo'] as const
+
+export type Product = (typeof productNames)[number]
+
+/** Settings of the servers that decide where distributors send a write. */
+export interface ServerSettings {
+  /** `undefined` if the file could belong to several products. */
+  readonly product?: Product | undefined
+  /** Whether distributors write only to Kafka partitions. `undefined` if the file does not say. */
+  readonly ingestStorage?: boolean | undefined
+  /** Mimir's default number of ingesters for a tenant. 0 means all of them. */
+  readonly shardSize?: number | undefined
+}
+
+/** Paths that only one product's files have. */
+const distinctivePaths: Readonly<Record<Product, readonly string[]>> = {
+  mimir: ['blocks_storage', 'ingester.ring', 'ingest_storage', 'store_gateway'],
+  loki: ['schema_config', 'limits_config', 'storage_config', 'common.ring', 'common.replication_factor'],
+  tempo: ['storage.trace', 'distributor.receivers', 'metrics_generator', 'live_store', 'compactor.compaction'],
+}
+
+/** `valueAt`: the value at a path of the file. */
+export const productOfFile = (valueAt: (path: string) => Value): Product | undefined =>
+  productNames.find((product) => distinctivePaths[product].some((path) => valueAt(path).kind !== 'nothing'))
+
+interface RingDefaults {
+  readonly heartbeatTimeoutMs?: number
+  readonly replicationFactor?: number
+}
+
+/** The defaults of a product's ring that differ from dskit's, which are one minute and three replicas. */
+export function productDefaults(product: Product | undefined, key: string): RingDefaults {
+  if (product !== 'tempo' || key.startsWith('rulers/')) return {}
+  const name = key.slice(key.lastIndexOf('/') + 1)
+  return name === 'ring' || name === 'distributor' ? { heartbeatTimeoutMs: 300_000, replicationFactor: 1 } : {}
+}

@@ -1,0 +1,310 @@
+// Goal: `hearsay doctor` finds nothing in the deployments that Grafana ships, and names the cause of each fault first. Method: real
+// dskit processes hold the rings of each deployment, and an HTTP server stands in for the servers' `/config` pages.
+
+import { once } from 'node:events'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createAdmin, type OverviewJson } from '@hearsay/admin'
+import type { Finding } from '@hearsay/admin/internal'
+import { createNode } from '@hearsay/node'
+import { afterAll, beforeAll, describe, type TestContext, test } from 'vitest'
+import { connectionOf } from '../../../packages/cli/src/connection.ts'
+import { type DskitFlags, DskitPeer } from '../src/dskit-peer.ts'
+import { type Component, type Deployment, deployments } from '../src/grafana-deployments.ts'
+import { hearsay } from '../src/hearsay-command.ts'
+import { waitFor } from '../src/wait-for.ts'
+
+const scratch = mkdtempSync(join(tmpdir(), 'hearsay-deployments-'))
+const pages = createServer(({ url = '' }, response) => {
+  const deployment = deployments[Number(url.split('/')[1])]
+  // Tempo names the page in its first line.
+  const heading = deployment?.name.startsWith('Tempo') ? 'GET /status/config\n---\n' : ''
+  if (deployment) response.end(heading + JSON.stringify(deployment.page))
+  else if (url === '/large') response.end('#'.repeat(5 * 1024 * 1024))
+  else if (url === '/slow') response.write('#')
+  else if (url === '/html') response.setHeader('content-type', 'text/html').end('<p>')
+  else if (url === '/moved') response.writeHead(302, { location: '/0/config' }).end()
+  else response.writeHead(404).end()
+})
+beforeAll(() => once(pages.listen(0, '127.0.0.1'), 'listening'))
+afterAll(() => {
+  pages.close().closeAllConnections()
+  rmSync(scratch, { recursive: true })
+})
+
+const urlOf = (path: string): string => `http://127.0.0.1:${(pages.address() as AddressInfo).port}${path}`
+const pageOf = (deployment: Deployment): string => `--config=${urlOf(`/${deployments.indexOf(deployment)}/config`)}`
+function fileOf(deployment: Deployment): string {
+  const path = join(scratch, `${deployments.indexOf(deployment)}.yaml`)
+  writeFileSync(path, JSON.stringify(deployment.file))
+  return `--config=${path}`
+}
+const named = (name: string): Deployment => deployments.find((each) => each.name.startsWith(name))!
+
+interface Report {
+  readonly status: number
+  readonly codes: readonly string[]
+  readonly findings: readonly Finding[]
+  readonly notes: readonly Finding[]
+  readonly rings: readonly { readonly key: string; readonly assumed: readonly string[] }[]
+}
+
+async function doctor(...argv: string[]): Promise<Report> {
+  const { status, out, err } = await hearsay('doctor', '--json', '--timeout=30s', '--transport=tcp', ...argv)
+  if (out === '') throw new Error(err)
+  const report = JSON.parse(out) as Report
+  return { ...report, status, codes: report.findings.map(({ code }) => code) }
+}
+
+async function start({ onTestFinished }: TestContext, name: string, flags: DskitFlags = {}): Promise<DskitPeer> {
+  const peer = await DskitPeer.start(name, flags)
+  onTestFinished(() => peer.kill())
+  return peer
+}
+
+type Entry = NonNullable<Parameters<DskitPeer['register']>[3]>
+/** Changes to the entries of the ingesters, by their index. */
+type Changes = Readonly<Record<number, Entry>>
+
+/** Heartbeats are spread over the period, from its end to its start. */
+async function register(peer: DskitPeer, component: Component, changes: Changes = {}): Promise<void> {
+  const { key, name, zones, heartbeatPeriodS, hasTokens = true, port } = component
+  for (const [index, zone] of zones.entries())
+    await peer.register(key, `${name}-${index}`, hasTokens ? [(index + 1) * 1000] : [], {
+      addr: `127.0.0.1:${port ?? 9000 + index}`,
+      zone,
+      heartbeatAge: Math.floor((heartbeatPeriodS * (zones.length - index)) / (zones.length + 1)),
+      ...changes[index],
+    })
+}
+
+/** Writes the rings of a deployment into the first of `memberCount` members, which are named after the ingesters. */
+async function deploy(
+  context: TestContext,
+  deployment: Deployment,
+  changes: Changes = {},
+  memberCount = 1,
+): Promise<DskitPeer> {
+  const { ingesters, others, partitionRing } = deployment
+  const names = Array.from({ length: memberCount }, (_, index) => `${ingesters.name}-${index}-0123abcd`)
+  const peers = await Promise.all(names.map((name) => start(context, name)))
+  const first = peers[0]!
+  await register(first, ingesters, changes)
+  for (const other of others) await register(first, other)
+  for (const index of partitionRing ? ingesters.zones.keys() : []) {
+    const partition = Math.floor(index / 2)
+    if (index % 2 === 0) await first.editPartitions(partitionRing!, { partition, state: 'Active' })
+    await first.editPartitions(partitionRing!, { partition, owner: `${ingesters.name}-${index}` })
+  }
+  await waitFor('all members know each other', async () => {
+    for (const peer of peers.slice(1)) await peer.join(first.address)
+    const counts = await Promise.all(peers.map((peer) => peer.metric('cluster_members_count')))
+    return counts.every((count) => count === memberCount)
+  })
+  return first
+}
+
+/** Each fault returns its changes, or nothing where the deployment cannot have it. */
+const faults: readonly (readonly [fault: string, code: string, (deployment: Deployment) => Changes | false])[] = [
+  ['a crashed ingester', 'INSTANCES_UNHEALTHY', (each) => ({ 0: { heartbeatAge: each.heartbeatTimeoutS + 30 } })],
+  ['two crashed replicas', 'QUORUM_LOST', (each) => each.replicas === 3 && twoCrashed(each)],
+  ['two crashed owners', 'PARTITION_UNAVAILABLE', (each) => each.partitionRing !== undefined && twoCrashed(each)],
+  [
+    'a clock ahead by twice the timeout',
+    'CLOCK_AHEAD',
+    (each) => each.ingesters.zones.length > 1 && { 0: { heartbeatAge: -2 * each.heartbeatTimeoutS } },
+  ],
+  [
+    'a shared address',
+    'ADDRESS_SHARED',
+    (each) => each.ingesters.zones.length > 1 && { 1: { addr: '127.0.0.1:9000' } },
+  ],
+]
+
+function twoCrashed({ heartbeatTimeoutS }: Deployment): Changes {
+  return { 0: { heartbeatAge: heartbeatTimeoutS + 30 }, 1: { heartbeatAge: heartbeatTimeoutS + 30 } }
+}
+
+describe.concurrent.for(deployments)('$name', (deployment) => {
+  test('has no finding when healthy: without a configuration, with the file and with the page', async (context) => {
+    const { address } = await deploy(context, deployment, {}, deployment.ingesters.zones.length)
+    for (const options of [[], [fileOf(deployment)], [pageOf(deployment)]])
+      context.expect(await doctor(address, ...options), options.join()).toMatchObject({ status: 0, findings: [] })
+  })
+
+  if (deployment.ingesters.zones.length > 1)
+    test('has no finding while one ingester restarts', async (context) => {
+      const restarting = { 0: { state: 'LEAVING', heartbeatAge: 100 } }
+      const { address } = await deploy(context, deployment, restarting, deployment.ingesters.zones.length)
+      for (const options of [[], [pageOf(deployment)]]) {
+        // Without its file, nothing says that this Tempo keeps one replica.
+        const product = deployment.name === 'Tempo, defaults' ? ['--product=tempo'] : []
+        context.expect((await doctor(address, ...options, ...product)).findings).toEqual([])
+      }
+    })
+
+  test.for(faults.filter(([, , changesOf]) => changesOf(deployment)))(
+    'with %s reports %s first',
+    async ([, code, changesOf], context) => {
+      const { address } = await deploy(context, deployment, changesOf(deployment) || {})
+      const { status, findings } = await doctor(address, pageOf(deployment))
+      context.expect({ status, first: findings[0] }).toMatchObject({ status: 5, first: { code, severity: 'error' } })
+    },
+  )
+})
+
+describe.concurrent('hearsay doctor', () => {
+  const slow = { 0: { heartbeatAge: 110 }, 1: { heartbeatAge: 80 }, 2: { heartbeatAge: 0 } }
+
+  test('names the settings that it assumes for slow heartbeats, and takes each as an option', async (context) => {
+    const { expect } = context
+    const { address } = await deploy(context, named('Mimir, Helm'), slow, 3)
+    const assumed = async (...argv: string[]) =>
+      (await doctor(address, ...argv)).rings.find(({ key }) => key === 'collectors/ring')?.assumed
+    const { findings, notes } = await doctor(address)
+    expect({ findings, note: notes[0]?.code }).toEqual({ findings: [], note: 'HEARTBEATS_SLOW' })
+    const names = [expect.stringMatching(/^--heartbeat-timeout=1\d\ds$/), '--replication-factor=3', '--zone-aware=true']
+    expect(await assumed()).toEqual(names)
+    expect((await hearsay('doctor', address, '--timeout=30s')).out).toMatch(
+      /^Assumed for collectors\/ring: --heartbeat/m,
+    )
+    expect(await assumed('--heartbeat-timeout=10m', '--replication-factor=3', '--zone-aware=true')).toEqual([])
+    expect(await assumed(pageOf(named('Mimir, Helm')))).toEqual([])
+    expect((await doctor(address, '--heartbeat-timeout=collectors/ring=1m')).codes[0]).toBe('QUORUM_LOST')
+    expect((await doctor(address, '--replication-factor=7')).codes).toContain('QUORUM_LOST')
+    expect((await doctor(address, '--zone-aware=typo=true')).codes).toEqual(['RING_MISSING'])
+    expect(await hearsay('doctor', address, '--heartbeat-timeout=soon')).toMatchObject({ status: 2, out: '' })
+  })
+
+  test('still finds a crash among slow heartbeats, and one stuck ingester among fast ones', async (context) => {
+    const { expect } = context
+    const crashed = await deploy(context, named('Mimir, Helm'), { ...slow, 2: { heartbeatAge: 200 } }, 2)
+    expect((await doctor(crashed.address)).findings).toMatchObject([
+      { instances: [{ id: 'ingester-2', liveMember: null }] },
+    ])
+    const stuck = await deploy(context, named('Loki, Helm'), { 0: { heartbeatAge: 200 } })
+    expect((await doctor(stuck.address)).findings).toMatchObject([{ instances: [{ id: 'ingester-0' }] }])
+  })
+
+  test("applies Tempo's defaults when its file or one of its rings identifies it", async (context) => {
+    const { expect } = context
+    const late = { 0: { heartbeatAge: 240 }, 1: { heartbeatAge: 900 } }
+    const go = await deploy(context, named('Tempo, defaults'), late)
+    const oneCrashed = [{ code: 'INSTANCES_UNHEALTHY', instances: [{ id: 'ingester-1' }] }]
+    expect((await doctor(go.address)).codes[0]).toBe('QUORUM_LOST')
+    expect((await doctor(go.address, fileOf(named('Tempo, defaults')))).findings).toMatchObject(oneCrashed)
+    await go.register('collectors/metrics-generator', 'generator-0', [1])
+    expect((await doctor(go.address)).findings).toMatchObject(oneCrashed)
+  })
+
+  test('reports an active partition without owners, but not a pending or inactive one', async (context) => {
+    const { expect } = context
+    const deployment = named('Mimir, ingest storage')
+    const go = await deploy(context, deployment)
+    const key = deployment.partitionRing!
+    await go.editPartitions(key, { partition: 2, state: 'Pending' })
+    await go.editPartitions(key, { partition: 3, state: 'Inactive' })
+    expect((await doctor(go.address, pageOf(deployment))).findings).toEqual([])
+    await go.editPartitions(key, { partition: 4, state: 'Active' })
+    expect((await doctor(go.address, pageOf(deployment))).findings).toMatchObject([
+      { code: 'PARTITION_UNAVAILABLE', ring: key, details: ['partition 4: no owner'] },
+    ])
+  })
+
+  test('reports ingest storage without a partition ring, or without an active partition', async (context) => {
+    const { expect } = context
+    const deployment = named('Mimir, ingest storage')
+    const go = await start(context, 'ingester-0')
+    await register(go, deployment.ingesters)
+    expect((await doctor(go.address, pageOf(deployment))).codes).toEqual(['RING_MISSING'])
+    await go.editPartitions(deployment.partitionRing!, { partition: 0, state: 'Pending' })
+    expect((await doctor(go.address, pageOf(deployment))).codes).toEqual(['RING_EMPTY'])
+  })
+
+  test('reports a clock once for all rings, and as a warning while it is within the timeout', async (context) => {
+    const { expect } = context
+    const go = await start(context, 'loki-0')
+    for (const key of ['collectors/distributor', 'collectors/ring', 'collectors/scheduler'])
+      await register(go, { key, name: 'loki', zones: ['', '', ''], heartbeatPeriodS: 5 }, { 1: { heartbeatAge: -120 } })
+    const finding = { code: 'CLOCK_AHEAD', ring: 'collectors/ring' }
+    expect((await doctor(go.address)).findings).toMatchObject([{ ...finding, severity: 'error' }])
+    expect((await doctor(go.address, '--heartbeat-timeout=10m')).findings).toMatchObject([
+      { ...finding, severity: 'warning' },
+    ])
+  })
+
+  test('reports a missing label first, with its consequences under it once', async (context) => {
+    const { expect } = context
+    const [labelled, bare] = await Promise.all([
+      start(context, 'loki-0', { 'cluster-label': 'prod' }),
+      start(context, 'loki-1'),
+    ])
+    for (const [index, peer] of [labelled, bare].entries())
+      for (const key of ['collectors/distributor', 'collectors/ring'])
+        await peer.register(key, `loki-${index}`, [index], { addr: `127.0.0.1:${9000 + index}`, registeredAt: 1000 })
+    const argv = [labelled.address, bare.address, '--label=prod']
+    expect((await doctor(...argv)).findings).toMatchObject([
+      {
+        code: 'LABEL_MISSING',
+        members: ['loki-1'],
+        consequences: [{ code: 'CLUSTER_PARTITIONED' }, { code: 'VIEWS_DIFFER' }],
+      },
+    ])
+    expect((await hearsay('doctor', '--timeout=30s', ...argv)).out).not.toContain('Open the gossip port')
+  })
+
+  test.for([
+    ['/large', '30s', 'is larger than'],
+    ['/slow', '200ms', 'did not respond within 200 ms'],
+    ['/html', '30s', 'is an HTML page'],
+    ['/moved', '30s', 'responded with status 302'],
+    ['/missing', '30s', 'responded with status 404'],
+  ])('refuses the configuration page %s', async ([path, timeout, message], { expect }) => {
+    expect(await hearsay('doctor', `--config=${urlOf(path!)}`, `--timeout=${timeout}`)).toMatchObject({
+      status: 1,
+      err: expect.stringContaining(message!),
+    })
+  })
+
+  // Only the configuration is read, so that a regression cannot contact a Consul on this machine.
+  test("ignores the default Consul that Loki's page lists for blocks that nobody configured", async ({ expect }) => {
+    const unused = { kvstore: { store: 'consul', consul: { host: 'localhost:8500' } } }
+    const written = { ...named('Loki, Helm').page, common: { ring: unused } }
+    const memberlist = { gossip_nodes: 3, leave_timeout: '20s', message_history_buffer_bytes: 0 }
+    const storesOf = async (name: string, content: object) => {
+      const path = join(scratch, name)
+      writeFileSync(path, JSON.stringify(content))
+      return (await connectionOf([], { config: path, timeout: '1s' })).config.kvstores?.map(({ store }) => store)
+    }
+    expect(await storesOf('page.yaml', { ...written, memberlist })).toEqual(['memberlist'])
+    expect(await storesOf('written.yaml', written)).toEqual(['memberlist', 'consul'])
+  })
+
+  test('refuses a URL with credentials, and does not print them', async ({ expect }) => {
+    const { status, err } = await hearsay('doctor', `--config=${urlOf('/0/config').replace('//', '//user:hunter2@')}`)
+    expect({ status, isPrinted: err.includes('hunter2') }).toEqual({ status: 2, isPrinted: false })
+  })
+})
+
+test.concurrent.for([
+  ['slow heartbeats', 'Mimir, Helm', { 0: { heartbeatAge: 110 }, 1: { heartbeatAge: 80 } }, undefined],
+  ['a restart under ingest storage', 'Mimir, ingest storage', { 0: { state: 'LEAVING' } }, undefined],
+  [
+    'a partition without a healthy owner',
+    'Mimir, ingest storage',
+    { 0: { state: 'LEAVING' }, 1: { state: 'JOINING' } },
+    'PARTITION_UNAVAILABLE',
+  ],
+] as const)('the live page agrees with doctor about %s', async ([, name, changes, code], context) => {
+  const deployment = named(name)
+  const { address } = await deploy(context, deployment, changes, deployment.ingesters.zones.length)
+  await using node = await createNode({ profile: 'mimir', bindAddress: '127.0.0.1', bindPort: 0, join: [address] })
+  await waitFor('it has all rings', () => node.rings().length === 1 + deployment.others.length)
+  const admin = createAdmin(node)
+  context.onTestFinished(() => admin.close())
+  const response = await admin.fetch(new Request('http://127.0.0.1/api/v1/overview'), { remoteAddress: '127.0.0.1' })
+  context.expect(((await response.json()) as OverviewJson).node.findings?.[0]?.code).toBe(code)
+})
