@@ -78,6 +78,7 @@ export async function runDaemon(requested: Config, io: DaemonIo): Promise<Daemon
     readyRequiresJoin: values['server.ready-requires-join'],
     whyNotReady: () => instance?.whyNotReady(),
     config: () => effectiveConfig(config),
+    distributors: config.servers,
     logger: log,
   })
   const { 'server.http-listen-address': host, 'server.http-listen-port': port } = values

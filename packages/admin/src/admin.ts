@@ -5,6 +5,7 @@ import { assertOptions, brandError, type Checks, hasMethods, mustWithoutValue as
 import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
+import type { DistributorSettings } from './api/lookup-settings.ts'
 import { logEvents } from './api/members.ts'
 import { type AccessOptions, type ConnectionInfo, checkHost, checkWrite } from './http/access.ts'
 import { EventLog, EventStreams } from './http/event-stream.ts'
@@ -27,6 +28,8 @@ export interface AdminOptions {
   readonly whyNotReady?: (() => string | undefined) | undefined
   /** Returns the body of `GET /api/v1/config`: the effective configuration as plain data, without secrets. Default: the route returns 404. */
   readonly config?: (() => object) | undefined
+  /** Settings from the file of Mimir, Loki or Tempo, with which lookups follow its distributors. Default none. */
+  readonly distributors?: DistributorSettings | undefined
   /** Also exports metrics under this program's metric names, so that its dashboards and alerts include the node. Default none. */
   readonly metricsOf?: MetricsProgram | undefined
   /** Maximum size of a request body. Default 1 MiB. */
@@ -145,6 +148,7 @@ const checks: Checks<AdminOptions> = {
   readyRequiresJoin: must('true or false', (value) => typeof value === 'boolean'),
   whyNotReady: must('a function', (value) => typeof value === 'function'),
   config: must('a function', (value) => typeof value === 'function'),
+  distributors: must('an object', (value) => typeof value === 'object' && value !== null),
   metricsOf: must(metricsPrograms.join(' or '), (value) => metricsPrograms.some((program) => program === value)),
   maxBodyBytes: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
   logger: must('an object with an error method, or false', (value) => value === false || hasMethods(value, 'error')),

@@ -3,6 +3,7 @@ export type * from './admin-node.ts'
 export type { KeysJson } from './api/encryption-keys.ts'
 export { type KeyJson, keysJson, type WriteJson } from './api/kv.ts'
 export type { LookupJson } from './api/lookup.ts'
+export type { DistributorSettings } from './api/lookup-settings.ts'
 export { type MemberJson, type MembershipEventJson, membersJson, type ReadyJson } from './api/members.ts'
 export {
   type InstanceJson,

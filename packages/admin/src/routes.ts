@@ -122,7 +122,8 @@ function resources(parts: Parts): Readonly<Record<string, Handlers>> {
     '/api/v1/rings': { GET: () => Response.json(ringsJson(started())) },
     '/api/v1/rings/:key': { GET: ({ req }) => Response.json(ringJson(started(), keyOf(req.url))) },
     '/api/v1/rings/:key/lookup': {
-      GET: ({ req }) => Response.json(lookup(started(), keyOf(req.url), new URL(req.url).searchParams)),
+      GET: ({ req }) =>
+        Response.json(lookup(started(), keyOf(req.url), new URL(req.url).searchParams, options.distributors)),
     },
     '/api/v1/rings/:key/forget': {
       POST: ({ req }) => forget(started(), keyOf(req.url), req.raw, maxBodyBytes, logForget),

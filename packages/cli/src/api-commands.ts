@@ -28,6 +28,7 @@ import {
   printable,
   type View,
 } from './output.ts'
+import { timeoutMsOf } from './ring-settings.ts'
 
 export async function members(client: Client, view: View): Promise<string> {
   const answer = await client.json<{ members: readonly MemberJson[] }>('/api/v1/members')
@@ -233,6 +234,8 @@ export interface LookupOptions {
   readonly op?: string | undefined
   readonly rf?: string | undefined
   readonly zoneAware?: string | undefined
+  readonly heartbeatTimeout?: string | undefined
+  readonly shardSize?: string | undefined
   readonly token?: string | undefined
   readonly tenant?: string | undefined
   readonly labels?: string | undefined
@@ -244,7 +247,7 @@ export async function lookup(
   client: Client,
   ring: string,
   key: string | undefined,
-  { op, rf, zoneAware, token, tenant, labels, hash }: LookupOptions,
+  { op, rf, zoneAware, heartbeatTimeout, shardSize, token, tenant, labels, hash }: LookupOptions,
   view: View,
 ): Promise<string> {
   const usage = (message: string) => new CommandError(`lookup: ${message}`, exitCodes.usage)
@@ -255,7 +258,12 @@ export async function lookup(
       `--tenant, --labels and --hash must be used together, for example --hash loki --tenant fake --labels '{app="web"}'`,
     )
   const query = new URLSearchParams()
-  for (const [name, value] of Object.entries({ key, token, tenant, labels, hash, op, rf, 'zone-aware': zoneAware }))
+  const timeoutMs = heartbeatTimeout === undefined ? undefined : timeoutMsOf(heartbeatTimeout)
+  if (heartbeatTimeout !== undefined && timeoutMs === undefined)
+    throw usage('--heartbeat-timeout must be a duration such as 10m')
+  const timeoutS = timeoutMs && String(Number.isFinite(timeoutMs) ? Math.ceil(timeoutMs / 1000) : 0)
+  const settings = { rf, 'zone-aware': zoneAware, 'heartbeat-timeout': timeoutS || undefined, 'shard-size': shardSize }
+  for (const [name, value] of Object.entries({ key, token, tenant, labels, hash, op, ...settings }))
     if (value !== undefined) query.set(name, value)
   const answer = await client.json<LookupJson>(`/api/v1/rings/${encodeURIComponent(ring)}/lookup?${query}`)
   if (view.json) return jsonLine(answer)
@@ -265,7 +273,8 @@ export async function lookup(
     printable(`skipped: ${id} at ${addr}, because ${reason}`),
   )
   const hashed = labels === undefined ? [] : [`tenant and labels hash to ${printable(answer.keyToken)}`]
-  return `${table}${[...skipped, ...hashed, `${errors}; ${printable(answer.why)}`].join('\n')}\n`
+  const assumed = (answer.assumed ?? []).map((setting) => `assumed: ${printable(setting)}`)
+  return `${table}${[...skipped, ...hashed, `${errors}; ${printable(answer.why)}`, ...assumed].join('\n')}\n`
 }
 
 /** What `hearsay keys` does. */

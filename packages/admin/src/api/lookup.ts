@@ -1,9 +1,10 @@
 /** `GET /api/v1/rings/{key}/lookup`: the instances that hold a key, and why. */
-import type { InstanceView, OperationName, ReplicaOptions, ReplicationSet } from '@hearsay/ring'
-import type { AdminNode, AdminRing, AdminRingView } from '../admin-node.ts'
+import type { InstanceView, OperationName, Reading, ReplicationSet } from '@hearsay/ring'
+import type { AdminNode, AdminRingView } from '../admin-node.ts'
 import { operationMasks } from '../dskit/operations.ts'
 import { ProblemError } from '../http/requests.ts'
 import { lookupKey } from './lookup-key.ts'
+import { type DistributorSettings, lookupSettings } from './lookup-settings.ts'
 import { type ReplicaJson, viewOf } from './rings.ts'
 
 const operationNames = Object.keys(operationMasks) as readonly OperationName[]
@@ -23,34 +24,41 @@ export interface LookupJson {
   readonly maxErrors: number
   /** Explains the result: the first token and its owner, the following replicas, and the instances that were skipped. */
   readonly why: string
+  /** Settings of the servers that can change the result and had to be assumed, such as `rf=3`. Absent for the `key` parameter. */
+  readonly assumed?: readonly string[]
 }
 
-/**
- * Looks a key up: with `rf` replicas, or with as many as this node reads the ring with; in different zones if there are zones, unless
- * `zone-aware=false`. Throws a {@link ProblemError} when the question is wrong or the ring has no answer.
- */
-export function lookup(node: AdminNode, ringKey: string, query: URLSearchParams): LookupJson {
-  const view = viewOf(node, ringKey)
+/** Looks a key up as the ring's readers do. Throws a {@link ProblemError} when the query is invalid or the ring has no answer. */
+export function lookup(
+  node: AdminNode,
+  ringKey: string,
+  query: URLSearchParams,
+  distributors?: DistributorSettings,
+): LookupJson {
+  // Rejects an unknown ring.
+  viewOf(node, ringKey)
   const key = lookupKey(query)
   // The distributors of Loki and Mimir do not replace a replica that is leaving.
   const defaultOp: OperationName = query.has('hash') ? 'write-no-extend' : 'write'
   const op = operationNames.find((name) => name === (query.get('op') ?? defaultOp))
   if (!op) throw new ProblemError('query-invalid', `op must be one of ${operationNames.join(', ')}`)
-  const reading = {
-    followsMembership: true,
-    zoneAwareness: zoneAwareness(query) ?? view.zones.some((zone) => zone !== ''),
-    ...replicationFactor(query),
-  }
+  const { reading, shard, assumed } = lookupSettings(node, ringKey, query, distributors)
+  const ring = node.ring(ringKey)
+  const shardOf = (options: Reading) => shard && ring.view(options).shard?.(shard.tenant, shard.size)
+  const find = (mask: number, options: Reading): ReplicationSet =>
+    shardOf(options)?.get(key, mask) ?? ring.replicas(key, { op: mask, reading: options })
+  const view = shardOf(reading) ?? ring.view(reading)
   const owner = view.owner(key)
   if (!owner) throw new ProblemError('lookup-failed', 'no instance of the ring holds a token')
-  const ring = node.ring(ringKey)
   // With every state serving and no heartbeat timeout, the same search returns the unhealthy replicas, too.
-  const candidates = replicasOf(ring, key, {
-    op: operationMasks[op] | operationMasks.reporting,
-    reading: { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY },
-  }).instances.flatMap(({ id }) => view.instances.find((each) => each.id === id) ?? [])
+  const lenient = { ...reading, followsMembership: false, heartbeatTimeoutMs: Number.POSITIVE_INFINITY }
+  const candidates = explained(
+    () => find(operationMasks[op] | operationMasks.reporting, lenient),
+    [],
+    assumed,
+  ).instances.flatMap(({ id }) => view.instances.find((each) => each.id === id) ?? [])
   const skipped = candidates.filter((each) => !each.serves(operationMasks[op]))
-  const { instances, maxErrors } = replicasOf(ring, key, { op, reading }, skipped)
+  const { instances, maxErrors } = explained(() => find(operationMasks[op], reading), skipped, assumed)
   return {
     token: owner.token,
     owner: owner.instance.id,
@@ -59,6 +67,7 @@ export function lookup(node: AdminNode, ringKey: string, query: URLSearchParams)
     ...(skipped.length > 0 && { skipped: skipped.map((each) => ({ ...replicaJson(each), reason: faultOf(each) })) }),
     maxErrors,
     why: why(owner, instances, skipped, view),
+    ...(assumed.length > 0 && { assumed }),
   }
 }
 
@@ -70,35 +79,23 @@ function faultOf({ isHeartbeatHealthy, isDead, state }: InstanceView): string {
   return isDead ? 'its process is dead' : 'its heartbeat is too old'
 }
 
-function replicationFactor(query: URLSearchParams): { readonly replicationFactor?: number } {
-  const given = query.get('rf')
-  if (given === null) return {}
-  if (!/^[1-9]\d{0,4}$/.test(given))
-    throw new ProblemError('query-invalid', `rf must be a whole number from 1 to 99999: ${given}`)
-  return { replicationFactor: Number(given) }
-}
-
-function zoneAwareness(query: URLSearchParams): boolean | undefined {
-  const given = query.get('zone-aware')
-  if (given !== null && given !== 'true' && given !== 'false')
-    throw new ProblemError('query-invalid', 'zone-aware must be true or false')
-  return given === null ? undefined : given === 'true'
-}
-
-/** `skipped` are named in the error when too few replicas remain. */
-function replicasOf(
-  ring: AdminRing,
-  key: string | number,
-  options: ReplicaOptions,
-  skipped: readonly InstanceView[] = [],
+/** Runs a search. If too few replicas remain, the error names the skipped instances and the assumed settings. */
+function explained(
+  search: () => ReplicationSet,
+  skipped: readonly InstanceView[],
+  assumed: readonly string[],
 ): ReplicationSet {
   try {
-    return ring.replicas(key, options)
+    return search()
   } catch (error) {
     const { code, message } = error as Error & { readonly code?: unknown }
     if (typeof code !== 'string') throw error
     const reasons = skipped.slice(0, MAX_EXPLAINED).map((each) => `${each.id} is skipped because ${faultOf(each)}`)
-    throw new ProblemError('lookup-failed', [message, ...reasons].join('; '), { code })
+    throw new ProblemError(
+      'lookup-failed',
+      [message, ...reasons, ...assumed.map((setting) => `assumed: ${setting}`)].join('; '),
+      { code },
+    )
   }
 }
 

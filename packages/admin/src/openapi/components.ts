@@ -169,6 +169,7 @@ const rings: Readonly<Record<string, Schema>> = {
     'skipped?': meaning(listOf(object({ ...instance, reason: text })), 'Replicas that cannot serve the operation'),
     maxErrors: count,
     why: text,
+    'assumed?': meaning(listOf(text), 'Settings of the servers that can change the result and had to be assumed'),
   }),
 }
 

@@ -256,7 +256,21 @@ const operations: Readonly<Record<string, OperationParts>> = {
         { ...count, minimum: 1, maximum: 99_999 },
         'Replication factor; default: the one that this node uses for the ring',
       ),
-      query('zone-aware', flag, 'Default: true if the ring has zones'),
+      query(
+        'zone-aware',
+        flag,
+        "Default: as configured for the ring. Without the servers' file, true if the ring has zones",
+      ),
+      query(
+        'heartbeat-timeout',
+        { ...count, maximum: 99_999_999 },
+        'In seconds; 0 turns it off. Default: as configured for the ring',
+      ),
+      query(
+        'shard-size',
+        { ...count, maximum: 99_999 },
+        "The tenant's number of ingesters, or 0 for all; needs hash=mimir",
+      ),
     ],
     answers: { 200: json('Replicas in ring order', ref('Lookup')) },
     problems: ['ring-unknown', 'query-invalid', 'lookup-failed'],

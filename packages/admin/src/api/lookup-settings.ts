@@ -1,0 +1,92 @@
+/** The ring settings of a lookup: from its query, from the node, or assumed. */
+import type { Reading } from '@hearsay/ring'
+import type { AdminNode } from '../admin-node.ts'
+import { isIngesterRing } from '../checks/components.ts'
+import { assumedTimeoutMs, partitionRingsOf } from '../checks/node-evidence.ts'
+import { partitionRingOf } from '../checks/partition-checks.ts'
+import { ProblemError } from '../http/requests.ts'
+
+/** What the configuration file of Mimir, Loki or Tempo says about where distributors send a write. */
+export interface DistributorSettings {
+  /** Whether writes go only to Kafka partitions. Default: true if the store has a partition ring of the ingesters. */
+  readonly ingestStorage?: boolean | undefined
+  /** Mimir's default number of ingesters for a tenant. Default 0: all of them. */
+  readonly shardSize?: number | undefined
+}
+
+export interface LookupSettings {
+  readonly reading: Reading
+  /** Mimir looks keys up in the tenant's shard. Even one of size 0 differs from the ring: it lacks read-only instances. */
+  readonly shard: { readonly tenant: string; readonly size: number } | undefined
+  /** Settings that can change the answer and are not known, each with the parameter that sets it. */
+  readonly assumed: readonly string[]
+}
+
+/** Throws a {@link ProblemError} for an invalid parameter, or if the ring does not decide where writes go. */
+export function lookupSettings(
+  node: AdminNode,
+  key: string,
+  query: URLSearchParams,
+  distributors: DistributorSettings | undefined,
+): LookupSettings {
+  const ring = node.ring(key)
+  const hash = query.get('hash')
+  const replicationFactor = wholeNumber(query, 'rf', 1, 99_999) ?? ring.reading?.replicationFactor
+  const zoneAwareness = booleanOf(query, 'zone-aware') ?? ring.reading?.zoneAwareness
+  const timeoutS = wholeNumber(query, 'heartbeat-timeout', 0, 99_999_999)
+  const timeoutMs = timeoutS === undefined ? ring.reading?.heartbeatTimeoutMs : timeoutS * 1000 || Infinity
+  const shardSize = wholeNumber(query, 'shard-size', 0, 99_999)
+  if (shardSize !== undefined && hash !== 'mimir')
+    throw new ProblemError('query-invalid', 'shard-size needs hash=mimir: only Mimir shards its ingesters by tenant')
+  const { zones, tokenCount, instances } = ring.view()
+  if (hash !== null || tokenCount === 0) assertNoIngestStorage(node, key, distributors)
+
+  const hasZones = zones.some((zone) => zone !== '')
+  // Zone awareness is off unless the servers turn it on. Without their file, zones are the only sign of that.
+  const usualZoneAwareness = distributors === undefined && hasZones
+  const extendedMs = timeoutMs === undefined ? assumedTimeoutMs(node, key) : undefined
+  const size = shardSize ?? distributors?.shardSize ?? 0
+  const isAnyLate = instances.some(({ isHeartbeatHealthy }) => !isHeartbeatHealthy)
+  const assumed = [
+    replicationFactor === undefined && 'rf=3',
+    zoneAwareness === undefined && hasZones && `zone-aware=${usualZoneAwareness}`,
+    timeoutMs === undefined && isAnyLate && `heartbeat-timeout=${Math.ceil((extendedMs ?? 60_000) / 1000)}s`,
+    hash === 'mimir' && shardSize === undefined && `shard-size=${size}, since overrides for this tenant are not read`,
+  ].filter((setting) => setting !== false)
+  return {
+    reading: {
+      // Distributors know only heartbeats.
+      followsMembership: hash === null,
+      replicationFactor,
+      zoneAwareness: zoneAwareness ?? usualZoneAwareness,
+      heartbeatTimeoutMs: timeoutMs ?? extendedMs,
+    },
+    shard: hash === 'mimir' ? { tenant: query.get('tenant') ?? '', size } : undefined,
+    assumed: query.has('key') ? [] : assumed,
+  }
+}
+
+function assertNoIngestStorage(node: AdminNode, key: string, distributors: DistributorSettings | undefined): void {
+  const keys = node.rings()
+  const partitionRing = partitionRingOf(key, partitionRingsOf(node, [key]), keys)
+  if (!((isIngesterRing(key) ? distributors?.ingestStorage : undefined) ?? partitionRing)) return
+  throw new ProblemError(
+    'lookup-failed',
+    `this cluster uses ingest storage: writes go to Kafka partitions, so the tokens of ${key} do not decide which instances hold them. hearsay observe lists the owners of each partition`,
+  )
+}
+
+function wholeNumber(query: URLSearchParams, name: string, min: number, max: number): number | undefined {
+  const given = query.get(name)
+  if (given === null) return undefined
+  if (!/^(0|[1-9]\d*)$/.test(given) || Number(given) < min || Number(given) > max)
+    throw new ProblemError('query-invalid', `${name} must be a whole number from ${min} to ${max}: ${given}`)
+  return Number(given)
+}
+
+function booleanOf(query: URLSearchParams, name: string): boolean | undefined {
+  const given = query.get(name)
+  if (given !== null && given !== 'true' && given !== 'false')
+    throw new ProblemError('query-invalid', `${name} must be true or false`)
+  return given === null ? undefined : given === 'true'
+}
