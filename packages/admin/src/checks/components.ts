@@ -35,19 +35,6 @@ export const needsQuorum = (key: string): boolean => !withoutQuorum.has(baseName
 export const isComponentRing = (key: string): boolean =>
   !needsQuorum(key) || isIngesterRing(key) || baseName(key) === 'alertmanager'
 
-const ownerRings: ReadonlyMap<string, string> = new Map([
-  ['ingester-partitions', 'ring'],
-  ['ingester-partitions-key', 'ring'],
-  ['livestore-partitions', 'live-store'],
-  ['usage-tracker-partitions', 'usage-tracker-instances'],
-  ['dataobj-consumer-partitions-key', 'dataobj-consumer'],
-])
-
-export const partitionRingNames: readonly string[] = [...ownerRings.keys()]
-
-/** The base name of the ring in which the owners of a partition ring register; `undefined` for an unknown partition ring. */
-export const ownerRingName = (key: string): string | undefined => ownerRings.get(baseName(key))
-
 const productsByRing: ReadonlyMap<string, string> = new Map([
   ['store-gateway', 'Mimir'],
   ['query-scheduler', 'Mimir'],

@@ -1,7 +1,8 @@
 /** What a node's members and store reveal about the settings of other programs' rings. */
 import type { PartitionRingDesc } from '@hearsay/ring'
 import type { AdminNode } from '../admin-node.ts'
-import { partitionRingNames, prefixOf } from './components.ts'
+import { prefixOf } from './components.ts'
+import { partitionRingNames } from './partition-checks.ts'
 import { extendedTimeoutMs } from './slow-heartbeats.ts'
 
 /** The timeout for a ring that was given none. `undefined`: the default fits. */

@@ -1,13 +1,24 @@
 /** Checks of partition rings, through which ingest storage assigns Kafka partitions to the instances of a ring. */
 import type { InstanceView, OwnerState, PartitionRingDesc, PartitionState } from '@hearsay/ring'
 import { names } from '../text.ts'
-import { baseName, isIngesterRing, ownerRingName, prefixOf } from './components.ts'
+import { baseName, isIngesterRing, prefixOf } from './components.ts'
 import type { PartitionRingFacts, RingFacts } from './facts.ts'
 import { type Finding, groupBy, limited } from './findings.ts'
 
 const ACTIVE_PARTITION: typeof PartitionState.Active = 2
 const DELETED_PARTITION: typeof PartitionState.Deleted = 4
 const DELETED_OWNER: typeof OwnerState.Deleted = 2
+
+/** The ring in which the owners of each partition ring register, both without their prefixes. */
+const ownerRings: ReadonlyMap<string, string> = new Map([
+  ['ingester-partitions', 'ring'],
+  ['ingester-partitions-key', 'ring'],
+  ['livestore-partitions', 'live-store'],
+  ['usage-tracker-partitions', 'usage-tracker-instances'],
+  ['dataobj-consumer-partitions-key', 'dataobj-consumer'],
+])
+
+export const partitionRingNames: readonly string[] = [...ownerRings.keys()]
 
 /** Returns the partition ring whose owners are instances of this ring. Both usually have the same prefix. */
 export function partitionRingOf(
@@ -17,7 +28,7 @@ export function partitionRingOf(
 ): PartitionRingFacts | undefined {
   if (baseName(key) === 'ring' && !isIngesterRing(key)) return undefined
   for (const [partitionKey, desc] of partitionRings) {
-    if (ownerRingName(partitionKey) !== baseName(key)) continue
+    if (ownerRings.get(baseName(partitionKey)) !== baseName(key)) continue
     if ([...desc.partitions.values()].every(({ state }) => state === DELETED_PARTITION)) continue
     const sibling = prefixOf(partitionKey) + baseName(key)
     if (sibling === key || !ringKeys.includes(sibling)) return { key: partitionKey, desc }
