@@ -90,7 +90,7 @@ const signedInteger: Kind<number> = {
 }
 
 /** Also takes the words of YAML 1.1, as Go's decoders do. */
-const yamlBool: Kind<boolean> = {
+export const yamlBool: Kind<boolean> = {
   ...bool,
   read: (given) => bool.read(given.replace(/^(y|yes|on)$/i, 'true').replace(/^(n|no|off)$/i, 'false')),
 }
