@@ -25,8 +25,8 @@ const newKey = Uint8Array.from({ length: 32 }, (_, index) => 5 * index + 2)
 const hex = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 const MANY = 3000
 /**
- * A Go member drops the messages of a burst that overflow its queue of 1,024, and then gets them only from a push/pull. It starts one every 30 s,
- * and may pick a peer that lacks them too.
+ * dskit gossips its whole backlog in one packet, which overflows the queue of 1,024 messages of the other Go member, with or without hearsay: ours
+ * send at most 255 in a round. What is dropped arrives only with a push/pull, which Go starts every 30 s, perhaps with a peer that lacks it too.
  */
 const repair = { timeoutMs: 4 * 30_000 }
 
