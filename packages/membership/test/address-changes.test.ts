@@ -85,6 +85,30 @@ describe('the name of a member that left, announced from another address', () =>
     expect(other.piggyback()).toContainEqual(expect.objectContaining({ type: 'alive', node: 'n2', incarnation: 10 }))
   })
 
+  it('is gossiped among Go members only once it has moved', () => {
+    const claim = expect.objectContaining({ type: 'alive', node: 'n2', address: ip(3) })
+    // Only hearsay's incarnations are this high.
+    const fromClock = 200_000_000
+    for (const [incarnation, isGossipedAtOnce] of [
+      [1, false],
+      [fromClock, true],
+    ] as const) {
+      const bench = left()
+      bench.hear(peer, {
+        type: 'suspect',
+        incarnation: fromClock,
+        node: bench.machine.members().find(({ isSelf }) => isSelf)!.name,
+        from: 'n4',
+      })
+      bench.known(4, 'alive', incarnation)
+      bench.hear(peer, moving(1))
+      expect(bench.piggyback().some((message) => claim.asymmetricMatch(message))).toBe(isGossipedAtOnce)
+      bench.now += 500
+      bench.runTo(bench.now)
+      expect(bench.piggyback()).toContainEqual(claim)
+    }
+  })
+
   it('does not move when the old address answers, which is a conflict', () => {
     const bench = left()
     const before = bench.machine.member('n2')

@@ -126,11 +126,8 @@ describe('the name of a member that left and returns at another address', () => 
     await agreed([go, owner], [node], { 'go-1': alive, 'go-2': { ...alive, address: owner.address }, 'ts-1': alive })
 
     expect(owner.complaints()).toEqual(expect.arrayContaining([expect.stringMatching(/Refuting a dead message/)]))
-    // Our member forwards the claim while it waits for the owner's ack. If a gossip round falls into that time, Go logs the claim.
-    const isAboutClaim = (line: string): boolean =>
-      line.includes(`Conflicting address for go-2. Mine: ${owner.address} Theirs: ${thief.address} `)
-    const lines = [...oddLines(owner.events), ...go.complaints(), ...go.doubts()]
-    expect(lines.filter((line) => !isAboutClaim(line))).toEqual([])
+    expect(oddLines(owner.events)).toEqual([])
+    expect([...go.complaints(), ...go.doubts()]).toEqual([])
     expect(thief.heard).toEqual([])
     expect(heard.events.filter(({ type }) => /suspect|fail/.test(type))).toEqual([])
   })

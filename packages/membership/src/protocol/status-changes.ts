@@ -20,6 +20,7 @@ import { sameVersions } from './member-table.ts'
 import {
   type Evidence,
   type FailedProbe,
+  indices,
   isLive,
   type Member,
   type MemberStatus,
@@ -278,11 +279,19 @@ export class StatusChanges {
     if (policy.provenTakeover && table.status(peer) === 'left' && !this.#context.isAuthenticated()) {
       const asked = this.#parts.addressChanges.ask(peer, message, endpoint, source, now)
       // Passed on at once, so that other members ask at the same time and not one after the other.
-      if (asked) queue.control(peer, new Part(asked))
-      else out.ignored('address-change-pending', from)
+      // Not among Go members: they would believe it unchecked, or log a conflict.
+      if (!asked) out.ignored('address-change-pending', from)
+      else if (!this.#isAmongGoMembers()) queue.control(peer, new Part(asked))
       return
     }
     this.#move(peer, message, port, source, now)
+  }
+
+  /** Hearsay's members are recognized by their incarnations, unless the cluster does not derive those from the clock. */
+  #isAmongGoMembers(): boolean {
+    const { table } = this.#context
+    const isOfHearsay = (peer: PeerIndex): boolean => startedAtMs(table.incarnation(peer)) !== undefined
+    return isOfHearsay(table.selfIndex) && [...indices(table)].some((peer) => isLive(table, peer) && !isOfHearsay(peer))
   }
 
   /** Members do not pass on what they do not believe, so that two with one name would not hear of each other. */
