@@ -1,6 +1,8 @@
 // Goal: the commands that the manual shows work as they are written. Method: `hearsay` runs against a daemon, with its address in place of those of
 // the manual. `hearsayd` checks its flags and files, since it would use the ports and the network of this machine.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -27,14 +29,18 @@ const daemon = new FakeIo()
 let ended: Promise<number>
 let ready: ReadyLine
 let mimir = ''
+/** Stands in for a server's /config page. */
+const server = createServer((_, response) => response.end(readFileSync(mimir)))
 beforeAll(async () => {
   const free = ['-memberlist.bind-addr=127.0.0.1', '-memberlist.bind-port=0', '-server.http-listen-port=0']
   ended = main(['-profile=mimir', '-ring.key=collectors/ring', '-ring.replication-factor=1', ...free], daemon)
   await daemon.until(({ out }) => out !== '')
   ready = JSON.parse(daemon.out)
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   mimir = file('mimir.yaml', `target: all\nmemberlist:\n  join_members: [${ready.memberlist}]\n`)
 })
 afterAll(async () => {
+  server.close()
   daemon.signals.emit('SIGTERM')
   expect(await ended).toBe(0)
   rmSync(folder, { recursive: true, force: true })
@@ -45,6 +51,7 @@ const argumentsOf = (line: string): string[] =>
   line
     .replace(/\s+#.*|\s+&$/g, '')
     .replaceAll('/etc/mimir/mimir.yaml', mimir)
+    .replaceAll('//10.0.0.7:8080/', `//127.0.0.1:${(server.address() as AddressInfo).port}/`)
     .replaceAll(/(?<==)\S*hearsay\.yaml/g, ours)
     .replaceAll(/(?<==)gossip\.keys/g, keys)
     .match(/'[^']*'|\S+/g)!
@@ -71,6 +78,8 @@ describe.each(['docs/configuration.md', 'docs/go-programs.md', 'docs/deployment.
       it.each(commands)('%s', async (line) => {
         const io = new FakeIo()
         const argv = argumentsOf(line).map((text) => (text === '10.0.0.7:7946' ? ready.memberlist : text))
+        // An address of the manual belongs to somebody else's network, and must not be contacted.
+        expect(argv.join(' ').match(/\b(?!127\.)\d+\.\d+\.\d+\.\d+:\d+/g)).toBeNull()
         expect([await command([...argv, '--http', ready.http], io), io.err]).toEqual([0, ''])
         expect(io.out).not.toBe('')
       })

@@ -15,8 +15,8 @@ import {
   type ZoneRouting,
 } from '@hearsay/membership'
 import {
-  hasMetFarClock,
   alertmanagerRelay,
+  hasMetFarClock,
   hasTags,
   type TaggedMember,
   type TaggedMemberEvent,
