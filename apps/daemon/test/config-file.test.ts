@@ -61,9 +61,11 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
       )
       expect(daemon.io.logLines).toHaveLength(1)
       const listed = /settings="(.*?)"/.exec(daemon.io.logLines[0]!)![1]!.split(' ')
-      // Blocks with a ring are read.
+      // Blocks with a ring are read, and so is the switch of ingest storage.
       for (const [block, key] of others)
-        expect(listed.includes(key!), key).toBe(!/\b(\w+_)?ring:|^common:.*replication_factor/s.test(block))
+        expect(listed.includes(key!), key).toBe(
+          !/\b(\w+_)?ring:|^common:.*replication_factor|^ingest_storage:/s.test(block),
+        )
       await stop(daemon)
     },
   )
@@ -178,7 +180,7 @@ describe('a configuration file of Mimir, Loki or Tempo', () => {
     expect(await daemon.done).toBe(0)
     expect(daemon.io.out).toContain('  cluster_label: metrics-eu-central # line 15\n')
     expect(daemon.io.out).toContain('profile: mimir # -profile\n')
-    expect(daemon.io.err).toMatch(/^these settings have no effect here: .*\bingest_storage\b.*\n$/)
+    expect(daemon.io.err).toMatch(/^these settings have no effect here: .* ingest_storage\.kafka\b.*\n$/)
     // What it prints is a configuration.
     expect(config(daemon.io.out).values['memberlist.zone-aware-routing.instance-availability-zone']).toBe('a')
   })

@@ -4,7 +4,7 @@ import { decodeTextFile, readFailure } from '@hearsay/runtime/internal'
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, type Pair, parseAllDocuments, visit } from 'yaml'
 import type { Assignment, Elsewhere, Environment, FlagProblem, Source } from './flags/flag.ts'
 import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
-import { isFileOfMimir, isReadForRings, keysOfMimir } from './mimir.ts'
+import { isFileOfMimir, isReadForRings, keysOfMimir, serverSettings, unreadParts } from './mimir.ts'
 import { readAtMost } from './system.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
 
@@ -88,7 +88,10 @@ export function readConfigFile(
     const message = `${file} sets nothing, so no seeds, label or keys come from it; check the path and the program that generates the file`
     warnings.push({ code: 'HEARSAY_CONFIG_EMPTY', message })
   }
-  const ignored = settings.ignored.filter((path) => !isReadForRings(root, path))
+  const hasServerSettings = serverSettings(root) !== undefined
+  const ignored = settings.ignored
+    .filter((path) => !isReadForRings(root, path))
+    .flatMap((path) => (hasServerSettings ? unreadParts(root, path) : path))
   return {
     warnings,
     isRepaired: written !== read.text,

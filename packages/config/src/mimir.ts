@@ -166,19 +166,35 @@ export function componentRings(root: Value, isOfMimir: boolean): readonly Compon
   return [...rings.values()]
 }
 
+/** The settings that {@link serverSettings} reads. */
+const serverPaths = {
+  ingesterWrites: 'distributor.ingester_writes_enabled',
+  migrationWrites: 'ingest_storage.migration.distributor_send_to_ingesters_enabled',
+  ingestStorage: 'ingest_storage.enabled',
+  shardSize: 'limits.ingestion_tenant_shard_size',
+} as const
+
+/** Returns the parts of an ignored setting or block that {@link serverSettings} does not read. */
+export function unreadParts(root: Value, path: string): readonly string[] {
+  const read = Object.values(serverPaths).filter((each) => `${each}.`.startsWith(`${path}.`) && has(root, each))
+  if (read.length === 0) return [path]
+  const value = valueAt(root, path)
+  return value.kind === 'block' ? value.entries().flatMap(({ key }) => unreadParts(root, `${path}.${key}`)) : []
+}
+
 /** How the distributors of a file route writes; `undefined` if it is not a file of Mimir, Loki or Tempo. */
 export function serverSettings(root: Value): ServerSettings | undefined {
   const product = productOfFile((path) => valueAt(root, path))
   if (!product && !isFileOfMimir(root)) return undefined
   // During a migration, Mimir and Loki write to both partitions and ingesters.
   const writesToIngesters =
-    readAt(root, yamlBool, 'distributor.ingester_writes_enabled') ??
-    (readAt(root, yamlBool, 'ingest_storage.migration.distributor_send_to_ingesters_enabled') || undefined)
+    readAt(root, yamlBool, serverPaths.ingesterWrites) ??
+    (readAt(root, yamlBool, serverPaths.migrationWrites) || undefined)
   return {
     product,
     ingestStorage:
-      writesToIngesters === undefined ? readAt(root, yamlBool, 'ingest_storage.enabled') : !writesToIngesters,
-    shardSize: readAt(root, integer(0, 1_000_000), 'limits.ingestion_tenant_shard_size'),
+      writesToIngesters === undefined ? readAt(root, yamlBool, serverPaths.ingestStorage) : !writesToIngesters,
+    shardSize: readAt(root, integer(0, 1_000_000), serverPaths.shardSize),
   }
 }
 

@@ -88,3 +88,18 @@ describe('rings of other components', () => {
     expect(loki).toContainEqual({ key: 'collectors/compactor', replicationFactor: 1, heartbeatTimeoutMs: 120_000 })
   })
 })
+
+describe('the list of settings without effect', () => {
+  it.each([
+    ['ingest_storage: {enabled: true}\nlimits: {ingestion_tenant_shard_size: 3}', []],
+    [
+      'ingest_storage: {enabled: true, kafka: {topic: a}, migration: {distributor_send_to_ingesters_enabled: true, b: 1}}',
+      ['ingest_storage.kafka', 'ingest_storage.migration.b'],
+    ],
+    ['distributor: {ingester_writes_enabled: false}\nlimits: {ingestion_rate: 1}', ['limits']],
+    // Not a server's file, so lookups do not read it.
+    ['limits: {ingestion_tenant_shard_size: 3}', ['limits']],
+  ])('omits what lookups read in %j', (content, ignored) => {
+    expect(config(content, '-profile=mimir').ignored).toEqual(ignored)
+  })
+})
