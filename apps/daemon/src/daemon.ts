@@ -230,7 +230,8 @@ function ownRing(node: HearsayNode, key: string, { values, given }: Config): Rin
     zoneAwareness: values['ring.zone-awareness-enabled'],
     excludedZones: values['ring.excluded-zones'],
     heartbeatPeriodMs: values['ring.heartbeat-period'],
-    heartbeatTimeoutMs: values['ring.heartbeat-timeout'],
+    // The API allows for slower heartbeats only in a ring that was given no timeout.
+    heartbeatTimeoutMs: given.has('ring.heartbeat-timeout') ? values['ring.heartbeat-timeout'] : undefined,
     // The node's default has the same period, but spares the instances of other programs.
     ...(given.has('ring.auto-forget-unhealthy-periods') && {
       autoForgetAfterMs: forgetAfter || Number.POSITIVE_INFINITY,

@@ -31,7 +31,7 @@ async function start(...flags: string[]) {
   const { http, memberlist } = JSON.parse(io.out || '{}') as ReadyLine
   // biome-ignore lint/suspicious/noExplicitAny: what is asked for is looked at in the tests
   const get = async (path: string): Promise<any> => (await fetch(http + path)).json()
-  return { io, done, stop, get, memberlist }
+  return { io, done, stop, get, http, memberlist }
 }
 const problems = (...flags: string[]) => {
   const request = parseConfig(flags)
@@ -61,6 +61,26 @@ describe('-ring.key', () => {
     const again = await start('-memberlist.nodename=a', `-memberlist.join=${observer.memberlist}`, ...flags)
     const tokens = async () => (await again.get('/api/v1/rings/collectors%2Fring')).instances[0]?.tokens
     await soon(tokens).toEqual(instances[0].tokens)
+  })
+
+  it.each([
+    { flags: [], status: 409 },
+    { flags: ['-ring.heartbeat-timeout=1m'], status: 204 },
+  ])('answers $status to forgetting a slow server without a member, given $flags', async ({ flags, status }) => {
+    const { http, get } = await start('-memberlist.nodename=a', '-ring.key=collectors/ring', ...flags)
+    const send = async (method: string, path: string, body: object) => {
+      const headers = { 'content-type': 'application/json' }
+      return (await fetch(`${http}/api/v1/${path}`, { method, headers, body: JSON.stringify(body) })).status
+    }
+    const aged = (seconds: number) => ({
+      addr: `127.0.0.2:${seconds}`,
+      timestamp: Math.floor(Date.now() / 1000) - seconds,
+      tokens: [seconds],
+    })
+    await send('PUT', 'kv/collectors%2Fring?codec=ringDesc', { ingesters: { slow: aged(119), gone: aged(160) } })
+    await soon(async () => (await get('/api/v1/rings/collectors%2Fring')).instances).toHaveLength(3)
+    expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'gone' })).toBe(204)
+    expect(await send('POST', 'rings/collectors%2Fring/forget', { instance: 'slow' })).toBe(status)
   })
 
   it("ends the daemon when the tokens are another instance's", async () => {

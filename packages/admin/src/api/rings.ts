@@ -137,7 +137,8 @@ export async function forgetInstance(
   const others = node
     .members()
     .filter(({ name, status }) => name !== node.name && (status === 'alive' || status === 'suspect'))
-  const refusal = instance && !force ? whyNotForgettable({ key, view }, instance, others) : undefined
+  const isTimeoutAssumed = node.ring(key).reading?.heartbeatTimeoutMs === undefined
+  const refusal = instance && !force ? whyNotForgettable({ key, view, isTimeoutAssumed }, instance, others) : undefined
   if (refusal !== undefined)
     throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
   try {
