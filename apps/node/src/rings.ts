@@ -11,9 +11,9 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { RingCache, withOrigin } from '@hearsay/ring/internal'
+import { guardDefaultId, RingCache, withOrigin } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
-import { partOfNode } from '@hearsay/runtime/internal'
+import { hasDefaultId, isClockIncarnation, partOfNode } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
@@ -21,7 +21,7 @@ import type { Settings } from './options.ts'
 /** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
 const FORGET_AFTER_TIMEOUTS = 10
 
-type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'request'>
+type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'members' | 'request'>
 
 export class Rings {
   readonly store: RingStore
@@ -86,6 +86,10 @@ export class Rings {
     return Promise.reject(new MessagingError('UNREACHABLE', message))
   }
 
+  /** Only members write to a gossiped ring, so without Go members all its entries are hearsay's. */
+  readonly #sharesRings = (): boolean =>
+    this.store !== this.#node.kv || this.#node.members().some(({ incarnation }) => !isClockIncarnation(incarnation))
+
   #fullOptions(key: string, options: RingOptions): ConstructorParameters<typeof Ring>[0] {
     const { name, address: nodeAddress } = this.#node
     const { logger, system, profile } = this.#settings
@@ -110,9 +114,11 @@ export class Rings {
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
     // Under `mimir`, entries have only what dskit would write.
     const origin = this.#isShared && profile !== 'mimir' && { versions: withOrigin(options.instance?.versions) }
+    const isIdDefault = hasDefaultId(options) || (options.instanceId ?? options.instance?.id) === undefined
     return {
       ...rest,
       ...partOfNode,
+      ...(isIdDefault && this.#isShared && guardDefaultId(this.#sharesRings)),
       autoForgetAfterMs: options.autoForgetAfterMs ?? forgetAfterMs,
       autoForgetOnlyHearsay: this.#isShared && options.autoForgetAfterMs === undefined,
       key,

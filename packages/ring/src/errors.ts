@@ -17,6 +17,11 @@ export type RingErrorCode =
    * A healthy instance cannot be removed, because its next heartbeat would add it again. Fix: stop its process first.
    */
   | 'INSTANCE_HEALTHY'
+  /**
+   * The default instance id belongs to an entry that another program may have written. Fix: set `instanceId` or
+   * `-ring.instance-id` to an unused id, or to the same id if the entry is this instance's own.
+   */
+  | 'INSTANCE_ID_TAKEN'
   /** This instance has already joined the ring. Fix: call `leave` before joining again. */
   | 'ALREADY_JOINED'
   /** This instance has not joined the ring. Fix: call `join` first. */

@@ -101,7 +101,7 @@ export interface RingOptions extends RingViewOptions {
    * silent. Default: never.
    */
   readonly autoForgetAfterMs?: number | undefined
-  /** Limit `autoForgetAfterMs` to entries that a hearsay node has identified as its own. Default false. */
+  /** Limit `autoForgetAfterMs` to entries that a hearsay node is known to have written. Default false. */
   readonly autoForgetOnlyHearsay?: boolean | undefined
   /** Persists this instance's tokens, so that it keeps its keys across restarts. Default: new tokens on every start. */
   readonly tokenStore?: TokenStore | undefined

@@ -1,6 +1,7 @@
 /** Shared by the packages of hearsay. Not a public interface: it may change in any version. */
 
 export * from './copies.ts'
+export { hasDefaultId, withDefaultId } from './default-id.ts'
 export * from './entry-point.ts'
 export * from './identifiers.ts'
 export * from './incarnations.ts'

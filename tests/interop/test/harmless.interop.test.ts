@@ -71,6 +71,18 @@ describe.each(['etcd', 'consul'] as const)('a ring in %s', (name) => {
     await Promise.all([usual.stop(), asked.stop()])
   })
 
+  it("keeps a server's entry when hearsayd defaults to the same instance id", async () => {
+    await using server = await ringServers[name]()
+    await using go = await StorePeer.start([`-ingester.ring.store=${name}`, ...server.flags])
+    await go.join('ring', hostname())
+    const before = (await go.ring('ring'))[hostname()]!
+    const flags = server.flags.map((flag) => flag.replace('-ingester.ring.', '-'))
+    const daemon = await startDaemon(...inRing, `-ring.store=${name}`, ...flags)
+    await expect(daemon.failed).rejects.toMatchObject({ cause: { code: 'INSTANCE_ID_TAKEN' } })
+    await daemon.stop()
+    expect(await go.ring('ring')).toEqual({ [hostname()]: { ...before, timestamp: expect.anything() } })
+  })
+
   it('keeps entries dated 0 and entries in the state LEFT through our writes', async () => {
     await using server = await ringServers[name]()
     await using go = await StorePeer.start([`-ingester.ring.store=${name}`, ...server.flags])

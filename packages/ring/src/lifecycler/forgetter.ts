@@ -25,7 +25,9 @@ export class Forgetter {
     const watch = new SilenceWatch(system, deaths?.marks)
     const silentFor = (durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> => {
       const silent = watch.silentFor(durationMs, ring, wallNow)
-      return autoForgetOnlyHearsay ? new Set([...silent].filter((id) => isOfHearsay(ring.get(id)!.versions))) : silent
+      return autoForgetOnlyHearsay
+        ? new Set([...silent].filter((id) => isOfHearsay(id, ring.get(id)!, deaths?.marks)))
+        : silent
     }
     const delegate = autoForget(instance.id, autoForgetAfterMs, next, { silentFor })
     const heartbeat = (ring: RingDesc, wallNow: UnixMs): RingDesc => {

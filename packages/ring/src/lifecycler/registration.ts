@@ -24,6 +24,7 @@ import {
 import { nodeSystem } from '../system.ts'
 import { randomTokens } from '../tokens.ts'
 import { ClassicLifecycler } from './classic-lifecycler.ts'
+import { defaultIdConflict } from './default-id.ts'
 import { driveLifecycler, joinAdvice } from './driver.ts'
 import { Forgetter } from './forgetter.ts'
 import { BasicLifecycler, type Lifecycler, type LifecyclerEffect, type LifecyclerInput } from './lifecycler.ts'
@@ -79,6 +80,8 @@ export class Registration {
   #stopWatchingClock: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
+  /** Why the latest edit was refused. Stores wrap what an edit throws. */
+  #idConflict: RingError | undefined
   #isLeaving = false
   /** The reason for later calls to fail, once the registration is over. */
   #ended: RingError | undefined
@@ -172,7 +175,12 @@ export class Registration {
         this.#claim?.mark,
         this.#forgetter,
       ),
-      withOwnTombstones: (ring, stored) => withTombstoneOf(instance.id, ring, stored),
+      withOwnTombstones: (ring, stored) => {
+        // Checked within the edit, since a remote store may not have been read before it.
+        if (this.#entry === undefined) this.#idConflict = defaultIdConflict(this.#options, ring, savedTokens)
+        if (this.#idConflict) throw this.#idConflict
+        return withTombstoneOf(instance.id, ring, stored)
+      },
       onEffect: (effect) => this.#handle(effect),
       isAwaited: () => this.#isLeaving || !this.#joining.isSettled,
     })
@@ -255,7 +263,7 @@ export class Registration {
           effect.during === 'join'
             ? (['JOIN_FAILED', `could not join ${key}${joinAdvice(effect.cause)}`] as const)
             : (['LEAVE_FAILED', `could not be removed from ${key}`] as const)
-        this.#end(new RingError(code, `${instance.id} ${message}`, { cause: effect.cause }))
+        this.#end(this.#idConflict ?? new RingError(code, `${instance.id} ${message}`, { cause: effect.cause }))
         break
       }
       case 'heartbeat-failed':

@@ -101,6 +101,11 @@ export class DeadMembers {
     return this.#byMark.get(mark)?.status === 'alive'
   }
 
+  /** Whether a hearsay member, alive or dead, has this address and is named after this id. No Go program can serve at such an address. */
+  isHearsayMember(id: string, address: string): boolean {
+    return this.#onHostOf(address).some((member) => member.address === address && isOursNamed(id, member))
+  }
+
   /** The name of the member that takes the requests for an instance. The id of the instance if none is known. */
   memberOf({ id, address, memberMark }: Instance): string {
     if (memberMark !== undefined) return this.#byMark.get(memberMark)?.name ?? id
@@ -133,7 +138,7 @@ export class DeadMembers {
     if (namesake && hasDied(namesake) && heartbeatAtMs <= namesake.sinceMs) return true
     const atAddress = here.filter((member) => member.address === address)
     if (atAddress.length > 0) return atAddress.every(hasDied)
-    const named = here.filter(({ name, isOurs }) => isOurs && (name === id || name.replace(RANDOM_SUFFIX, '') === id))
+    const named = here.filter((member) => isOursNamed(id, member))
     if (named.length > 0) return named.every(hasDied)
     return here.length > 0 && here.every((member) => member.isOurs && hasDied(member))
   }
@@ -176,5 +181,8 @@ export class DeadMembers {
 }
 
 const hasDied = ({ status }: Known): boolean => status === 'dead'
+
+const isOursNamed = (id: string, { name, isOurs }: Known): boolean =>
+  isOurs && (name === id || name.replace(RANDOM_SUFFIX, '') === id)
 
 const hostOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))

@@ -37,14 +37,20 @@ export function withMark(versions: Versions | undefined, mark: number | undefine
 /** `versions` that identify an entry as hearsay's in a ring that other programs may share. */
 export const withOrigin = (versions: Versions | undefined): Versions => new Map(versions).set(ORIGIN_COMPONENT, 1n)
 
-/** Whether the `versions` of an entry prove that hearsay wrote it. */
-export const isOfHearsay = (versions: Versions): boolean =>
-  versions.has(ORIGIN_COMPONENT) || versions.has(MARK_COMPONENT)
+/** Whether hearsay is known to have written an entry. Those of earlier releases and of the `mimir` profile are known only by their member. */
+export const isOfHearsay = (
+  id: string,
+  { versions, addr }: { readonly versions: Versions; readonly addr: string },
+  marks: MemberMarks | undefined,
+): boolean =>
+  versions.has(ORIGIN_COMPONENT) || versions.has(MARK_COMPONENT) || (marks?.isHearsayMember?.(id, addr) ?? false)
 
 /** Links ring entries to cluster members through an opaque number, the member's mark. */
 export interface MemberMarks {
   /** Whether the member with this mark is alive and not suspect. */
   isAlive(mark: number): boolean
+  /** Whether a hearsay member, alive or dead, has this address and is named after this instance id. */
+  isHearsayMember?(id: string, address: string): boolean
   /** Records that this process runs an instance until `release` is called. Store `mark` in the instance's entry. */
   claim(key: string, id: string): { readonly mark: number | undefined; readonly release: () => void }
 }

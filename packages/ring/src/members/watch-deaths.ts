@@ -139,7 +139,11 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     },
     isDead: (instance) => dead.isDead(instance),
     watch: (listener) => dead.watch(listener),
-    marks: { isAlive: (mark) => dead.isAlive(mark), claim: (key, id) => own.claim(key, id) },
+    marks: {
+      isAlive: (mark) => dead.isAlive(mark),
+      isHearsayMember: (id, address) => dead.isHearsayMember(id, address),
+      claim: (key, id) => own.claim(key, id),
+    },
     memberOf: (instance) => dead.memberOf(instance),
     close() {
       if (isClosed) return

@@ -1,0 +1,31 @@
+/** Keeps an instance whose id nobody chose from taking over the entry of another program. Go servers also default to the host name. */
+import { RingError } from '../errors.ts'
+import type { RingDesc } from '../instances/ring-desc.ts'
+import { isOfHearsay } from '../members/marks.ts'
+import type { RingOptions } from '../ring-options.ts'
+
+const SHARES_RING = Symbol.for('hearsay.ring.sharesRing')
+
+/** Ring options for an instance with a default id. `sharesRing` returns whether other programs may have entries in the ring. */
+export const guardDefaultId = (sharesRing: () => boolean): object => ({ [SHARES_RING]: sharesRing })
+
+/** Returns the error for a join that would take over such an entry, or `undefined` if the join may proceed. */
+export function defaultIdConflict(
+  options: RingOptions & { readonly [SHARES_RING]?: () => boolean },
+  ring: RingDesc,
+  savedTokens: Uint32Array | undefined,
+): RingError | undefined {
+  const { key, instance, deaths } = options
+  const entry = ring.get(instance.id)
+  if (entry === undefined || entry.isTombstone || !options[SHARES_RING]?.()) return undefined
+  const saved = new Set(savedTokens)
+  const isOwn =
+    entry.addr === instance.address ||
+    isOfHearsay(instance.id, entry, deaths?.marks) ||
+    entry.tokens.some((token) => saved.has(token))
+  if (isOwn) return undefined
+  return new RingError(
+    'INSTANCE_ID_TAKEN',
+    `the default instance id ${instance.id} belongs to the instance at ${entry.addr} in ${key}, which may be another program's. Set instanceId (-ring.instance-id) to an unused id, or to ${instance.id} to take that entry over`,
+  )
+}
