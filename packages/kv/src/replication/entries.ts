@@ -358,7 +358,7 @@ export class EntryTable {
   #sweep(before: Entry, now: number, wallNow: UnixMs, swept: Swept[]): void {
     const { key, type } = before
     try {
-      const isSetBack = before.updatedAt > wallNow
+      const isSetBack = before.updatedAt > wallNow // mutant: revisit-expiry
       const isDue = isSetBack || (before.expiresAt ?? NONE) <= wallNow
       const { state = before.state, change } = (isDue ? type.expire?.(before.state, wallNow) : undefined) ?? {}
       const retentionMs = this.#retentionOfSwept(before)

@@ -298,7 +298,7 @@ export class KvMachine {
   }
 
   #clockStepped(setBackMs: number): void {
-    if (setBackMs > 0) this.#entries.revisit(this.#wallNow) // mutant: revisit-expiry
+    if (setBackMs > 0) this.#entries.revisit(this.#wallNow)
     if (setBackMs > 0) this.#countWriter = writerName(`${this.#writer}+${++this.#setBackCount}`)
     this.#effects.push({ kind: 'clock-stepped', setBackMs })
   }

@@ -6,7 +6,7 @@ export const clockMutants: readonly Mutant[] = [
     name: 'expiry not revisited',
     wrong: 'a count that a fast clock has expired stays hidden after the correction',
     at: 'revisit-expiry',
-    change: drop,
+    change: code('false'),
   },
   {
     name: 'purged tombstones forgotten',
