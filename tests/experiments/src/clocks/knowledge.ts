@@ -41,6 +41,8 @@ export interface Operation {
   readonly isBackdated: boolean
   /** Whether some member's clock has passed the deadline. */
   hasLapsed: boolean
+  /** Whether a fast clock did so early. Then no copy may be left, and only the deletion log removes what it has replaced. */
+  hasLapsedEarly: boolean
   /** Hours passed while a member with a fast clock preferred it, so the others no longer refuse it. */
   hasMatured: boolean
 }
@@ -143,6 +145,7 @@ export class Knowledge {
       for (const member of this.members) {
         if (member.process === undefined || now.trueMs + member.offsetMs < operation.deadline.earliestMs) continue
         operation.hasLapsed = true
+        operation.hasLapsedEarly ||= now.trueMs < operation.deadline.earliestMs
         member.holds.delete(operation)
       }
   }

@@ -9,6 +9,8 @@ import { type Deadline, type Knowledge, type Member, type Operation, PLAUSIBLE_M
 const NEVER = Number.POSITIVE_INFINITY
 /** The store rounds times to milliseconds. */
 const ROUNDING_MS = 2
+/** The store looks for log records that have fallen due every 10 s. */
+const LOG_LAG_MS = 11_000
 const permanent: Deadline = { earliestMs: NEVER, latestMs: NEVER }
 
 const spanning = (deadlines: readonly Deadline[]): Deadline => ({
@@ -51,7 +53,8 @@ export class Model {
       if (!each.replaces.has(write) || each.isOptional || member.mayRefuse(each, trueMs)) return false
       // A backdated operation takes its place, but not its precedence over older writes.
       if (this.on(write.key).some((later) => later.isBackdated && later.replaces.has(each))) return false
-      const isOver = each.value === undefined || isExpired(each, member, trueMs)
+      const isOver =
+        each.value === undefined || isExpired(each, member, trueMs - (each.hasLapsedEarly ? LOG_LAG_MS : 0))
       return isOver ? member.knows.has(each) : member.holds.has(each)
     })
   }
@@ -187,6 +190,7 @@ export class Model {
       isOptional: isExcused || (details.isOptional ?? false),
       isBackdated: isExcused && isFarBehind,
       hasLapsed: false,
+      hasLapsedEarly: false,
       hasMatured: false,
     }
     this.operations.push(operation)
