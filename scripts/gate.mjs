@@ -152,7 +152,7 @@ const nightly = [
   },
   {
     name: 'mutants of the rules for time',
-    run: 'npm run -s simulate -- mutants --of clocks --seeds 40 --nodes 4',
+    run: 'npm run -s simulate -- mutants --of clocks --seeds 45 --nodes 4',
     shown: 30,
     lane: 'computing',
   },

@@ -100,7 +100,7 @@ export class StaleData {
     })
     const find: FindRemoval = (part) => this.log.find(key, partOf(type, part))
     if (hasRecord && this.#tombstoneTimeoutOf(type) > 0 && type.tombstonesFor?.(state, find, END_OF_TIME) !== undefined)
-      this.pending.add(key)
+      this.pending.add(key) // mutant: pending-records
     return correction
   }
 
@@ -224,7 +224,7 @@ export class StaleData {
    */
   #isInEffect(type: AnyValueType, { atMs }: LoggedRemoval, wallNow: UnixMs): boolean {
     const timeoutMs = this.#tombstoneTimeoutOf(type)
-    return timeoutMs > 0 && Math.abs(wallNow - atMs) >= timeoutMs / 2
+    return timeoutMs > 0 && Math.abs(wallNow - atMs) >= timeoutMs / 2 // mutant: future-removal
   }
 }
 
@@ -239,7 +239,7 @@ export function withReplacements(correction: Correction, current: Entry | undefi
   const { type, state, deletedAt } = correction
   if (type.merge !== orSet.merge || current?.type !== type || deletedAt > NEVER) return correction
   const live = sameElements(current.visible as OrSet<unknown>, state as OrSet<unknown>)
-  return { ...correction, state: mergeAt(type, state, live, times).state }
+  return { ...correction, state: mergeAt(type, state, live, times).state } // mutant: correction-with-addition
 }
 
 /** A correction as a change to merge. */

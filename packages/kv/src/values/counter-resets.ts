@@ -57,7 +57,7 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
     const { resetAtMs } = cleared
     if (resetAtMs === 0) continue
     // A reset line absorbs concurrent adds. Without this line beside it, a receiver would log them as cleared.
-    if (news.get(id.writer)?.epochMs === id.epochMs) news.set(name, cleared)
+    if (news.get(id.writer)?.epochMs === id.epochMs) news.set(name, cleared) // mutant: cleared-with-count
     for (const count of [state.get(id.writer), incoming.get(id.writer)])
       if (count?.epochMs === id.epochMs && (count.added > cleared.added || count.subtracted > cleared.subtracted))
         raise(lineName('reached', id), { ...count, resetAtMs })

@@ -104,4 +104,28 @@ export const clockMutants: readonly Mutant[] = [
     at: 'log-time-set-back',
     change: code('this.times.plausibleNow'),
   },
+  {
+    name: 'due record not applied',
+    wrong: 'a record that was not yet in effect when its data arrived is never applied',
+    at: 'pending-records',
+    change: drop,
+  },
+  {
+    name: 'correction without the new addition',
+    wrong: 'an element that was added again vanishes on a member that missed the addition',
+    at: 'correction-with-addition',
+    change: code('correction'),
+  },
+  {
+    name: 'removal waits for its date',
+    wrong: 'a removal by a fast clock is not applied until correct clocks reach its time',
+    at: 'future-removal',
+    change: code('timeoutMs > 0 && wallNow - atMs >= timeoutMs / 2'),
+  },
+  {
+    name: 'reset count sent alone',
+    wrong: 'an add that is concurrent with a clear is logged as cleared',
+    at: 'cleared-with-count',
+    change: drop,
+  },
 ]

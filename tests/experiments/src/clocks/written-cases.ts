@@ -1,5 +1,5 @@
 /** Cases for mutants that random faults reach too rarely for a short search. The same model judges them. */
-import { type ClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
+import { type ClocksCase, drawClocksCase, HOUR_MS, type Key, MINUTE_MS, SETTLE_MS, type Step } from './case.ts'
 
 const key: Key = 'map/1'
 const write = (member: number, ttlMs?: number, part = 'a'): Step => ({
@@ -102,4 +102,6 @@ export const writtenCases: readonly ClocksCase[] = [
     clock(1, 0),
     settle,
   ),
+  // Seeds beyond a short search that have each found a fault.
+  ...[481, 694, 893, 914].map((seed) => drawClocksCase(seed)),
 ]
