@@ -52,10 +52,20 @@ export interface MergeContext {
   /** The earliest timestamp for a local edit. */
   readonly stampMs: UnixMs
   /**
-   * Given for a local edit: when the key was last deleted (0 if never), and the logged removals of its parts. An edit
-   * must be stamped after them, and so must a part that is written back with an older timestamp.
+   * Given for a local edit. It must be stamped after these, and so must a part that is written back with an older
+   * timestamp.
    */
-  readonly deletions?: { readonly keyDeletedAt: UnixMs; readonly find: FindRemoval } | undefined
+  readonly deletions?: KnownDeletions | undefined
+}
+
+/** The deletions of a key that a store knows. */
+export interface KnownDeletions {
+  /** When the key was last deleted; 0 if never. */
+  readonly keyDeletedAt: UnixMs
+  /** Looks up the logged removal of a part. */
+  readonly find: FindRemoval
+  /** No logged removal covers a later write, which therefore needs no lookup. */
+  readonly latestMs: number
 }
 
 /**

@@ -10,6 +10,7 @@ export type {
   AnyValueType,
   FindRemoval,
   ImplausibleEntry,
+  KnownDeletions,
   MergeContext,
   Merged,
   Removal,

@@ -63,6 +63,8 @@ export class DeletionLog {
   size = 0
   /** Deletions up to this time were forgotten for lack of room; 0: none were. */
   horizonMs = 0
+  /** No record has a later time, or covers a later write. */
+  latestMs = 0
   /** Grows with each change. */
   revision = 0
 
@@ -231,6 +233,8 @@ export class DeletionLog {
     bucket.digest = undefined
     if (this.#changedIds && this.#changedIds.add(source.readBigUInt64BE(start)).size > MAX_UNSAVED_DELETIONS)
       this.#changedIds = undefined
+    // A greater `upTo` is no time.
+    this.latestMs = Math.max(this.latestMs, atMs, upTo < 2 ** (8 * TIME_BYTES) ? upTo : 0)
     this.revision++
     return true
   }

@@ -5,7 +5,7 @@
  * were written (`writtenAfter`) have another rule: a deletion removes what was written up to its time, and nothing else. Both the
  * value and the time of the deletion are then joined by taking the later, so the order in which changes arrive does not matter.
  */
-import type { AnyValueType, FindRemoval, MergeContext, Merged } from '../contract.ts'
+import type { AnyValueType, KnownDeletions, MergeContext, Merged } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { MAX_TIMESTAMP_MS } from '../values/common.ts'
 import { type KvPair, valueBytes } from './codec.ts'
@@ -32,10 +32,7 @@ export interface Incoming {
 }
 
 /** What a store knows about a key beyond its entry. A local edit is ordered after all of it. */
-export interface Known {
-  /** The deletion of the key in the deletion log; 0 if there is none. */
-  readonly keyDeletedAt: UnixMs
-  readonly find: FindRemoval
+export interface Known extends KnownDeletions {
   /** The edit gets a later timestamp. */
   readonly afterMs: number
 }
@@ -185,7 +182,7 @@ function applyEdit(
 ): Merged<unknown> | undefined {
   const keyDeletedAt = asUnixMs(Math.max(deletedAt, known?.keyDeletedAt ?? NEVER))
   const stampMs = asUnixMs(Math.max(times.orderNow, keyDeletedAt + 1, (known?.afterMs ?? 0) + 1))
-  const deletions = { keyDeletedAt, find: known?.find ?? (() => undefined) }
+  const deletions = { keyDeletedAt, find: known?.find ?? (() => undefined), latestMs: known?.latestMs ?? 0 }
   const context: MergeContext = { expiryNow: times.wallNow, stampMs, deletions }
   const merged = type[mode](base, state, asUnixMs(Math.max(times.plausibleNow, stampMs)), writer, context)
   if (merged.change === undefined) return merged

@@ -1,5 +1,5 @@
 /** What a store writes into its deletion log, and how it finds data in a value that the log says was deleted. */
-import type { AnyValueType, FindRemoval } from '../contract.ts'
+import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { counter } from '../values/counter.ts'
 import { lastWriterMap } from '../values/last-writer-map.ts'
@@ -105,9 +105,9 @@ export class StaleData {
   }
 
   /** The logged deletions of a key, after which a local edit is stamped. */
-  deletionsOf(key: string, type: AnyValueType, wallNow: UnixMs): { keyDeletedAt: UnixMs; find: FindRemoval } {
+  deletionsOf(key: string, type: AnyValueType, wallNow: UnixMs): KnownDeletions {
     const keyDeletedAt = asUnixMs(this.#find(key, WHOLE_KEY, wallNow)?.atMs ?? NEVER)
-    return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow) }
+    return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow), latestMs: this.log.latestMs }
   }
 
   /** The time of the latest logged deletion by which other members would drop part of a local change; `undefined`: there is none. */

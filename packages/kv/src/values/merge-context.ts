@@ -9,10 +9,14 @@ export const contextAt = (wallNow: UnixMs): MergeContext => ({ expiryNow: wallNo
 /** The timestamp of a local write. It is later than `knownMs`, the latest write or removal of the same part that this member knows. */
 export const stampAfter = (knownMs: number, { stampMs }: MergeContext): UnixMs => timeAfter(knownMs, stampMs)
 
-/** The latest timestamp of a part that a known deletion or replacement removes; 0 if there is none, or the merge is no local edit. */
-export function removedUpTo(part: string, { deletions }: MergeContext): number {
+/**
+ * The latest timestamp of a part that a known deletion or replacement removes; 0 if there is none, or the merge is no local edit. Removals
+ * before `writtenAtMs` may be left out: each lookup costs a hash.
+ */
+export function removedUpTo(part: string, writtenAtMs: number, { deletions }: MergeContext): number {
   if (deletions === undefined) return 0
-  const { keyDeletedAt, find } = deletions
+  const { keyDeletedAt, find, latestMs } = deletions
+  if (latestMs < Math.floor(writtenAtMs)) return keyDeletedAt
   const replacedMs = Math.max(find(`superseded ${part}`)?.atMs ?? 0, find(`replaced ${part}`)?.atMs ?? 0)
   return Math.max(keyDeletedAt, find(`deleted ${part}`)?.upTo ?? 0, replacedMs) // mutant: stamp-after-log
 }

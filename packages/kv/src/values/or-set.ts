@@ -195,7 +195,11 @@ class Element implements Part<Element> {
       if (isExpiredEarly(addition, expiryNow) && !isReplacing) continue // mutant: believe-set-expiry
       const theirs = expireAddition(addition, expiryNow)
       if (theirs === ours) continue
-      if (context.deletions && isLive(theirs) && theirs.addedAtMs <= knownRemoval(name, from, ours, context)) {
+      if (
+        context.deletions &&
+        isLive(theirs) &&
+        theirs.addedAtMs <= knownRemoval(name, from, ours, theirs.addedAtMs, context)
+      ) {
         if (!current?.isVisible && lasts(theirs) > (renewed ? lasts(renewed) : 0)) renewed = theirs // mutant: add-write-back
         continue
       }
@@ -213,7 +217,10 @@ class Element implements Part<Element> {
       const { expiresAtMs, variant } = renewed
       const own = keyOf(writer, variant)
       const last = news?.get(own) ?? current?.additions.get(own) ?? withVariant(noAddition, variant)
-      const addedAtMs = stampAfter(Math.max(last.addedAtMs, knownRemoval(name, own, last, context)), context)
+      const addedAtMs = stampAfter(
+        Math.max(last.addedAtMs, knownRemoval(name, own, last, context.stampMs, context)),
+        context,
+      )
       const added = { ...last, addedAtMs, expiresAtMs }
       news ??= new Map<string, Addition>()
       // The new addition replaces those that it has seen and outlasts. Otherwise each process that ever added the element would stay in it.
@@ -296,8 +303,13 @@ const retainedFrom = (addition: Addition): number =>
   isExpired(addition) ? Math.max(addition.buriedAtMs, addition.addedAtMs) : addition.buriedAtMs
 
 /** The latest addition of a writer that this member knows to be removed. */
-const knownRemoval = (name: string, key: string, stored: Addition | undefined, context: MergeContext): number =>
-  Math.max(stored?.removedUpToMs ?? 0, removedUpTo(loggedPart(name, key), context))
+const knownRemoval = (
+  name: string,
+  key: string,
+  stored: Addition | undefined,
+  atMs: number,
+  context: MergeContext,
+): number => Math.max(stored?.removedUpToMs ?? 0, removedUpTo(loggedPart(name, key), atMs, context))
 
 /** Undoes an expiry that the local clock has not reached, once a peer has shown whether the addition was removed in the meantime. */
 const beforeEarlyExpiry = (ours: Addition, theirs: Addition, expiryNow: UnixMs): Addition =>

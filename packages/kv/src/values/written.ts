@@ -265,7 +265,7 @@ function afterKnown<T>(
   const { bytes, expiresAtMs, isStamped, timestampMs } = written
   const currentMs = plausibleStamp(current, wallNow)
   if (isStamped && (bytes === undefined || (currentMs > 0 && current?.isVisible))) return written
-  const knownMs = Math.max(currentMs, removedUpTo(name, context))
+  const knownMs = Math.max(currentMs, removedUpTo(name, isStamped ? timestampMs : context.stampMs, context))
   if (isStamped && timestampMs > knownMs) return written // mutant: stamp-write-back
   const deadline = isStamped ? expiresAtMs : expiresAtMs && expiryOf(expiresAtMs, context.expiryNow)
   return new Written<T>(stampAfter(knownMs, context), writer, bytes, deadline)
