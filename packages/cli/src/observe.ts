@@ -16,7 +16,7 @@ import type { Connection } from './connection.ts'
 import { CommandError, exitCodes } from './errors.ts'
 import { colourOfState, formatTable, jsonLine, printable, type View } from './output.ts'
 import { ringSettings } from './ring-settings.ts'
-import { readStored, type Stored } from './stored-rings.ts'
+import { assertPrimaryKnown, readStored, type Stored } from './stored-rings.ts'
 import { wallNow } from './system.ts'
 
 /** What a member knows, and what the configured stores hold. */
@@ -141,6 +141,7 @@ export async function observeCommand({ seeds, config, options }: Connection, vie
     seeds.length > 0 ? observe(seeds, options).catch(fail) : undefined,
     readStored(config),
   ])
+  assertPrimaryKnown(stored)
   if (!seen && !stored.isConfigured)
     throw new CommandError('specify a member to query: hearsay observe HOST:PORT', exitCodes.usage)
   if (!seen && stored.rings.size === 0 && stored.failures.size > 0)

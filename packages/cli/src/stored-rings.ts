@@ -1,4 +1,5 @@
 /** Rings that the `kvstore` blocks of a configuration place in etcd or Consul. */
+import type { Survey } from '@hearsay/admin/internal'
 import type { Config } from '@hearsay/config'
 import { readMultiSwitch } from '@hearsay/config/internal'
 import type { PartitionRingDesc, RingDesc } from '@hearsay/ring'
@@ -14,6 +15,8 @@ export interface Stored {
   readonly partitionRings: ReadonlyMap<string, PartitionRingDesc>
   /** Why a key could not be read. */
   readonly failures: ReadonlyMap<string, string>
+  /** Set if the runtime configuration cannot be read, so that the servers may use another store of `multi`. */
+  readonly assumedPrimary: Survey['assumedPrimary']
   /** The block of a key, with the primary store in place of `multi`. `undefined` for a key in memberlist. */
   blockOf(key: string): Block | undefined
 }
@@ -23,7 +26,8 @@ type Block = KvstoreSettings & { readonly isMulti: boolean }
 
 /** Reads each configured store once. A failure of a store is part of the result. */
 export async function readStored(config: Config): Promise<Stored> {
-  const blocks = (config.kvstores ?? []).map((block) => withPrimary(block, config))
+  const { primary, assumedPrimary } = readPrimary(config)
+  const blocks = (config.kvstores ?? []).map((block) => withPrimary(block, primary))
   const isRemote = ({ store, problems }: Block): boolean => store !== 'memberlist' || problems.length > 0
   const blockOf = (key: string): Block | undefined => {
     const block = blocks.find(
@@ -53,7 +57,7 @@ export async function readStored(config: Config): Promise<Stored> {
     }
   }
   await Promise.all(blocks.filter(isRemote).map(read))
-  return { ...stored, isConfigured: blocks.some(isRemote), blockOf }
+  return { ...stored, isConfigured: blocks.some(isRemote), assumedPrimary, blockOf }
 }
 
 export function describeStoreError(error: unknown): string {
@@ -61,14 +65,31 @@ export function describeStoreError(error: unknown): string {
   return code === undefined ? message : `${message} (${code})`
 }
 
+/** Throws a {@link CommandError} if the rings may have been read from a store that the servers no longer use. */
+export function assertPrimaryKnown({ assumedPrimary }: Stored): void {
+  if (!assumedPrimary) return
+  const { reason, remedy } = assumedPrimary
+  const message = `cannot read the runtime configuration, which selects the primary store: ${reason}. ${remedy}`
+  throw new CommandError(printable(message), exitCodes.usage)
+}
+
 /** The servers read `multi` from its primary store, which their runtime configuration may have switched. */
-function withPrimary({ multi, ...block }: KvstoreSettings, { runtimeConfigFiles = [] }: Config): Block {
-  if (!multi) return { ...block, isMulti: false }
+function readPrimary({ kvstores = [], runtimeConfigFiles = [] }: Config): {
+  readonly primary?: string | undefined
+  readonly assumedPrimary?: Survey['assumedPrimary']
+} {
+  const stores = [...new Set(kvstores.flatMap(({ multi }) => multi?.primary ?? []))]
+  if (stores.length === 0) return {}
   try {
-    const { primary } = readMultiSwitch(runtimeConfigFiles)
-    return { ...block, store: primary === multi.secondary ? multi.secondary : multi.primary, isMulti: true }
+    return { primary: readMultiSwitch(runtimeConfigFiles).primary }
   } catch (error) {
-    const message = `cannot read the runtime configuration, which selects the primary store: ${(error as Error).message}`
-    throw new CommandError(printable(message), exitCodes.usage)
+    const remedy =
+      'Run this command on a server, or save the configuration to a file whose runtime_config.file names a valid local copy, and pass that as --config'
+    return { assumedPrimary: { stores, reason: (error as Error).message, remedy } }
   }
+}
+
+function withPrimary({ multi, ...block }: KvstoreSettings, primary: string | undefined): Block {
+  if (!multi) return { ...block, isMulti: false }
+  return { ...block, store: primary === multi.secondary ? multi.secondary : multi.primary, isMulti: true }
 }

@@ -18,11 +18,25 @@ import { hearsay } from '../src/hearsay-command.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-deployments-'))
+/** Its runtime file exists only on the server. The secondary store is never contacted. */
+const multiPage = (): object => ({
+  runtime_config: { file: join(scratch, 'only-on-server.yaml') },
+  ingester: {
+    ring: {
+      kvstore: {
+        store: 'multi',
+        multi: { primary: 'memberlist', secondary: 'etcd' },
+        etcd: { endpoints: [new URL(urlOf('/')).host] },
+      },
+    },
+  },
+})
 const pages = createServer(({ url = '' }, response) => {
   const deployment = deployments[Number(url.split('/')[1])]
   // Tempo names the page in its first line.
   const heading = deployment?.name.startsWith('Tempo') ? 'GET /status/config\n---\n' : ''
   if (deployment) response.end(heading + JSON.stringify(deployment.page))
+  else if (url === '/multi') response.end(JSON.stringify(multiPage()))
   else if (url === '/large') response.end('#'.repeat(5 * 1024 * 1024))
   else if (url === '/slow') response.write('#')
   else if (url === '/html') response.setHeader('content-type', 'text/html').end('<p>')
@@ -198,6 +212,72 @@ describe.concurrent('hearsay doctor', () => {
     expect((await doctor(go.address, fileOf(named('Tempo, defaults')))).findings).toMatchObject(oneCrashed)
     await go.register('collectors/metrics-generator', 'generator-0', [1])
     expect((await doctor(go.address)).findings).toMatchObject(oneCrashed)
+  })
+
+  test('notes that one ingester is too few for the assumed replication factor', async (context) => {
+    const { expect } = context
+    const deployment = named('Loki, single binary')
+    const go = await deploy(context, deployment)
+    await go.watch('collectors/ring')
+    await expect(go.pick([1], 'write-no-extend')).rejects.toThrow('at least 2 live replicas required')
+    const notesOf = async (...argv: string[]) => {
+      const { status, notes } = await doctor(go.address, ...argv)
+      expect(status).toBe(0)
+      return notes.filter(({ code }) => code === 'REPLICAS_TOO_FEW')
+    }
+    expect(await notesOf()).toMatchObject([
+      { ring: 'collectors/ring', summary: expect.stringMatching(/fail unless .* lower replication factor/) },
+    ])
+    expect(await notesOf(fileOf(deployment))).toEqual([])
+    await go.register('collectors/ring', 'ingester-1', [2000], { addr: '127.0.0.1:9001' })
+    expect(await notesOf()).toEqual([])
+  })
+
+  test('reports lost quorum when zone-aware ingesters are all in one zone', async (context) => {
+    const { expect } = context
+    const deployment = named('Mimir, Helm')
+    const go = await deploy(context, deployment, { 1: { zone: 'zone-a' }, 2: { zone: 'zone-a' } })
+    await go.watch('collectors/ring')
+    await expect(go.pick([1], 'write-no-extend')).rejects.toThrow('at least 2 live replicas required')
+    expect((await doctor(go.address, pageOf(deployment))).findings).toMatchObject([
+      { code: 'QUORUM_LOST', quorum: { writes: false }, remedy: expect.stringContaining('zones') },
+      { code: 'ZONES_UNBALANCED' },
+    ])
+    expect((await doctor(go.address, pageOf(deployment), '--zone-aware=false')).codes).toEqual([])
+    expect((await doctor(go.address, '--heartbeat-timeout=10m', '--replication-factor=3')).codes).toEqual([])
+    await go.register('collectors/ring', 'ingester-3', [4000], { addr: '127.0.0.1:9003', zone: 'zone-b' })
+    expect((await doctor(go.address, pageOf(deployment))).codes).toEqual(['ZONES_UNBALANCED'])
+  })
+
+  test("suspects this machine's clock when all heartbeats of live members are equally old", async (context) => {
+    const { expect } = context
+    const deployment = { ...named('Loki, Helm'), others: [] }
+    const old = { heartbeatAge: 900 }
+    const go = await deploy(context, deployment, { 0: old, 1: old, 2: old }, 3)
+    const remedies = async () => (await doctor(go.address, '--heartbeat-timeout=10m')).findings.map((f) => f.remedy)
+    const clock = expect.stringContaining('check the clock of this machine first')
+    const suspected = await remedies()
+    expect(suspected).toEqual([clock, clock])
+    expect(suspected.join()).not.toMatch(/forg[eo]t|restart/i)
+    // One fresh heartbeat, in any ring, shows that the clock is right.
+    await go.register('collectors/distributor', 'distributor-0', [1])
+    expect(await remedies()).toEqual([expect.stringContaining('Restart'), expect.stringContaining('check its log')])
+  })
+
+  test('uses the configured primary store if the runtime file is unreadable, and forget refuses', async (context) => {
+    const { expect } = context
+    const go = await deploy(context, named('Loki, Helm'), { 2: { heartbeatAge: 900 } })
+    const argv = [go.address, `--config=${urlOf('/multi')}`]
+    const { codes, notes } = await doctor(...argv)
+    expect(codes).toEqual(['INSTANCES_UNHEALTHY'])
+    expect(notes.find(({ code }) => code === 'PRIMARY_STORE_ASSUMED')).toMatchObject({
+      summary: expect.stringContaining('memberlist'),
+      details: [expect.stringContaining('only-on-server.yaml')],
+    })
+    const refusal = { status: 2, err: expect.stringMatching(/ENOENT.*local copy/) }
+    expect(await hearsay('forget', 'collectors/ring', 'ingester-2', '--force', ...argv)).toMatchObject(refusal)
+    expect(await hearsay('observe', ...argv)).toMatchObject(refusal)
+    expect(await go.ring('collectors/ring')).toHaveProperty('ingester-2')
   })
 
   test('reports an active partition without owners, but not a pending or inactive one', async (context) => {

@@ -2,8 +2,9 @@
 import type { InstanceView } from '@hearsay/ring'
 import { duration, names } from '../text.ts'
 import { isIngesterRing } from './components.ts'
-import type { RingFacts } from './facts.ts'
+import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
+import { memberFinder } from './member-finder.ts'
 
 /** A heartbeat may be this far in the future. Quick successive changes of an entry are dated a few seconds ahead. */
 const CLOCK_TOLERANCE_MS = 30_000
@@ -28,6 +29,27 @@ export function checkClocks(rings: readonly RingFacts[]): readonly Finding[] {
 }
 
 const leadOf = ({ view }: RingFacts, { heartbeatAtMs }: InstanceView): number => heartbeatAtMs - view.wallNow
+
+/**
+ * Whether the stale heartbeats of a ring are best explained by this machine's clock: all instances with a live member seem to have stopped
+ * at the same time, and no ring has a recent heartbeat.
+ */
+export function isOwnClockSuspect(
+  ring: RingFacts,
+  rings: readonly RingFacts[],
+  liveMembers: readonly MemberFacts[],
+): boolean {
+  const { view, heartbeatTimeoutMs = USUAL_TIMEOUT_MS } = ring
+  const recentMs = Math.min(CLOCK_TOLERANCE_MS, heartbeatTimeoutMs)
+  if (rings.some((each) => each.view.instances.some((instance) => leadOf(each, instance) > -recentMs))) return false
+  const memberOf = memberFinder(ring, liveMembers)
+  const running = view.instances.filter((instance) => !instance.isDead && memberOf(instance) !== undefined)
+  const latestMs = running.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)
+  return (
+    running.length >= Math.min(2, view.instances.length) &&
+    running.every((each) => !each.isHeartbeatHealthy && latestMs - each.heartbeatAtMs <= heartbeatTimeoutMs / 2)
+  )
+}
 
 function clockAhead(ring: RingFacts, ahead: readonly InstanceView[], ingesterRings: readonly RingFacts[]): Finding {
   const clockMs = ahead.reduce((latest, { heartbeatAtMs }) => Math.max(latest, heartbeatAtMs), 0)

@@ -71,6 +71,13 @@ export interface SurveyedRing extends RingFacts {
   readonly entries: ReadonlyMap<string, EntryFacts>
 }
 
+/** The configured primary stores of `multi`, used because the runtime configuration that may switch them cannot be read. */
+export interface AssumedPrimary {
+  readonly stores: readonly string[]
+  readonly reason: string
+  readonly remedy: string
+}
+
 /** Everything that was learned by asking all members. */
 export interface Survey {
   readonly nowMs: number
@@ -90,4 +97,5 @@ export interface Survey {
   readonly otherStores: ReadonlyMap<string, string>
   /** Why a ring could not be read, by key. */
   readonly unreadableRings: ReadonlyMap<string, string>
+  readonly assumedPrimary?: AssumedPrimary | undefined
 }

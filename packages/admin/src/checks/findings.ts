@@ -19,12 +19,14 @@ export const findingCodes = [
   'ZONES_UNBALANCED',
   'SURVEY_INCOMPLETE',
   'INSTANCES_RESTARTING',
+  'PRIMARY_STORE_ASSUMED',
+  'REPLICAS_TOO_FEW',
   'HEARTBEATS_SLOW',
   'SEEDS_UNREACHABLE',
   'LABEL_NOT_SET',
 ] as const
 
-/** Listed in {@link findingCodes} with causes before their effects, and otherwise the most urgent first. */
+/** Listed in {@link findingCodes} in the order of a report: a missing label and clocks, which explain other findings, and then the most urgent first. */
 export type FindingCode = (typeof findingCodes)[number]
 
 /** One result of a check. Its texts contain unescaped names received from the network. */

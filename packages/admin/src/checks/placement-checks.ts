@@ -12,6 +12,7 @@ const PROPAGATION_GRACE_MS = 60_000
 export const checkPlacement = (survey: Survey): readonly Finding[] => [
   ...checkMissing(survey),
   ...checkStores(survey),
+  ...checkPrimary(survey),
   ...survey.rings.filter(({ store }) => store === 'memberlist').flatMap((ring) => checkCopies(survey, ring)),
 ]
 
@@ -83,6 +84,19 @@ function checkStores({ nowMs, views, rings, otherStores, unreadableRings }: Surv
     ]
   })
   return [...unreadable, ...misplaced]
+}
+
+function checkPrimary({ assumedPrimary }: Survey): Finding[] {
+  if (!assumedPrimary) return []
+  return [
+    {
+      code: 'PRIMARY_STORE_ASSUMED',
+      severity: 'note',
+      summary: `The runtime configuration cannot be read, so the configured primary store is used: ${names(assumedPrimary.stores)}`,
+      details: [assumedPrimary.reason],
+      remedy: `If the servers have switched stores, this report describes an outdated copy of their rings. ${assumedPrimary.remedy}.`,
+    },
+  ]
 }
 
 /** Compares each member's copy of a ring with the latest entries of all. Heartbeats always lag, so only a different verdict counts. */

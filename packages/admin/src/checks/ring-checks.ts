@@ -1,8 +1,8 @@
 /** Checks that need only one view of a ring. */
 import type { InstanceView } from '@hearsay/ring'
 import { duration, names } from '../text.ts'
-import { checkClocks } from './clock-checks.ts'
-import { isIngesterRing, needsQuorum } from './components.ts'
+import { checkClocks, isOwnClockSuspect } from './clock-checks.ts'
+import { isComponentRing, isIngesterRing, needsQuorum } from './components.ts'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { byUrgency, counted, type Finding, groupBy, limited, type Quorum } from './findings.ts'
 import { memberFinder } from './member-finder.ts'
@@ -16,12 +16,15 @@ const ZONE_RATIO_TOLERANCE = 1.25
 /** dskit's default replication factor. */
 const USUAL_REPLICAS = 3
 
+const OWN_CLOCK_REMEDY =
+  'The heartbeats of all live members are equally old, so check the clock of this machine first: it is probably ahead. If it is right, check their clocks and logs, and that heartbeat_timeout exceeds heartbeat_period.'
+
 /** Checks rings. `liveMembers`: the members that are known to run. */
 export function checkRings(rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): readonly Finding[] {
   return byUrgency([
     ...rings.flatMap((ring) =>
       [
-        ...checkHealth(ring, liveMembers),
+        ...checkHealth(ring, rings, liveMembers),
         ...checkPartitions(ring),
         ...checkEmpty(ring),
         ...checkAddresses(ring),
@@ -41,23 +44,31 @@ const isStale = (ring: RingFacts, instance: InstanceView): boolean =>
 const isRestarting = (ring: RingFacts, instance: InstanceView): boolean =>
   instance.state === 'LEAVING' && ageOf(ring, instance) < RESTART_GRACE_MS
 
-function checkHealth(ring: RingFacts, liveMembers: readonly MemberFacts[]): Finding[] {
+/** A ring that is known to be zone-aware holds at most one replica in each zone. */
+const lacksZones = ({ view, zoneAwareness }: RingFacts, replicas: number): boolean =>
+  zoneAwareness === true && view.zones.length < replicas && view.zones.some((zone) => zone !== '')
+
+function checkHealth(ring: RingFacts, rings: readonly RingFacts[], liveMembers: readonly MemberFacts[]): Finding[] {
   const { instances } = ring.view
   const stale = instances.filter((instance) => isStale(ring, instance))
   const inactive = instances.filter(({ state }) => state !== 'ACTIVE')
+  const replicas = ring.replicationFactor ?? USUAL_REPLICAS
+  const isTooSmall = instances.length < replicas || lacksZones(ring, replicas)
   // A small healthy ring may well have fewer replicas than the view assumes.
-  const isTooSmall = (ring.replicationFactor ?? 0) > instances.length
   const isJudged =
     stale.length > 0 ||
-    isTooSmall ||
-    (inactive.length > 0 && instances.length >= (ring.replicationFactor ?? USUAL_REPLICAS))
+    (isTooSmall && ring.replicationFactor !== undefined) ||
+    (inactive.length > 0 && instances.length >= replicas)
   const quorum = isJudged ? quorumOf(ring) : undefined
   const isLost = quorum !== undefined && !(quorum.reads && quorum.writes)
   const restarting = isLost ? [] : stale.filter((instance) => isRestarting(ring, instance))
   const unhealthy = stale.filter((instance) => !restarting.includes(instance))
   const findings: Finding[] = []
-  if (isLost) findings.push(quorumLost(ring, quorum, [...new Set([...stale, ...inactive])]))
-  if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, liveMembers))
+  const isClockSuspect = stale.length > 0 && isOwnClockSuspect(ring, rings, liveMembers)
+  if (isLost) findings.push(quorumLost(ring, quorum, [...new Set([...stale, ...inactive])], isClockSuspect))
+  if (unhealthy.length > 0) findings.push(instancesUnhealthy(ring, quorum, unhealthy, liveMembers, isClockSuspect))
+  if (!isJudged && isTooSmall && isComponentRing(ring.key) && quorumOf(ring)?.writes === false)
+    findings.push(replicasTooFew(ring))
   if (restarting.length > 0)
     findings.push({
       code: 'INSTANCES_RESTARTING',
@@ -71,7 +82,29 @@ function checkHealth(ring: RingFacts, liveMembers: readonly MemberFacts[]): Find
 
 const assumptions = ({ assumed = [] }: RingFacts): readonly string[] => assumed.map((setting) => `assumed: ${setting}`)
 
-const quorumLost = (ring: RingFacts, quorum: Quorum, failing: readonly InstanceView[]): Finding => ({
+const replicasTooFew = (ring: RingFacts): Finding => ({
+  code: 'REPLICAS_TOO_FEW',
+  severity: 'note',
+  summary: `Writes to ${ring.key} fail unless the servers use a lower replication factor than the default of ${USUAL_REPLICAS}`,
+  details: [`it has ${counted(ring.view.instances.length, 'instance')}`, ...assumptions(ring)],
+  remedy: `To be sure, pass --replication-factor, or the URL of a server's /config page as --config. If the factor is ${USUAL_REPLICAS}: ${quorumRemedy(ring, [])}`,
+})
+
+function quorumRemedy(ring: RingFacts, failing: readonly InstanceView[]): string {
+  if (failing.length > 0)
+    return 'Restart these instances, or forget those that are permanently gone. Pause any rollout until then.'
+  const replicas = ring.replicationFactor ?? USUAL_REPLICAS
+  return lacksZones(ring, replicas)
+    ? `Run instances in ${replicas} zones, turn zone awareness off, or lower replication_factor.`
+    : `Start more instances, or lower replication_factor from ${replicas}.`
+}
+
+const quorumLost = (
+  ring: RingFacts,
+  quorum: Quorum,
+  failing: readonly InstanceView[],
+  isClockSuspect: boolean,
+): Finding => ({
   code: 'QUORUM_LOST',
   severity: 'error',
   summary: `In ${ring.key}, ${describeQuorum(quorum)}`,
@@ -80,10 +113,7 @@ const quorumLost = (ring: RingFacts, quorum: Quorum, failing: readonly InstanceV
     ...limited(failing.map((each) => `${each.id} is ${isStale(ring, each) ? 'unhealthy' : each.state}`)),
     ...assumptions(ring),
   ],
-  remedy:
-    failing.length === 0
-      ? `Start more instances, or lower replication_factor from ${ring.replicationFactor}.`
-      : 'Restart these instances, or forget those that are permanently gone. Pause any rollout until then.',
+  remedy: isClockSuspect ? OWN_CLOCK_REMEDY : quorumRemedy(ring, failing),
   quorum,
 })
 
@@ -92,6 +122,7 @@ function instancesUnhealthy(
   quorum: Quorum | undefined,
   unhealthy: readonly InstanceView[],
   liveMembers: readonly MemberFacts[],
+  isClockSuspect: boolean,
 ): Finding {
   const memberOf = memberFinder(ring, liveMembers)
   const instances = unhealthy.map((instance) => {
@@ -106,8 +137,9 @@ function instancesUnhealthy(
     return `${id} at ${addr} is ${state}, last heartbeat ${duration(Math.max(0, heartbeatAgeMs))} ago; ${member}`
   })
   const gone = 'Restart any instance that has no live member, or forget it if it is permanently gone.'
-  const stuck =
-    'An instance whose member is alive registers again when forgotten: check its log and its clock, and that heartbeat_timeout exceeds its heartbeat_period.'
+  const stuck = isClockSuspect
+    ? OWN_CLOCK_REMEDY
+    : 'An instance whose member is alive registers again when forgotten: check its log and its clock, and that heartbeat_timeout exceeds its heartbeat_period.'
   return {
     code: 'INSTANCES_UNHEALTHY',
     severity: 'error',

@@ -10,7 +10,7 @@ import type { Client } from '../client.ts'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { jsonLine, printable, type View } from '../output.ts'
-import { describeStoreError } from '../stored-rings.ts'
+import { assertPrimaryKnown, describeStoreError } from '../stored-rings.ts'
 import { sleep, wallNow } from '../system.ts'
 import { forEachConcurrently } from './crawl.ts'
 import { ringsIn } from './member-state.ts'
@@ -44,6 +44,7 @@ export async function forgetThroughDaemon(client: Client, { ring, instance, forc
 /** Asks all members first: an instance that is unhealthy for one of them may be healthy for the others. Rejects with a {@link CommandError}. */
 export async function forget(connection: Connection, request: ForgetRequest): Promise<void> {
   const { survey, crawled, stored } = await takeSurvey(connection)
+  assertPrimaryKnown(stored)
   assertForgettable(survey, request)
   const block = stored.blockOf(request.ring)
   const entry = (block ? stored : crawled).rings.get(request.ring)!.get(request.instance)!

@@ -69,6 +69,7 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     expectedRings,
     otherStores: new Map(otherStores),
     unreadableRings: new Map([...[...crawled.unreadableRings].filter(isGossiped), ...stored.failures]),
+    assumedPrimary: stored.assumedPrimary,
   }
   return { survey, crawled, stored }
 }
