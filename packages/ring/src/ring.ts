@@ -10,8 +10,9 @@ import {
   type WithPlainClock,
 } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
-import { InstanceState, stateNumber } from './instances/instance-desc.ts'
-import { ringDesc } from './instances/merge-and-tombstones.ts'
+import { type InstanceDesc, InstanceState, stateNumber } from './instances/instance-desc.ts'
+import { ringDesc, tombstone } from './instances/merge-and-tombstones.ts'
+import { MAX_BACKDATING_MS, removalDate } from './instances/removal-date.ts'
 import { RingDesc } from './instances/ring-desc.ts'
 import {
   type EntryRequest,
@@ -243,7 +244,27 @@ export class Ring {
     const { isHeartbeatHealthy, state } = this.#demandInstance(id, { followsMembership: true })
     if (isHeartbeatHealthy && !evenIfHealthy)
       throw new RingError('INSTANCE_HEALTHY', `instance ${id} of ${this.key} is ${state} and has a recent heartbeat`)
-    await this.#options.store.update(this.key, ringDesc, (ring) => ring.with([[id, undefined]]))
+    const { store } = this.#options
+    let removed: InstanceDesc | undefined
+    await store.update(this.key, ringDesc, (ring) => {
+      removed = this.#backdatedTombstone(ring, id)
+      return ring.with([[id, removed]])
+    })
+    const stored = store.entry?.(this.key)?.state
+    if (removed === undefined || !(stored instanceof RingDesc) || stored.get(id) !== undefined) return
+    // A store with a short tombstone timeout has dropped it as expired, without telling its peers.
+    const renewed = tombstone(removed, this.#system.wallNow())
+    await store.update(this.key, ringDesc, (ring) => ring.with([[id, renewed]]))
+  }
+
+  /** A tombstone dated by the heartbeats of other processes, or `undefined` to let the store date the removal. */
+  #backdatedTombstone(ring: RingDesc, id: string): InstanceDesc | undefined {
+    const entry = ring.get(id)
+    // Only a store with `entry` keeps tombstones.
+    if (entry === undefined || this.#options.store.entry?.(this.key) === undefined) return undefined
+    const wallNow = this.#system.wallNow()
+    const date = removalDate(entry, [ring.with([[this.instance.id, undefined]])], wallNow)
+    return date < wallNow && wallNow - date <= MAX_BACKDATING_MS ? tombstone(entry, date) : undefined
   }
 
   /** Every instance of the ring, in byte order of the ids. */

@@ -5,7 +5,7 @@ import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { compressSnappy, FieldWriter } from '@hearsay/encoding'
 import { PartitionRing, type RingStore, ringDesc } from '@hearsay/ring'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { temporaryFolder } from '../../leases/src/processes.ts'
 import { DskitPeer } from '../src/dskit-peer.ts'
 import { hearsay } from '../src/hearsay-command.ts'
@@ -165,6 +165,66 @@ describe('a ring that dskit gossips', () => {
     }
     expect(daemon.log().match(/removed an instance from the ring on request/g)).toHaveLength(6)
     await daemon.stop()
+  })
+})
+
+describe('forgetting an instance of dskit', () => {
+  /** Sets the clock of this process, and so that of the command and the daemon, ahead of the Go peers' clocks. */
+  function setClockAhead(seconds: number): void {
+    const now = Date.now
+    const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + seconds * 1000)
+    onTestFinished(() => clock.mockRestore())
+  }
+  const isGone = (go: DskitPeer) => waitFor('it is gone', async () => !(await go.ring(KEY))?.gone)
+
+  it.each([
+    ['a seed', 90],
+    ['a seed', 600],
+    ['the daemon', 90],
+  ])('through %s lets it start again although our clock is %i s ahead', async (way, seconds) => {
+    await using go = await DskitPeer.start('running')
+    await using other = await DskitPeer.start('other')
+    await go.register(KEY, 'running', [1], { heartbeatAge: 2 })
+    await go.register(KEY, 'gone', [2], { heartbeatAge: 900 })
+    await other.join(go.address)
+    setClockAhead(seconds)
+    const daemon = way === 'the daemon' ? await startDaemon(`-memberlist.join=${go.address}`) : undefined
+    const target = daemon ? ['--http', daemon.ready.http] : [go.address]
+    expect(await hearsay('forget', KEY, 'gone', ...target)).toMatchObject({ status: 0 })
+    await Promise.all([isGone(go), isGone(other)])
+    await other.takePart(KEY, 'gone', { zone: '', port: 9095, tokens: 4 })
+    await waitFor('it is back', async () => (await go.ring(KEY))?.gone)
+    await daemon?.stop()
+  })
+
+  it('is refused by a daemon whose clock is so far ahead that it would drop the tombstone', async () => {
+    await using go = await DskitPeer.start('running')
+    await go.register(KEY, 'running', [1])
+    await go.register(KEY, 'gone', [2], { heartbeatAge: 900 })
+    setClockAhead(900)
+    const daemon = await startDaemon(`-memberlist.join=${go.address}`)
+    const answer = await hearsay('forget', KEY, 'gone', '--http', daemon.ready.http)
+    expect(answer).toMatchObject({ status: 4, err: expect.stringContaining('clock') })
+    await daemon.stop()
+  })
+
+  it.each([
+    ['a seed', 800],
+    ['the daemon', 800],
+    ['the daemon', 120],
+  ])('through %s leaves a tombstone although the newest heartbeat is %i s old', async (way, heartbeatAge) => {
+    await using go = await DskitPeer.start('go')
+    await using late = await DskitPeer.start('late')
+    await go.register(KEY, 'down', [1], { heartbeatAge })
+    for (const peer of [go, late]) await peer.register(KEY, 'gone', [2], { heartbeatAge: 900 })
+    const flags = [`-memberlist.join=${go.address}`, '-memberlist.left-ingesters-timeout=1m']
+    const daemon = way === 'the daemon' ? await startDaemon(...flags) : undefined
+    const target = daemon ? ['--http', daemon.ready.http] : [go.address]
+    expect(await hearsay('forget', KEY, 'gone', ...target)).toMatchObject({ status: 0 })
+    await isGone(go)
+    await late.join(go.address)
+    await isGone(late)
+    await daemon?.stop()
   })
 })
 

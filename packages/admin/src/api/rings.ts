@@ -1,6 +1,7 @@
 /** `/api/v1/rings`: hash rings, and removing an instance. */
 import type { InstanceView, OwnershipShare } from '@hearsay/ring'
 import type { AdminNode, AdminRingView } from '../admin-node.ts'
+import { whyClockSeemsAhead } from '../checks/clock-rule.ts'
 import { whyNotForgettable } from '../checks/forget-rule.ts'
 import { asProblem, ProblemError, readJson } from '../http/requests.ts'
 
@@ -141,6 +142,9 @@ export async function forgetInstance(
   const refusal = instance && !force ? whyNotForgettable({ key, view, isTimeoutAssumed }, instance, others) : undefined
   if (refusal !== undefined)
     throw new ProblemError('instance-healthy', `${refusal}, or force the removal (--force)`, { instance: id })
+  const doubt = instance && !force ? whyClockSeemsAhead({ key, view }, others) : undefined
+  if (doubt !== undefined)
+    throw new ProblemError('instance-healthy', `${doubt}, or force the removal (--force)`, { instance: id })
   try {
     await node.ring(key).forget(id, { evenIfHealthy: force })
   } catch (error) {

@@ -1,10 +1,10 @@
 /** `hearsay forget RING INSTANCE`: removes an instance from a ring, as the Forget button of dskit's ring page does. */
 import { liveMembersOf, type Survey, whyNotForgettable } from '@hearsay/admin/internal'
 import { type FetchOptions, fetchStateAt } from '@hearsay/discovery/internal'
-import { asUnixMs } from '@hearsay/kv'
+import { asUnixMs, type UnixMs } from '@hearsay/kv'
 import { encodeFullState, encodePair } from '@hearsay/kv/internal'
 import { type InstanceDesc, RingDesc, ringDesc } from '@hearsay/ring'
-import { tombstone } from '@hearsay/ring/internal'
+import { removalDate, tombstone } from '@hearsay/ring/internal'
 import { type KvstoreSettings, openRingStore } from '@hearsay/ring-stores'
 import type { Client } from '../client.ts'
 import type { Connection } from '../connection.ts'
@@ -12,7 +12,7 @@ import { CommandError, exitCodes } from '../errors.ts'
 import { jsonLine, printable, type View } from '../output.ts'
 import { assertPrimaryKnown, describeStoreError } from '../stored-rings.ts'
 import { sleep, wallNow } from '../system.ts'
-import { forEachConcurrently } from './crawl.ts'
+import { type Crawl, forEachConcurrently } from './crawl.ts'
 import { ringsIn } from './member-state.ts'
 import { takeSurvey } from './survey.ts'
 
@@ -48,7 +48,19 @@ export async function forget(connection: Connection, request: ForgetRequest): Pr
   assertForgettable(survey, request)
   const block = stored.blockOf(request.ring)
   const entry = (block ? stored : crawled).rings.get(request.ring)!.get(request.instance)!
-  await (block ? removeFromStore(block, request, entry) : spreadTombstone(survey, crawled.options, request, entry))
+  await (block ? removeFromStore(block, request, entry) : removeFromMembers(survey, crawled, request, entry))
+}
+
+async function removeFromMembers(
+  survey: Survey,
+  { rings, options }: Crawl,
+  request: ForgetRequest,
+  entry: InstanceDesc,
+): Promise<void> {
+  const date = removalDate(entry, rings.values(), wallNow())
+  const isKept = await spreadTombstone(survey, options, request, entry, date)
+  // The tombstone had expired for every member, so the heartbeats are old by their clocks too, and only ours is left to go by.
+  if (!isKept && date < wallNow()) await spreadTombstone(survey, options, request, entry, wallNow())
 }
 
 /** With `multi`, the next heartbeat of any instance mirrors the removal to the secondary store. */
@@ -85,28 +97,32 @@ function assertForgettable(survey: Survey, { ring: key, instance: id, force }: F
   if (reason !== undefined) throw refusal(`${reason}, or pass --force`, exitCodes.conflict)
 }
 
-/** Sends the tombstone, and nothing else, to the members that hold the entry. Gossip brings it to those that cannot be reached from here. */
+/**
+ * Sends the tombstone, and nothing else, to the members that hold the entry. Gossip brings it to those that cannot be reached from here.
+ * Returns whether any member keeps it: an expired tombstone removes the entry, but is neither stored nor forwarded.
+ */
 async function spreadTombstone(
   { views }: Survey,
   options: FetchOptions,
   { ring: key, instance: id }: ForgetRequest,
   entry: InstanceDesc,
-): Promise<void> {
-  // dskit keeps an entry that is dated later than its tombstone.
-  const removed = tombstone(entry, asUnixMs(Math.max(wallNow(), Number(entry.timestamp) * 1000)))
-  const value = ringDesc.encode(RingDesc.of([[id, removed]]))
+  date: UnixMs,
+): Promise<boolean> {
+  const value = ringDesc.encode(RingDesc.of([[id, tombstone(entry, date)]]))
   const userState = encodeFullState([
     encodePair({ key, value, codecId: ringDesc.codecId, deleted: false, updateTimeMs: asUnixMs(0) }),
   ])
   const pending = new Map(
     views.filter(({ rings }) => rings?.get(key)?.get(id)?.isRemoved === false).map((view) => [view, '']),
   )
+  let isKept = false
   for (let attempt = 0; attempt < MAX_ATTEMPTS && pending.size > 0; attempt++) {
     await sleep(attempt * RETRY_DELAY_MS)
     await forEachConcurrently([...pending.keys()], async (view) => {
       const request = { ...options, userState, ...(view.lacksLabel && { label: '' }) }
       const answer = await fetchStateAt(view.address, request, new AbortController().signal)
       const ring = answer.ok ? ringsIn(answer.state, new Map())?.get(key) : undefined
+      isKept ||= ring instanceof RingDesc && ring.get(id)?.isTombstone === true
       if (ring instanceof RingDesc && ring.get(id)?.isTombstone !== false) pending.delete(view)
       else pending.set(view, `${view.name} ${answer.ok ? 'still has it' : answer.reason}`)
     })
@@ -118,4 +134,5 @@ async function spreadTombstone(
         `the removal of ${id} is not confirmed by ${pending.size} of the members: ${reason}. Stop the instance if it is running, then retry`,
       ),
     )
+  return isKept
 }
