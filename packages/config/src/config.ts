@@ -401,6 +401,9 @@ function optionsOf(config: Config): NodeOptions {
   for (const [name, { option }] of Object.entries<Flag<unknown>>(flags))
     if (option) setAt(options, option.split('.'), values[name as keyof Values])
   const name = values['memberlist.nodename'] || profiles[profile].namePrefix + hostName()
+  // Several daemons may share a host, and Alertmanagers reject a second member with the same name.
+  const isUniqueByDefault =
+    profile === 'alertmanager' && !values['memberlist.nodename'] && !given.has('memberlist.randomize-node-name')
   const { minVersion, ...files } = options.tls as { readonly minVersion: keyof typeof tlsVersions | '' }
   const tls = { ...files, cipherSuites: usableSuites(values['memberlist.tls-cipher-suites']), optionNames: tlsFlags }
   const isOn = {
@@ -422,7 +425,7 @@ function optionsOf(config: Config): NodeOptions {
   const all: NodeOptions = {
     ...options,
     profile,
-    name: values['memberlist.randomize-node-name'] ? `${name}-${randomSuffix()}` : name,
+    name: values['memberlist.randomize-node-name'] || isUniqueByDefault ? `${name}-${randomSuffix()}` : name,
     labelMode: values['memberlist.cluster-label-verification-disabled'] ? 'ignore' : 'strict',
     encryptionKeys: keys.all,
     compression: values['memberlist.compression-enabled'] ? values['memberlist.compression-algorithm'] : 'none',

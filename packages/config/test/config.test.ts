@@ -144,6 +144,13 @@ describe('profiles', () => {
     expect(options('-profile=alertmanager', '-memberlist.nodename=me').name).toBe('me')
   })
 
+  it('alertmanager has a unique default name, unless the suffix is turned off', () => {
+    expect(options('-profile=alertmanager').name).not.toBe(options('-profile=alertmanager').name)
+    expect(options('-profile=alertmanager', '-memberlist.randomize-node-name=false').name).toBe(
+      `~hearsay-${hostname()}`,
+    )
+  })
+
   it('serf accepts several tags, whose values may contain =', () => {
     expect(options('-profile=serf', '-serf.tag=role=web', '-serf.tag', 'q=a=b,c').tags).toEqual({
       role: 'web',
