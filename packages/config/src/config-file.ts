@@ -7,6 +7,7 @@ import { type Flag, type FlagTable, yamlPath } from './flags/flag.ts'
 import { isFileOfMimir, isReadForRings, keysOfMimir, serverSettings, unreadParts } from './mimir.ts'
 import { readAtMost } from './system.ts'
 import { repairWhitespace, WHITESPACE_CODE } from './whitespace.ts'
+import { indentContinuations } from './yaml-continuations.ts'
 
 /** Maximum size of a configuration file. A larger file is most likely the wrong one. */
 export const MAX_CONFIG_FILE_BYTES = 4 * 1024 * 1024
@@ -189,13 +190,25 @@ interface YamlProblem {
   readonly message: string
 }
 
-/** The first document of a text, as Go's decoders read it. `hasMore`: there are further documents, which are not read. */
-export function readYaml(text: string): {
+interface Yaml {
   readonly root: Value
+  /** There are further documents, which are not read. */
   readonly hasMore: boolean
   readonly problems: readonly YamlProblem[]
   readonly lineOf: (offset: number) => number
-} {
+  readonly hasSyntaxError?: boolean
+}
+
+/** The first document of a text, as Go's decoders read it. */
+export function readYaml(text: string): Yaml {
+  const asWritten = parseYaml(text)
+  if (!asWritten.hasSyntaxError) return asWritten
+  const indented = parseYaml(indentContinuations(text))
+  // An unclosed bracket or quote is located best in the text as it was written.
+  return indented.hasSyntaxError ? asWritten : { ...indented, lineOf: asWritten.lineOf }
+}
+
+function parseYaml(text: string): Yaml {
   const lines = new LineCounter()
   const lineOf = (offset = 0) => lines.linePos(offset).line
   // `uniqueKeys` compares each key with each, so duplicates are looked for below.
@@ -204,12 +217,12 @@ export function readYaml(text: string): {
   const [document] = documents
   const hasMore = documents.length > 1
   if (document === undefined) return { root: nothing, hasMore, problems: [], lineOf }
-  // One syntax error causes others in everything that follows it.
-  const [broken] = document.errors
+  // One syntax error causes others in everything that follows it. Go needs no space before a comment, and the parser reads on correctly.
+  const broken = document.errors.find(({ message }) => !message.startsWith('Comments must be separated'))
   if (broken) {
     const line = lineOf(broken.pos[0])
     const message = syntaxProblem(broken, text.split('\n')[line - 1] ?? '')
-    return { root: nothing, hasMore, problems: [{ line, message }], lineOf }
+    return { root: nothing, hasMore, problems: [{ line, message }], lineOf, hasSyntaxError: true }
   }
 
   const followed = (node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node)
@@ -234,7 +247,7 @@ export function readYaml(text: string): {
     const others: unknown[] = []
     for (const { key: keyNode, value } of block.items) {
       const name = followed(keyNode)
-      const key = isScalar(name) ? String(name.value) : String(keyNode)
+      const key = isScalar(name) ? (name.source ?? String(name.value)) : String(keyNode)
       if (key !== '<<') {
         const line = lineOf((keyNode as Node | null)?.range?.[0])
         const end = (value as Node | null)?.range?.[1]
@@ -267,9 +280,11 @@ export function readYaml(text: string): {
       const keys = new Set<unknown>()
       for (const { key } of node.items) {
         if (!isScalar(key) || key.value === '<<') continue
-        if (keys.has(key.value))
-          problems.push({ line: lineOf(key.range?.[0]), message: `${key.value} appears twice in the same block` })
-        keys.add(key.value)
+        // Go compares the text, so tenant ids such as 1 and 01 differ.
+        const written = `${typeof key.value} ${key.source}`
+        if (keys.has(written))
+          problems.push({ line: lineOf(key.range?.[0]), message: `${key.source} appears twice in the same block` })
+        keys.add(written)
       }
     },
   })
