@@ -203,7 +203,9 @@ interface Yaml {
 export function readYaml(text: string): Yaml {
   const asWritten = parseYaml(text)
   if (!asWritten.hasSyntaxError) return asWritten
-  const indented = parseYaml(indentContinuations(text))
+  const indentedText = indentContinuations(text)
+  if (indentedText === text) return asWritten
+  const indented = parseYaml(indentedText)
   // An unclosed bracket or quote is located best in the text as it was written.
   return indented.hasSyntaxError ? asWritten : { ...indented, lineOf: asWritten.lineOf }
 }
