@@ -5,7 +5,7 @@ export { decodeRing, MAX_RING_BYTES, MAX_RING_INSTANCES } from './instances/deco
 export { bytesOf, encodeRing, encodeRingMessage } from './instances/encode.ts'
 export { tokenList } from './instances/instance-desc.ts'
 export { dropTombstones, MAX_SKEW_MS, mergeRings, tombstone } from './instances/merge-and-tombstones.ts'
-export { MAX_BACKDATING_MS, removalDate } from './instances/removal-date.ts'
+export { removalDate } from './instances/removal-date.ts'
 export { leaveRing } from './leave-within.ts'
 export { guardDefaultId } from './lifecycler/default-id.ts'
 export { movedRanges } from './lookup/key-ranges.ts'

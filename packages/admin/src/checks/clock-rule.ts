@@ -1,7 +1,9 @@
 /** The rule by which the API and the page refuse to forget an instance when this member cannot date the removal. */
-import { MAX_BACKDATING_MS } from '@hearsay/ring/internal'
 import type { MemberFacts, RingFacts } from './facts.ts'
 import { memberFinder } from './member-finder.ts'
+
+/** The age beyond which `Ring.forget` does not date a removal by a heartbeat: its `MAX_BACKDATING_MS`. */
+const OLD_HEARTBEAT_MS = 4 * 60_000
 
 /**
  * Returns why this member's clock seems to be far ahead, or `undefined`. Its store would drop a tombstone with the cluster's time as expired,
@@ -10,7 +12,7 @@ import { memberFinder } from './member-finder.ts'
 export function whyClockSeemsAhead(ring: RingFacts, otherMembers: readonly MemberFacts[]): string | undefined {
   const memberOf = memberFinder(ring, otherMembers)
   const running = ring.view.instances.filter((instance) => memberOf(instance) !== undefined)
-  const isOld = running.every(({ heartbeatAtMs }) => ring.view.wallNow - heartbeatAtMs > MAX_BACKDATING_MS)
+  const isOld = running.every(({ heartbeatAtMs }) => ring.view.wallNow - heartbeatAtMs > OLD_HEARTBEAT_MS)
   if (running.length === 0 || !isOld) return undefined
   return 'even the running instances have old heartbeats, so the clock of this member may be ahead, and the removal would keep the instance from starting again. Correct the clock, run hearsay forget with a seed'
 }
