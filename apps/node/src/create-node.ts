@@ -192,6 +192,7 @@ class ClusterNode implements HearsayNode {
     })
     this.#rings = new Rings(this, this.#memberlist, this.#transport, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
+    this.#messages.clocks.onSetBack = () => this.#published.clockJumped()
     this.#memberlist.on('member', (event) => {
       this.#published.memberChanged()
       diagnostics['hearsay:member'].publish({ node: this, event: this.#members.event(event) })

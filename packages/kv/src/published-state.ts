@@ -91,7 +91,7 @@ export class PublishedState {
     this.#own.set(key, next)
     // After a jump backwards, members that join would refuse what was written before as coming from the future.
     if (!this.#closing.signal.aborted)
-      this.#stopWatchingClock ??= watchClockJumps(this.#clock, () => this.#rewriteAll())
+      this.#stopWatchingClock ??= watchClockJumps(this.#clock, () => this.clockJumped())
     try {
       await this.#store.update(key, type, (map) => this.#withOwn(map, next))
     } catch (error) {
@@ -175,6 +175,11 @@ export class PublishedState {
     void this.#repair(key)
   }
 
+  /** The local clock or the cluster's time has jumped. Writes this member's entries again, with the new time. */
+  clockJumped(): void {
+    for (const key of this.#own.keys()) void this.#rewrite(key)
+  }
+
   /** Stops the timers, and ends all streams. */
   close(): void {
     // mutant: published-closed
@@ -192,10 +197,6 @@ export class PublishedState {
   /** Writes this member's entry as it should be. If the store refuses that, a missing entry is repaired later. */
   async #rewrite(key: string): Promise<void> {
     await this.#store.update(key, type, (map) => this.#withOwn(map, this.#own.get(key))).catch(() => {})
-  }
-
-  #rewriteAll(): void {
-    for (const key of this.#own.keys()) void this.#rewrite(key)
   }
 
   /** Restores this member's entry if others have removed it, and removes or replaces that of a former process of the same name. */

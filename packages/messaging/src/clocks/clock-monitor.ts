@@ -3,7 +3,7 @@
  * when it is idle, and lasts until the member is gone.
  */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
-import type { ProblemLogger } from '@hearsay/runtime'
+import { MAX_CLOCK_DIFFERENCE_MS, type ProblemLogger } from '@hearsay/runtime'
 import { pause, watchClockJumps } from '@hearsay/runtime/internal'
 import type { ClockFrame } from '../frames.ts'
 import type { Messaging } from '../messaging.ts'
@@ -47,6 +47,9 @@ export class ClockMonitor implements ClocksPort {
   #cancelRefresh: (() => void) | undefined
   #stopWatching: (() => void) | undefined
   #isClosed = false
+  #clusterOriginMs: number | undefined
+  /** Called when the cluster time has gone back. After a step of all clocks, that is known only once the peers have responded. */
+  onSetBack: (() => void) | undefined
 
   constructor(options: ClockMonitorOptions) {
     this.#options = options
@@ -138,7 +141,10 @@ export class ClockMonitor implements ClocksPort {
 
   #changed(): void {
     if (this.#isClosed) return
+    const formerMs = this.#clusterOriginMs
     this.#clocks.update(this.#ownOriginMs)
+    this.#clusterOriginMs = this.#clocks.clusterOriginMs(this.#ownOriginMs)
+    if (formerMs !== undefined && formerMs - this.#clusterOriginMs > MAX_CLOCK_DIFFERENCE_MS) this.onSetBack?.()
     this.#cancelReview ??= this.#system.arm(REVIEW_MS, () => this.#review())
   }
 
