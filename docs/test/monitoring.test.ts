@@ -53,7 +53,7 @@ describe('the table of reasons', () => {
   const reasons = new Set([
     ...wordsOf('wire/src/drop.ts', 'DropReason'),
     ...wordsOf('transport/src/transport.ts', 'TransportDropReason'),
-    ...wordsOf('messaging/src/batches.ts', 'BatchProblem'),
+    ...wordsOf('messaging/src/wire/batches.ts', 'BatchProblem'),
     ...counted,
   ])
   const explained = [...read('../reference/refusals.md').matchAll(/`([a-z-]+)(…?)`/g)]

@@ -25,7 +25,7 @@ import {
 } from '@hearsay/membership/internal'
 import type { Presence } from '@hearsay/messaging'
 import type { Rpc, Topic, TopicDefinition } from '@hearsay/messaging/internal'
-import { bindRpc, isBytes, Messages, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
+import { bindRpc, isBytes, MessagingFacade, NodeListeners, nameOf, storePeers } from '@hearsay/messaging/internal'
 import { DataDir } from '@hearsay/persistence'
 import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
@@ -130,7 +130,7 @@ class ClusterNode implements HearsayNode {
   readonly #transport: Transport
   readonly #memberlist: Memberlist
   readonly #members: TaggedMembers
-  readonly #messages: Messages
+  readonly #messages: MessagingFacade
   readonly #resolver: CountingResolver
   readonly #seeds: SeedJoiner
   readonly #system: HostSystem
@@ -169,7 +169,7 @@ class ClusterNode implements HearsayNode {
     })
     this.#members = new TaggedMembers(this.#memberlist, otherProgram(settings) === 'serf' ? decodeTags : tagsInMeta)
     const store = this.kv.delegate()
-    this.#messages = new Messages(this.#memberlist, {
+    this.#messages = new MessagingFacade(this.#memberlist, {
       payloadError: (payload, isOnConnection) => this.#payloadError(payload, isOnConnection),
       onStore: store.onPeerMessage,
       bootId: this.bootId,

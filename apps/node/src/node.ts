@@ -15,7 +15,7 @@ import type { MessagingMetrics } from '@hearsay/messaging'
 import type {
   Abortable,
   BroadcastResult,
-  MemberMessaging,
+  MessagingMethods,
   NotifyOptions,
   RequestContext,
   RequestHandler,
@@ -54,7 +54,7 @@ export interface LeaveOptions {
 }
 
 /** A running cluster member, with access to membership, messaging, the key-value store and hash rings. Created by `createNode`. */
-export interface HearsayNode extends MemberMessaging {
+export interface HearsayNode extends MessagingMethods {
   /** This member's name, which is unique in the cluster. */
   readonly name: string
   /** The advertised address, as `ip:port`, at which other members reach this node. */

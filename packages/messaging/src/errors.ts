@@ -70,3 +70,5 @@ export class MessagingError extends Error {
     this.code = code
   }
 }
+
+export const invalidArgument = (message: string): MessagingError => new MessagingError('INVALID_ARGUMENT', message)

@@ -1,21 +1,9 @@
-export { decodeBody, encodeBody } from './bodies.ts'
-export { defineRequest, type HandlerOf, type RequestSchemas } from './define-request.ts'
-export * from './errors.ts'
-export { Format, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from './frames.ts'
-export type { Body, HandlerFailure, RequestContext, RequestHandler, UnfinishedCalls } from './handlers.ts'
-export type { MessageHeaders } from './headers.ts'
-export { Messaging } from './messaging.ts'
-export type { MessagingMetrics } from './metrics.ts'
-export type {
-  Broadcast,
-  Call,
-  MemberConnection,
-  MessagingHost,
-  MessagingOptions,
-  PacketEndpoint,
-  RetainedCall,
-  StalledConsumer,
-} from './options.ts'
+export { defineRequest, type HandlerOf, type RequestSchemas } from './calls/define-request.ts'
+export type { HandlerFailure, RequestContext, RequestHandler, UnfinishedCalls } from './calls/handlers.ts'
+export { Messaging } from './calls/messaging.ts'
+export type { Broadcast, MessagingOptions, StalledConsumer } from './calls/options.ts'
+export type { RequestOptions } from './calls/requests.ts'
+export { MessagingError, type MessagingErrorCode } from './errors.ts'
 export type {
   Presence,
   PresenceDiff,
@@ -24,7 +12,13 @@ export type {
   PresenceJoin,
   PresenceLeave,
 } from './presence/types.ts'
-export { ReceivedMessages } from './received-messages.ts'
-export type { RequestMetrics } from './request-metrics.ts'
-export type { RequestOptions } from './requests.ts'
+export type { Call, RetainedCall } from './sessions/call.ts'
+export type { MemberConnection, MessagingHost, PacketEndpoint } from './sessions/host.ts'
 export type { MessagingSystem } from './system.ts'
+export type { MessagingMetrics } from './telemetry/metrics.ts'
+export type { RequestMetrics } from './telemetry/request-metrics.ts'
+export type { Body } from './wire/bodies.ts'
+export { decodeBody, encodeBody } from './wire/bodies.ts'
+export { Format, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from './wire/frames.ts'
+export type { MessageHeaders } from './wire/headers.ts'
+export { ReceivedMessages } from './wire/received-messages.ts'

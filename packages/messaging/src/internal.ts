@@ -1,6 +1,5 @@
 /** Internals for the other packages of hearsay, and for tests. They may change with every release. */
 
-export { isBytes } from './bodies.ts'
 export type {
   Abortable,
   BroadcastResult,
@@ -12,14 +11,14 @@ export type {
   RequestContext,
   RequestHandler,
   RequestOptions,
-} from './member-calls.ts'
-export { Messages, nameOf } from './member-messages.ts'
-export type { MemberMessaging } from './member-messaging.ts'
-export { MAX_WAITING_MESSAGES } from './message-readers.ts'
-export { NodeListeners } from './node-listeners.ts'
+} from './calls/call-types.ts'
+export { MAX_WAITING_MESSAGES } from './node/message-readers.ts'
+export { MessagingFacade, nameOf } from './node/messaging-facade.ts'
+export type { MessagingMethods } from './node/messaging-methods.ts'
+export { NodeListeners } from './node/node-listeners.ts'
+export { bindRpc, type Rpc } from './node/rpc.ts'
+export { storePeers } from './node/store-peers.ts'
 export { Presences } from './presence/presences.ts'
-export { bindRpc, type Rpc } from './rpc.ts'
-export { storePeers } from './store-peers.ts'
 export {
   defineTopic,
   type PublishOptions,
@@ -30,3 +29,4 @@ export {
   type TopicDefinition,
   type TopicListener,
 } from './topics/definition.ts'
+export { isBytes } from './wire/bodies.ts'

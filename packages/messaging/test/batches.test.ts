@@ -3,7 +3,7 @@ import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { Keyring } from '@hearsay/wire'
 import { beforeEach, expect, it, vi } from 'vitest'
-import { BatchReader, BatchSealer, type Sealing } from '../src/batches.ts'
+import { BatchReader, BatchSealer, type Sealing } from '../src/wire/batches.ts'
 
 // Not `vi.mock`, which misses modules that another test file has loaded.
 beforeEach(() => {

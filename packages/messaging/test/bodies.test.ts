@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { encodeBody, encodePooledBody } from '../src/bodies.ts'
+import { encodeBody, encodePooledBody } from '../src/wire/bodies.ts'
 
 it('gives a pooled body the format and bytes of one with its own buffer', () => {
   for (const value of [undefined, null, Uint8Array.of(1), { a: [1, 'text'] }, 'x'.repeat(10_000)])

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { MAX_CLOCK_PEERS, PeerClocks } from '../src/clocks/peer-clocks.ts'
 import { findSkews } from '../src/clocks/skew.ts'
-import { encodeFrame, readFrames } from '../src/frames.ts'
+import { encodeFrame, readFrames } from '../src/wire/frames.ts'
 
 const HOUR_MS = 3_600_000
 

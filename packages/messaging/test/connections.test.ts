@@ -1,9 +1,9 @@
 // Goal: what the other side does has a counted outcome, and memory stays within its bounds. Method: batches by hand into the state machine.
 import { describe, expect, it } from 'vitest'
-import { Connections, MAX_CONNECTIONS_PER_MEMBER } from '../src/connections.ts'
-import { BatchWriter, type ControlFrame, type Frame, MAX_FRAMES_PER_BATCH, readFrames } from '../src/frames.ts'
-import type { ConnectionsEffect } from '../src/inputs-effects.ts'
-import { MAX_WAITING_BYTES } from '../src/outbox.ts'
+import { Connections, MAX_CONNECTIONS_PER_MEMBER } from '../src/sessions/connections.ts'
+import type { ConnectionsEffect } from '../src/sessions/inputs-effects.ts'
+import { MAX_WAITING_BYTES } from '../src/sessions/outbox.ts'
+import { BatchWriter, type ControlFrame, type Frame, MAX_FRAMES_PER_BATCH, readFrames } from '../src/wire/frames.ts'
 import { singly } from './members.ts'
 
 type Effect = ConnectionsEffect<string>

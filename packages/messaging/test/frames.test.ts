@@ -1,6 +1,6 @@
 // A batch has the frames that were written to it, also when its buffer had to grow.
 import { describe, expect, it } from 'vitest'
-import { BatchWriter, type Frame, readFrames } from '../src/frames.ts'
+import { BatchWriter, type Frame, readFrames } from '../src/wire/frames.ts'
 import { singly } from './members.ts'
 
 const long = Uint8Array.from({ length: 5000 }, (_, index) => index % 251)

@@ -8,7 +8,7 @@ import {
   MAX_HEADERS,
   MAX_HEADERS_BYTES,
   type MessageHeaders,
-} from '../src/headers.ts'
+} from '../src/wire/headers.ts'
 
 const numbered = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, at) => [`h${at}`, '']))
 /** Encodes without any check. */

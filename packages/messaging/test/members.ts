@@ -1,9 +1,9 @@
 /** Members that are connected in memory, by streams that can be cut, stalled and looked at. */
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
-import type { ChunkFrame, Frame, MessageFrame, ReceivedFrame } from '../src/frames.ts'
 import { type Body, Messaging, type MessagingHost, type MessagingOptions } from '../src/index.ts'
-import { ReceivedMessages } from '../src/received-messages.ts'
+import type { ChunkFrame, Frame, MessageFrame, ReceivedFrame } from '../src/wire/frames.ts'
+import { ReceivedMessages } from '../src/wire/received-messages.ts'
 
 interface Link {
   readonly written: Uint8Array[]

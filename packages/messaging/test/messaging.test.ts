@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MAX_UNCONFIRMED_BYTES } from '../src/connection.ts'
 import type { Messaging, RequestHandler } from '../src/index.ts'
-import { MAX_WAITING_BYTES } from '../src/outbox.ts'
+import { MAX_UNCONFIRMED_BYTES } from '../src/sessions/connection.ts'
+import { MAX_WAITING_BYTES } from '../src/sessions/outbox.ts'
 import { each, Members, text, textOf } from './members.ts'
 
 let members: Members

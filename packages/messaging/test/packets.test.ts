@@ -2,12 +2,12 @@
 // clock that only the test moves.
 import type { Lane } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { PACKET_ACK_INTERVAL_MS, PACKET_STALL_MS } from '../src/connection.ts'
-import { Connections, MAX_PACKET_CONNECTIONS } from '../src/connections.ts'
-import { BatchWriter, MAX_CARRIED_PACKET_BYTES, readFrames } from '../src/frames.ts'
 import type { Messaging, MessagingHost, MessagingSystem } from '../src/index.ts'
-import { IDLE_MS, STALL_MS } from '../src/liveness.ts'
-import { MAX_FULLY_CONNECTED_MEMBERS, REDIAL_MS, REDIAL_UNSUPPORTED_MS } from '../src/packet-carrier.ts'
+import { PACKET_ACK_INTERVAL_MS, PACKET_STALL_MS } from '../src/sessions/connection.ts'
+import { Connections, MAX_PACKET_CONNECTIONS } from '../src/sessions/connections.ts'
+import { IDLE_MS, STALL_MS } from '../src/sessions/liveness.ts'
+import { MAX_FULLY_CONNECTED_MEMBERS, REDIAL_MS, REDIAL_UNSUPPORTED_MS } from '../src/sessions/packet-carrier.ts'
+import { BatchWriter, MAX_CARRIED_PACKET_BYTES, readFrames } from '../src/wire/frames.ts'
 import { Members, text } from './members.ts'
 
 const PROBE_TIMEOUT_MS = 500

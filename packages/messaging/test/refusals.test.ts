@@ -1,10 +1,10 @@
 // Goal: whatever a member or an application does wrong has a counted outcome or an error with a stable code, and others are not disturbed.
 // Method: members in memory, with bytes put onto their streams by hand.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { MAX_BATCH_BYTES } from '../src/batches.ts'
-import { MAX_HANDLED_BYTES } from '../src/handlers.ts'
+import { MAX_HANDLED_BYTES } from '../src/calls/handlers.ts'
+import { MAX_REQUESTS_PER_MEMBER } from '../src/calls/request-slots.ts'
 import { MAX_BODY_BYTES, type Messaging, type RequestHandler } from '../src/index.ts'
-import { MAX_REQUESTS_PER_MEMBER } from '../src/request-slots.ts'
+import { MAX_BATCH_BYTES } from '../src/wire/batches.ts'
 import { Members, text, textOf } from './members.ts'
 
 let members: Members

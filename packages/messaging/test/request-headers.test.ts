@@ -1,9 +1,9 @@
 // Goal: headers belong to exactly one request, and a member without support never gets a call without its explicit headers.
 // Method: members in memory, some of which offer no features in their handshake.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { readFrames } from '../src/frames.ts'
 import type { Messaging } from '../src/index.ts'
-import { requestHeaders } from '../src/request-headers.ts'
+import { readFrames } from '../src/wire/frames.ts'
+import { requestHeaders } from '../src/wire/request-headers.ts'
 import { Members, text, textOf } from './members.ts'
 
 let members: Members

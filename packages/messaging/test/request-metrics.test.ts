@@ -2,8 +2,8 @@
 // Method: members in memory with a clock that only the handlers advance.
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { Messaging, RequestMetrics } from '../src/index.ts'
-import { MAX_MEASURED_REQUEST_NAMES } from '../src/request-metrics.ts'
 import { nodeSystem } from '../src/system.ts'
+import { MAX_MEASURED_REQUEST_NAMES } from '../src/telemetry/request-metrics.ts'
 import { Members, text } from './members.ts'
 
 let members: Members

@@ -1,6 +1,6 @@
 // Goal: what another member says about its subscriptions, or fails to say, takes bounded memory.
 import { expect, it } from 'vitest'
-import { Counters } from '../src/metrics.ts'
+import { Counters } from '../src/telemetry/metrics.ts'
 import { Routes } from '../src/topics/routes.ts'
 import { decodeUpdate, Interest, ReplyFlag, TopicWriter, UpdateFlag } from '../src/topics/wire.ts'
 

@@ -1,9 +1,9 @@
 // Goal: listeners of topics cannot block the event loop for long, and a damaged frame is no silent loss.
 import { expect, it } from 'vitest'
-import { FRAME_HEADER_BYTES } from '../src/frames.ts'
-import { Counters } from '../src/metrics.ts'
+import { Counters } from '../src/telemetry/metrics.ts'
 import { Subscriptions } from '../src/topics/subscriptions.ts'
 import { TopicWriter } from '../src/topics/wire.ts'
+import { FRAME_HEADER_BYTES } from '../src/wire/frames.ts'
 
 /** One subscription, whose listener takes 10 ms of a clock that only it advances. */
 function subscribed() {

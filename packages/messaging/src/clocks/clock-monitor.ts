@@ -5,10 +5,10 @@
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { MAX_CLOCK_DIFFERENCE_MS, type ProblemLogger } from '@hearsay/runtime'
 import { pause, watchClockJumps } from '@hearsay/runtime/internal'
-import type { ClockFrame } from '../frames.ts'
-import type { Messaging } from '../messaging.ts'
-import type { ClocksPort } from '../options.ts'
+import type { Messaging } from '../calls/messaging.ts'
+import type { ClocksPort } from '../calls/options.ts'
 import type { SystemWithWallClock } from '../system.ts'
+import type { ClockFrame } from '../wire/frames.ts'
 import { agree, PeerClocks } from './peer-clocks.ts'
 import { findSkews, type Skew, skewProblem } from './skew.ts'
 

@@ -1,5 +1,5 @@
 /** The public interface of presence. */
-import type { Abortable } from '../member-calls.ts'
+import type { Abortable } from '../calls/call-types.ts'
 
 /** One entry under a key, such as one browser tab of a user. */
 export interface PresenceEntry<Meta = unknown> {

@@ -1,6 +1,6 @@
 /** The messages of the presence protocol, and their validation on receipt. */
 import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
-import { invalidArgument } from '../call-errors.ts'
+import { invalidArgument } from '../errors.ts'
 import {
   isTextWithin,
   MAX_PRESENCE_KEY_BYTES,

@@ -2,9 +2,9 @@
 import type { PlainData } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
 import { assertOptions, type Checks, isStandardSchema, must, type StandardSchema } from '@hearsay/runtime/internal'
-import { invalidArgument } from '../call-errors.ts'
-import type { MessageHeaders } from '../headers.ts'
-import type { Abortable, GapEvent } from '../member-calls.ts'
+import type { Abortable, GapEvent } from '../calls/call-types.ts'
+import { invalidArgument } from '../errors.ts'
+import type { MessageHeaders } from '../wire/headers.ts'
 import { MAX_TOPIC_NAME_BYTES } from './wire.ts'
 
 /** The name and body type of a topic. `Body` is what listeners get and `Input` what `publish` takes; they differ if a schema transforms. */

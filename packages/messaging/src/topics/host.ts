@@ -1,8 +1,8 @@
 /** What the parts of topics need of the node around them. */
 import type { MessagingError } from '../errors.ts'
-import type { Counters } from '../metrics.ts'
-import type { RetainedCall } from '../options.ts'
+import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
 
 /** How long `subscribe` and `publish` wait for a member that does not answer about its subscriptions. That member catches up later. */
 export const TOPIC_SYNC_MS = 3000

@@ -6,7 +6,7 @@
 import { Fifo } from '@hearsay/runtime'
 import { type Deferred, deferred } from '../deferred.ts'
 import type { MessagingError } from '../errors.ts'
-import { RETENTION_MS } from '../retention.ts'
+import { RETENTION_MS } from '../sessions/retention.ts'
 import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { encodeUpdate, type Interest, ReplyFlag, UpdateFlag } from './wire.ts'
 

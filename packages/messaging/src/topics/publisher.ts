@@ -1,9 +1,9 @@
 /** Batches published messages. Consecutive messages for the same recipients are encoded once, into one frame, and share one promise. */
 import { droppable } from '@hearsay/runtime'
 import type { MessagingError } from '../errors.ts'
-import { FRAME_HEADER_BYTES } from '../frames.ts'
-import type { Body } from '../handlers.ts'
-import { MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from '../outbox.ts'
+import { MAX_GATHERED_BYTES, MAX_WAITING_BYTES } from '../sessions/outbox.ts'
+import type { Body } from '../wire/bodies.ts'
+import { FRAME_HEADER_BYTES } from '../wire/frames.ts'
 import type { TopicsHost } from './host.ts'
 import type { Route, Routes } from './routes.ts'
 import type { Subscriptions } from './subscriptions.ts'

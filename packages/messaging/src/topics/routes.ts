@@ -3,12 +3,12 @@
  * the table of a member is complete, every message is held for it, and is filtered afterwards.
  */
 
+import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import { type Deferred, deferred } from '../deferred.ts'
 import { MessagingError } from '../errors.ts'
-import { CONSUMER_STALL_MS } from '../inbox.ts'
-import type { RetainedCall } from '../options.ts'
-import { MAX_WAITING_BYTES } from '../outbox.ts'
-import { RETENTION_MS } from '../retention.ts'
+import type { RetainedCall } from '../sessions/call.ts'
+import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
+import { RETENTION_MS } from '../sessions/retention.ts'
 import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { MAX_SUBSCRIPTIONS } from './subscriptions.ts'
 import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wire.ts'

@@ -5,22 +5,22 @@ import {
   abortSignal,
   assertOptions,
   type Checks,
+  isThenable,
   must,
   type StandardSchema,
   type Validation,
   validate,
 } from '@hearsay/runtime/internal'
-import { encodePooledBody } from '../bodies.ts'
-import { abortedBy, invalidArgument, tooLong } from '../call-errors.ts'
-import { MessagingError } from '../errors.ts'
-import { Format, MAX_BODY_BYTES } from '../frames.ts'
-import { type Body, isThenable } from '../handlers.ts'
-import { encodeHeaders } from '../headers.ts'
-import type { Messaging } from '../messaging.ts'
-import type { Counters } from '../metrics.ts'
-import { registeredSdk } from '../opentelemetry.ts'
-import type { TopicsPort } from '../options.ts'
+import { abortedBy, tooLong } from '../calls/call-errors.ts'
+import type { Messaging } from '../calls/messaging.ts'
+import type { TopicsPort } from '../calls/options.ts'
+import { invalidArgument, MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import { registeredSdk } from '../telemetry/opentelemetry.ts'
+import { type Body, encodePooledBody } from '../wire/bodies.ts'
+import { Format, MAX_BODY_BYTES } from '../wire/frames.ts'
+import { encodeHeaders } from '../wire/headers.ts'
 import {
   assertValidTopicName,
   type PublishOptions,

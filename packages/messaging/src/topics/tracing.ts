@@ -1,8 +1,8 @@
 /** The spans of topic messages, which follow OpenTelemetry's semantic conventions for messaging. */
 import { droppable } from '@hearsay/runtime'
 import { MessagingError } from '../errors.ts'
-import { encodeHeaders, type MessageHeaders } from '../headers.ts'
-import { OpenSpan, type Sdk, spanKinds } from '../opentelemetry.ts'
+import { OpenSpan, type Sdk, spanKinds } from '../telemetry/opentelemetry.ts'
+import { encodeHeaders, type MessageHeaders } from '../wire/headers.ts'
 import type { TopicContext, TopicListener } from './definition.ts'
 
 /** The topic is not part of the span's name, since there may be one for each user. */

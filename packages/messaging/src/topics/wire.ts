@@ -1,7 +1,7 @@
 /** The wire format of topics: frames of messages, and the updates with which a subscriber tells a publisher its topics. */
 import { decodeText } from '@hearsay/encoding'
-import { FRAME_HEADER_BYTES, FrameKind, uint32, writeUint32 } from '../frames.ts'
-import { decodeHeaders, type MessageHeaders, noHeaders } from '../headers.ts'
+import { FRAME_HEADER_BYTES, FrameKind, uint32, writeUint32 } from '../wire/frames.ts'
+import { decodeHeaders, type MessageHeaders, noHeaders } from '../wire/headers.ts'
 
 /** The longest topic name, in UTF-8. */
 export const MAX_TOPIC_NAME_BYTES = 255

@@ -1,0 +1,100 @@
+/** The errors with which messages and requests fail. */
+import { shown } from '@hearsay/runtime'
+import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
+import type { SendProblem } from '../sessions/inputs-effects.ts'
+import { type FailureFrame, MAX_BODY_BYTES, MAX_REQUEST_NAME_BYTES } from '../wire/frames.ts'
+
+/** Why a handler gave no answer. */
+export type HandlerError = Pick<FailureFrame, 'code' | 'cause' | 'message'>
+
+/** Codes that another member may answer with. Later versions may have more. */
+const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
+  NO_HANDLER: 'NO_HANDLER',
+  TOO_MANY_REQUESTS: 'TOO_MANY_REQUESTS',
+  ABORTED: 'ABORTED',
+  TOO_LARGE: 'TOO_LARGE',
+  BODY_INVALID: 'BODY_INVALID',
+  MEMBER_SLOW: 'MEMBER_SLOW',
+}
+
+export function failureError(member: string, name: string, { code, cause, message }: HandlerError): MessagingError {
+  const known = Object.hasOwn(remoteCodes, code) ? remoteCodes[code]! : 'HANDLER_FAILED'
+  if (known === 'NO_HANDLER')
+    return new MessagingError(known, `${member} has no handler for ${shown(name)}. Register one there with handle().`)
+  const text = `${shown(name)} at ${member} failed: ${message}`
+  if (known !== 'HANDLER_FAILED') return new MessagingError(known, text)
+  const thrown = Object.assign(new Error(message), cause === '' ? {} : { code: cause })
+  // Where this copy was made helps nobody.
+  thrown.stack = `${thrown}\n    at the handler of ${shown(name)} (${member})`
+  return new MessagingError(known, text, { cause: thrown })
+}
+
+/** Why a frame was not acknowledged, as an error. Only a node's `send` falls back to memberlist's protocol, hence `isOfNode`. */
+export function sendError(member: string, problem: SendProblem, detail: string, isOfNode: boolean): MessagingError {
+  switch (problem) {
+    case 'memberlist-only':
+      return new MessagingError(
+        'NOT_SUPPORTED',
+        `${member} does not support requests or plain data: it is a Go program or an older release. Use ${isOfNode ? 'send()' : 'memberlist.send()'} with bytes.`,
+      )
+    case 'no-headers':
+      return new MessagingError(
+        'NOT_SUPPORTED',
+        `${member} runs a release that does not support headers, so the call was not sent. Upgrade it, or call without headers.`,
+      )
+    case 'unreachable':
+    case 'retained':
+      return new MessagingError('UNREACHABLE', `cannot connect to ${member}${detail === '' ? '' : `: ${detail}`}`)
+    case 'unknown-member':
+      return new MessagingError(
+        'UNKNOWN_MEMBER',
+        `no live member is named ${member}. Use a name from ${isOfNode ? 'members()' : 'memberlist.members()'}.`,
+      )
+    case 'gone':
+      return new MessagingError('MEMBER_GONE', `${member} died or left before it acknowledged or answered`)
+    case 'connection-lost':
+      return new MessagingError(
+        'CONNECTION_LOST',
+        `the connection to ${member} broke before it acknowledged or answered, and could not be resumed`,
+      )
+    case 'too-slow':
+      return new MessagingError(
+        'MEMBER_SLOW',
+        `the send queue for ${member} is full (64 MiB): it reads more slowly than this member sends. Await each call to apply backpressure.`,
+      )
+    case 'stalled':
+      return new MessagingError(
+        'MEMBER_SLOW',
+        `${member} has consumed no message for 30 s, so this one was not sent. To find the stuck reader or handler, call problems() on that member's node, or overload() on its Messaging.`,
+      )
+  }
+}
+
+export const abortedBy = (signal: AbortSignal): MessagingError =>
+  new MessagingError('ABORTED', 'the operation was aborted', { cause: signal.reason })
+
+/** Why a body is refused. */
+export const tooLong = ({ length }: { readonly length: number }): string =>
+  `the body is too large: ${length} bytes, and the limit is ${MAX_BODY_BYTES} (20 MiB). Split it into smaller messages.`
+
+export const tooLarge = (bytes: Uint8Array): MessagingError | undefined =>
+  bytes.length > MAX_BODY_BYTES ? new MessagingError('TOO_LARGE', tooLong(bytes)) : undefined
+
+export function assertValidRequestName(name: unknown): void {
+  const isValid =
+    typeof name === 'string' &&
+    name !== '' &&
+    (3 * name.length <= MAX_REQUEST_NAME_BYTES || Buffer.byteLength(name) <= MAX_REQUEST_NAME_BYTES)
+  if (!isValid)
+    throw invalidArgument(
+      `the name of a request must be a string of 1 to ${MAX_REQUEST_NAME_BYTES} bytes, not ${shown(name)}`,
+    )
+}
+
+/**
+ * The schema of a request rejected its body. This is not a `MessagingError`, so that it cannot be confused with a BODY_INVALID that a
+ * handler got from a request of its own.
+ */
+export class InvalidBody extends Error {
+  readonly code = 'BODY_INVALID'
+}

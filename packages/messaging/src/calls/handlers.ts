@@ -1,0 +1,333 @@
+/** The request handlers of one member, and the memory limits on their unfinished calls. */
+
+import { asReceived } from '@hearsay/encoding/internal'
+import { shown } from '@hearsay/runtime'
+import { isThenable } from '@hearsay/runtime/internal'
+import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import { OTHER_REQUESTS, type RequestHistogram } from '../telemetry/request-metrics.ts'
+import type { Body } from '../wire/bodies.ts'
+import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame } from '../wire/frames.ts'
+import { type MessageHeaders, noHeaders } from '../wire/headers.ts'
+import type { RequestHeaders } from '../wire/request-headers.ts'
+import type { BatchClock } from './batch-clock.ts'
+import { type HandlerError, InvalidBody, tooLong } from './call-errors.ts'
+
+/** The body of a request or notification, with its headers. */
+export interface RequestBody extends Body {
+  readonly headers?: RequestHeaders | undefined
+}
+
+/** The second argument of a request handler. */
+export interface RequestContext {
+  /** The name of the calling member. */
+  readonly from: string
+  /** Aborts when the answer is no longer needed or cannot be delivered. */
+  readonly signal: AbortSignal
+  /** The caller's headers, including its trace context. Always set by hearsay, and optional only so that tests can build a context without it. */
+  readonly headers?: MessageHeaders
+}
+
+export type RequestHandler = (body: Body, context: RequestContext) => Body | Promise<Body>
+
+/** A request or notification that could not be handled. */
+export interface HandlerFailure {
+  /** The request name. */
+  readonly name: string
+  /** The name of the calling member. */
+  readonly from: string
+  /** The error that the handler threw, or a `MessagingError` if the handler was not called. */
+  readonly error: unknown
+}
+
+/** The calls of one handler that have not finished. */
+export interface UnfinishedCalls {
+  readonly name: string
+  readonly count: number
+}
+
+/**
+ * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as remains free (at most half), so a stuck
+ * handler leaves room for the others. Its further requests are rejected.
+ */
+export const MAX_HANDLED_BYTES = 256 * 1024 * 1024
+/** Memory limit for a handler's unfinished calls, above which notifications for it are queued. */
+export const MAX_NOTIFIED_BYTES = 32 * 1024 * 1024
+/** Estimated memory of an unfinished call, beside its body. */
+const CALL_BYTES = 1024
+
+/** A request that is being answered. */
+export class Answering implements RequestContext {
+  readonly from: string
+  readonly headers: MessageHeaders
+  /** The encoded size of the headers. */
+  readonly #headersBytes: number
+  #abort: AbortController | undefined
+  #isAborted = false
+
+  constructor(from: string, headers?: RequestHeaders) {
+    this.from = from
+    this.headers = headers?.values ?? noHeaders
+    this.#headersBytes = headers?.bytes.length ?? 0
+  }
+
+  get headersBytes(): number {
+    return this.#headersBytes
+  }
+
+  /** Made when it is first read: most handlers do not look at it. */
+  get signal(): AbortSignal {
+    this.#abort ??= new AbortController()
+    if (this.#isAborted) this.#abort.abort()
+    return this.#abort.signal
+  }
+
+  abort(): void {
+    this.#isAborted = true
+    this.#abort?.abort()
+  }
+}
+
+/** Why there is no answer. */
+export class Refusal implements HandlerError {
+  readonly code: string
+  readonly cause: string
+  readonly message: string
+
+  constructor(code: string, cause: string, message: string) {
+    this.code = code
+    this.cause = cause
+    this.message = message
+  }
+}
+
+type Outcome = Body | Refusal
+
+interface Registered {
+  readonly name: string
+  readonly handler: RequestHandler
+  count: number
+  finishedCount: number
+  sizeBytes: number
+  /** It has refused a request for lack of memory, and has finished no call since. */
+  isOverloaded: boolean
+  /** Set by the first call. */
+  histogram: RequestHistogram | undefined
+}
+
+/** What handlers need of the connections. `Source` is the session in which a request arrived. */
+export interface HandlersHost<Source> {
+  answer(source: Source, frame: AnswerFrame | FailureFrame): void
+  /** The caller learns nothing of a notification that failed, and not where a handler has a fault. */
+  failed(failure: HandlerFailure): void
+  /** A handler begins to refuse requests. */
+  overloaded(calls: UnfinishedCalls): void
+  /** A call has finished after its handler returned, so there may be room for a notification. */
+  finished(): void
+  readonly counters: Pick<Counters, 'drop' | 'handled'>
+  readonly clock: BatchClock
+}
+
+export class Handlers<Source extends { readonly member: string }> {
+  readonly #host: HandlersHost<Source>
+  readonly #registered = new Map<string, Registered>()
+  /** Those with unfinished calls, whether they are still registered or not. */
+  readonly #busy = new Set<Registered>()
+  readonly #answering = new Map<Source, Map<number, Answering>>()
+  #sizeBytes = 0
+
+  constructor(host: HandlersHost<Source>) {
+    this.#host = host
+  }
+
+  /** Whether no other member waits for an answer. */
+  get isIdle(): boolean {
+    return this.#answering.size === 0
+  }
+
+  unfinished(): UnfinishedCalls[] {
+    return Array.from(this.#busy, ({ name, count }) => ({ name, count }))
+  }
+
+  finishedCount(name: string): number {
+    return this.#registered.get(name)?.finishedCount ?? 0
+  }
+
+  /** The handlers that refuse requests. */
+  overloaded(): UnfinishedCalls[] {
+    return Array.from(this.#registered.values()).flatMap(({ name, count, isOverloaded }) =>
+      isOverloaded ? [{ name, count }] : [],
+    )
+  }
+
+  /** Registers the handler for a request name. Returns a function that removes it. */
+  handle(name: string, handler: RequestHandler): () => void {
+    if (typeof handler !== 'function') throw invalidArgument(`the handler must be a function, not ${shown(handler)}`)
+    const key = asReceived(name)
+    if (this.#registered.has(key))
+      throw new MessagingError(
+        'HANDLER_EXISTS',
+        `a handler for ${shown(name)} is already registered. Remove it first by calling the function that handle() returned.`,
+      )
+    const registered = {
+      name,
+      handler,
+      count: 0,
+      finishedCount: 0,
+      sizeBytes: 0,
+      isOverloaded: false,
+      histogram: undefined,
+    }
+    this.#registered.set(key, registered)
+    return () => {
+      if (this.#registered.get(key) !== registered) return
+      this.#registered.delete(key)
+      this.#host.finished()
+    }
+  }
+
+  /** Calls the handler of a notification. Returns false, and does not call it, while it is busy with earlier ones. */
+  notify(from: string, { name, format, body, headers }: RequestFrame): boolean {
+    const registered = this.#registered.get(name)
+    if (registered && (registered.sizeBytes >= MAX_NOTIFIED_BYTES || this.#isFull(registered, body))) return false
+    this.call(name, { format, bytes: body }, new Answering(from, headers), true)
+    return true
+  }
+
+  /** Answers the request of another member. */
+  answer(source: Source, { id, name, format, body, headers }: RequestFrame): void {
+    const context = new Answering(source.member, headers)
+    const outcome = this.call(name, { format, bytes: body }, context, false)
+    if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
+    const running = this.#answering.get(source) ?? new Map<number, Answering>()
+    this.#answering.set(source, running.set(id, context))
+    void outcome.then((answer) => {
+      // Otherwise the request was cancelled, or its session has failed.
+      if (this.#end(source, id, context)) this.#send(source, id, answer)
+    })
+  }
+
+  cancel(source: Source, id: number): void {
+    const context = this.#answering.get(source)?.get(id)
+    if (!context) return
+    this.#end(source, id, context)
+    context.abort()
+    this.#send(source, id, new Refusal('ABORTED', '', 'the request was cancelled'))
+  }
+
+  /** Aborts the requests of a session whose caller is gone. */
+  lost(source: Source): void {
+    const running = this.#answering.get(source)
+    this.#answering.delete(source)
+    for (const context of running?.values() ?? []) context.abort()
+  }
+
+  close(): void {
+    for (const source of Array.from(this.#answering.keys())) this.lost(source)
+  }
+
+  /** Never throws or rejects. `name` is as it arrives from another member. */
+  call(name: string, body: Body, context: Answering, isNotification: boolean): Outcome | Promise<Outcome> {
+    const registered = this.#registered.get(name)
+    const { counters, clock } = this.#host
+    if (registered) registered.histogram ??= counters.handled.of(name)
+    const histogram = registered ? registered.histogram : counters.handled.of(name && OTHER_REQUESTS)
+    const call = { name, context, isNotification, histogram, startMs: clock.recent() }
+    if (!registered)
+      return this.#refuse(call, 'NO_HANDLER', `there is no handler for ${shown(name)}: call handle() with this name`)
+    if (this.#isFull(registered, body.bytes)) {
+      if (!registered.isOverloaded) this.#host.overloaded({ name, count: registered.count })
+      registered.isOverloaded = true
+      return this.#refuse(call, 'TOO_MANY_REQUESTS', `${registered.count} earlier calls have not finished`)
+    }
+    // The handler may call others on this member.
+    clock.invalidate()
+    try {
+      const answer = registered.handler(body, context)
+      if (!isThenable(answer)) return this.#checked(call, answer)
+      clock.invalidate()
+      return this.#await(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
+    } catch (error) {
+      return this.#threw(call, error)
+    }
+  }
+
+  #isFull({ count, sizeBytes }: Registered, { length }: Uint8Array): boolean {
+    return count > 0 && sizeBytes + CALL_BYTES + length > MAX_HANDLED_BYTES - this.#sizeBytes
+  }
+
+  async #await(call: Call, registered: Registered, answer: PromiseLike<Body>, sizeBytes: number): Promise<Outcome> {
+    if (registered.count++ === 0) this.#busy.add(registered)
+    registered.sizeBytes += sizeBytes
+    this.#sizeBytes += sizeBytes
+    try {
+      return this.#checked(call, await answer)
+    } catch (error) {
+      return this.#threw(call, error)
+    } finally {
+      if (--registered.count === 0) this.#busy.delete(registered)
+      registered.sizeBytes -= sizeBytes
+      registered.finishedCount++
+      registered.isOverloaded = false
+      this.#sizeBytes -= sizeBytes
+      this.#host.finished()
+    }
+  }
+
+  #checked(call: Call, answer: Body): Outcome {
+    if (!(answer?.bytes instanceof Uint8Array))
+      return this.#refuse(call, 'HANDLER_FAILED', `the handler must return a format and bytes, not ${shown(answer)}`)
+    if (answer.bytes.length > MAX_BODY_BYTES) return this.#refuse(call, 'TOO_LARGE', tooLong(answer.bytes))
+    this.#measure(call, false)
+    return answer
+  }
+
+  #measure({ histogram, startMs }: Call, hasFailed: boolean): void {
+    histogram?.record(this.#host.clock.now() - startMs, hasFailed)
+  }
+
+  #threw(call: Call, error: unknown): Refusal {
+    if (error instanceof InvalidBody) return this.#refuse(call, 'BODY_INVALID', error.message)
+    const { code, name, message } = Object(error) as Partial<NodeJS.ErrnoException>
+    // It has stopped as its signal told it to.
+    if (name === 'AbortError' && call.context.signal.aborted) {
+      this.#measure(call, true)
+      return new Refusal('ABORTED', '', String(message))
+    }
+    const cause = [code, name].find((text) => typeof text === 'string' && text !== 'Error') ?? ''
+    const text = typeof message === 'string' ? message : shown(error)
+    // An error with a code is meant for the caller.
+    const fault = call.isNotification || typeof code !== 'string' ? error : undefined
+    return this.#refuse(call, 'HANDLER_FAILED', text, cause, fault)
+  }
+
+  #refuse(call: Call, code: MessagingErrorCode, message: string, cause = '', fault?: unknown): Refusal {
+    this.#host.counters.drop(code)
+    this.#measure(call, true)
+    if (call.isNotification || fault)
+      this.#host.failed({ name: call.name, from: call.context.from, error: fault ?? new MessagingError(code, message) })
+    return new Refusal(code, cause, message)
+  }
+
+  #end(source: Source, id: number, context: Answering): boolean {
+    const running = this.#answering.get(source)
+    if (running?.get(id) !== context) return false
+    running.delete(id)
+    if (running.size === 0) this.#answering.delete(source)
+    return true
+  }
+
+  #send(source: Source, id: number, outcome: Outcome): void {
+    if (outcome instanceof Refusal) this.#host.answer(source, { kind: 'failure', id, ...outcome })
+    else this.#host.answer(source, { kind: 'answer', id, format: outcome.format, body: outcome.bytes })
+  }
+}
+
+interface Call {
+  readonly name: string
+  readonly context: RequestContext
+  readonly isNotification: boolean
+  /** `undefined` for a system request. */
+  readonly histogram: RequestHistogram | undefined
+  readonly startMs: number
+}

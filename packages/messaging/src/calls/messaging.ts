@@ -1,0 +1,693 @@
+/** `Messaging` manages one member's connections, and sends and receives messages and requests over them. */
+
+import { asReceived } from '@hearsay/encoding/internal'
+import { Driver, whenAborted } from '@hearsay/runtime'
+import { isPartOfNode } from '@hearsay/runtime/internal'
+import { MessagingError } from '../errors.ts'
+import type { Call, RetainedCall } from '../sessions/call.ts'
+import { Connections } from '../sessions/connections.ts'
+import type { MessagingHost } from '../sessions/host.ts'
+import type { ConnectionsEffect, ConnectionsInput, SendProblem } from '../sessions/inputs-effects.ts'
+import { type CarrierConnections, PacketCarrier } from '../sessions/packet-carrier.ts'
+import type { Session } from '../sessions/session.ts'
+import { Streams } from '../sessions/streams.ts'
+import { type MessagingSystem, nodeSystem } from '../system.ts'
+import { Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
+import type { Body } from '../wire/bodies.ts'
+import {
+  type ClockFrame,
+  encodeFrame,
+  type Frame,
+  type MessagesFrame,
+  type ReceivedFrame,
+  withOwnBody,
+} from '../wire/frames.ts'
+import { BatchClock } from './batch-clock.ts'
+import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
+import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
+import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
+import { LocalTurns } from './local-turns.ts'
+import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
+import { Receiver } from './receiver.ts'
+import { type Caller, type RequestOptions, Requests } from './requests.ts'
+
+/** The work that closing would interrupt. */
+interface Unfinished {
+  readonly handlers: readonly UnfinishedCalls[]
+  /** Members that have not acknowledged every call of the application. */
+  readonly members: readonly string[]
+  /** The number of this member's requests that are still in flight. */
+  readonly requests: number
+  /** Whether the application has received messages that it has not consumed. */
+  readonly hasUnread: boolean
+}
+
+type FramesEffect = Extract<ConnectionsEffect<Call>, { readonly kind: 'frames' }>
+
+/** The name of requests that members send each other on their own behalf. Applications cannot use it. */
+const SYSTEM_REQUEST = ''
+
+/** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
+export class Messaging {
+  readonly #host: MessagingHost
+  readonly #options: MessagingOptions
+  readonly #system: MessagingSystem
+  readonly #counters = new Counters()
+  readonly #machine = new Connections<Call>()
+  readonly #driver: Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>
+  readonly #streams: Streams
+  readonly #handlers: Handlers<Session<Call>>
+  readonly #systemHandlers = new Map<number, RequestHandler>()
+  readonly #receiver: Receiver<Session<Call>>
+  readonly #requests: Requests
+  readonly #localTurns: LocalTurns
+  readonly #clock: BatchClock
+  /** `undefined`: the packets of membership need no connections. */
+  readonly #packets: PacketCarrier | undefined
+  readonly #gathered = new GatheredMessages()
+  /** The frames of the batch that is being read. The application gets them when the machine is ready for what it sends in turn. */
+  #arrived: FramesEffect | undefined
+  /** What is sent meanwhile waits for its turn. */
+  #isPerforming = false
+  #topics: TopicsPort | undefined
+  #clocks: ClocksPort | undefined
+  #isFlushAsked = false
+  #behindSinceMs: number | undefined
+  #hasAnswered = false
+  #closed: MessagingError | undefined
+  readonly #sharedErrors = new Map<string, MessagingError>()
+  readonly #whenTaken = new Set<() => void>()
+
+  constructor(host: MessagingHost, options: MessagingOptions = {}) {
+    const system = options.system ?? nodeSystem
+    const counters = this.#counters
+    const { name } = host
+    this.#host = host
+    this.#options = options
+    this.#system = system
+    this.#localTurns = new LocalTurns(system)
+    this.#clock = new BatchClock(system)
+    const perform = (effect: ConnectionsEffect<Call>): void => {
+      this.#isPerforming = true
+      try {
+        this.#perform(effect)
+      } finally {
+        this.#isPerforming = false
+      }
+    }
+    this.#driver = new Driver<ConnectionsInput<Call>, ConnectionsEffect<Call>>(this.#machine, { perform }, system)
+    const handlers: Handlers<Session<Call>> = new Handlers({
+      counters,
+      clock: this.#clock,
+      answer: (session, frame) => {
+        this.#hasAnswered = true
+        this.#input({ kind: 'answer', session, frame: this.#kept(frame) })
+      },
+      failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
+      overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
+      finished: () => this.#receiver.resume(),
+    })
+    this.#handlers = handlers
+    this.#receiver = new Receiver({
+      ...{ name, options, handlers, counters, system },
+      guard: (call) => this.#guard(call),
+      setFlow: (member, flow) => this.#input({ kind: 'flow', member, flow }),
+      isPaused: () => this.#machine.isPaused,
+    })
+    this.#requests = new Requests({
+      ...{ name, handlers, counters, system, localTurns: this.#localTurns, clock: this.#clock },
+      send: (member, frame, call) => this.#queue(member, frame, call),
+      cancel: (member, id) => this.#input({ kind: 'cancel', member, id }),
+      hasSessions: (member) => this.#machine.hasSessions(member),
+      sharedError: (key, make) => this.#sharedError(key, make),
+    })
+    this.#packets = this.#carryPackets()
+    host.on?.('member', ({ type, member }) => {
+      if (type === 'fail') this.memberGone(member.name, { incarnation: member.incarnation })
+      else if (type === 'leave') this.memberGone(member.name, { hasLeft: true })
+      else if (type === 'join') this.memberJoined(member.name)
+    })
+    this.#streams = new Streams({
+      ...{ host, system, counters, carriesPackets: this.#packets !== undefined },
+      lacksStore: options.onStore === undefined,
+      input: (input) => {
+        this.#input(input as ConnectionsInput<Call>)
+        if (input.kind === 'opened') this.#clocks?.opened(input.member, input.hasClocks ?? false)
+      },
+      onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
+      onUnsupported: (member) => this.#packets?.unsupported(member),
+    })
+  }
+
+  /** Sends a message, and resolves when the member acknowledges it. Messages to the same member arrive in order. */
+  send(member: string, body: Body, signal?: AbortSignal): Promise<void> {
+    const joined = signal ? undefined : this.join(member, body)
+    if (joined) return joined
+    const call = new MessageCall()
+    this.post(member, body, call, signal)
+    return call.promise
+  }
+
+  /** Like {@link send}, but reports the result to `call` instead of allocating a promise. */
+  post(member: string, body: Body, call: Call, signal?: AbortSignal): void {
+    this.#counters.messagesSent++
+    this.#post('send', member, undefined, body, call, signal)
+  }
+
+  /**
+   * Adds a message to the pending batch, if that batch is for the same member. Returns the batch's promise, or `undefined` if the message was not added and
+   * must be sent separately.
+   */
+  join(member: string, body: Body): Promise<void> | undefined {
+    const promise = this.#gathered.add('send', member, undefined, body)
+    if (promise) this.#counters.messagesSent++
+    return promise as Promise<void> | undefined
+  }
+
+  /** Calls a handler on a member, which may be the local one, without waiting for the answer. Ordered with {@link send}. */
+  async notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
+    assertValidRequestName(name)
+    const call = new MessageCall()
+    this.postNotification(member, name, body, call, signal)
+    return call.promise
+  }
+
+  /** Like {@link notify}, but reports the result to `call`. With a {@link RetainedCall}, it has the delivery guarantees of a broadcast. */
+  postNotification(
+    member: string,
+    name: string,
+    body: RequestBody,
+    call: Call | RetainedCall,
+    signal?: AbortSignal,
+  ): void {
+    this.#counters.requestsSent++
+    if (isRetained(call)) this.#machine.countBroadcast()
+    this.#post(isRetained(call) ? 'retained' : 'notify', member, name, body, call, signal)
+  }
+
+  /** Like {@link join}, for a notification. */
+  joinNotification(member: string, name: string, body: Body, retains: boolean): Promise<void> | undefined {
+    const promise = this.#gathered.add(retains ? 'retained' : 'notify', member, name, body)
+    if (promise) this.#counters.requestsSent++
+    return promise as Promise<void> | undefined
+  }
+
+  /**
+   * Sends a message to several members, ordered with {@link send}. It is retained for members that are unreachable or declared dead, and they receive a gap
+   * event if it is discarded. `members` should include those returned by {@link absent}.
+   */
+  broadcast(body: Body, { members, promise, callFor }: Broadcast): void {
+    const problem = this.#closed ?? tooLarge(body.bytes)
+    if (problem) throw problem
+    this.#machine.countBroadcast()
+    const send = ({ count, body: lent }: MessagesFrame, own: Uint8Array = new Uint8Array(lent)): void => {
+      const frame = { kind: 'messages', count, body: own } as const
+      this.#counters.messagesSent += count * members.length
+      for (const member of members) {
+        const call = Object.assign(callFor(member), { count })
+        this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true })
+      }
+    }
+    if (promise && !this.#isPerforming) {
+      const takesBytes = members.every((member) => this.#machine.isKnown(member))
+      this.#gathered.send()
+      if (this.#gathered.begin({ kind: 'broadcast', member: '', takesBytes, promise, send }, undefined, body))
+        return this.#flushSoon()
+    }
+    const bytes = encodeFrame({ kind: 'message', format: body.format, body: body.bytes })
+    send({ kind: 'messages', count: 1, body: bytes }, bytes)
+  }
+
+  /** Like {@link join}, for a broadcast. */
+  joinBroadcast(body: Body): Promise<unknown> | undefined {
+    return this.#gathered.add('broadcast', '', undefined, body)
+  }
+
+  /** Routes topic frames and updates to `topics`. Returns the counters that topics share with messaging. */
+  attachTopics(topics: TopicsPort): Counters {
+    this.#topics = topics
+    return this.#counters
+  }
+
+  /** Offers clock frames on later connections, and routes them to `clocks`. */
+  attachClocks(clocks: ClocksPort): void {
+    this.#clocks = clocks
+    this.#streams.offerClocks()
+  }
+
+  /** Writes a clock frame immediately, or drops it if no connection to the member can take it. */
+  sendClock(member: string, frame: ClockFrame): void {
+    this.#input({ kind: 'clock', member, frame })
+  }
+
+  /** Opens a connection to a member, unless one is open or being opened. */
+  open(member: string): void {
+    this.#input({ kind: 'open', member })
+  }
+
+  /** Queues an encoded frame of topic messages, which is retained as a broadcast is. The frame must never change. */
+  sendTopicFrame(member: string, body: Uint8Array, call: RetainedCall): void {
+    // The subscriber has been replaced by an older release.
+    if (this.isConnected(member) && !this.hasSessions(member))
+      return call.reject(sendError(member, 'memberlist-only', '', isPartOfNode(this.#options)))
+    const frame = { kind: 'messages', count: 1, body } as const
+    this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true, isTopic: true })
+  }
+
+  /** Sends bytes to the store of another member. Rejects with NOT_SUPPORTED if that member has no `onStore`, so that the store gossips instead. */
+  sendToStore(member: string, bytes: Uint8Array): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const acknowledged = (): void => {
+        if (!this.#machine.lacksStore(member)) return resolve()
+        reject(
+          new MessagingError('NOT_SUPPORTED', `${member} does not replicate a store over connections. Use gossip.`),
+        )
+      }
+      const problem = this.#closed ?? tooLarge(bytes)
+      if (problem) reject(problem)
+      else this.#queue(member, { kind: 'store', body: bytes }, { resolve: acknowledged, reject })
+    })
+  }
+
+  /** Calls a handler on a member, which may be the local one, and resolves with its answer. */
+  request(member: string, name: string, body: Body, options?: RequestOptions): Promise<Body> {
+    return new Promise((answered, failed) => {
+      assertValidRequestName(name)
+      this.ask(member, name, body, options, { answered, failed })
+    })
+  }
+
+  /** Like {@link request}, but reports the result to `caller`. Without a name, it calls the {@link handleSystem} handler. Throws for invalid options. */
+  ask(
+    member: string,
+    name: string | undefined,
+    body: RequestBody,
+    options: RequestOptions | undefined,
+    caller: Caller,
+  ): void {
+    const problem = this.#closed ?? tooLarge(body.bytes)
+    if (problem) return this.#requests.refuse(name ?? SYSTEM_REQUEST, caller, problem)
+    if (name !== undefined) this.#counters.requestsSent++
+    this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
+  }
+
+  /** Registers the handler for a request name. Returns a function that removes it. */
+  handle(name: string, handler: RequestHandler): () => void {
+    assertValidRequestName(name)
+    return this.#handlers.handle(name, handler)
+  }
+
+  /**
+   * Registers a handler for system requests, the unnamed requests that members exchange internally. The body's format selects the handler. The handler
+   * without a `format` is the fallback, and must be registered first.
+   */
+  handleSystem(handler: RequestHandler, format?: number): void {
+    if (format !== undefined) this.#systemHandlers.set(format, handler)
+    else
+      this.#handlers.handle(SYSTEM_REQUEST, (body, context) =>
+        (this.#systemHandlers.get(body.format) ?? handler)(body, context),
+      )
+  }
+
+  /** Buffers incoming messages and requests until {@link release}, so that the application can add its listeners and handlers first. */
+  hold(): void {
+    this.#receiver.hold()
+  }
+
+  /** Starts delivering the messages and requests buffered since {@link hold}. */
+  release(): void {
+    this.#receiver.release()
+  }
+
+  /** Signals that the application has consumed a message and may accept more. See the `acceptsMessages` option. */
+  resume(): void {
+    this.#receiver.read()
+  }
+
+  /** Reports that a member died or left, which rejects its pending calls. Broadcasts are retained for a dead member, but not for one that left. */
+  memberGone(
+    member: string,
+    how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
+  ): void {
+    this.#packets?.forget(member)
+    this.#input({ kind: 'gone', member, ...how })
+  }
+
+  /** Reports that a member joined. It may now run a different release. */
+  memberJoined(member: string): void {
+    this.#packets?.forget(member)
+    this.#input({ kind: 'restarted', member })
+  }
+
+  /** Reports that a member has returned after being declared dead. It receives a gap event if this member never included it in broadcasts. */
+  memberReturned(member: string): void {
+    this.#input({ kind: 'returned', member })
+  }
+
+  /** Counts a dropped message that the application could not decode. */
+  refuse(reason: string): void {
+    this.#counters.drop(reason)
+  }
+
+  get isClosed(): boolean {
+    return this.#closed !== undefined
+  }
+
+  /** Whether a connection to a member is open. */
+  isConnected(member: string): boolean {
+    return this.#machine.isConnected(member)
+  }
+
+  /** Whether a handshake has shown that the member supports hearsay's extensions to the memberlist protocol. */
+  isHearsay(member: string): boolean {
+    return member === this.#host.name || this.#machine.isKnown(member)
+  }
+
+  /** Whether a handshake has shown that the member supports session resumption and gap reporting. */
+  hasSessions(member: string): boolean {
+    return this.#machine.hasSessions(member)
+  }
+
+  /** Members with an open connection. */
+  connected(): readonly string[] {
+    return this.#machine.connected()
+  }
+
+  /** Members that were declared dead within the last minute, and for which broadcasts are retained. */
+  absent(): readonly string[] {
+    return this.#machine.absent()
+  }
+
+  /** Returns the stalled consumers and overloaded handlers that prevent this member from accepting messages or requests. */
+  overload(): { readonly stalled: readonly StalledConsumer[]; readonly handlers: readonly UnfinishedCalls[] } {
+    return { stalled: this.#receiver.stalled(), handlers: this.#handlers.overloaded() }
+  }
+
+  /** Returns the topics that have a stalled listener. */
+  stalledTopics(): readonly string[] {
+    return this.#topics?.stalled() ?? []
+  }
+
+  /** Returns the work that closing now would interrupt. */
+  unfinished(): Unfinished {
+    return {
+      handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
+      members: this.#machine.awaited(({ name }) => name !== SYSTEM_REQUEST),
+      requests: this.#requests.count,
+      hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread ?? false),
+    }
+  }
+
+  /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
+  yieldIfBusy(): Promise<void> {
+    return this.#localTurns.next()
+  }
+
+  /** Resolves when all sent messages are acknowledged, all received ones are consumed and all requests are answered, or when `signal` aborts. */
+  async idle(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted && !this.#closed && !this.#isIdle)
+      await new Promise<void>((resolve) => {
+        const done = (): void => {
+          this.#whenTaken.delete(done)
+          stopListening()
+          disarm()
+          resolve()
+        }
+        const disarm = this.#system.arm(IDLE_CHECK_MS, done)
+        const stopListening = whenAborted(signal, done)
+        this.#whenTaken.add(done)
+      })
+  }
+
+  get #isIdle(): boolean {
+    if (this.#topics && (!this.#topics.isFlushed || this.#topics.hasUnread)) return false
+    const isAnswered = this.#requests.count === 0 && this.#handlers.isIdle
+    return isAnswered && this.#gathered.isEmpty && this.#receiver.isEmpty && this.#machine.unacknowledged().length === 0
+  }
+
+  metrics(): MessagingMetrics {
+    const clocks = this.#clocks && { clockSkewsMs: this.#clocks.skewsMs() }
+    return { ...this.#counters.all(this.#machine.openCount), ...this.#topics?.gauges(), ...clocks }
+  }
+
+  /** Closes all connections and rejects pending calls with CLOSED. */
+  close(): void {
+    if (this.#closed) return
+    this.#gathered.send()
+    this.#closed = new MessagingError('CLOSED', 'this member was closed')
+    this.#topics?.close(this.#closed)
+    this.#clocks?.close()
+    this.#packets?.close()
+    this.#streams.close()
+    // In its turn: whoever sent something before is told, too.
+    this.#driver.input({ kind: 'shut-down' })
+  }
+
+  #carryPackets(): PacketCarrier | undefined {
+    const endpoint = this.#host.carryPackets?.({
+      send: (member, to, packet, lane) => this.#packets?.send(member, to, packet, lane) ?? false,
+    })
+    if (endpoint === undefined) return undefined
+    const system = this.#system
+    const connections: CarrierConnections = {
+      name: this.#host.name,
+      system,
+      counters: this.#counters,
+      fallbackReason: (member, to, sizeBytes) => this.#machine.packetFallback(member, to, sizeBytes, system.now()),
+      write: (member, packet, call) => this.#input({ kind: 'packet', member, packet, call }),
+      open: (member) => this.open(member),
+    }
+    return new PacketCarrier(connections, endpoint)
+  }
+
+  #input(input: ConnectionsInput<Call>): void {
+    if (this.#closed) return
+    if (!this.#gathered.isEmpty) this.#gathered.send() // mutant: gathered-first
+    this.#driver.input(input)
+  }
+
+  /** Writes what waits when the current turn is over. */
+  #flushSoon(): void {
+    if (this.#isFlushAsked) return
+    this.#isFlushAsked = true
+    this.#system.afterIo(this.#flush)
+  }
+
+  readonly #flush = (): void => {
+    if (this.#options.isBehind?.()) {
+      this.#behindSinceMs ??= this.#system.now()
+      if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
+    }
+    this.#behindSinceMs = undefined
+    this.#gathered.send()
+    this.#isFlushAsked = false
+    this.#input({ kind: 'flush' })
+    if (this.#sharedErrors.size > 0) this.#sharedErrors.clear()
+  }
+
+  /** Sends a message, or with a `name` a notification. */
+  #post(
+    kind: GroupKind,
+    member: string,
+    name: string | undefined,
+    body: RequestBody,
+    call: Call,
+    signal?: AbortSignal,
+  ): void {
+    const problem = this.#closed ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
+    if (problem) return this.#fail(call, problem)
+    const { format, bytes, headers } = body
+    const frame: Frame =
+      name === undefined
+        ? { kind: 'message', format, body: bytes }
+        : { kind: 'request', id: 0, name, format, body: bytes, headers }
+    if (member === this.#host.name) return this.#postHere(frame, call)
+    if (signal) return this.#queue(member, frame, this.#abortable(call, signal))
+    const { promise } = call
+    if (promise && !headers && !this.#isPerforming) {
+      const takesBytes = name !== undefined || this.#machine.isKnown(member)
+      const send = (frames: MessagesFrame): void => {
+        call.count = frames.count
+        this.#queue(member, frames, call)
+      }
+      this.#gathered.send()
+      if (this.#gathered.begin({ kind, member, takesBytes, promise, send }, name, body)) return this.#flushSoon()
+    }
+    this.#queue(member, frame, call)
+  }
+
+  #postHere(frame: Frame, call: Call): void {
+    if (!this.#receiver.acceptsLocal) return this.#fail(call, this.#sendError(this.#host.name, 'too-slow', ''))
+    const address = frame.kind === 'message' ? this.#host.address : undefined
+    const received: ReceivedFrame =
+      frame.kind === 'request'
+        ? withOwnBody({ ...frame, name: asReceived(frame.name) })
+        : { kind: 'messages', count: 1, body: new Uint8Array(encodeFrame(frame)) }
+    void (this.#receiver.receiveLocal(received, address) ?? this.#localTurns.next()).then(() => call.resolve())
+  }
+
+  /** The frame goes on after an abort, and the call has ended. */
+  #abortable(call: Call, signal: AbortSignal): Call | RetainedCall {
+    const stopListening = whenAborted(signal, () => this.#fail(call, abortedBy(signal)))
+    const unlessAborted = (settle: () => void): void => {
+      stopListening()
+      if (!signal.aborted) settle()
+    }
+    return {
+      resolve: () => unlessAborted(() => call.resolve()),
+      reject: (error) => unlessAborted(() => this.#fail(call, error)),
+      ...(isRetained(call) && { retained: () => unlessAborted(() => call.retained()) }),
+    }
+  }
+
+  #fail(call: Call, error: MessagingError): void {
+    if (call.isMessage) this.#counters.fail(error.code, call.count)
+    call.reject(error)
+  }
+
+  #queue(member: string, frame: Frame, call: Call): void {
+    this.#input({ kind: 'send', member, frame: this.#kept(frame), call, isRetained: isRetained(call), isShared: false })
+  }
+
+  /** The bytes of a frame belong to the caller again when its input has to wait. */
+  #kept<F extends Frame>(frame: F): F {
+    return this.#isPerforming ? withOwnBody(frame) : frame
+  }
+
+  #sharedError(key: string, make: () => MessagingError): MessagingError {
+    const error = this.#sharedErrors.get(key) ?? make()
+    this.#sharedErrors.set(key, error)
+    this.#flushSoon()
+    return error
+  }
+
+  #sendError(member: string, problem: SendProblem, detail: string): MessagingError {
+    const make = (): MessagingError => sendError(member, problem, detail, isPartOfNode(this.#options))
+    const isOverload = problem === 'too-slow' || problem === 'stalled'
+    return this.#closed ?? (isOverload ? this.#sharedError(`${problem} ${member}`, make) : make())
+  }
+
+  #perform(effect: ConnectionsEffect<Call>): void {
+    switch (effect.kind) {
+      case 'flush-soon':
+        return this.#flushSoon()
+      case 'write':
+        return this.#streams.write(effect.connection, effect.batches)
+      case 'frames':
+        this.#arrived = effect
+        return
+      case 'taken':
+        for (const call of effect.calls) call.resolve()
+        if (this.#whenTaken.size > 0) for (const resolve of this.#whenTaken) resolve()
+        return
+      case 'not-taken':
+        return this.#notTaken(effect)
+      case 'packets':
+        return this.#receivePackets(effect)
+      case 'clock':
+        return this.#clocks?.receive(effect.member, effect.frame)
+      case 'connect':
+        return this.#streams.connect(effect)
+      case 'close':
+        return this.#streams.end(effect.connection, effect.reason)
+      case 'lost': {
+        const { session, asked, isGone } = effect
+        if (asked.length > 0)
+          this.#requests.lost(asked, this.#sendError(session.member, isGone ? 'gone' : 'connection-lost', ''))
+        return this.#receiver.lost(session)
+      }
+      case 'connected':
+        this.#requests.sendWaiting(effect.member)
+        return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
+      case 'flow-changed':
+        return this.#receiver.resume()
+      case 'reconnected':
+        return this.#guard(() => this.#options.onReconnected?.(effect.member, effect.silentMs))
+      case 'declared-dead':
+        return this.#guard(() => this.#options.onDeclaredDead?.(effect.member, effect.incarnation))
+      case 'shut-down':
+        this.#requests.close(this.#closed!)
+        this.#receiver.close()
+        return this.#driver.stop()
+      case 'ignored':
+        return this.#counters.drop(effect.reason, effect.count)
+    }
+  }
+
+  #notTaken({ calls, member, problem, detail }: Extract<ConnectionsEffect<Call>, { kind: 'not-taken' }>): void {
+    let error: MessagingError | undefined
+    for (const call of calls) {
+      if (problem === 'retained' && isRetained(call)) {
+        call.retained()
+        continue
+      }
+      error ??= this.#sendError(member, problem, detail)
+      this.#fail(call, error)
+    }
+  }
+
+  #read(connection: number, bytes: Uint8Array, remote: string): void {
+    this.#input({ kind: 'batch', connection, bytes })
+    const arrived = this.#arrived
+    if (arrived === undefined) return
+    this.#arrived = undefined
+    const { session, frames } = arrived
+    session.address = remote
+    this.#hasAnswered = false
+    this.#clock.setInBatch(true)
+    for (const frame of frames) {
+      if (this.#closed) return
+      if (frame.kind !== 'request' && frame.kind !== 'answer') this.#clock.invalidate()
+      if (frame.kind === 'answer' || frame.kind === 'failure') this.#requests.received(frame)
+      else if (frame.kind === 'topic') this.#topics?.receive(session.member, frame.body)
+      else if (frame.kind === 'store') this.#guard(() => this.#options.onStore?.(frame.body, session.member))
+      else {
+        if (frame.kind === 'messages') this.#counters.messagesReceived += frame.count
+        else if (frame.kind === 'request' && frame.name !== SYSTEM_REQUEST) this.#counters.requestsReceived++
+        this.#receiver.receive(session, frame)
+      }
+    }
+    this.#clock.setInBatch(false)
+    // The other side can work on these answers while the next batch is read.
+    if (this.#hasAnswered) this.#input({ kind: 'flush' })
+  }
+
+  #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
+    for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
+    // The end of a slow turn would be too late. The answer to a ping is ahead of this input, and takes the acknowledgement along.
+    if (wantsAck) this.#input({ kind: 'flush' })
+  }
+
+  /** What the application does wrong must not end the connection, or the process. */
+  #guard(call: () => unknown): void {
+    try {
+      const result = call()
+      if (result instanceof Promise) result.catch(this.#listenerFailed)
+    } catch (error) {
+      this.#listenerFailed(error)
+    }
+  }
+
+  readonly #listenerFailed = (error: unknown): void => {
+    this.#counters.drop('listener-failed')
+    this.#options.onFault?.(error)
+  }
+}
+
+/** Maximum time that an acknowledgement is delayed while listeners catch up. */
+const MAX_ACK_DELAY_MS = 20
+/** How often {@link Messaging.idle} looks again. */
+const IDLE_CHECK_MS = 50
+
+const isRetained = (call: Call): call is RetainedCall => (call as Partial<RetainedCall>).retained !== undefined
+
+/** A message on its way, for a caller who awaits it. */
+class MessageCall implements Call {
+  readonly isMessage = true
+  resolve!: () => void
+  reject!: (error: MessagingError) => void
+  readonly promise = new Promise<void>((resolve, reject) => {
+    this.resolve = resolve
+    this.reject = reject
+  })
+}

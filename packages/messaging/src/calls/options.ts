@@ -1,0 +1,75 @@
+/** The options and callbacks of `Messaging`, and the interfaces of the services that attach to it. */
+
+import type { MessagingError } from '../errors.ts'
+import type { RetainedCall } from '../sessions/call.ts'
+import type { MessagingSystem } from '../system.ts'
+import type { ClockFrame } from '../wire/frames.ts'
+import type { ReceivedMessages } from '../wire/received-messages.ts'
+import type { HandlerFailure, UnfinishedCalls } from './handlers.ts'
+
+/** A message reader or notification handler that has stopped consuming. */
+export interface StalledConsumer {
+  /** The name of the notification handler, or `undefined` for a message reader. */
+  readonly handler: string | undefined
+}
+
+export interface MessagingOptions {
+  /** Called with each batch of received messages. The batch may be kept and read later. */
+  readonly onMessages?: ((messages: ReceivedMessages) => void) | undefined
+  /** Backpressure: while this returns false, messages wait and their senders are paused. Call {@link Messaging.resume} after each read. */
+  readonly acceptsMessages?: (() => boolean) | undefined
+  /** While this returns true, acknowledgements are delayed for a few milliseconds, so that senders do not outrun the listeners. */
+  readonly isBehind?: (() => boolean) | undefined
+  /** Called when broadcasts from a member were discarded before delivery. Ordered with that member's messages. */
+  readonly onGap?: ((member: string) => void) | undefined
+  /** Called when a member reports that it had declared this one dead at `incarnation`. */
+  readonly onDeclaredDead?: ((member: string, incarnation: number) => void) | undefined
+  /** Called when a connection that acknowledged nothing for `silentMs` was replaced by a working one. */
+  readonly onReconnected?: ((member: string, silentMs: number) => void) | undefined
+  /** Called when a consumer has not consumed any of its queued messages for 30 s. From then on, calls from paused senders fail. */
+  readonly onStalled?: ((consumer: StalledConsumer) => void) | undefined
+  /** Called when a handler starts rejecting requests because it has too many unfinished calls. */
+  readonly onOverloaded?: ((calls: UnfinishedCalls) => void) | undefined
+  /** Called with data from another member's store. The bytes are valid only during the call. Default: other stores gossip to this member. */
+  readonly onStore?: ((bytes: Uint8Array, member: string) => void) | undefined
+  /** Called when a connection to a member opens, or when the last one closes. */
+  readonly onConnected?: ((member: string, isConnected: boolean) => void) | undefined
+  /** Called for handler failures that are not fully reported to the caller, such as a failed notification. */
+  readonly onHandlerFailed?: ((failure: HandlerFailure) => void) | undefined
+  /** Called when another callback in these options throws. */
+  readonly onFault?: ((error: unknown) => void) | undefined
+  /** The clock and timers. Default: those of Node.js. */
+  readonly system?: MessagingSystem | undefined
+}
+
+/** What messaging needs of topics. */
+export interface TopicsPort {
+  /** Whether everything that was published has been queued for its members. */
+  readonly isFlushed: boolean
+  /** Whether a listener is running, or messages wait for one. */
+  readonly hasUnread: boolean
+  /** The topics with a listener that has finished nothing for a long time. */
+  stalled(): readonly string[]
+  gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }
+  /** Receives the content of a topic frame. The bytes are valid only during the call. */
+  receive(member: string, content: Uint8Array): void
+  close(error: MessagingError): void
+}
+
+/** What messaging needs of the clock monitor. */
+export interface ClocksPort {
+  /** Called for each new connection. `isSupported`: the member exchanges clock frames. */
+  opened(member: string, isSupported: boolean): void
+  receive(member: string, frame: ClockFrame): void
+  /** How far each reported clock is ahead, in milliseconds by member name. */
+  skewsMs(): ReadonlyMap<string, number>
+  close(): void
+}
+
+/** The recipients of a broadcast, and the calls that receive their results. */
+export interface Broadcast {
+  readonly members: readonly string[]
+  /** If set, later broadcasts in the same event loop turn may share the calls, and their senders receive this promise. */
+  readonly promise?: Promise<unknown> | undefined
+  callFor(member: string): RetainedCall
+}

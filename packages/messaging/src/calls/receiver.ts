@@ -1,0 +1,152 @@
+/** Hands what members send to the application, and applies backpressure when it cannot keep up. */
+import { deferred } from '../deferred.ts'
+import type { MessagingSystem } from '../system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import { Flow, type ReceivedFrame } from '../wire/frames.ts'
+import { ReceivedMessages } from '../wire/received-messages.ts'
+import type { Handlers } from './handlers.ts'
+import { Inbox, isCall, MUTUAL_PAUSE_BYTES } from './inbox.ts'
+import type { MessagingOptions, StalledConsumer } from './options.ts'
+
+/** Where frames come from: a session, or the local member. */
+export interface Source {
+  readonly member: string
+  /** The address of the other side of the last connection that brought something. */
+  address: string
+}
+
+export interface ReceiverHost<S extends Source> {
+  readonly name: string
+  readonly options: MessagingOptions
+  readonly handlers: Handlers<S>
+  readonly counters: Counters
+  readonly system: MessagingSystem
+  /** Calls the application, whose errors must not end a connection. */
+  guard(call: () => unknown): void
+  setFlow(member: string, flow: Flow): void
+  /** Whether any member has paused this one. */
+  isPaused(): boolean
+}
+
+export class Receiver<S extends Source> {
+  readonly #host: ReceiverHost<S>
+  readonly #inbox: Inbox<Source>
+  readonly #self: Source
+  /** Local senders that wait for room. */
+  #waitingHere: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
+  #reads = 0
+  #isHeld = false
+  #isClosed = false
+
+  constructor(host: ReceiverHost<S>) {
+    this.#host = host
+    this.#self = { member: host.name, address: '' }
+    this.#inbox = new Inbox({
+      system: host.system,
+      deliver: (source, frame) => (!this.#isHeld || source === this.#self) && this.#deliver(source, frame),
+      progress: (frame) => this.#progress(frame),
+      stalled: (frame) => host.guard(() => host.options.onStalled?.({ handler: handlerOf(frame) })),
+      setFlow: (member, flow) => this.#setFlow(member, flow),
+      // A local sender may be the consumer itself, so it always gets the room that ends a deadlock.
+      isPaused: (member) => member === host.name || host.isPaused(),
+    })
+  }
+
+  /** Whether nothing waits for the application. */
+  get isEmpty(): boolean {
+    return this.#inbox.isEmpty
+  }
+
+  /** The readers and handlers that have consumed nothing for a long time. */
+  stalled(): StalledConsumer[] {
+    const names = new Set(this.#inbox.stalled().map(handlerOf))
+    return Array.from(names, (handler) => ({ handler }))
+  }
+
+  /** Everything waits from now on, requests included. */
+  hold(): void {
+    this.#isHeld = true
+  }
+
+  release(): void {
+    this.#isHeld = false
+    this.resume()
+  }
+
+  /** The application may have room again. */
+  resume(): void {
+    this.#inbox.drain()
+  }
+
+  /** The application has read a message. */
+  read(): void {
+    this.#reads++
+    this.resume()
+  }
+
+  /** Requests do not wait behind messages, since the consumer of those may be waiting for a request of its own. */
+  receive(source: S, frame: ReceivedFrame): void {
+    if (isCall(frame) && !this.#isHeld) this.#deliver(source, frame)
+    else if (!this.#inbox.add(source, frame)) {
+      this.#host.counters.drop('inbox-full')
+      this.#host.guard(() => this.#host.options.onGap?.(source.member))
+    }
+  }
+
+  /** Whether the local member may send another message to itself. */
+  get acceptsLocal(): boolean {
+    return this.#inbox.flowOf(this.#host.name) !== Flow.stalled && this.#inbox.sizeBytes < 2 * MUTUAL_PAUSE_BYTES
+  }
+
+  /** Takes a message of the local member. Returns a promise if its sender has to wait before the next one. */
+  receiveLocal(frame: ReceivedFrame, address: string | undefined): Promise<void> | undefined {
+    this.#self.address = address ?? this.#self.address
+    this.#inbox.add(this.#self, frame)
+    return this.#waitingHere?.promise
+  }
+
+  /** Nobody waits for the answers of a session any more. */
+  lost(source: S): void {
+    this.#inbox.dropRequests(source)
+    this.#host.handlers.lost(source)
+  }
+
+  /** Readers still get the messages that were acknowledged. No handler is called any more. */
+  close(): void {
+    this.#isClosed = true
+    this.#waitingHere?.resolve()
+    for (const { source, frame } of this.#inbox.close())
+      if (frame.kind === 'messages' && !this.#isHeld) this.#deliver(source, frame)
+      else this.#host.counters.drop('closed')
+    this.#host.handlers.close()
+  }
+
+  #deliver(source: Source, frame: ReceivedFrame): boolean {
+    const { options, handlers, guard } = this.#host
+    const { member, address } = source
+    if (frame.kind === 'messages') {
+      if (!this.#isClosed && options.acceptsMessages?.() === false) return false
+      guard(() => options.onMessages?.(new ReceivedMessages(member, address, frame)))
+    } else if (frame.kind === 'request') {
+      if (frame.id === 0) return handlers.notify(member, frame)
+      handlers.answer(source as S, frame)
+    } else if (frame.kind === 'cancel') handlers.cancel(source as S, frame.id)
+    else if (frame.kind === 'gap') guard(() => options.onGap?.(member))
+    return true
+  }
+
+  #progress(frame: ReceivedFrame): number {
+    // An application that is still starting is not stuck.
+    if (this.#isHeld) return this.#host.system.now()
+    return frame.kind === 'request' ? this.#host.handlers.finishedCount(frame.name) : this.#reads
+  }
+
+  #setFlow(member: string, flow: Flow): void {
+    const { name, setFlow } = this.#host
+    if (member !== name) return setFlow(member, flow)
+    this.#waitingHere?.resolve()
+    this.#waitingHere = flow === Flow.paused ? deferred() : undefined
+  }
+}
+
+const handlerOf = (frame: ReceivedFrame): string | undefined => (frame.kind === 'request' ? frame.name : undefined)

@@ -1,0 +1,60 @@
+/** Holds requests back for a release without sessions, which refuses them beyond a fixed number at once. */
+import { OrderedMap } from '@hearsay/runtime'
+import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
+import { type RequestFrame, withOwnBody } from '../wire/frames.ts'
+
+/** Concurrent requests to a member whose release has no sessions. Further requests are queued locally. */
+export const MAX_REQUESTS_PER_MEMBER = 1024
+
+interface Waiting {
+  readonly frames: OrderedMap<number, RequestFrame>
+  sizeBytes: number
+}
+
+const sizeOf = ({ body, headers }: RequestFrame): number => body.length + (headers?.bytes.length ?? 0)
+
+export class RequestSlots {
+  readonly #waiting = new Map<string, Waiting>()
+
+  has(member: string): boolean {
+    return this.#waiting.size > 0 && this.#waiting.has(member)
+  }
+
+  /** Whether another request has to wait, when `unanswered` have no answer yet. */
+  isNeeded(member: string, unanswered: number): boolean {
+    return unanswered >= MAX_REQUESTS_PER_MEMBER || this.has(member)
+  }
+
+  /** Returns false if there is no room. */
+  wait(member: string, frame: RequestFrame): boolean {
+    const waiting = this.#waiting.get(member) ?? { frames: new OrderedMap(), sizeBytes: 0 }
+    if (waiting.sizeBytes + sizeOf(frame) > MAX_WAITING_BYTES) return false
+    waiting.frames.set(frame.id, withOwnBody(frame))
+    waiting.sizeBytes += sizeOf(frame)
+    this.#waiting.set(member, waiting)
+    return true
+  }
+
+  /** Returns whether the request was waiting. */
+  remove(member: string, id: number): boolean {
+    const waiting = this.has(member) ? this.#waiting.get(member) : undefined
+    const frame = waiting?.frames.get(id)
+    if (!waiting || !frame) return false
+    waiting.frames.delete(id)
+    waiting.sizeBytes -= sizeOf(frame)
+    if (waiting.frames.size === 0) this.#waiting.delete(member)
+    return true
+  }
+
+  /** Removes the oldest requests for which there is a slot. `unanswered` includes those that wait; with 0, all are removed. */
+  take(member: string, unanswered: number): RequestFrame[] {
+    const { frames } = this.#waiting.get(member)!
+    const taken: RequestFrame[] = []
+    while (frames.size > 0 && (unanswered === 0 || unanswered - frames.size < MAX_REQUESTS_PER_MEMBER)) {
+      const [id, frame] = frames.oldest!
+      this.remove(member, id)
+      taken.push(frame)
+    }
+    return taken
+  }
+}

@@ -1,0 +1,244 @@
+/** One member's in-flight requests: their IDs, timeouts and cancellation. */
+import { asReceived } from '@hearsay/encoding/internal'
+import { shown, whenAborted } from '@hearsay/runtime'
+import { invalidArgument, MessagingError } from '../errors.ts'
+import type { Call } from '../sessions/call.ts'
+import { IdTable } from '../sessions/id-table.ts'
+import type { MessagingSystem } from '../system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import type { Body } from '../wire/bodies.ts'
+import type { AnswerFrame, FailureFrame, RequestFrame } from '../wire/frames.ts'
+import type { BatchClock } from './batch-clock.ts'
+import { abortedBy, failureError } from './call-errors.ts'
+import { Answering, type Handlers, Refusal, type RequestBody } from './handlers.ts'
+import type { LocalTurns } from './local-turns.ts'
+import { RequestSlots } from './request-slots.ts'
+
+export interface RequestOptions {
+  /** Aborts the request. */
+  readonly signal?: AbortSignal | undefined
+  /** How long to wait for the answer. Default {@link DEFAULT_TIMEOUT_MS}; `Infinity` waits until the member is gone. */
+  readonly timeoutMs?: number | undefined
+}
+
+/** Receives the result of a request, and takes ownership of the answer's bytes. */
+export interface Caller {
+  answered(answer: Body): void
+  failed(error: MessagingError): void
+}
+
+/** How long a request waits for its answer by default. */
+export const DEFAULT_TIMEOUT_MS = 30_000
+/** In-flight requests per member. Further requests fail with TOO_MANY_REQUESTS. */
+export const MAX_UNANSWERED_REQUESTS = 66_560
+
+/** What requests need of the connections. */
+export interface RequestsHost {
+  /** The local member. */
+  readonly name: string
+  /** The call is rejected if the other side does not acknowledge the frame. */
+  send(member: string, frame: RequestFrame, call: Call): void
+  cancel(member: string, id: number): void
+  /** Whether a member is known to accept any number of requests at once. */
+  hasSessions(member: string): boolean
+  /** An error that many refused calls of one turn share, since each error takes more memory than a request. */
+  sharedError(key: string, make: () => MessagingError): MessagingError
+  readonly handlers: Pick<Handlers<never>, 'call'>
+  readonly localTurns: LocalTurns
+  readonly clock: BatchClock
+  readonly counters: Pick<Counters, 'fail' | 'sent'>
+  readonly system: Pick<MessagingSystem, 'arm' | 'now'>
+}
+
+/** A request in flight. There may be many thousands, so it has no functions of its own. */
+class Asked implements Call {
+  readonly #requests: Requests
+  readonly id: number
+  readonly member: string
+  readonly name: string
+  readonly caller: Caller
+  readonly startMs: number
+  /** Only with the default timeout, for which all requests share one timer. */
+  deadlineMs: number | undefined
+  disarm: (() => void) | undefined
+  stopListening: (() => void) | undefined
+  /** Of the local handler. */
+  context: Answering | undefined
+
+  constructor(requests: Requests, id: number, member: string, name: string, caller: Caller, startMs: number) {
+    this.#requests = requests
+    this.id = id
+    this.member = member
+    this.name = name
+    this.caller = caller
+    this.startMs = startMs
+  }
+
+  resolve(): void {}
+
+  reject(error: MessagingError): void {
+    this.#requests.settle(this, error)
+  }
+}
+
+export class Requests {
+  readonly #host: RequestsHost
+  readonly #asked = new IdTable<Asked>()
+  readonly #counts = new Map<string, number>()
+  readonly #slots = new RequestSlots()
+  #lastId = 0
+  #disarm: (() => void) | undefined
+
+  constructor(host: RequestsHost) {
+    this.#host = host
+  }
+
+  get count(): number {
+    return this.#asked.size
+  }
+
+  /** Asks a member, which may be the local one. Throws for invalid options. */
+  ask(member: string, name: string, body: RequestBody, options: RequestOptions | undefined, caller: Caller): void {
+    const host = this.#host
+    const signal = options?.signal
+    const timeoutMs = options?.timeoutMs === undefined ? DEFAULT_TIMEOUT_MS : options.timeoutMs
+    if (typeof timeoutMs !== 'number' || !(timeoutMs >= 0))
+      throw invalidArgument(`timeoutMs must be a number of milliseconds, not ${shown(timeoutMs)}`)
+    if (signal?.aborted) return this.refuse(name, caller, abortedBy(signal))
+    const count = this.#counts.get(member) ?? 0
+    if (count >= MAX_UNANSWERED_REQUESTS) return this.refuse(name, caller, this.#tooMany(member))
+    this.#counts.set(member, count + 1)
+    const asked = new Asked(this, this.#nextId(), member, name, caller, host.system.now())
+    this.#asked.add(asked.id, asked)
+    if (timeoutMs === DEFAULT_TIMEOUT_MS) {
+      asked.deadlineMs = asked.startMs + timeoutMs
+      if (this.#disarm === undefined) this.#wakeIn(timeoutMs)
+    } else if (timeoutMs < Number.POSITIVE_INFINITY)
+      asked.disarm = host.system.arm(timeoutMs, () => this.#timeOut(asked, timeoutMs))
+    if (signal) asked.stopListening = whenAborted(signal, () => this.#giveUp(asked, abortedBy(signal)))
+    if (member === host.name) return this.#askHere(asked, body)
+    const { format, bytes, headers } = body
+    const frame = { kind: 'request', id: asked.id, name, format, body: bytes, headers } as const
+    if (this.#slots.isNeeded(member, count) && !host.hasSessions(member)) {
+      if (!this.#slots.wait(member, frame)) this.settle(asked, this.#tooMany(member))
+    } else host.send(member, frame, asked)
+  }
+
+  /** Fails a request before it is sent. */
+  refuse(name: string, caller: Caller, error: MessagingError): void {
+    this.#host.counters.sent.of(name)?.record(0, true)
+    caller.failed(error)
+  }
+
+  /** An answer of another member. */
+  received(frame: AnswerFrame | FailureFrame): void {
+    const asked = this.#asked.get(frame.id)
+    if (!asked) return
+    if (frame.kind === 'answer') this.settle(asked, { format: frame.format, bytes: frame.body })
+    else this.settle(asked, failureError(asked.member, asked.name, frame))
+  }
+
+  /** These requests get no answer. */
+  lost(ids: Iterable<number>, error: MessagingError): void {
+    for (const id of ids) this.#asked.get(id)?.reject(error)
+  }
+
+  /** Sends the requests that wait for a slot, as far as their member accepts them now. */
+  sendWaiting(member: string): void {
+    if (!this.#slots.has(member)) return
+    const count = this.#host.hasSessions(member) ? 0 : (this.#counts.get(member) ?? 0)
+    for (const frame of this.#slots.take(member, count)) {
+      const asked = this.#asked.get(frame.id)
+      if (asked) this.#host.send(member, frame, asked)
+    }
+  }
+
+  close(error: MessagingError): void {
+    this.lost(
+      Array.from(this.#asked, ([id]) => id),
+      error,
+    )
+    this.#disarm?.()
+  }
+
+  settle(asked: Asked, outcome: Body | MessagingError): void {
+    const { id, member } = asked
+    if (this.#asked.get(id) !== asked) return
+    this.#asked.delete(id)
+    const count = this.#counts.get(member)! - 1
+    if (count > 0) this.#counts.set(member, count)
+    else this.#counts.delete(member)
+    asked.disarm?.()
+    asked.stopListening?.()
+    if (!this.#slots.remove(member, id)) this.sendWaiting(member) // mutant: next-request
+    const hasFailed = outcome instanceof MessagingError
+    this.#host.counters.sent.of(asked.name)?.record(Math.max(0, this.#host.clock.recent() - asked.startMs), hasFailed)
+    if (!hasFailed) return asked.caller.answered(outcome)
+    this.#host.counters.fail(outcome.code)
+    asked.caller.failed(outcome)
+    asked.context?.abort()
+  }
+
+  #askHere(asked: Asked, { format, bytes, headers }: RequestBody): void {
+    const { member, name } = asked
+    const { handlers, localTurns } = this.#host
+    asked.context = new Answering(member, headers)
+    // Caller and handler may both write into their bytes later.
+    const outcome = handlers.call(asReceived(name), { format, bytes: new Uint8Array(bytes) }, asked.context, false)
+    const finish = (answer: Body | Refusal): void => {
+      const result =
+        answer instanceof Refusal
+          ? failureError(member, name, answer)
+          : { format: answer.format, bytes: new Uint8Array(answer.bytes) }
+      void localTurns.next().then(() => this.settle(asked, result))
+    }
+    if (outcome instanceof Promise) void outcome.then(finish)
+    else finish(outcome)
+  }
+
+  /** Times out the requests with the default timeout that are due, and waits for the next one. */
+  #expire(): void {
+    const now = this.#host.system.now()
+    let nextMs = Number.POSITIVE_INFINITY
+    const isPending = ([, asked]: [number, Asked]): boolean => {
+      if (asked.deadlineMs === undefined) return false
+      if (asked.deadlineMs <= now) this.#timeOut(asked, DEFAULT_TIMEOUT_MS)
+      else nextMs = Math.min(nextMs, asked.deadlineMs)
+      return asked.deadlineMs > now
+    }
+    // A request that begins meanwhile, in a listener of a signal, arms a timer of its own.
+    this.#disarm = undefined
+    for (const entry of this.#asked.slotted()) isPending(entry)
+    for (const entry of this.#asked.others()) if (isPending(entry)) break
+    if (nextMs < Number.POSITIVE_INFINITY) this.#wakeIn(nextMs - now)
+  }
+
+  #wakeIn(delayMs: number): void {
+    this.#disarm?.()
+    this.#disarm = this.#host.system.arm(delayMs, () => this.#expire())
+  }
+
+  #timeOut(asked: Asked, timeoutMs: number): void {
+    const message = `${asked.member} did not answer ${shown(asked.name)} within ${timeoutMs} ms`
+    this.#giveUp(asked, new MessagingError('TIMEOUT', message))
+  }
+
+  #giveUp(asked: Asked, error: MessagingError): void {
+    if (!asked.context) this.#host.cancel(asked.member, asked.id)
+    this.settle(asked, error)
+  }
+
+  #tooMany(member: string): MessagingError {
+    const message = `too many requests to ${member} are in flight. Await some of them before sending more.`
+    return this.#host.sharedError(`too-many ${member}`, () => new MessagingError('TOO_MANY_REQUESTS', message))
+  }
+
+  #nextId(): number {
+    do this.#lastId = this.#lastId === MAX_ID ? 1 : this.#lastId + 1
+    while (this.#asked.has(this.#lastId))
+    return this.#lastId
+  }
+}
+
+/** The highest request ID. V8 stores numbers up to this value as small integers, which are fast map keys. */
+const MAX_ID = 2 ** 30 - 1

@@ -1,0 +1,201 @@
+/**
+ * A member makes sure that the others know it: on request after its start, and by itself after it was declared dead. Gossip does the same, but
+ * nobody knows when it is done, and broadcasts skip a member until then.
+ */
+import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
+import { abortedBy } from '../calls/call-errors.ts'
+import type { BroadcastResult } from '../calls/call-types.ts'
+import type { RequestContext } from '../calls/handlers.ts'
+import type { Messaging } from '../calls/messaging.ts'
+import { MessagingError } from '../errors.ts'
+import type { MessagingSystem } from '../system.ts'
+import type { Body } from '../wire/bodies.ts'
+import { decodeBody, encodeBody } from '../wire/bodies.ts'
+
+/** How long a member waits for gossip about an announced member before it answers that it does not know it. */
+const GOSSIP_WAIT_MS = 1000
+/** How long the answer to an announcement may take. */
+const ANNOUNCE_TIMEOUT_MS = 10_000
+/** Concurrent announcement requests. */
+const MAX_ANNOUNCEMENTS_AT_ONCE = 64
+/** What a member learns this long before it learns of its own death may have happened while it was away. */
+const CATCH_UP_BEFORE_MS = 10_000
+/** How long after learning of its own death a member may still learn of changes that it missed. Push/pull may be their only source. */
+const CATCH_UP_AFTER_MS = 60_000
+/** Former member names that are remembered. Once the limit is reached, every name is treated as a former member. */
+const MAX_NAMES = 65_536
+
+interface Announcement {
+  /** Of the names of the live members. Left out by a member that only says that it is back. */
+  readonly digest?: number
+}
+
+interface Reply {
+  readonly knowsYou: boolean
+  /** The live members, if the digests differ. */
+  readonly members?: readonly string[]
+}
+
+export interface AnnouncementsHost {
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging
+  readonly system: MessagingSystem
+  /** A member that stopped while this one was away cannot say whether it had retained anything. */
+  senderGone(member: string): void
+}
+
+export class Announcements {
+  readonly #host: AnnouncementsHost
+  /** When each member was first seen, living or not. */
+  readonly #firstSeenMs = new Map<string, number>()
+  /** The live members as the listeners know them, which may be behind the member table. */
+  readonly #notifiedLive = new Set<string>()
+  #returnedAtMs = Number.NEGATIVE_INFINITY
+  /** Exchanges of state run one after the other, since the first usually brings everything. */
+  #exchanges: Promise<unknown> = Promise.resolve()
+
+  constructor(host: AnnouncementsHost) {
+    this.#host = host
+    host.memberlist.on('member', (event) => this.#memberChanged(event))
+    host.messaging.handleSystem((body, context) => this.#answer(body, context))
+  }
+
+  /** Whether a name has been that of a member. */
+  wasMember(name: string): boolean {
+    return this.#firstSeenMs.has(name) || this.#firstSeenMs.size >= MAX_NAMES
+  }
+
+  /** The other members that a broadcast includes as alive. One whose death is not yet known to messaging is still among them. */
+  recipients(): string[] {
+    const isIncluded = (member: Member): boolean => isLive(member) || this.#notifiedLive.has(member.name)
+    return this.#host.memberlist
+      .members()
+      .flatMap((member) => (!member.isSelf && isIncluded(member) ? [member.name] : []))
+  }
+
+  /** Resolves when every live member knows this one, and this one knows every member that they know. */
+  async announce(signal: AbortSignal | undefined): Promise<BroadcastResult> {
+    const result: { readonly reached: string[]; readonly missed: string[] } = { reached: [], missed: [] }
+    const asked = new Set([this.#host.memberlist.name])
+    for (;;) {
+      if (signal?.aborted) throw abortedBy(signal)
+      if (this.#host.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
+      const names = this.#liveNames().filter((name) => !asked.has(name))
+      if (names.length === 0) return result
+      await forEach(names, async (name) => {
+        asked.add(name)
+        const isReached = await this.#introduceTo(name, signal).catch(() => false)
+        result[isReached ? 'reached' : 'missed'].push(name)
+      })
+    }
+  }
+
+  /** This member was declared dead. Finds the senders that cannot make up for what it has missed. */
+  returned(): void {
+    const { memberlist, messaging, system, senderGone } = this.#host
+    this.#returnedAtMs = system.now()
+    const sinceMs = this.#returnedAtMs - CATCH_UP_BEFORE_MS
+    const names: string[] = []
+    for (const member of memberlist.members()) {
+      const { name, status, statusSinceMs, isSelf } = member
+      const isNew = (this.#firstSeenMs.get(name) ?? sinceMs) >= sinceMs
+      if (!isSelf && isLive(member) && (isNew || messaging.hasSessions(name))) names.push(name)
+      else if (status === 'left' && statusSinceMs >= sinceMs && messaging.hasSessions(name)) senderGone(name)
+    }
+    void forEach(names, (name) => this.#sayReturned(name))
+  }
+
+  async #sayReturned(name: string): Promise<void> {
+    const { messaging, senderGone } = this.#host
+    const hadSessions = messaging.hasSessions(name)
+    await this.#ask(name, {}, undefined).catch(({ code }: MessagingError) => {
+      if (hadSessions && code !== 'CLOSED') senderGone(name)
+    })
+  }
+
+  #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
+    if (type === 'fail' || type === 'leave') this.#notifiedLive.delete(name)
+    if (type !== 'join') return
+    this.#notifiedLive.add(name)
+    if (this.wasMember(name)) return
+    const now = this.#host.system.now()
+    this.#firstSeenMs.set(name, now)
+    if (!isSelf && now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
+  }
+
+  async #introduceTo(name: string, signal: AbortSignal | undefined): Promise<boolean> {
+    const { memberlist } = this.#host
+    const ask = (): Promise<Reply> => this.#ask(name, { digest: digestOf(this.#liveNames()) }, signal)
+    const exchange = (): Promise<boolean> => memberlist.exchangeWith(name, { signal })
+    const reply = await ask().catch((error: MessagingError) => {
+      if (error.code === 'NOT_SUPPORTED' || error.code === 'NO_HANDLER') return undefined
+      throw error
+    })
+    // A Go program or an older release learns of this member from its state.
+    if (reply === undefined) return exchange()
+    if (!reply.knowsYou) return (await exchange()) && (await ask()).knowsYou
+    const hasNews = (): boolean =>
+      Array.isArray(reply.members) && reply.members.some((other) => !memberlist.member(other))
+    if (hasNews()) {
+      this.#exchanges = this.#exchanges.then(() => hasNews() && exchange()).catch(() => {})
+      await this.#exchanges
+    }
+    return true
+  }
+
+  async #ask(name: string, announcement: Announcement, signal: AbortSignal | undefined): Promise<Reply> {
+    const options = { signal, timeoutMs: ANNOUNCE_TIMEOUT_MS }
+    const answer = await new Promise<Body>((answered, failed) =>
+      this.#host.messaging.ask(name, undefined, encodeBody(announcement), options, { answered, failed }),
+    )
+    return Object(decodeBody(answer)) as Reply
+  }
+
+  async #answer(body: Body, { from }: RequestContext): Promise<Body> {
+    const { digest } = Object(decodeBody(body)) as Announcement
+    if (digest === undefined) this.#host.messaging.memberReturned(from)
+    else if (!this.#notifiedLive.has(from)) await this.#joinOf(from)
+    const members = digest === undefined ? [] : this.#liveNames()
+    const isSame = digest === undefined || digest === digestOf(members)
+    return encodeBody({ knowsYou: this.#notifiedLive.has(from), ...(!isSame && { members }) } satisfies Reply)
+  }
+
+  /** Resolves when a member joins, or after {@link GOSSIP_WAIT_MS}. */
+  #joinOf(name: string): Promise<void> {
+    const { memberlist, system } = this.#host
+    return new Promise((resolve) => {
+      const done = (): void => {
+        memberlist.off('member', check)
+        disarm()
+        resolve()
+      }
+      const check = (): void => void (this.#notifiedLive.has(name) && done())
+      const disarm = system.arm(GOSSIP_WAIT_MS, done)
+      memberlist.on('member', check)
+    })
+  }
+
+  #liveNames(): string[] {
+    return this.#host.memberlist.members().flatMap((member) => (isLive(member) ? [member.name] : []))
+  }
+}
+
+const isLive = ({ status }: Member): boolean => status === 'alive' || status === 'suspect'
+
+/** The sum of the FNV-1a hashes of the names, which does not depend on their order. */
+function digestOf(names: readonly string[]): number {
+  let sum = 0
+  for (const name of names) {
+    let hash = 0x811c_9dc5
+    for (let at = 0; at < name.length; at++) hash = Math.imul(hash ^ name.charCodeAt(at), 0x0100_0193)
+    sum = (sum + hash) >>> 0
+  }
+  return sum
+}
+
+async function forEach(names: string[], run: (name: string) => Promise<void>): Promise<void> {
+  const runOneByOne = async (): Promise<void> => {
+    for (let name = names.shift(); name !== undefined; name = names.shift()) await run(name)
+  }
+  await Promise.all(Array.from({ length: Math.min(names.length, MAX_ANNOUNCEMENTS_AT_ONCE) }, runOneByOne))
+}

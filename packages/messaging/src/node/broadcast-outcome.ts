@@ -1,0 +1,67 @@
+/** Collects what became of a broadcast at each member. */
+import { whenAborted } from '@hearsay/runtime'
+import type { BroadcastResult } from '../calls/call-types.ts'
+import type { Broadcast } from '../calls/options.ts'
+import type { RetainedCall } from '../sessions/call.ts'
+
+type Verdict = 'reached' | 'missed' | 'retained'
+
+export interface BroadcastPlan {
+  readonly live: readonly string[]
+  /** Members that were declared dead, and for which the broadcast is retained. */
+  readonly absent: readonly string[]
+  readonly signal: AbortSignal | undefined
+  /** Sends the message to a member that speaks only memberlist's protocol. */
+  fallBack(member: string): Promise<void>
+}
+
+export class BroadcastOutcome implements Broadcast {
+  readonly members: readonly string[]
+  readonly result: Promise<BroadcastResult>
+  /** Absent with a signal, which belongs to one caller. */
+  readonly promise: Promise<BroadcastResult> | undefined
+  readonly #plan: BroadcastPlan
+  readonly #waiting: Set<string>
+  readonly #verdicts: Record<Verdict, string[]> = { reached: [], missed: [], retained: [] }
+  readonly #stopListening: (() => void) | undefined
+  #resolve!: (result: BroadcastResult) => void
+
+  /** The plan has at least one member. */
+  constructor(plan: BroadcastPlan) {
+    const { live, absent, signal } = plan
+    this.#plan = plan
+    this.members = [...live, ...absent]
+    this.#waiting = new Set(this.members)
+    this.result = new Promise((resolve) => {
+      this.#resolve = resolve
+    })
+    this.promise = signal ? undefined : this.result
+    this.#stopListening =
+      signal &&
+      whenAborted(signal, () => {
+        for (const member of Array.from(this.#waiting)) this.#note(member, 'missed')
+      })
+  }
+
+  readonly callFor = (member: string): RetainedCall => {
+    const missed = (): void => this.#note(member, 'missed')
+    const reached = (): void => this.#note(member, 'reached')
+    return {
+      isMessage: true,
+      resolve: reached,
+      // A member that was alive at the time of the call has not confirmed it, although it may still get it.
+      retained: () => this.#note(member, this.#plan.absent.includes(member) ? 'retained' : 'missed'),
+      reject: ({ code }) =>
+        code === 'NOT_SUPPORTED' ? void this.#plan.fallBack(member).then(reached, missed) : missed(),
+    }
+  }
+
+  #note(member: string, verdict: Verdict): void {
+    if (!this.#waiting.delete(member)) return
+    this.#verdicts[verdict].push(member)
+    if (this.#waiting.size > 0) return
+    this.#stopListening?.()
+    const { reached, missed, retained } = this.#verdicts
+    this.#resolve({ reached, missed, ...(retained.length > 0 && { retained }) })
+  }
+}

@@ -1,0 +1,128 @@
+/** The iterators of `node.messages()`. While one of them is full, messages wait in the inbox and their senders are paused. */
+import { EventStream, Fifo } from '@hearsay/runtime'
+import type { NodeMessage } from '../calls/call-types.ts'
+import { CONSUMER_STALL_MS, PAUSE_BYTES } from '../calls/inbox.ts'
+import { ReceivedMessage } from './node-message.ts'
+
+/** Messages buffered per reader before backpressure applies. The same number is allowed again for gossip and Go members, which cannot be paused. */
+export const MAX_WAITING_MESSAGES = 4096
+
+export interface ReadersHost {
+  now(): number
+  /** A reader has taken a message or has ended. */
+  resume(): void
+  /** A reader had no room for a message. */
+  dropped(): void
+}
+
+/** Where the messages of a reader come from. */
+export interface MessageFeed {
+  /** Returns a function that ends the subscription. */
+  subscribe(push: (message: NodeMessage) => void): () => void
+  /** Readers and listeners together. */
+  consumerCount(): number
+}
+
+class Backlog {
+  readonly feed: MessageFeed
+  readonly #waiting = new Fifo<NodeMessage>()
+  #sizeBytes = 0
+  #unpausableCount = 0
+  /** Since when it has held messages back without reading one. */
+  blockingSinceMs: number | undefined
+  /** Nobody seems to read it any more, and other consumers wait. It drops messages until it is read again. */
+  isAbandoned = false
+
+  constructor(feed: MessageFeed) {
+    this.feed = feed
+  }
+
+  isFull(moreCount: number, moreBytes: number): boolean {
+    return this.#waiting.length + moreCount >= MAX_WAITING_MESSAGES || this.#sizeBytes + moreBytes >= PAUSE_BYTES
+  }
+
+  push(message: NodeMessage): boolean {
+    const isPausable = message instanceof ReceivedMessage
+    if (this.isAbandoned || (!isPausable && this.#unpausableCount >= MAX_WAITING_MESSAGES)) return false
+    if (!isPausable) this.#unpausableCount++
+    this.#waiting.push(message)
+    this.#sizeBytes += ReceivedMessage.sizeOf(message)
+    return true
+  }
+
+  shift(): NodeMessage | undefined {
+    const message = this.#waiting.shift()
+    if (message === undefined) return undefined
+    if (!(message instanceof ReceivedMessage)) this.#unpausableCount--
+    this.#sizeBytes -= ReceivedMessage.sizeOf(message)
+    this.blockingSinceMs = undefined
+    this.isAbandoned = false
+    return message
+  }
+}
+
+export class MessageReaders {
+  readonly #host: ReadersHost
+  readonly #backlogs = new Set<Backlog>()
+  /** Messages that were accepted and are on their way to the readers. */
+  #comingCount = 0
+  #comingBytes = 0
+
+  constructor(host: ReadersHost) {
+    this.#host = host
+  }
+
+  get isEmpty(): boolean {
+    return this.#backlogs.size === 0
+  }
+
+  /** Whether every reader has room. */
+  accepts(): boolean {
+    for (const backlog of this.#backlogs) {
+      if (backlog.isAbandoned || !backlog.isFull(this.#comingCount, this.#comingBytes)) continue
+      backlog.blockingSinceMs ??= this.#host.now()
+      const isStalled = this.#host.now() - backlog.blockingSinceMs >= CONSUMER_STALL_MS
+      backlog.isAbandoned = isStalled && backlog.feed.consumerCount() > 1
+      if (!backlog.isAbandoned) return false
+    }
+    return true
+  }
+
+  /** Counts accepted messages against the room of the readers. Returns a function to call once they have been handed to them. */
+  expect(count: number, sizeBytes: number): () => void {
+    this.#comingCount += count
+    this.#comingBytes += sizeBytes
+    return () => {
+      this.#comingCount -= count
+      this.#comingBytes -= sizeBytes
+      this.#host.resume()
+    }
+  }
+
+  /** Messages from now on, until one of the signals aborts. */
+  open(feed: MessageFeed, signals: readonly (AbortSignal | undefined)[]): AsyncIterableIterator<NodeMessage> {
+    const backlog = new Backlog(feed)
+    let unsubscribe = (): void => {}
+    const stream = new EventStream<NodeMessage>({
+      signals,
+      buffer: {
+        push: (message) => backlog.push(message),
+        shift: () => {
+          const message = backlog.shift()
+          if (message) this.#host.resume()
+          return message
+        },
+      },
+      onLost: () => this.#host.dropped(),
+      onEnd: () => {
+        unsubscribe()
+        this.#backlogs.delete(backlog)
+        this.#host.resume()
+      },
+    })
+    if (signals.some((signal) => signal?.aborted)) return stream.reader()
+    this.#backlogs.add(backlog)
+    unsubscribe = feed.subscribe((message) => stream.push(message))
+    return stream.reader()
+  }
+}

@@ -1,0 +1,464 @@
+/**
+ * The messages and requests of a node. They go over one connection for each member, which stays open. Members that know only memberlist's
+ * protocol get bytes on a stream for each message.
+ */
+
+import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
+import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
+import {
+  abortSignal,
+  assertOptions,
+  type Checks,
+  checkedLater,
+  flag,
+  isThenable,
+  must,
+  partOfNode,
+  type RequestDefinition,
+  type StandardSchema,
+} from '@hearsay/runtime/internal'
+import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
+import type {
+  Abortable,
+  BroadcastResult,
+  NodeMessage,
+  NotifyOptions,
+  RequestHandler,
+  RequestOptions,
+} from '../calls/call-types.ts'
+import type { RequestHandler as EncodedHandler } from '../calls/handlers.ts'
+import { Messaging } from '../calls/messaging.ts'
+import { OutgoingCall, tracedHandler } from '../calls/request-tracing.ts'
+import type { Caller } from '../calls/requests.ts'
+import { ClockMonitor } from '../clocks/clock-monitor.ts'
+import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
+import { Presences } from '../presence/presences.ts'
+import type { Call } from '../sessions/call.ts'
+import { nodeSystem, type SystemWithWallClock } from '../system.ts'
+import type { OpenSpan } from '../telemetry/opentelemetry.ts'
+import { Topics } from '../topics/topics.ts'
+import { type Body, decodeBody, encodePooledBody } from '../wire/bodies.ts'
+import { Format } from '../wire/frames.ts'
+import type { ReceivedMessages } from '../wire/received-messages.ts'
+import { Announcements } from './announcements.ts'
+import { BodyValidation } from './body-validation.ts'
+import { BroadcastOutcome } from './broadcast-outcome.ts'
+import { MessageReaders } from './message-readers.ts'
+import { ReceivedMessage } from './node-message.ts'
+import { Reports } from './reports.ts'
+
+/** Bytes queued for listeners, above which acknowledgements are delayed. */
+const MAX_UNDELIVERED_BYTES = 256 * 1024
+
+interface SendOptions extends Abortable {
+  readonly reliable?: boolean
+}
+
+const abortChecks: Checks<Abortable> = { signal: abortSignal }
+const sendChecks: Checks<SendOptions> = { signal: abortSignal, reliable: flag }
+const notifyChecks: Checks<NotifyOptions> = { signal: abortSignal, retain: flag, headers: checkedLater }
+const broadcastChecks: Checks<Abortable & { readonly to?: 'all' }> = {
+  signal: abortSignal,
+  to: must("'all', or omitted for gossip", (value) => value === 'all'),
+}
+const requestChecks: Checks<RequestOptions> = {
+  signal: abortSignal,
+  timeoutMs: must('a number of milliseconds', (value) => typeof value === 'number' && value >= 0),
+  headers: checkedLater,
+}
+
+interface FacadeOptions {
+  /** Why members would take some bytes for something else. On a connection, messages have frames of their own. */
+  readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
+  /** What the store of another member says. Lent for the call. */
+  readonly onStore: (bytes: Uint8Array, member: string) => void
+  /** Differs between the processes that use one member name. */
+  readonly bootId: string
+  readonly logger: ProblemLogger | undefined
+  readonly system: SystemWithWallClock | undefined
+}
+
+export class MessagingFacade {
+  readonly messaging: Messaging
+  readonly reports: Reports
+  readonly readers: MessageReaders
+  readonly presences: Presences
+  readonly topics: Topics
+  readonly clocks: ClockMonitor
+  readonly #memberlist: Memberlist
+  readonly #announcements: Announcements
+  readonly #validation = new BodyValidation()
+  readonly #payloadError: FacadeOptions['payloadError']
+  /** The last incarnation at which this member is known to have been declared dead. */
+  #deadIncarnation = -1
+  /** Calls that fail with the same cause share their error, too. */
+  readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
+
+  constructor(memberlist: Memberlist, { payloadError, onStore, bootId, logger, system = nodeSystem }: FacadeOptions) {
+    const reports = new Reports(memberlist, system, logger)
+    const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
+    const gap = (member: string, isCertain: boolean): void => {
+      this.topics.gap(member)
+      reports.gap(member, isCertain)
+    }
+    this.#memberlist = memberlist
+    this.#payloadError = payloadError
+    this.reports = reports
+    this.readers = new MessageReaders({
+      now: () => system.now(),
+      resume: () => messaging.resume(),
+      dropped: () => {
+        messaging.refuse('reader-full')
+        reports.readerDropped()
+      },
+    })
+    const messaging: Messaging = new Messaging(memberlist, {
+      ...partOfNode,
+      system,
+      onStore,
+      onMessages: (messages) => this.#deliver(messages),
+      isBehind: () => memberlist.pendingMessageBytes > MAX_UNDELIVERED_BYTES,
+      acceptsMessages: () => this.readers.accepts(),
+      onGap: (member) => gap(member, true),
+      onDeclaredDead: declaredDead,
+      onConnected: (member, isConnected) => isConnected && this.presences.connected(member),
+      onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
+      onStalled: (consumer) => reports.stalled(consumer),
+      onOverloaded: (calls) => reports.overloaded(calls),
+      onHandlerFailed: (failure) => reports.handlerFailed(failure),
+    })
+    this.messaging = messaging
+    this.topics = new Topics(memberlist, messaging, system, reports)
+    this.clocks = new ClockMonitor({ memberlist, messaging, system, logger })
+    const senderGone = (member: string): void => gap(member, false)
+    this.#announcements = new Announcements({ memberlist, messaging, system, senderGone })
+    this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
+    memberlist.onDeclaredDead(declaredDead)
+  }
+
+  send(to: string, body: unknown, options?: SendOptions): Promise<void> {
+    if (options?.reliable === false) return this.#sendPacket(to, body, options)
+    try {
+      assertValidCall(to, options, sendChecks)
+      const encoded = this.#encodeMessage(body)
+      const signal = options?.signal
+      const joined = signal ? undefined : this.messaging.join(to, encoded)
+      if (joined) return joined
+      const sending = new Sending(to, this.#sendFailed, this.#fallbackBytes([to], encoded), signal)
+      this.messaging.post(to, encoded, sending, signal)
+      return sending.promise
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
+  }
+
+  /** Sends to each live member, and to those that may only be paused. */
+  sendToAll(body: unknown, options: Abortable = {}): Promise<BroadcastResult> {
+    try {
+      assertOptions(options, broadcastChecks, invalidArgument)
+      if (this.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
+      const encoded = this.#encodeMessage(body)
+      const joined = options.signal ? undefined : this.messaging.joinBroadcast(encoded)
+      return (joined as Promise<BroadcastResult> | undefined) ?? this.#broadcast(encoded, options.signal)
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
+  }
+
+  request<Answer>(
+    to: string,
+    name: string,
+    body: unknown,
+    options?: RequestOptions,
+    definition?: RequestDefinition,
+  ): Promise<Answer> {
+    try {
+      assertValidCall(to, options, requestChecks)
+      assertValidRequestName(name)
+      const encoded = encodePooledBody(body)
+      const asking = new Asking<Answer>(to, this.#failed, definition)
+      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
+      asking.span = outgoing?.span
+      this.messaging.ask(to, name, outgoing?.body ?? encoded, options, asking)
+      return asking.promise
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
+  }
+
+  notify(to: string, name: string, body: unknown, options?: NotifyOptions): Promise<void> {
+    try {
+      assertValidCall(to, options, notifyChecks)
+      assertValidRequestName(name)
+      const encoded = encodePooledBody(body)
+      const signal = options?.signal
+      const retains = options?.retain === true
+      const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
+      const joined = signal || outgoing ? undefined : this.messaging.joinNotification(to, name, encoded, retains)
+      if (joined) return joined
+      const sending = retains ? new Retaining(to, this.#failed) : new Sending(to, this.#failed)
+      this.messaging.postNotification(to, name, outgoing?.body ?? encoded, outgoing?.call(sending) ?? sending, signal)
+      return sending.promise
+    } catch (mistake) {
+      return Promise.reject(mistake)
+    }
+  }
+
+  handle<Asked>(name: string, handler: RequestHandler<Asked>, schema?: StandardSchema): () => void {
+    const run = tracedHandler(name, (body, context) => {
+      const answer = this.#validation.call(handler as RequestHandler, schema, decodeBody(body), context)
+      return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)
+    })
+    // Messages that came before the request may still be on their way to the listeners.
+    const runInTurn: EncodedHandler = (body, context) =>
+      this.#memberlist.hasPendingEvents
+        ? new Promise((resolve) => this.#memberlist.inTurn(() => resolve((async () => run(body, context))())))
+        : run(body, context)
+    return this.messaging.handle(name, typeof handler === 'function' ? runInTurn : handler)
+  }
+
+  async announce(options: Abortable = {}): Promise<BroadcastResult> {
+    assertOptions(options, abortChecks, invalidArgument)
+    return this.#announcements.announce(options.signal)
+  }
+
+  #declaredDead(by: string, incarnation: number): void {
+    const { self } = this.#memberlist
+    if (incarnation <= this.#deadIncarnation || incarnation > self.incarnation || self.status === 'left') return
+    this.#deadIncarnation = incarnation
+    this.reports.rejoin(by)
+    this.#announcements.returned()
+  }
+
+  #deliver(messages: ReceivedMessages): void {
+    const { count, sizeBytes } = messages
+    const delivered = this.readers.isEmpty ? undefined : this.readers.expect(count, sizeBytes)
+    this.#memberlist.deliver(count, sizeBytes, () => {
+      try {
+        return messages.read(readMessage)
+      } catch {
+        this.messaging.refuse('message-unreadable')
+        return undefined
+      }
+    })
+    if (delivered) this.#memberlist.inTurn(delivered)
+  }
+
+  #broadcast(encoded: Body, signal: AbortSignal | undefined): Promise<BroadcastResult> {
+    const problem = tooLarge(encoded.bytes)
+    if (problem) throw problem
+    const live = this.#announcements.recipients()
+    if (signal?.aborted) return Promise.resolve({ reached: [], missed: live })
+    const absent = this.messaging.absent().filter((name) => !live.includes(name))
+    const bytes = this.#fallbackBytes(live, encoded)
+    const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
+    const isAlone = live.length + absent.length === 0
+    const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
+    // Even without recipients, since it is lost to those that have been dead for longer.
+    this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
+    return isAlone ? this.messaging.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
+  }
+
+  /** A copy of a message of bytes, if a recipient may turn out to speak only memberlist's protocol. The caller may change the original. */
+  #fallbackBytes(members: readonly string[], { format, bytes }: Body): Uint8Array | undefined {
+    const isNeeded = format === Format.bytes && !members.every((member) => this.messaging.isHearsay(member))
+    return isNeeded ? new Uint8Array(bytes) : undefined
+  }
+
+  /** Where nobody awaits the call, what another member does must not end this process. A mistake of the caller does. */
+  readonly #failed = <T>({ to, promise, settle }: Pending<T>, error: Error): void =>
+    // Many failures need no I/O, and a loop that retries them must not block the event loop.
+    void this.messaging.yieldIfBusy().then(() => settle(droppableFailure(error, this.#isOfOthers(error, to), promise)))
+
+  readonly #sendFailed = (sending: Sending, error: MessagingError): void => {
+    const { to, bytes, signal } = sending
+    if (error.code === 'NOT_SUPPORTED')
+      return void this.#sendOnStream(to, bytes, signal).then(
+        () => sending.resolve(),
+        (failure: Error) => this.#failed(sending, failure),
+      )
+    const failure =
+      this.#sendErrors.get(error) ??
+      new MemberlistError(sendCodes[error.code] ?? 'SEND_FAILED', error.message, { cause: error })
+    this.#sendErrors.set(error, failure)
+    this.#failed(sending, failure)
+  }
+
+  #isOfOthers(error: unknown, to: string): boolean {
+    const { code } = error as { readonly code?: string }
+    return code === 'UNKNOWN_MEMBER' ? this.#announcements.wasMember(to) : !mistakes.has(code)
+  }
+
+  #sendPacket(to: string, body: unknown, options: SendOptions): Promise<void> {
+    return droppableIf(
+      (error) => this.#isOfOthers(error, to),
+      () => {
+        assertValidCall(to, options, sendChecks)
+        const { format, bytes } = this.#encodeMessage(body)
+        return this.#memberlist.send(
+          to,
+          this.#memberlistPayload(to, format === Format.bytes ? bytes : undefined),
+          options,
+        )
+      },
+    )
+  }
+
+  /** To members that know only memberlist's protocol. */
+  async #sendOnStream(to: string, bytes: Uint8Array | undefined, signal: AbortSignal | undefined): Promise<void> {
+    await this.#memberlist.send(to, this.#memberlistPayload(to, bytes), signal ? { signal } : {})
+  }
+
+  #memberlistPayload(to: string, bytes: Uint8Array | undefined): Uint8Array {
+    if (bytes === undefined)
+      throw new MessagingError(
+        'NOT_SUPPORTED',
+        `only bytes can be sent to ${to}, because it is a Go program or an older release, or because \`reliable\` is false`,
+      )
+    const problem = this.#payloadError(bytes, false)
+    if (problem) throw problem
+    return bytes
+  }
+
+  #encodeMessage(body: unknown): Body {
+    const encoded = encodePooledBody(body)
+    if (encoded.format !== Format.bytes) return encoded
+    const { bytes } = encoded
+    const problem =
+      bytes.length === 0
+        ? new MemberlistError('EMPTY', 'cannot send an empty message')
+        : this.#payloadError(bytes, true)
+    if (problem) throw problem
+    return encoded
+  }
+}
+
+const readMessage = (messages: ReceivedMessages, bytes: Uint8Array, start: number, end: number): NodeMessage =>
+  new ReceivedMessage(messages, bytes, start, end)
+
+const encodeAnswer = (answer: unknown): Body => encodePooledBody(answer, 'answer')
+
+/** A call in flight. There may be many thousands, so each has one promise and no functions of its own. */
+class Pending<T> {
+  readonly to: string
+  readonly promise: Promise<T>
+  settle!: (outcome: T | Promise<never>) => void
+
+  constructor(to: string) {
+    this.to = to
+    this.promise = new Promise((resolve) => {
+      this.settle = resolve
+    })
+  }
+}
+
+/** A message or a notification. */
+class Sending extends Pending<void> implements Call {
+  readonly isMessage = true
+  count = 1
+  /** For a member that speaks only memberlist's protocol. */
+  readonly bytes: Uint8Array | undefined
+  readonly signal: AbortSignal | undefined
+  readonly #failed: (sending: Sending, error: MessagingError) => void
+
+  constructor(
+    to: string,
+    failed: (sending: Sending, error: MessagingError) => void,
+    bytes?: Uint8Array,
+    signal?: AbortSignal,
+  ) {
+    super(to)
+    this.#failed = failed
+    this.bytes = bytes
+    this.signal = signal
+  }
+
+  resolve(): void {
+    this.settle()
+  }
+
+  reject(error: MessagingError): void {
+    this.#failed(this, error)
+  }
+}
+
+class Retaining extends Sending {
+  retained(): void {
+    this.resolve()
+  }
+}
+
+class Asking<Answer> extends Pending<Answer> implements Caller {
+  readonly #failed: (asking: Asking<Answer>, error: MessagingError) => void
+  readonly #definition: RequestDefinition | undefined
+  span: OpenSpan | undefined
+
+  constructor(
+    to: string,
+    failed: (asking: Asking<Answer>, error: MessagingError) => void,
+    definition: RequestDefinition | undefined,
+  ) {
+    super(to)
+    this.#definition = definition
+    this.#failed = failed
+  }
+
+  answered(answer: Body): void {
+    try {
+      const decoded = decodeBody(answer)
+      if (this.#definition) void this.#parse(this.#definition, decoded)
+      else this.#succeed(decoded)
+    } catch (cause) {
+      this.failed(new MessagingError('ANSWER_INVALID', `cannot decode the answer from ${this.to}`, { cause }))
+    }
+  }
+
+  failed(error: MessagingError): void {
+    this.span?.fail(error)
+    this.#failed(this, error)
+  }
+
+  #succeed(answer: unknown): void {
+    this.span?.end()
+    this.settle(answer as Answer)
+  }
+
+  async #parse({ parseAnswer }: RequestDefinition, answer: unknown): Promise<void> {
+    try {
+      const parsed = parseAnswer(answer, this.to)
+      this.#succeed(isThenable(parsed) ? await parsed : parsed)
+    } catch (error) {
+      this.failed(error as MessagingError)
+    }
+  }
+}
+
+/** Members may be given in place of their names. */
+export const nameOf = (member: string | Pick<Member, 'name'>): string =>
+  typeof member === 'object' && member !== null ? member.name : member
+
+/** The codes that `send` of a memberlist has for the same problems. All others are SEND_FAILED. */
+const sendCodes: Partial<Readonly<Record<MessagingErrorCode, MemberlistErrorCode>>> = {
+  UNKNOWN_MEMBER: 'UNKNOWN_MEMBER',
+  TOO_LARGE: 'TOO_LARGE',
+  ABORTED: 'ABORTED',
+  CLOSED: 'CLOSED',
+}
+
+/** Codes of errors for which the caller alone can do something. */
+const mistakes: ReadonlySet<string | undefined> = new Set([
+  'INVALID_ARGUMENT',
+  'TOO_LARGE',
+  'EMPTY',
+  'PAYLOAD_FOREIGN',
+  'PAYLOAD_AMBIGUOUS',
+])
+
+function assertValidCall<Options extends object>(
+  to: unknown,
+  options: Options | undefined,
+  checks: Checks<Options>,
+): void {
+  if (typeof to !== 'string') throw invalidArgument(`the recipient must be a member or a member name, not ${shown(to)}`)
+  if (options !== undefined) assertOptions(options, checks, invalidArgument)
+}

@@ -1,0 +1,70 @@
+/** The messaging methods of a node, as applications see them. */
+
+import type { Member } from '@hearsay/membership'
+import type { RequestDefinition } from '@hearsay/runtime/internal'
+import type { Abortable, BroadcastResult, NotifyOptions, RequestHandler, RequestOptions } from '../calls/call-types.ts'
+import type { Presence } from '../presence/types.ts'
+import type { Topic, TopicDefinition } from '../topics/definition.ts'
+import type { Rpc } from './rpc.ts'
+
+/** Messages, broadcasts and requests between members. */
+export interface MessagingMethods {
+  /**
+   * Sends bytes or plain data to one member. Resolves when the member acknowledges the message. Messages to a member arrive in order, and awaiting `send`
+   * applies backpressure when the member is slow.
+   *
+   * With `reliable: false`, the message is sent as a single packet and may be lost. Go programs and older releases accept only bytes, and receive each
+   * message on a separate stream.
+   */
+  send(
+    to: string | Pick<Member, 'name'>,
+    body: unknown,
+    options?: Abortable & { readonly reliable?: boolean | undefined },
+  ): Promise<void>
+  /**
+   * Gossips bytes, best effort, to a few members (`retransmitMultiplier` × the number of digits in the member count), which do not forward them. A broadcast
+   * with a `key` replaces a queued broadcast with the same key. To reach every member, pass `{ to: 'all' }`.
+   */
+  broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
+  /**
+   * Sends bytes or plain data once to every other live member. The result lists the members that acknowledged it. The message is retained for
+   * a minute for members that are declared dead; a member that returns after it was discarded receives a `gap` event.
+   */
+  broadcast(body: unknown, options: Abortable & { readonly to: 'all' }): Promise<BroadcastResult>
+  /**
+   * Registers the handler for `request` and `notify` calls with this name, from any member including this one. Bodies and answers are bytes or plain data.
+   * Returns a function that removes the handler. Throws a `MessagingError` with HANDLER_EXISTS if the name already has a handler.
+   */
+  handle<Asked = unknown>(name: string, handler: RequestHandler<Asked>): () => void
+  /**
+   * Calls a member's handler and resolves with its answer.
+   *
+   * Rejects with a `MessagingError`. Common codes are HANDLER_FAILED (with the handler's error as `cause`), MEMBER_GONE (as soon as the member is declared
+   * dead), TIMEOUT, NO_HANDLER, and NOT_SUPPORTED (for Go programs and older releases).
+   */
+  request<Answer = unknown>(
+    to: string | Pick<Member, 'name'>,
+    name: string,
+    body?: unknown,
+    options?: RequestOptions,
+  ): Promise<Answer>
+  /** Calls a member's handler without waiting for the answer. Resolves when the member acknowledges the notification. Ordered with `send`. */
+  notify(to: string | Pick<Member, 'name'>, name: string, body?: unknown, options?: NotifyOptions): Promise<void>
+  /** Returns typed `handle`, `request` and `notify` methods for a request from `defineRequest`. */
+  rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
+  /**
+   * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every member that they know. Await it before
+   * serving data that depends on broadcasts. `missed` lists the members that did not respond.
+   */
+  announce(options?: Abortable): Promise<BroadcastResult>
+  /**
+   * Returns the entries that members track under a name, such as the users in a room. An entry is removed when its member dies or leaves. Calls with the same
+   * name share their entries. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   */
+  presence<Meta = unknown>(name: string): Presence<Meta>
+  /**
+   * Returns a handle to publish to a topic and subscribe to it, by name or by a definition from `defineTopic`. A message travels only to
+   * members that subscribe. Throws a `MessagingError` with INVALID_ARGUMENT unless the name has 1 to 255 bytes.
+   */
+  topic<Body = unknown, Input = Body>(topic: string | TopicDefinition<Body, Input>): Topic<Body, Input>
+}

@@ -1,0 +1,43 @@
+/** A message that came over a connection, as listeners get it. */
+
+import type { NodeMessage } from '../calls/call-types.ts'
+import { decodeBodyAt } from '../wire/bodies.ts'
+import type { ReceivedMessages } from '../wire/received-messages.ts'
+
+/** Defines an enumerable getter in three quarters of the time that `Object.defineProperty` takes. */
+const defineGetter: (name: string, get: () => unknown) => void = Reflect.get(Object.prototype, '__defineGetter__')
+
+export class ReceivedMessage implements NodeMessage {
+  readonly data: unknown
+  readonly from: string
+  readonly member: string
+  readonly channel = 'stream'
+  /** With a buffer of its own, whose allocation costs more than all the rest. So it is made when it is first read. */
+  declare readonly payload: Uint8Array
+  readonly #bytes: Uint8Array
+  readonly #start: number
+  readonly #end: number
+  #payload: Uint8Array | undefined
+
+  /** Throws for a malformed body. */
+  constructor({ format, member, from }: ReceivedMessages, bytes: Uint8Array, start: number, end: number) {
+    this.data = decodeBodyAt(format, bytes, start, end)
+    this.from = from
+    this.member = member
+    this.#bytes = bytes
+    this.#start = start
+    this.#end = end
+    // A property of each message, so that a copy such as `{ ...message }` has it.
+    defineGetter.call(this, 'payload', ReceivedMessage.#getPayload)
+  }
+
+  /** The size of a message as it was sent. */
+  static sizeOf(message: NodeMessage): number {
+    return #end in message ? message.#end - message.#start : message.payload.length
+  }
+
+  static readonly #getPayload = function (this: ReceivedMessage): Uint8Array {
+    this.#payload ??= new Uint8Array(this.#bytes.subarray(this.#start, this.#end))
+    return this.#payload
+  }
+}

@@ -1,0 +1,178 @@
+/** What a node tells its application and its operator about messaging: events, warnings and problems. */
+import type { Memberlist, MemberProblem } from '@hearsay/membership'
+import { ListenerList, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import type { GapEvent, RejoinEvent } from '../calls/call-types.ts'
+import type { HandlerFailure, UnfinishedCalls } from '../calls/handlers.ts'
+import type { Messaging } from '../calls/messaging.ts'
+import type { StalledConsumer } from '../calls/options.ts'
+
+/** The events about delivery, by name. */
+export interface DeliveryEvents {
+  gap: GapEvent
+  rejoin: RejoinEvent
+}
+
+/** Names listed in one log line. */
+const MAX_LOGGED_NAMES = 10
+
+export class Reports {
+  readonly #memberlist: Memberlist
+  readonly #logger: ProblemLogger | undefined
+  readonly #log: ThrottledLogger
+  readonly #listeners = { gap: new ListenerList<GapEvent>(), rejoin: new ListenerList<RejoinEvent>() }
+
+  constructor(memberlist: Memberlist, clock: { now(): number }, logger: ProblemLogger | undefined) {
+    this.#memberlist = memberlist
+    this.#logger = logger
+    this.#log = new ThrottledLogger(clock, logger)
+  }
+
+  on<Type extends keyof DeliveryEvents>(type: Type, listener: (event: DeliveryEvents[Type]) => void): void {
+    this.#listeners[type].add(listener)
+  }
+
+  off<Type extends keyof DeliveryEvents>(type: Type, listener: (event: DeliveryEvents[Type]) => void): void {
+    this.#listeners[type].remove(listener)
+  }
+
+  /** `isCertain`: the sender has said so. Otherwise it has stopped, and may have sent nothing. */
+  gap(member: string, isCertain: boolean): void {
+    if (isCertain && this.#listeners.gap.all.length === 0)
+      this.#log.warn(`gap ${member}`, "broadcasts from a member were lost; listen for 'gap' to resynchronize", {
+        member,
+        code: 'HEARSAY_MESSAGES_LOST',
+      })
+    else this.#logger?.info('broadcasts from a member may have been lost', { member })
+    this.#emit('gap', { member })
+  }
+
+  rejoin(member: string): void {
+    this.#logger?.info('this member was declared dead and has rejoined', { member })
+    this.#emit('rejoin', { member })
+  }
+
+  readerDropped(): void {
+    this.#log.warn(
+      'reader',
+      'a messages() iterator is dropping messages because its buffer is full; read faster, or end the iterator',
+      {
+        code: 'HEARSAY_MESSAGES_LOST',
+      },
+    )
+  }
+
+  reconnected(member: string, silentMs: number): void {
+    this.#log.warn(`connection ${member}`, 'a connection stopped working without being closed, and was replaced', {
+      member,
+      silentMs: Math.round(silentMs),
+      code: 'HEARSAY_CONNECTION_REPLACED',
+    })
+  }
+
+  handlerFailed({ name, from, error }: HandlerFailure): void {
+    this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
+      request: name,
+      from,
+      error: errorText(error),
+      code: 'HEARSAY_HANDLER_FAILED',
+    })
+  }
+
+  stalled(consumer: StalledConsumer): void {
+    this.#warn(stalledProblem(consumer))
+  }
+
+  overloaded(calls: UnfinishedCalls): void {
+    this.#warn(overloadedProblem(calls), `overloaded ${calls.name}`)
+  }
+
+  listenerFailed(error: unknown): void {
+    this.#memberlist.callListener(rethrow, error)
+  }
+
+  invalidTopicMessage(topic: string, from: string, problem: string): void {
+    this.#log.warn(`invalid ${from}`, 'discarded a topic message that cannot be decoded or does not match the schema', {
+      topic,
+      from,
+      problem,
+      code: 'HEARSAY_TOPIC_MESSAGE_INVALID',
+    })
+  }
+
+  topicMessagesLost(topic: string, from: string): void {
+    this.#log.warn(
+      `topic gap ${from}`,
+      'messages of a topic may have been lost; pass onGap to subscribe() to recover',
+      {
+        topic,
+        from,
+        code: 'HEARSAY_MESSAGES_LOST',
+      },
+    )
+  }
+
+  topicStalled(topic: string): void {
+    this.#warn(stalledTopicProblem(topic), 'stalled topic')
+  }
+
+  problems(messaging: Messaging): MemberProblem[] {
+    const { stalled, handlers } = messaging.overload()
+    return [
+      ...stalled.map(stalledProblem),
+      ...handlers.map(overloadedProblem),
+      ...messaging.stalledTopics().slice(0, MAX_LOGGED_NAMES).map(stalledTopicProblem),
+    ]
+  }
+
+  /** Says what the end of `leave()` cuts off, if anything. */
+  cutShort(messaging: Messaging): void {
+    const { handlers, members, requests, hasUnread } = messaging.unfinished()
+    if (handlers.length + members.length + requests === 0 && !hasUnread) return
+    const listed = (names: readonly string[]): string | undefined =>
+      names.slice(0, MAX_LOGGED_NAMES).join(', ') || undefined
+    this.#logger?.warn(
+      'this member is leaving with unfinished work; increase flushTimeoutMs, or finish it before leave()',
+      {
+        runningHandlers: listed(handlers.map(({ name, count }) => `${name} (${count})`)),
+        unacknowledgedBy: listed(members),
+        unansweredRequests: requests || undefined,
+        hasUnreadMessages: hasUnread || undefined,
+        code: 'HEARSAY_LEAVE_CUT_SHORT',
+      },
+    )
+  }
+
+  #warn({ code, message }: MemberProblem, subject = message): void {
+    this.#log.warn(subject, message, { code })
+  }
+
+  /** In order with messages and membership events. */
+  #emit<Type extends keyof DeliveryEvents>(type: Type, event: DeliveryEvents[Type]): void {
+    this.#memberlist.inTurn(() => {
+      for (const listener of this.#listeners[type].all) this.#memberlist.callListener(listener, event)
+    })
+  }
+}
+
+const errorText = (error: unknown): string => (error instanceof Error ? (error.stack ?? error.message) : String(error))
+
+const stalledProblem = ({ handler }: StalledConsumer): MemberProblem => ({
+  code: 'HEARSAY_CONSUMER_STALLED',
+  message:
+    `${handler === undefined ? 'a messages() iterator' : `the handler of ${shown(handler)}`} has consumed nothing for 30 s, ` +
+    'and is blocking later messages; find what it is waiting for',
+})
+
+const stalledTopicProblem = (topic: string): MemberProblem => ({
+  code: 'HEARSAY_CONSUMER_STALLED',
+  message: `a listener of the topic ${shown(topic)} has not finished for 30 s, and is blocking later messages; find what it is waiting for`,
+})
+
+const rethrow = (error: unknown): never => {
+  throw error
+}
+
+const overloadedProblem = ({ name, count }: UnfinishedCalls): MemberProblem => ({
+  code: 'HEARSAY_HANDLER_OVERLOADED',
+  message: `the handler of ${shown(name)} is rejecting requests because ${count} of its calls have not finished; make it finish when its signal aborts`,
+})

@@ -1,0 +1,41 @@
+/** Lets the key-value store replicate over the connections of messaging. */
+import type { Memberlist } from '@hearsay/membership'
+import { nodeClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import type { Messaging } from '../calls/messaging.ts'
+import type { MessagingSystem } from '../system.ts'
+
+/** Matches `KvPeers` of `@hearsay/kv`, on which this package does not depend. */
+interface StorePeers {
+  names(): readonly string[]
+  send(member: string, payload: Uint8Array): Promise<void>
+  onUnreachable(member: string, reason: string): void
+}
+
+interface StorePeersOptions {
+  readonly logger: ProblemLogger
+  readonly system?: MessagingSystem | undefined
+}
+
+/** The connections of messaging, as the store uses them. The store itself selects its peers. */
+export function storePeers(
+  memberlist: Memberlist,
+  messaging: Messaging,
+  { logger, system }: StorePeersOptions,
+): StorePeers {
+  const log = new ThrottledLogger(system ?? nodeClock, logger)
+  return {
+    names: () =>
+      memberlist
+        .members()
+        .filter(({ isSelf, status }) => !isSelf && (status === 'alive' || status === 'suspect'))
+        .map(({ name }) => name),
+    send: (member, payload) => messaging.sendToStore(member, payload),
+    onUnreachable: (member, reason) =>
+      log.warn(member, 'cannot connect to a live member, so store changes will reach it late', {
+        code: 'HEARSAY_STREAMS_BLOCKED',
+        member,
+        reason,
+        advice: `allow TCP traffic to ${memberlist.member(member)?.address}, and from there to ${memberlist.address}`,
+      }),
+  }
+}

@@ -1,0 +1,52 @@
+/** Decides which frames the send queue of a member takes. */
+import { Flow, type Frame, frameRoom, headersOf } from '../wire/frames.ts'
+import type { SendProblem } from './inputs-effects.ts'
+import { MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
+import type { Peer } from './peer.ts'
+import type { Session } from './session.ts'
+
+/** Send queue limit while a member has paused messages. The extra room is for requests, answers and store traffic. */
+const MAX_PAUSED_QUEUE_BYTES = 96 * 1024 * 1024
+/** Send queue limit including error replies. Above it, a member that keeps sending requests without reading is disconnected. */
+export const MAX_UNREAD_BYTES = 112 * 1024 * 1024
+
+export function trafficOf(frame: Frame, isRetained: boolean): Traffic {
+  if (isRetained) return 'retained'
+  if (frame.kind === 'store') return 'store'
+  return frame.kind === 'request' && frame.id !== 0 ? 'request' : 'message'
+}
+
+/** Why a frame is not queued; `undefined` if it is. */
+export function refusalOf<Call>(
+  peer: Peer<Call>,
+  frame: Frame,
+  traffic: Traffic,
+  now: number,
+): SendProblem | undefined {
+  if (peer.memberlistOnlyUntilMs > now) return 'memberlist-only'
+  if (headersOf(frame)?.isRequired && lacksHeaders(peer, traffic)) return 'no-headers'
+  if (traffic === 'message' && peer.current?.peerFlow === Flow.stalled) return 'stalled'
+  const limitBytes = traffic === 'request' || traffic === 'store' ? callLimitBytes(peer) : MAX_WAITING_BYTES
+  return isFull(peer.session, frame, limitBytes) ? 'too-slow' : undefined
+}
+
+/** The answer, or a failure in its place if the queue is full. */
+export function admittedAnswer<Call>(
+  peer: Peer<Call>,
+  session: Session<Call>,
+  frame: Frame & { readonly id: number },
+): Frame {
+  if (frame.kind === 'failure' || !isFull(session, frame, callLimitBytes(peer))) return frame
+  const message = 'its send queue for this member is full, since answers are read more slowly than they are produced'
+  return { kind: 'failure', id: frame.id, code: 'MEMBER_SLOW', cause: '', message }
+}
+
+/** Without a connection, the member may have been upgraded. What is retained for a dead member, however, only goes to the same process. */
+const lacksHeaders = <Call>({ session, current, isAbsent }: Peer<Call>, traffic: Traffic): boolean =>
+  !session.hasHeaders && (current !== undefined || (traffic === 'retained' && isAbsent))
+
+const callLimitBytes = <Call>({ current }: Peer<Call>): number =>
+  current && current.peerFlow !== Flow.open ? MAX_PAUSED_QUEUE_BYTES : MAX_WAITING_BYTES
+
+const isFull = ({ outbox }: Session<unknown>, frame: Frame, limitBytes: number): boolean =>
+  !outbox.isEmpty && outbox.sizeBytes + frameRoom(frame) > limitBytes

@@ -1,0 +1,261 @@
+/** One open connection: it writes the batches of a session, and counts the acknowledgements in both directions. */
+import { Fifo } from '@hearsay/runtime'
+import type { PacketFallback } from '../telemetry/metrics.ts'
+import { BatchWriter, Flow } from '../wire/frames.ts'
+import { withoutHeaderFrames } from './header-support.ts'
+import { MAX_GATHERED_BYTES } from './outbox.ts'
+import type { Batch, Session } from './session.ts'
+
+/** Unacknowledged bytes in flight per connection. More would queue in the sockets and delay the receiver's replies to probes. */
+export const MAX_UNCONFIRMED_BYTES = 512 * 1024
+/** A membership packet uses a connection only if at most this many queued or unacknowledged bytes are ahead of it. */
+export const MAX_BYTES_AHEAD_OF_PACKET = 64 * 1024
+/** Packets avoid a connection whose acknowledgement is overdue by this long. */
+export const PACKET_STALL_MS = 1000
+/** Gossip asks for an acknowledgement only when the connection has had none for this long. */
+export const PACKET_ACK_INTERVAL_MS = 1000
+/** It also asks after this many bytes, so that a fast stream of gossip cannot pile up unnoticed. */
+const PACKET_ACK_INTERVAL_BYTES = 16 * 1024
+/** Room for the frames that accompany the content of a batch. */
+const BATCH_OVERHEAD_BYTES = 48
+
+/** A batch that was written and awaits its acknowledgement. */
+interface Unconfirmed<Call> {
+  readonly sizeBytes: number
+  readonly writtenAtMs: number
+  /** Of the session's batch; 0 for a packet. */
+  readonly sequence: number
+  /** Waits for a packet. */
+  readonly call: Call | undefined
+}
+
+/** `Call` stands for whoever waits until a frame was acknowledged. */
+export class Connection<Call> {
+  readonly id: number
+  readonly session: Session<Call>
+  /** The address of the member, if both sides have agreed to carry packets. */
+  readonly packetAddress: string | undefined
+  readonly #unconfirmed = new Fifo<Unconfirmed<Call>>()
+  #unconfirmedBytes = 0
+  /** Bytes of the packets that were written since the last one that asked for an acknowledgement. */
+  #untrackedPacketBytes = 0
+  /** Batches that the other side has acknowledged. */
+  #confirmed = 0
+  /** Batches of the other side that were taken here. */
+  #taken = 0
+  #isAckSent = true
+  #isCloseSent = true
+  #isFlowSent = true
+  #isReplacement = false
+  #flow: Flow = Flow.open
+  /** The highest batch of the session that was written here. */
+  #written = 0
+  #mustRetransmit = false
+  /** Sent before the next frame, to a release without sessions. */
+  #epoch: number | undefined
+  /** The last epoch that the other side named. */
+  peerEpoch = 0
+  /** Whether the other side accepts messages. */
+  peerFlow: Flow = Flow.open
+  /** The time of the last acknowledgement, or since when one is due. */
+  waitsSinceMs: number
+  /** How long acknowledgements have taken lately. */
+  roundTripMs: number | undefined
+  usedAtMs: number
+  /** It is listed for the next flush. */
+  isFlushDue = false
+  /** This side begins nothing new. */
+  isClosing = false
+  /** The other side begins nothing new. */
+  isPeerClosing = false
+  /** Whether the session is written here. A resumable session may have further connections, from which it only reads. */
+  isWriting: boolean
+  /** Whether both sides have agreed to exchange clock frames. */
+  hasClocks = false
+
+  constructor(id: number, session: Session<Call>, now: number, packetAddress?: string) {
+    this.id = id
+    this.session = session
+    this.packetAddress = packetAddress
+    this.waitsSinceMs = now
+    this.usedAtMs = now
+    this.isWriting = !session.isResumable
+  }
+
+  /** Whether a flush may have something to do. */
+  get hasWork(): boolean {
+    return this.#owesAck || !this.#isFlowSent || this.isPeerClosing || (this.isWriting && !this.session.outbox.isEmpty)
+  }
+
+  get isUnconfirmed(): boolean {
+    return this.#unconfirmed.length > 0
+  }
+
+  /** The size of the batch whose acknowledgement is due next. */
+  get oldestUnconfirmedBytes(): number {
+    return this.#unconfirmed.first?.sizeBytes ?? 0
+  }
+
+  /** Whether nothing is in progress here in either direction. */
+  get isQuiet(): boolean {
+    return !this.isUnconfirmed && (!this.isWriting || this.session.isQuiet)
+  }
+
+  /** A release without sessions knows no flow frames. Withholding its acknowledgements stops it instead. */
+  get #owesAck(): boolean {
+    return !this.#isAckSent && (this.#flow === Flow.open || this.session.isResumable)
+  }
+
+  /**
+   * What may be written now. Called at the end of each turn, and when much is queued.
+   *
+   * @param sequences Numbers the batches of all sessions, so that a session that was forgotten never reuses a number.
+   */
+  flush(now: number, sequences: { last: number }): readonly Uint8Array[] {
+    const { session } = this
+    const written: Uint8Array[] = []
+    if (this.#mustRetransmit && this.isWriting)
+      for (const batch of session.inFlight()) if (batch.sequence > this.#written) written.push(this.#encode(batch, now))
+    this.#mustRetransmit = false
+    // mutant: wait-for-slow
+    while (this.isWriting && this.#unconfirmedBytes + MAX_GATHERED_BYTES <= MAX_UNCONFIRMED_BYTES) {
+      const batch = session.nextBatch(sequences.last + 1, this.peerFlow !== Flow.open)
+      if (batch === undefined) break
+      sequences.last++
+      written.push(this.#encode(batch, now))
+    }
+    if (!this.#owesAck && this.#isCloseSent && this.#isFlowSent) return written
+    const writer = new BatchWriter(BATCH_OVERHEAD_BYTES)
+    this.#writeStatus(writer)
+    if (!this.#isCloseSent) writer.write({ kind: 'close' })
+    this.#isCloseSent = true
+    written.push(writer.finish())
+    return written
+  }
+
+  /** Why a packet that is written now might arrive late or never. */
+  packetObstacle(now: number): PacketFallback | undefined {
+    const queuedBytes = this.peerFlow === Flow.open ? this.session.outbox.sizeBytes : 0
+    if (queuedBytes + this.#unconfirmedBytes > MAX_BYTES_AHEAD_OF_PACKET) return 'backlogged'
+    return this.isUnconfirmed && now - this.waitsSinceMs >= PACKET_STALL_MS ? 'stalled' : undefined
+  }
+
+  /** A batch with one packet, to be written now, ahead of whatever is queued. It does not keep the connection from being idle. */
+  packetBatch(body: Uint8Array, call: Call | undefined, now: number): Uint8Array {
+    this.#untrackedPacketBytes += body.length
+    const wantsAck =
+      call !== undefined ||
+      this.#untrackedPacketBytes >= PACKET_ACK_INTERVAL_BYTES ||
+      (!this.isUnconfirmed && now - this.waitsSinceMs >= PACKET_ACK_INTERVAL_MS)
+    const writer = new BatchWriter(body.length + BATCH_OVERHEAD_BYTES)
+    writer.write({ kind: 'packet', wantsAck, body })
+    this.#writeStatus(writer)
+    if (wantsAck) {
+      this.#await({ sizeBytes: this.#untrackedPacketBytes, writtenAtMs: now, sequence: 0, call })
+      this.#untrackedPacketBytes = 0
+    }
+    return writer.finish()
+  }
+
+  /** The session is written here from now on. `isReplacement`: its previous connection has stopped working. */
+  begin(epoch: number, isReplacement: boolean): void {
+    this.isWriting = true
+    if (!this.session.isResumable) {
+      this.#epoch = epoch
+      return
+    }
+    this.#mustRetransmit = true // mutant: retransmit
+    this.#isReplacement = isReplacement
+    if (isReplacement) this.#isFlowSent = false
+  }
+
+  /** This side begins nothing new. The other side is told with the next flush. */
+  beginClose(now: number): void {
+    this.isClosing = true
+    this.#isCloseSent = false
+    this.usedAtMs = now
+  }
+
+  /** Whether this side accepts messages. The other side is told with the next flush. */
+  setFlow(flow: Flow): void {
+    if (flow !== this.#flow && this.session.isResumable) this.#isFlowSent = false
+    this.#flow = flow
+  }
+
+  /** A batch with more than acknowledgements was taken. It is acknowledged with the next flush. */
+  took(now: number): void {
+    this.tookPackets()
+    this.usedAtMs = now
+  }
+
+  /** The same for a batch of packets that asked for an acknowledgement. It does not keep the connection from being idle. */
+  tookPackets(): void {
+    this.#taken++
+    this.#isAckSent = false
+  }
+
+  /** The other side has taken so many batches. Returns who waited for them; `undefined`: it cannot have. */
+  confirmed(count: number, now: number): readonly Call[] | undefined {
+    let newly = (count - this.#confirmed) >>> 0
+    if (newly > this.#unconfirmed.length) return undefined
+    this.#confirmed = count
+    if (newly > 0) {
+      // It rises slowly, so that one pause of the other side does not count as a slow network.
+      const sampleMs = now - this.#unconfirmed.first!.writtenAtMs
+      this.roundTripMs = Math.min(sampleMs, 2 * (this.roundTripMs ?? sampleMs) + 100)
+      this.waitsSinceMs = now
+    }
+    let ofPackets: Call[] | undefined
+    let last = 0
+    for (; newly > 0; newly--) {
+      const { sizeBytes, sequence, call } = this.#unconfirmed.shift()!
+      this.#unconfirmedBytes -= sizeBytes
+      last = Math.max(last, sequence)
+      if (call === undefined) continue
+      ofPackets ??= []
+      ofPackets.push(call)
+    }
+    const calls = this.session.acknowledged(last)
+    return ofPackets ? ofPackets.concat(calls) : calls
+  }
+
+  /** The connection is lost. Returns who waits for the acknowledgement of a packet. */
+  lost(): readonly Call[] {
+    this.isWriting = false
+    const calls: Call[] = []
+    for (let batch = this.#unconfirmed.shift(); batch; batch = this.#unconfirmed.shift())
+      if (batch.call !== undefined) calls.push(batch.call)
+    return calls
+  }
+
+  #encode({ sequence, parts, sizeBytes }: Batch<Call>, now: number): Uint8Array {
+    const writer = new BatchWriter(sizeBytes + BATCH_OVERHEAD_BYTES)
+    if (this.session.isResumable) writer.write({ kind: 'sequence', count: sequence })
+    if (this.#epoch !== undefined) writer.write({ kind: 'epoch', count: this.#epoch }) // mutant: tell-epoch
+    this.#epoch = undefined
+    for (const { bytes, chunk } of parts)
+      if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })
+      else if (this.session.hasHeaders) writer.append(bytes)
+      else for (const frames of withoutHeaderFrames(bytes)) writer.append(frames)
+    this.#writeStatus(writer)
+    this.#written = sequence
+    this.usedAtMs = now
+    this.#await({ sizeBytes: writer.length, writtenAtMs: now, sequence, call: undefined })
+    return writer.finish()
+  }
+
+  #await(batch: Unconfirmed<Call>): void {
+    if (!this.isUnconfirmed) this.waitsSinceMs = batch.writtenAtMs
+    this.#unconfirmed.push(batch)
+    this.#unconfirmedBytes += batch.sizeBytes
+  }
+
+  #writeStatus(writer: BatchWriter): void {
+    if (!this.#isFlowSent) writer.write({ kind: 'flow', flow: this.#flow, isReplacement: this.#isReplacement })
+    this.#isFlowSent = true
+    this.#isReplacement = false
+    if (!this.#owesAck) return
+    writer.write({ kind: 'taken', count: this.#taken >>> 0 })
+    this.#isAckSent = true
+  }
+}

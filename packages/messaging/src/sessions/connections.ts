@@ -1,0 +1,698 @@
+/**
+ * The connections to all members as a state machine without I/O. A connection is opened when something is first sent to a member, replaced
+ * when it breaks or falls silent, and closed when it is idle.
+ */
+import type { DeadlineInput } from '@hearsay/runtime'
+import type { PacketFallback } from '../telemetry/metrics.ts'
+import {
+  BatchWriter,
+  Flow,
+  type FlowFrame,
+  type Frame,
+  type FramesRead,
+  isInOrder,
+  MAX_CARRIED_PACKET_BYTES,
+  type NoticeFrame,
+  type PacketFrame,
+  readFrames,
+} from '../wire/frames.ts'
+import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admission.ts'
+import { Connection } from './connection.ts'
+import { failCallsWithHeaders } from './header-support.ts'
+import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
+import { isOverdue, judge, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
+import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
+import { endRequests, type Failure, failQueuedMessages, failSession, type Peer, restartSession } from './peer.ts'
+import { Peers } from './peers.ts'
+import { Retention } from './retention.ts'
+import { Session } from './session.ts'
+
+/** Calls fail when a session has had no connection for this long. */
+export const RESUME_MS = 3000
+/** Interval between checks of the connections, while something is in flight and while nothing is. */
+const BUSY_CHECK_MS = 1000
+const IDLE_CHECK_MS = 5000
+/** Consecutive connections that may break or stall without an acknowledgement before calls fail. */
+const MAX_FRUITLESS_CONNECTIONS = 3
+/** A member that spoke only memberlist's protocol is asked again after this time. It may have another program now, or know us better. */
+const MEMBERLIST_ONLY_MS = 10_000
+/** Connections per member. Normally there is one, or two if both sides dialled at once; any others have been replaced. */
+export const MAX_CONNECTIONS_PER_MEMBER = 4
+/** Idle connections kept open to carry membership packets. The oldest are kept. */
+export const MAX_PACKET_CONNECTIONS = 64
+/** Memory for partially received large frames, across all members. A connection that exceeds it is closed. */
+export const MAX_REASSEMBLED_BYTES = 512 * 1024 * 1024
+
+/** Requests or answers after which a batch is written before the event loop turn ends, so that both sides work in parallel. */
+const CALLS_PER_WRITE = 32
+
+type InputOf<Call, Kind> = Extract<ConnectionsInput<Call>, { readonly kind: Kind }>
+
+export class Connections<Call> {
+  readonly #peers = new Peers<Call>()
+  readonly #retention = new Retention<Call>((effect) => this.#effects.push(effect))
+  readonly #byId = new Map<number, Connection<Call>>()
+  /** Something may have to be written there. */
+  #toFlush: Connection<Call>[] = []
+  readonly #sequences = { last: 0 }
+  #isFlushAsked = false
+  #checkAt: number | undefined
+  #wasCheckSkipped = false
+  #now = 0
+  #attempts = 0
+  /** Counts the changes of connection. */
+  #epoch = 0
+  #effects: ConnectionsEffect<Call>[] = []
+
+  handle(input: ConnectionsInput<Call> | DeadlineInput, now: number): readonly ConnectionsEffect<Call>[] {
+    const effects: ConnectionsEffect<Call>[] = []
+    this.#effects = effects
+    this.#now = now
+    switch (input.kind) {
+      case 'send':
+        this.#send(input)
+        break
+      case 'answer':
+        this.#answer(input)
+        break
+      case 'batch':
+        this.#read(input.connection, input.bytes)
+        break
+      case 'flush':
+        this.#flush()
+        break
+      case 'packet':
+        this.#sendPacket(input)
+        break
+      case 'clock':
+        this.#sendClock(input)
+        break
+      case 'open':
+        this.#open(input.member)
+        break
+      case 'cancel':
+        this.#cancel(input.member, input.id)
+        break
+      case 'flow':
+        this.#setFlow(input)
+        break
+      case 'opened':
+        this.#opened(input)
+        break
+      case 'not-opened':
+        this.#notOpened(input)
+        break
+      case 'closed':
+        this.#lose(this.#byId.get(input.connection), 'broken')
+        break
+      case 'gone':
+        this.#gone(input)
+        break
+      case 'restarted':
+        this.#joined(input.member)
+        break
+      case 'returned':
+        this.#returned(input.member)
+        break
+      case 'shut-down':
+        for (const member of this.members()) this.#gone({ kind: 'gone', member, hasLeft: true })
+        effects.push({ kind: 'shut-down' })
+        break
+      case 'deadline':
+        this.#check()
+        break
+    }
+    return effects
+  }
+
+  nextDeadline(): { readonly at: number } | undefined {
+    return this.#checkAt === undefined ? undefined : { at: this.#checkAt }
+  }
+
+  /** Connections that are open. */
+  get openCount(): number {
+    return this.#byId.size
+  }
+
+  /** Members that have a connection, or for which something waits. */
+  members(): string[] {
+    return Array.from(this.#peers.active(), ({ name }) => name)
+  }
+
+  isConnected(member: string): boolean {
+    return this.#peers.find(member)?.current !== undefined
+  }
+
+  /** Whether a connection has shown that the member is a hearsay process. */
+  isKnown(member: string): boolean {
+    return (this.#peers.find(member)?.run ?? '') !== ''
+  }
+
+  /** Whether the member is known to have sessions. */
+  hasSessions(member: string): boolean {
+    return this.#peers.find(member)?.session.isResumable ?? false
+  }
+
+  /** Whether the member is known to discard store frames. */
+  lacksStore(member: string): boolean {
+    return this.#peers.find(member)?.session.lacksStore ?? false
+  }
+
+  /** Members with an open connection. */
+  connected(): string[] {
+    return Array.from(this.#peers.active()).flatMap(({ name, open }) => (open.size > 0 ? [name] : []))
+  }
+
+  /** Members that were declared dead, and for which broadcasts are retained. */
+  absent(): string[] {
+    return this.#retention.absent()
+  }
+
+  /** Notes a broadcast, which is lost to the dead members that it does not include. */
+  countBroadcast(): void {
+    this.#retention.countBroadcast()
+  }
+
+  /** Whether any member has paused the messages of this one. */
+  get isPaused(): boolean {
+    for (const { isWriting, peerFlow } of this.#byId.values()) if (isWriting && peerFlow !== Flow.open) return true
+    return false
+  }
+
+  /** Members that have not acknowledged everything, except for what is retained while they cannot be connected. */
+  unacknowledged(): string[] {
+    const isWaiting = ({ session, open, attempt, retries }: Peer<Call>): boolean =>
+      open.size > 0
+        ? Array.from(open).some((connection) => connection.session.hasPendingData)
+        : session.hasPendingData && attempt !== undefined && retries === 0
+    return Array.from(this.#peers.active()).flatMap((peer) => (isWaiting(peer) ? [peer.name] : []))
+  }
+
+  /** Members from which a call of the application awaits an acknowledgement. */
+  awaited(isOfApplication: (call: Call) => boolean): string[] {
+    const isAwaited = ({ traffic, calls }: Segment<Call>): boolean => traffic !== 'store' && calls.some(isOfApplication)
+    return Array.from(this.#peers.active()).flatMap(({ name, session }) => (session.has(isAwaited) ? [name] : []))
+  }
+
+  /** Why a packet for the member at `address` has to go through the transport; `undefined` if its connection can take it now. */
+  packetFallback(member: string, address: string, sizeBytes: number, now: number): PacketFallback | undefined {
+    const connection = this.#peers.find(member)?.current
+    if (connection === undefined) return 'no-connection'
+    if (connection.packetAddress !== address) return 'unsupported'
+    return sizeBytes > MAX_CARRIED_PACKET_BYTES ? 'too-large' : connection.packetObstacle(now)
+  }
+
+  // Sending
+
+  #send({ member, frame, call, isRetained = false, isShared = false, isTopic = false }: InputOf<Call, 'send'>): void {
+    const peer = this.#peers.get(member)
+    const traffic = trafficOf(frame, isRetained)
+    const problem = refusalOf(peer, frame, traffic, this.#now)
+    if (problem !== undefined) {
+      if (isRetained && problem === 'too-slow') this.#retention.discarded(peer)
+      this.#notTaken(member, call, problem)
+      return this.#peers.settle(peer)
+    }
+    const { current, session } = peer
+    const isAway = isRetained && peer.isAbsent && current === undefined
+    const isDeferred = isAway || (isRetained && current?.peerFlow === Flow.stalled)
+    session.add(frame, isDeferred ? undefined : call, {
+      traffic,
+      isLate: current === undefined && peer.attempt !== undefined,
+      isStale: isDeferred,
+      isAlone: current === undefined && traffic === 'request',
+      isShared,
+    })
+    peer.wasIncluded ||= isRetained && !isTopic
+    if (isAway) this.#retention.limit(peer)
+    if (isDeferred) this.#notTaken(member, call, 'retained')
+    if (current) this.#added(current)
+    else if (!isAway && peer.attempt === undefined) this.#connect(peer, isShared)
+  }
+
+  #answer({ session, frame }: InputOf<Call, 'answer'>): void {
+    if (!session.answering.delete(frame.id)) return
+    const peer = this.#peers.get(session.member)
+    this.#reply(peer, session, admittedAnswer(peer, session, frame))
+    if (session.outbox.sizeBytes > MAX_UNREAD_BYTES)
+      for (const connection of Array.from(peer.open)) this.#close(connection, 'stalled')
+  }
+
+  /** A request that the other side may have still gets an answer, so that both know when it is over. */
+  #cancel(member: string, id: number): void {
+    const peer = this.#peers.find(member)
+    const sessions = peer ? [peer.session, ...Array.from(peer.open, ({ session }) => session)] : []
+    const session = sessions.find(({ asked }) => asked.has(id))
+    if (!peer || !session) return
+    const segment = session.asked.get(id)!
+    if (segment.sequence > 0 || !segment.isAlone) return this.#reply(peer, session, { kind: 'cancel', id })
+    session.asked.delete(id)
+    session.outbox.withdraw(segment)
+  }
+
+  #reply(peer: Peer<Call>, session: Session<Call>, frame: Frame): void {
+    session.add(frame, undefined, replyPlacement)
+    const connection =
+      session === peer.session ? peer.current : Array.from(peer.open).find((each) => each.session === session)
+    if (connection) this.#added(connection)
+    else if (peer.attempt === undefined) this.#connect(peer)
+  }
+
+  #sendPacket({ member, packet, call }: InputOf<Call, 'packet'>): void {
+    const connection = this.#peers.find(member)?.current
+    // The connection closed while this input waited for its turn.
+    if (connection?.packetAddress === undefined) return this.#notTaken(member, call, 'connection-lost')
+    const batches = [connection.packetBatch(packet, call, this.#now)]
+    this.#effects.push({ kind: 'write', connection: connection.id, batches })
+  }
+
+  /** The frame bypasses the queue, where it would age, and does not keep the connection from being idle. */
+  #sendClock({ member, frame }: InputOf<Call, 'clock'>): void {
+    const connection = this.#peers.find(member)?.current
+    if (!connection?.hasClocks) return
+    const writer = new BatchWriter(0)
+    writer.write(frame)
+    this.#effects.push({ kind: 'write', connection: connection.id, batches: [writer.finish()] })
+  }
+
+  #setFlow({ member, flow }: InputOf<Call, 'flow'>): void {
+    const peer = this.#peers.get(member)
+    peer.flow = flow
+    for (const connection of peer.open) {
+      connection.setFlow(flow)
+      this.#flushSoon(connection)
+    }
+    this.#peers.settle(peer)
+  }
+
+  #added(connection: Connection<Call>): void {
+    // The other side can read this while more is added.
+    const { freshBytes, freshCalls } = connection.session.outbox
+    if (freshBytes >= MAX_GATHERED_BYTES / 2 || freshCalls >= CALLS_PER_WRITE) this.#write(connection)
+    this.#flushSoon(connection)
+  }
+
+  #write(connection: Connection<Call>): void {
+    const batches = connection.flush(this.#now, this.#sequences)
+    if (batches.length === 0) return
+    this.#effects.push({ kind: 'write', connection: connection.id, batches })
+    this.#checkBy(this.#now + BUSY_CHECK_MS)
+  }
+
+  #flushSoon(connection: Connection<Call>): void {
+    if (!connection.isFlushDue) this.#toFlush.push(connection)
+    connection.isFlushDue = true
+    if (this.#isFlushAsked) return
+    this.#isFlushAsked = true
+    this.#effects.push({ kind: 'flush-soon' })
+  }
+
+  #flush(): void {
+    const connections = this.#toFlush
+    this.#toFlush = []
+    for (const connection of connections) connection.isFlushDue = false
+    this.#isFlushAsked = false
+    // mutant: flush-all
+    for (const connection of connections) {
+      if (!this.#byId.has(connection.id)) continue
+      this.#write(connection)
+      this.#endIfDone(connection)
+    }
+  }
+
+  #notTaken(member: string, call: Call | undefined, problem: SendProblem): void {
+    if (call !== undefined) this.#effects.push({ kind: 'not-taken', calls: [call], member, problem, detail: '' })
+  }
+
+  // Receiving
+
+  #read(id: number, bytes: Uint8Array): void {
+    const connection = this.#byId.get(id)
+    if (connection === undefined) return
+    const { session } = connection
+    const peer = this.#peers.get(session.member)
+    const read = readFrames(bytes, session.isResumable, connection.hasClocks)
+    const calls = read?.taken === undefined ? noCalls : connection.confirmed(read.taken, this.#now)
+    if (read === undefined || calls === undefined) return this.#close(connection, 'malformed')
+    if (calls.length > 0) this.#effects.push({ kind: 'taken', calls })
+    if (read.taken !== undefined && connection.isWriting) this.#retention.acknowledged(peer)
+    if (read.clock) this.#effects.push({ kind: 'clock', member: session.member, frame: read.clock })
+    if (read.flow) this.#readFlow(peer, connection, read.flow)
+    if (read.epoch !== undefined) connection.peerEpoch = read.epoch
+    // A release without sessions has lost this connection and gone on elsewhere: what arrives here only now is too late.
+    const isLate = connection.peerEpoch < peer.epoch && read.frames.some(isInOrder) // mutant: too-late
+    if (isLate) return this.#close(connection, 'replaced')
+    if (!session.isResumable) peer.epoch = Math.max(peer.epoch, connection.peerEpoch)
+    const hasData = read.frames.length + read.unknown > 0 || read.sequence !== undefined
+    const problem = hasData ? this.#readData(session, read) : undefined
+    if (problem) return this.#close(connection, problem)
+    if (hasData) connection.took(this.#now) // mutant: confirm-taken
+    if (!hasData && read.packets?.some(wantsAck)) connection.tookPackets()
+    if (read.packets) this.#readPackets(connection, read.packets)
+    if (read.isClosing) connection.isPeerClosing = true
+    if (connection.hasWork) this.#flushSoon(connection)
+  }
+
+  #readData(session: Session<Call>, read: FramesRead): CloseReason | undefined {
+    const { sequence, notice, unknown } = read
+    const isRepeated = sequence !== undefined && sequence <= session.received // mutant: skip-repeated
+    if (isRepeated) return void this.#ignore('batch-repeated', 1)
+    if (read.frames[0]?.kind === 'chunk' && this.#reassembledBytes() > MAX_REASSEMBLED_BYTES) {
+      session.discardUnfinished()
+      return 'overloaded'
+    }
+    if (notice) this.#readNotice(session, notice)
+    const accepted = session.accept(read.frames)
+    if (accepted === undefined) return 'malformed'
+    session.received = sequence ?? session.received
+    const { frames, strayAnswers, repeatedRequests } = accepted
+    this.#ignore('frame-unknown', unknown)
+    this.#ignore('answer-unknown', strayAnswers)
+    this.#ignore('request-repeated', repeatedRequests)
+    if (frames.length > 0) this.#effects.push({ kind: 'frames', session, frames }) // mutant: hand-over
+    return undefined
+  }
+
+  #readNotice(session: Session<Call>, { resetAt, deadIncarnation: incarnation }: NoticeFrame): void {
+    if (incarnation !== undefined) this.#effects.push({ kind: 'declared-dead', member: session.member, incarnation })
+    if (resetAt === undefined) return
+    const asked = Array.from(session.asked).flatMap(([id, { sequence }]) =>
+      sequence > 0 && sequence <= resetAt ? [id] : [],
+    )
+    this.#effects.push(endRequests(session, asked, false))
+  }
+
+  #readFlow(peer: Peer<Call>, connection: Connection<Call>, { flow, isReplacement }: FlowFrame): void {
+    connection.peerFlow = flow
+    if (isReplacement && !connection.isClosing) {
+      if (peer.current !== connection) this.#setCurrent(peer, connection)
+      for (const other of peer.open) if (other !== connection && !other.isClosing) this.#retire(other)
+    }
+    this.#effects.push({ kind: 'flow-changed' })
+    if (flow === Flow.stalled && peer.current === connection) this.#effects.push(...failQueuedMessages(peer.session))
+  }
+
+  #readPackets({ packetAddress: from }: Connection<Call>, frames: readonly PacketFrame[]): void {
+    if (from === undefined) return this.#ignore('packet-unexpected', frames.length)
+    const packets = frames.map(({ body }) => body).filter(({ length }) => length <= MAX_CARRIED_PACKET_BYTES)
+    this.#ignore('packet-too-large', frames.length - packets.length)
+    this.#effects.push({ kind: 'packets', from, packets, wantsAck: frames.some(wantsAck) })
+  }
+
+  #ignore(reason: Extract<ConnectionsEffect<Call>, { kind: 'ignored' }>['reason'], count: number): void {
+    if (count > 0) this.#effects.push({ kind: 'ignored', reason, count })
+  }
+
+  #reassembledBytes(): number {
+    let sum = 0
+    for (const { session } of this.#peers.active()) sum += session.unfinishedBytes
+    return sum
+  }
+
+  // Opening and closing
+
+  #open(member: string): void {
+    const peer = this.#peers.get(member)
+    if (!peer.current && peer.attempt === undefined && peer.memberlistOnlyUntilMs <= this.#now) this.#connect(peer)
+    this.#peers.settle(peer)
+  }
+
+  #connect(peer: Peer<Call>, isForBroadcast = false): void {
+    peer.attempt = ++this.#attempts
+    peer.retryAtMs = undefined
+    const { name: member, attempt } = peer
+    this.#effects.push({ kind: 'connect', member, attempt, ...(isForBroadcast && { isForBroadcast }) })
+  }
+
+  #opened(input: InputOf<Call, 'opened'>): void {
+    const { connection: id, member, run, attempt, packetAddress, hasSessions = false, hasHeaders = false } = input
+    const peer = this.#peers.get(member)
+    const wasConnected = peer.open.size > 0
+    peer.memberlistOnlyUntilMs = 0
+    if (attempt === peer.attempt) peer.attempt = undefined
+    if (peer.run !== run) this.#meet(peer, run)
+    const { current } = peer
+    const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
+    session.isResumable = hasSessions
+    session.hasHeaders = hasHeaders
+    session.lacksStore = input.lacksStore ?? false
+    if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
+    const connection = new Connection<Call>(id, session, this.#now, packetAddress)
+    connection.hasClocks = input.hasClocks ?? false
+    connection.setFlow(peer.flow)
+    this.#byId.set(id, connection)
+    peer.open.add(connection)
+    if (!wasConnected) this.#effects.push({ kind: 'connected', member, isConnected: true })
+    if (current === undefined) this.#setCurrent(peer, connection)
+    else if (attempt !== undefined && attempt === peer.replacement?.attempt) this.#offerReplacement(peer, connection)
+    peer.joinedAfter = undefined
+    peer.hasFailedSinceJoin = false
+    if (peer.open.size > MAX_CONNECTIONS_PER_MEMBER)
+      this.#close(Array.from(peer.open).find((each) => each !== peer.current)!, 'replaced')
+    if (connection.hasWork || connection.isClosing) this.#flushSoon(connection)
+    this.#checkBy(this.#now + IDLE_CHECK_MS)
+  }
+
+  /** The member is a process that this one has not been connected to. What was meant for its predecessor is discarded. */
+  #meet(peer: Peer<Call>, run: string): void {
+    const hadRun = peer.run !== ''
+    peer.run = run
+    peer.epoch = 0
+    if (!hadRun) return
+    for (const connection of Array.from(peer.open)) this.#close(connection, 'restarted')
+    this.#effects.push(...restartSession(peer.session))
+    this.#retention.restarted(peer)
+  }
+
+  /** A release without sessions loses what is in flight, so its silent connection gets time to show that it was only slow. */
+  #offerReplacement(peer: Peer<Call>, connection: Connection<Call>): void {
+    const replacement = peer.replacement!
+    const graceMs = Math.min(2 * (this.#now - replacement.dialledAtMs) + REPLACE_AFTER_MS / 3, STALL_MS / 2)
+    replacement.connection = connection
+    replacement.dueAtMs = this.#now + graceMs
+    if (connection.session.isResumable) this.#replaceIfSilent(peer)
+    else this.#checkBy(replacement.dueAtMs)
+  }
+
+  #replaceIfSilent(peer: Peer<Call>): void {
+    const { current: silent, replacement } = peer
+    const connection = replacement?.connection
+    peer.replacement = undefined
+    if (!connection || !peer.open.has(connection) || connection === silent) return
+    if (silent === undefined || !isOverdue(silent, peer.replacements, this.#now)) return this.#retire(connection)
+    this.#effects.push({ kind: 'reconnected', member: peer.name, silentMs: this.#now - silent.waitsSinceMs })
+    this.#setCurrent(peer, connection, true)
+    if (!silent.session.isResumable) this.#close(silent, 'stalled')
+    // Whatever dropped one flow has probably dropped the others, too.
+    else for (const other of peer.open) if (other !== connection && !other.isClosing) this.#retire(other)
+    if (++peer.replacements > MAX_FRUITLESS_CONNECTIONS) this.#fail(peer, { problem: 'connection-lost', retains: true })
+  }
+
+  #notOpened({ member, attempt, problem, detail }: InputOf<Call, 'not-opened'>): void {
+    const peer = this.#peers.find(member)
+    // Another one may have begun, since the member was gone meanwhile.
+    if (peer === undefined || peer.attempt !== attempt) return
+    peer.attempt = undefined
+    // The other side may have connected meanwhile.
+    // mutant: fail-waiting
+    if (peer.current === undefined) {
+      const isUnreachable = problem === 'unreachable'
+      if (problem === 'memberlist-only') {
+        peer.memberlistOnlyUntilMs = this.#now + MEMBERLIST_ONLY_MS
+        peer.run = ''
+      }
+      const retains =
+        isUnreachable || (problem === 'unknown-member' && !peer.hasLeft && peer.excludedAfter === undefined)
+      this.#fail(peer, { problem, detail, retains, keepsLate: isUnreachable })
+      if (problem === 'memberlist-only') peer.session = new Session(member)
+      if (peer.session.takeLate()) this.#connect(peer)
+      else if (isUnreachable) this.#retry(peer)
+    }
+    this.#peers.settle(peer)
+  }
+
+  /**
+   * The other side begins nothing new. This side goes on until everything is acknowledged: only then may a release without sessions get the
+   * next frame on another connection without it overtaking those before it.
+   */
+  #endIfDone(connection: Connection<Call>): void {
+    if (!connection.isPeerClosing || !connection.isQuiet) return // mutant: close-when-quiet
+    if (!connection.isClosing) {
+      this.#beginClose(connection)
+      this.#write(connection)
+    }
+    this.#close(connection, 'idle')
+  }
+
+  /** Closes a connection without loss, once the other side agrees or has had its time. */
+  #retire(connection: Connection<Call>): void {
+    this.#beginClose(connection)
+    this.#flushSoon(connection)
+  }
+
+  #beginClose(connection: Connection<Call>): void {
+    const peer = this.#peers.get(connection.session.member)
+    connection.beginClose(this.#now)
+    if (peer.current === connection) this.#changeCurrent(peer) // mutant: go-elsewhere
+  }
+
+  #changeCurrent(peer: Peer<Call>): void {
+    const usable = Array.from(peer.open).filter(({ isClosing, isPeerClosing }) => !isClosing && !isPeerClosing)
+    this.#setCurrent(peer, usable.at(-1))
+  }
+
+  #setCurrent(peer: Peer<Call>, connection: Connection<Call> | undefined, isReplacement = false): void {
+    const { current: previous, session } = peer
+    if (previous && session.isResumable) previous.isWriting = false
+    peer.current = connection
+    peer.session = connection?.session ?? (session.isResumable ? session : new Session(peer.name))
+    if (previous && previous.peerFlow !== Flow.open) this.#effects.push({ kind: 'flow-changed' })
+    if (connection === undefined) return
+    peer.resumeByMs = undefined
+    peer.retryAtMs = undefined
+    connection.begin(++this.#epoch, isReplacement)
+    if (connection.hasWork || peer.session.hasPendingData) this.#flushSoon(connection)
+    if (!peer.session.isQuiet) this.#checkBy(this.#now + BUSY_CHECK_MS)
+  }
+
+  #close(connection: Connection<Call>, reason: CloseReason | 'restarted'): void {
+    const told = reason === 'restarted' ? 'replaced' : reason
+    this.#effects.push({ kind: 'close', connection: connection.id, reason: told })
+    this.#lose(connection, reason)
+  }
+
+  #lose(connection: Connection<Call> | undefined, reason: CloseReason | 'restarted' | 'broken'): void {
+    if (connection === undefined || !this.#byId.delete(connection.id)) return
+    const { session } = connection
+    const { member } = session
+    const peer = this.#peers.get(member)
+    const wasCurrent = peer.current === connection
+    const problem = reason === 'gone' ? 'gone' : 'connection-lost'
+    peer.open.delete(connection)
+    if (wasCurrent) this.#changeCurrent(peer)
+    for (const call of connection.lost()) this.#notTaken(member, call, problem)
+    if (!session.isResumable) this.#effects.push(...failSession(session, { problem, retains: false }))
+    // The caller goes on with the record, and knows what becomes of the session.
+    if (reason === 'restarted') return
+    if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
+    if (reason === 'gone') return
+    if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
+    if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
+    this.#checkBy(peer.nextDeadlineMs)
+    this.#peers.settle(peer)
+  }
+
+  /** Finds a session that has lost its connection another one, if it needs one. */
+  #resume(peer: Peer<Call>, hasStalled: boolean): void {
+    if (peer.session.isQuiet) return
+    if (hasStalled || ++peer.losses >= MAX_FRUITLESS_CONNECTIONS) {
+      this.#fail(peer, { problem: 'connection-lost', retains: true })
+      this.#retry(peer)
+    } else {
+      peer.resumeByMs ??= this.#now + RESUME_MS
+      if (peer.attempt === undefined) this.#connect(peer) // mutant: redial
+    }
+  }
+
+  #fail(peer: Peer<Call>, failure: Failure): void {
+    peer.resumeByMs = undefined
+    this.#retention.fail(peer, failure, this.#now)
+    this.#checkBy(peer.nextDeadlineMs)
+  }
+
+  #retry(peer: Peer<Call>): void {
+    if (!peer.session.hasPendingData || peer.attempt !== undefined) return
+    peer.retryAtMs = this.#now + Math.min(STALL_MS, BUSY_CHECK_MS * Math.max(1, peer.retries++ / 2))
+    this.#checkBy(peer.retryAtMs)
+  }
+
+  // Membership
+
+  #gone({ member, hasLeft = false, incarnation }: InputOf<Call, 'gone'>): void {
+    const peer = this.#peers.get(member)
+    for (const connection of Array.from(peer.open)) this.#close(connection, 'gone')
+    peer.attempt = undefined
+    peer.retryAtMs = undefined
+    peer.memberlistOnlyUntilMs = 0
+    this.#fail(peer, { problem: 'gone', retains: !hasLeft })
+    if (hasLeft) this.#retention.left(peer)
+    else this.#retention.died(peer, incarnation, this.#now)
+    this.#checkBy(peer.nextDeadlineMs)
+    this.#peers.settle(peer)
+  }
+
+  /** What was learned of a member, and an attempt that began before, are of no use. */
+  #joined(member: string): void {
+    if (this.#peers.find(member) === undefined) return
+    const peer = this.#peers.get(member)
+    peer.memberlistOnlyUntilMs = 0
+    peer.retries = 0
+    this.#retention.joined(peer)
+    this.#deliverPending(peer)
+  }
+
+  #returned(member: string): void {
+    const peer = this.#peers.get(member)
+    this.#retention.returned(peer)
+    this.#deliverPending(peer)
+  }
+
+  #deliverPending(peer: Peer<Call>): void {
+    if (peer.session.hasPendingData && peer.current) this.#flushSoon(peer.current)
+    else if (peer.session.hasPendingData) this.#connect(peer)
+    this.#peers.settle(peer)
+  }
+
+  // Timeouts
+
+  #checkBy(atMs: number): void {
+    if (atMs < (this.#checkAt ?? Number.POSITIVE_INFINITY)) this.#checkAt = atMs
+  }
+
+  #check(): void {
+    const lateMs = this.#now - (this.#checkAt ?? Number.POSITIVE_INFINITY)
+    if (lateMs < 0) return
+    this.#checkAt = undefined
+    // This process stood still. What has arrived meanwhile is read first.
+    this.#wasCheckSkipped = lateMs >= BUSY_CHECK_MS / 2 && !this.#wasCheckSkipped
+    if (this.#wasCheckSkipped) return this.#checkBy(this.#now + BUSY_CHECK_MS / 2)
+    let keptCount = 0
+    for (const connection of Array.from(this.#byId.values())) {
+      const peer = this.#peers.get(connection.session.member)
+      const carriesPackets = connection.packetAddress !== undefined && peer.current === connection
+      this.#checkConnection(peer, connection, carriesPackets && ++keptCount <= MAX_PACKET_CONNECTIONS)
+    }
+    for (const peer of Array.from(this.#peers.active())) this.#checkPeer(peer)
+    for (const { isQuiet } of this.#byId.values()) this.#checkBy(this.#now + (isQuiet ? IDLE_CHECK_MS : BUSY_CHECK_MS))
+  }
+
+  #checkConnection(peer: Peer<Call>, connection: Connection<Call>, isKept: boolean): void {
+    const verdict = judge(connection, this.#now)
+    if (verdict === 'stalled' || verdict === 'idle') return this.#close(connection, verdict)
+    if (verdict === 'unused' && !isKept) this.#retire(connection)
+    const mayDial = peer.current === connection && peer.attempt === undefined && !peer.replacement?.connection
+    // mutant: replace-silent
+    if (mayDial && isOverdue(connection, peer.replacements, this.#now)) {
+      this.#connect(peer)
+      peer.replacement = { attempt: peer.attempt!, dialledAtMs: this.#now }
+    }
+    // A cancellation of nothing has to be acknowledged, too, and shows whether the connection still works.
+    if (verdict === 'silent') this.#reply(peer, connection.session, { kind: 'cancel', id: 0 })
+  }
+
+  #checkPeer(peer: Peer<Call>): void {
+    const isDue = (atMs: number | undefined): boolean => atMs !== undefined && atMs <= this.#now
+    if (isDue(peer.resumeByMs)) this.#fail(peer, { problem: 'connection-lost', retains: true, keepsLate: true })
+    if (isDue(peer.replacement?.dueAtMs)) this.#replaceIfSilent(peer)
+    if (isDue(peer.retainUntilMs)) this.#retention.expire(peer, this.#now)
+    if (isDue(peer.retryAtMs)) this.#connect(peer)
+    this.#checkBy(peer.nextDeadlineMs)
+    this.#peers.settle(peer)
+  }
+}
+
+const noCalls: readonly never[] = []
+
+const replyPlacement = { traffic: 'reply', isLate: false, isStale: false, isAlone: false, isShared: false } as const
+
+const wantsAck = (frame: PacketFrame): boolean => frame.wantsAck

@@ -1,0 +1,37 @@
+/** What happens to queued requests when their member turns out not to support headers. */
+import { FRAME_HEADER_BYTES, FrameKind, uint32 } from '../wire/frames.ts'
+import type { ConnectionsEffect } from './inputs-effects.ts'
+import type { Segment } from './outbox.ts'
+import type { Session } from './session.ts'
+
+/** Discards the queued frames that must not arrive without their headers, and fails their calls. */
+export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
+  const discarded = new Set<Segment<Call>>()
+  const calls: Call[] = []
+  session.filter((segment) => {
+    if (!segment.needsHeaders) return true
+    discarded.add(segment)
+    for (const call of segment.calls) calls.push(call)
+    return false
+  })
+  for (const [id, segment] of Array.from(session.asked)) if (discarded.has(segment)) session.asked.delete(id)
+  return calls.length > 0
+    ? [{ kind: 'not-taken', calls, member: session.member, problem: 'no-headers', detail: '' }]
+    : []
+}
+
+/** Splits encoded frames into the runs between their headers frames. */
+export function withoutHeaderFrames(frames: Uint8Array): Uint8Array[] {
+  const runs: Uint8Array[] = []
+  let start = 0
+  for (let at = 0; at < frames.length; ) {
+    const end = at + FRAME_HEADER_BYTES + uint32(frames, at + 1)
+    if (frames[at] === FrameKind.headers) {
+      runs.push(frames.subarray(start, at))
+      start = end
+    }
+    at = end
+  }
+  runs.push(frames.subarray(start))
+  return runs
+}

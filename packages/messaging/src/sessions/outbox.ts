@@ -1,0 +1,281 @@
+/**
+ * The frames for one member that have not been written yet. They leave in the order of sending, with two exceptions that prevent head-of-line
+ * blocking: a large frame moves to a lane, where it is sent in chunks, and so do messages while the member has paused them. Messages keep their
+ * order because they share one lane, and so do the frames of the store.
+ */
+import { Fifo } from '@hearsay/runtime'
+import { BatchWriter, type Frame, frameRoom, headersOf } from '../wire/frames.ts'
+
+/** Target size of a batch of frames. Larger frames are split into chunks of this size. */
+export const MAX_GATHERED_BYTES = 64 * 1024
+/** Memory limit of the send queue per member. Further frames are rejected. */
+export const MAX_WAITING_BYTES = 64 * 1024 * 1024
+/** Large frames that are in transit to one member at once: a message, a frame of the store, and four requests or answers. */
+export const LANE_COUNT = 6
+
+const MESSAGE_LANE = 0
+const STORE_LANE = 1
+/** Estimated heap use of a segment, and of a call with its promise. */
+const SEGMENT_BYTES = 384
+const CALL_BYTES = 512
+const MIN_SEGMENT_BYTES = 128
+/** Size limit of a queue's first segment, chosen because Node.js allocates buffers below 4 KiB from a pool. */
+const MAX_FIRST_SEGMENT_BYTES = 4000
+
+/** `retained`: broadcasts, which outlive the absence of their member. `reply`: answers and cancellations. */
+export type Traffic = 'message' | 'retained' | 'store' | 'request' | 'reply' | 'notice'
+
+/** Consecutive frames of one kind of traffic, which are sent, acknowledged and discarded together. */
+export class Segment<Call> {
+  readonly traffic: Traffic
+  /** To be told when the member has acknowledged the segment. */
+  calls: Call[] = []
+  /** It was queued during an attempt to connect that may have begun while the network was down, so it gets an attempt of its own. */
+  isLate = false
+  /** Its senders were told that it is retained for the process that was away. No other process may get it. */
+  isStale = false
+  /** It holds a single frame and takes no more, so that the frame can be withdrawn. */
+  isAlone = false
+  /** Its frames must not arrive without their headers. */
+  needsHeaders = false
+  /** Bytes that have left in chunks. */
+  offset = 0
+  /** The number of the batch that completed it. 0: the member cannot have it. */
+  sequence = 0
+  /** What it adds to the size of the queue. */
+  costBytes = 0
+  #content: BatchWriter | Uint8Array
+
+  constructor(traffic: Traffic, content: BatchWriter | Uint8Array) {
+    this.traffic = traffic
+    this.#content = content
+  }
+
+  /** `undefined` once {@link bytes} was read. */
+  get writer(): BatchWriter | undefined {
+    return this.#content instanceof BatchWriter ? this.#content : undefined
+  }
+
+  /** The encoded frames. No frame can be added afterwards. */
+  get bytes(): Uint8Array {
+    if (this.#content instanceof BatchWriter) this.#content = this.#content.finish()
+    return this.#content
+  }
+
+  discard(): void {
+    this.#content = noBytes
+  }
+}
+
+/** What one batch carries of a segment. */
+export interface Part<Call> {
+  readonly segment: Segment<Call>
+  readonly bytes: Uint8Array
+  /** `undefined`: the part is the whole segment. */
+  readonly chunk: { readonly lane: number; readonly offset: number; readonly totalBytes: number } | undefined
+}
+
+/** How a frame is queued. */
+export interface Placement {
+  readonly traffic: Traffic
+  readonly isLate: boolean
+  readonly isStale: boolean
+  /** It gets a segment of its own, so that it can be withdrawn. */
+  readonly isAlone: boolean
+  /** The body is a sequence of encoded frames that never changes, so that many members can share it. */
+  readonly isShared: boolean
+}
+
+const noBytes = new Uint8Array(0)
+
+export class Outbox<Call> {
+  #queue = new Fifo<Segment<Call>>()
+  /** Created when first needed. */
+  #lanes: Fifo<Segment<Call>>[] | undefined
+  /** The segment that takes further frames. */
+  #open: Segment<Call> | undefined
+  #sizeBytes = 0
+  /** The first buffer of a segment: what the last batch has needed, so that steady traffic needs no second one. */
+  #segmentBytes = MIN_SEGMENT_BYTES
+  #freshBytes = 0
+  #freshCalls = 0
+  #segmentCount = 0
+  /** The queue and the lanes take turns. {@link LANE_COUNT} stands for the queue. */
+  #turn = LANE_COUNT
+
+  /** Memory of everything that is queued. */
+  get sizeBytes(): number {
+    return this.#sizeBytes
+  }
+
+  /** Bytes that were added since the last {@link take}. */
+  get freshBytes(): number {
+    return this.#freshBytes
+  }
+
+  /** Requests and replies among them. */
+  get freshCalls(): number {
+    return this.#freshCalls
+  }
+
+  get isEmpty(): boolean {
+    return this.#segmentCount === 0
+  }
+
+  add(frame: Frame, call: Call | undefined, placement: Placement): Segment<Call> {
+    const room = frameRoom(frame)
+    const isShared = placement.isShared && frame.kind === 'messages' && room > SEGMENT_BYTES
+    const needsHeaders = headersOf(frame)?.isRequired === true
+    if (this.#open?.needsHeaders !== needsHeaders) this.#open = undefined
+    const segment = isShared ? this.#push(frame.body, placement) : this.#segmentFor(room, placement)
+    segment.needsHeaders = needsHeaders
+    const { writer } = segment
+    const before = writer && writer.length > 0 ? writer.capacity : 0
+    writer?.write(frame)
+    if (call !== undefined) segment.calls.push(call)
+    const costBytes = (writer ? writer.capacity - before : room) + (call === undefined ? 0 : CALL_BYTES)
+    segment.costBytes += costBytes
+    this.#sizeBytes += costBytes
+    this.#freshBytes += room
+    if (placement.traffic === 'request' || placement.traffic === 'reply') this.#freshCalls++
+    return segment
+  }
+
+  /**
+   * Removes the content of the next batch.
+   *
+   * @param splits Whether the member understands chunks.
+   * @param isPaused Whether the member has paused messages.
+   */
+  take(splits: boolean, isPaused: boolean): Part<Call>[] | undefined {
+    if (this.#freshBytes > 0) this.#segmentBytes = Math.min(this.#freshBytes, MAX_FIRST_SEGMENT_BYTES)
+    this.#freshBytes = 0
+    this.#freshCalls = 0
+    // A second round serves the lanes to which the queue has just moved something.
+    for (let tried = 0; tried < 2 * (LANE_COUNT + 1) && !this.isEmpty; tried++) {
+      const lanes = this.#lanes
+      const turn = lanes ? (this.#turn + 1) % (LANE_COUNT + 1) : LANE_COUNT
+      this.#turn = turn
+      if (turn === MESSAGE_LANE && isPaused) continue
+      const parts =
+        turn === LANE_COUNT ? this.#takeQueued(splits, isPaused) : this.#takeOfLane(lanes![turn]!, turn, splits)
+      if (this.isEmpty) this.#lanes = undefined
+      if (parts.length > 0) return parts
+    }
+    return undefined
+  }
+
+  /** Visits every segment, and discards those for which `keeps` returns false. */
+  filter(keeps: (segment: Segment<Call>) => boolean): void {
+    const filtered = (segments: Fifo<Segment<Call>>): Fifo<Segment<Call>> => {
+      const kept = new Fifo<Segment<Call>>()
+      for (let segment = segments.shift(); segment; segment = segments.shift()) {
+        if (segment.bytes.length > 0 && !keeps(segment)) this.withdraw(segment)
+        if (segment.bytes.length > 0 || segment.offset > 0) kept.push(segment)
+        else this.#removed(segment)
+      }
+      return kept
+    }
+    this.#lanes = this.#lanes?.map(filtered)
+    this.#queue = filtered(this.#queue)
+  }
+
+  /** Frees a segment that has not left completely. If chunks of it have left, it remains as a marker that discards them at the member. */
+  withdraw(segment: Segment<Call>): void {
+    this.#sizeBytes -= segment.costBytes - SEGMENT_BYTES
+    segment.costBytes = SEGMENT_BYTES
+    segment.calls = []
+    segment.discard()
+  }
+
+  #segmentFor(room: number, placement: Placement): Segment<Call> {
+    const open = this.#open
+    const writer = open?.writer
+    const fits =
+      writer !== undefined &&
+      writer.length + room <= MAX_GATHERED_BYTES &&
+      open!.traffic === placement.traffic &&
+      open!.isLate === placement.isLate &&
+      open!.isStale === placement.isStale
+    if (fits && !placement.isAlone) return open!
+    const segment = this.#push(new BatchWriter(Math.max(room, placement.isAlone ? 0 : this.#segmentBytes)), placement)
+    this.#segmentBytes = MIN_SEGMENT_BYTES
+    segment.isAlone = placement.isAlone || room > MAX_GATHERED_BYTES
+    if (!segment.isAlone) this.#open = segment
+    return segment
+  }
+
+  #push(content: BatchWriter | Uint8Array, { traffic, isLate, isStale }: Placement): Segment<Call> {
+    const segment = new Segment<Call>(traffic, content)
+    segment.isLate = isLate
+    segment.isStale = isStale
+    segment.costBytes = SEGMENT_BYTES
+    this.#sizeBytes += SEGMENT_BYTES
+    this.#segmentCount++
+    this.#queue.push(segment)
+    this.#open = undefined
+    return segment
+  }
+
+  #takeQueued(splits: boolean, isPaused: boolean): Part<Call>[] {
+    const parts: Part<Call>[] = []
+    let sizeBytes = 0
+    for (let segment = this.#queue.first; segment; segment = this.#queue.first) {
+      const { bytes } = segment
+      const lane = this.#laneFor(segment, splits, isPaused)
+      if (lane === undefined && sizeBytes > 0 && sizeBytes + bytes.length > MAX_GATHERED_BYTES) break
+      this.#queue.shift()
+      if (lane) lane.push(segment)
+      else {
+        this.#removed(segment)
+        if (bytes.length > 0) parts.push({ segment, bytes, chunk: undefined })
+        sizeBytes += bytes.length
+      }
+    }
+    return parts
+  }
+
+  /** The lane in which a segment has to wait; `undefined` if it can leave now. */
+  #laneFor({ traffic, bytes }: Segment<Call>, splits: boolean, isPaused: boolean): Fifo<Segment<Call>> | undefined {
+    const own = traffic === 'store' ? STORE_LANE : isMessage(traffic) ? MESSAGE_LANE : undefined
+    const isBehind = own !== undefined && (this.#lanes?.[own]?.length ?? 0) > 0 // mutant: stay-behind-large
+    const isLarge = splits && bytes.length > MAX_GATHERED_BYTES // mutant: split-large
+    if (!isBehind && !isLarge && !(isPaused && own === MESSAGE_LANE)) return undefined
+    this.#lanes ??= Array.from({ length: LANE_COUNT }, () => new Fifo())
+    if (own !== undefined) return this.#lanes[own]
+    return this.#lanes.slice(STORE_LANE + 1).reduce((least, next) => (next.length < least.length ? next : least))
+  }
+
+  #takeOfLane(segments: Fifo<Segment<Call>>, lane: number, splits: boolean): Part<Call>[] {
+    const parts: Part<Call>[] = []
+    let sizeBytes = 0
+    for (let segment = segments.first; segment; segment = segments.first) {
+      const { bytes } = segment
+      if (sizeBytes > 0 && sizeBytes + bytes.length > MAX_GATHERED_BYTES) break
+      if (splits && (bytes.length > MAX_GATHERED_BYTES || segment.offset > 0)) {
+        const offset = Math.min(segment.offset, bytes.length)
+        segment.offset = Math.min(offset + MAX_GATHERED_BYTES, bytes.length)
+        const chunk = { lane, offset, totalBytes: bytes.length }
+        parts.push({ segment, bytes: bytes.subarray(offset, segment.offset), chunk })
+        if (segment.offset === bytes.length) this.#removed(segments.shift()!)
+        break
+      }
+      this.#removed(segments.shift()!)
+      if (bytes.length > 0) parts.push({ segment, bytes, chunk: undefined })
+      sizeBytes += bytes.length
+    }
+    return parts
+  }
+
+  #removed({ costBytes }: Segment<Call>): void {
+    this.#sizeBytes -= costBytes
+    this.#segmentCount--
+  }
+}
+
+/** Whether traffic is subject to the backpressure of the receiving application. */
+export const isMessage = (traffic: Traffic): boolean => traffic === 'message' || traffic === 'retained'
+
+/** Whether a part is the last one of its segment. */
+export const completes = ({ bytes, chunk }: Part<unknown>): boolean =>
+  chunk === undefined || chunk.offset + bytes.length === chunk.totalBytes

@@ -1,0 +1,114 @@
+/**
+ * Carries the packets of membership on open connections, where the transport would open a connection for each packet. A connection can
+ * fail silently, so the transport remains the fallback: it gets every packet that no healthy connection can take at once, and a copy of
+ * every probe or ack that is not acknowledged in time.
+ */
+import type { Lane } from '@hearsay/transport'
+import type { MessagingSystem } from '../system.ts'
+import type { Counters, PacketFallback } from '../telemetry/metrics.ts'
+import type { Call } from './call.ts'
+import type { PacketEndpoint } from './host.ts'
+
+/** The largest cluster in which connections are opened solely to carry membership packets. */
+export const MAX_FULLY_CONNECTED_MEMBERS = 33
+/** Minimum time between attempts to open a connection for packets to one member. */
+export const REDIAL_MS = 10_000
+/** The same after a member has answered without agreeing to carry packets. It may be replaced by a newer program. */
+export const REDIAL_UNSUPPORTED_MS = 600_000
+/** Share of the probe timeout after which an unacknowledged probe or ack is resent. Both can be resent within one probe. */
+const RESEND_SHARE = 0.5
+
+/** What the carrier needs of the connections of its member. */
+export interface CarrierConnections {
+  /** The name of the local member. */
+  readonly name: string
+  readonly system: MessagingSystem
+  readonly counters: Counters
+  /** Why a packet cannot go on a connection now; `undefined` if it can. */
+  fallbackReason(member: string, to: string, sizeBytes: number): PacketFallback | undefined
+  /** Writes a packet at once. With a `call`, the member is asked to acknowledge it. */
+  write(member: string, packet: Uint8Array, call: Call | undefined): void
+  /** Opens a connection, unless one is open or being opened. */
+  open(member: string): void
+}
+
+export class PacketCarrier {
+  readonly #connections: CarrierConnections
+  readonly #endpoint: PacketEndpoint
+  /** The earliest time of the next attempt to connect, for live members that were dialled. */
+  readonly #dialAtMs = new Map<string, number>()
+  #isClosed = false
+
+  constructor(connections: CarrierConnections, endpoint: PacketEndpoint) {
+    this.#connections = connections
+    this.#endpoint = endpoint
+  }
+
+  /** Returns false to leave the packet to the transport. */
+  send(member: string, to: string, packet: Uint8Array, lane: Lane): boolean {
+    if (this.#isClosed) return false
+    const connections = this.#connections
+    const reason = connections.fallbackReason(member, to, packet.length)
+    if (reason !== undefined) {
+      connections.counters.packetFallback(reason)
+      if (reason === 'no-connection') this.#dialIfDue(member)
+      return false
+    }
+    connections.counters.packetsSent++
+    // Gossip is never resent: it is redundant already, and an unreliable message of the application must not arrive twice.
+    connections.write(member, packet, lane === 'probe' ? this.#resendUnlessAcknowledged(to, packet) : undefined)
+    return true
+  }
+
+  /** A packet arrived from the member at `from`. `packet` is lent for the call. */
+  receive(from: string, packet: Uint8Array): void {
+    this.#connections.counters.packetsReceived++
+    this.#endpoint.receive(from, new Uint8Array(packet))
+  }
+
+  /** A member answered a dial, and speaks only memberlist's protocol. */
+  unsupported(member: string): void {
+    if (this.#dialAtMs.has(member)) this.#dialAtMs.set(member, this.#connections.system.now() + REDIAL_UNSUPPORTED_MS)
+  }
+
+  /** A member has joined, failed or left. */
+  forget(member: string): void {
+    this.#dialAtMs.delete(member)
+  }
+
+  close(): void {
+    this.#isClosed = true
+  }
+
+  #dialIfDue(member: string): void {
+    const { name, system } = this.#connections
+    // Packets flow both ways, so one side is enough, and the pair does not end up with two connections.
+    if (member < name || this.#endpoint.memberCount() > MAX_FULLY_CONNECTED_MEMBERS) return
+    const now = system.now()
+    if (now < (this.#dialAtMs.get(member) ?? now)) return
+    this.#dialAtMs.set(member, now + REDIAL_MS)
+    this.#connections.open(member)
+  }
+
+  /** A call that resends a packet through the transport when the connection is lost, or its acknowledgement is late. */
+  #resendUnlessAcknowledged(to: string, packet: Uint8Array): Call {
+    const { system, counters } = this.#connections
+    let isSettled = false
+    const settle = (): void => {
+      isSettled = true
+      disarm()
+    }
+    const resend = (reason: PacketFallback): void => {
+      if (isSettled) return
+      settle()
+      if (this.#isClosed) return
+      counters.packetFallback(reason)
+      this.#endpoint.resend(to, packet) // mutant: resend-probe
+    }
+    // Timers run before sockets are read, and the acknowledgement may be waiting there.
+    const disarm = system.arm(RESEND_SHARE * this.#endpoint.probeTimeoutMs, () =>
+      system.afterIo(() => resend('unacknowledged')),
+    )
+    return { resolve: settle, reject: () => resend('connection-lost') }
+  }
+}

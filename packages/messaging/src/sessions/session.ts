@@ -1,0 +1,218 @@
+/**
+ * What two processes have sent each other. A resumable session outlives its connections: batches are numbered and kept until they are
+ * acknowledged, a new connection retransmits them, and the receiver skips those that it has. With a release that has no sessions, each
+ * connection has one of its own, which ends with it.
+ */
+import { Fifo } from '@hearsay/runtime'
+import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from '../wire/frames.ts'
+import { IdTable } from './id-table.ts'
+import { completes, Outbox, type Part, type Placement, Segment } from './outbox.ts'
+import { Reassembly } from './reassembly.ts'
+
+/** A batch that was written and is not acknowledged. */
+export interface Batch<Call> {
+  readonly sequence: number
+  parts: readonly Part<Call>[]
+  readonly sizeBytes: number
+}
+
+/** The frames of a batch that are handed on, and how many are not. */
+export interface Accepted {
+  readonly frames: readonly ReceivedFrame[]
+  readonly strayAnswers: number
+  readonly repeatedRequests: number
+}
+
+const gapPlacement: Placement = { traffic: 'retained', isLate: false, isStale: true, isAlone: true, isShared: false }
+
+export class Session<Call> {
+  readonly member: string
+  readonly outbox = new Outbox<Call>()
+  isResumable = false
+  /** Whether the other side accepts headers on requests. */
+  hasHeaders = false
+  /** Whether the other side discards store frames. */
+  lacksStore = false
+  /** The address of the other side of the last connection that brought something. */
+  address = ''
+  /** Requests of this member that have no answer yet, with the segments that carry them. */
+  readonly asked = new IdTable<Segment<Call>>()
+  /** Requests of the other member that are being answered. */
+  readonly answering = new IdTable<true>()
+  /** The number of the last batch that was received. */
+  received = 0
+  /** Sent before the next frame. */
+  notice: NoticeFrame | undefined
+  #inFlight = new Fifo<Batch<Call>>()
+  #reassembly: Reassembly | undefined
+  /** A gap that no broadcast has followed yet. */
+  #lastGap: Segment<Call> | undefined
+
+  constructor(member: string) {
+    this.member = member
+  }
+
+  /** Whether anything is queued or unacknowledged. */
+  get hasPendingData(): boolean {
+    return !this.outbox.isEmpty || this.#inFlight.length > 0 || this.notice !== undefined
+  }
+
+  /** Whether nothing is in progress in either direction. */
+  get isQuiet(): boolean {
+    return !this.hasPendingData && this.asked.size === 0 && this.answering.size === 0
+  }
+
+  /** Memory of the large frames that have arrived in part. */
+  get unfinishedBytes(): number {
+    return this.#reassembly?.sizeBytes ?? 0
+  }
+
+  add(frame: Frame, call: Call | undefined, placement: Placement): void {
+    const segment = this.outbox.add(frame, call, placement)
+    if (placement.traffic === 'request') this.asked.add((frame as { readonly id: number }).id, segment)
+    else if (placement.traffic === 'retained') this.#lastGap = undefined
+  }
+
+  /** Tells the member, in order with its messages, that broadcasts were discarded. */
+  addGap(): void {
+    const isQueued = this.#lastGap?.sequence === 0 && this.#lastGap.bytes.length > 0
+    if (!isQueued) this.#lastGap = this.outbox.add({ kind: 'gap' }, undefined, gapPlacement)
+  }
+
+  addNotice({ resetAt, deadIncarnation }: Partial<NoticeFrame>): void {
+    if (!this.isResumable) return
+    this.notice = {
+      kind: 'notice',
+      resetAt: resetAt ?? this.notice?.resetAt,
+      deadIncarnation: deadIncarnation ?? this.notice?.deadIncarnation,
+    }
+  }
+
+  /** Moves the next batch from the queue into flight. `sequence` must be greater than that of every batch before. */
+  nextBatch(sequence: number, isPaused: boolean): Batch<Call> | undefined {
+    const parts = this.notice ? this.#takeNotice(this.notice) : this.outbox.take(this.isResumable, isPaused)
+    if (parts === undefined) return undefined
+    let sizeBytes = 0
+    for (const part of parts) {
+      sizeBytes += part.bytes.length
+      if (completes(part)) part.segment.sequence = sequence
+    }
+    const batch = { sequence, parts, sizeBytes }
+    this.#inFlight.push(batch)
+    return batch
+  }
+
+  /** The batches that a new connection has to retransmit, oldest first. */
+  inFlight(): readonly Batch<Call>[] {
+    const batches: Batch<Call>[] = []
+    for (let batch = this.#inFlight.shift(); batch; batch = this.#inFlight.shift()) batches.push(batch)
+    for (const batch of batches) this.#inFlight.push(batch)
+    return batches
+  }
+
+  /** The member has every batch up to `sequence`. Returns the calls that waited for them. */
+  acknowledged(sequence: number): readonly Call[] {
+    const calls: Call[] = []
+    while ((this.#inFlight.first?.sequence ?? Number.POSITIVE_INFINITY) <= sequence)
+      for (const part of this.#inFlight.shift()!.parts) {
+        if (!completes(part)) continue
+        const { segment } = part
+        for (const call of segment.calls) calls.push(call)
+        // A request refers to its segment until it is answered.
+        segment.calls.length = 0
+        segment.discard()
+      }
+    return calls
+  }
+
+  /** Visits every segment that is queued or unacknowledged once, oldest first, and discards those for which `keeps` returns false. */
+  filter(keeps: (segment: Segment<Call>) => boolean): void {
+    const decisions = new Map<Segment<Call>, boolean>()
+    const decide = (segment: Segment<Call>): boolean => {
+      if (!decisions.has(segment)) decisions.set(segment, segment.traffic === 'notice' || keeps(segment))
+      return decisions.get(segment)!
+    }
+    const batches = this.inFlight()
+    this.#inFlight = new Fifo()
+    for (const batch of batches) {
+      batch.parts = batch.parts.filter(({ segment }) => decide(segment))
+      if (batch.parts.length > 0) this.#inFlight.push(batch)
+    }
+    this.outbox.filter(decide)
+  }
+
+  /** Whether any segment that is queued or unacknowledged passes a test. */
+  has(test: (segment: Segment<Call>) => boolean): boolean {
+    let isFound = false
+    this.filter((segment) => {
+      isFound ||= test(segment)
+      return true
+    })
+    return isFound
+  }
+
+  /** Whether anything was queued during the last attempt to connect. The next attempt is its own. */
+  takeLate(): boolean {
+    let isFound = false
+    this.filter((segment) => {
+      isFound ||= segment.isLate && !segment.isStale
+      segment.isLate = false
+      return true
+    })
+    return isFound
+  }
+
+  /** Forgets the process at the other side. What is still queued goes to the next one. */
+  restart(): void {
+    this.#inFlight = new Fifo()
+    this.received = 0
+    this.notice = undefined
+    this.#lastGap = undefined
+    this.discardUnfinished()
+  }
+
+  discardUnfinished(): void {
+    this.#reassembly = undefined
+  }
+
+  /**
+   * Reassembles large frames, and notes which requests begin and end. Leaves out answers that nobody waits for, and requests that are being
+   * answered already. `undefined`: a chunk is malformed, and no request has begun or ended.
+   */
+  accept(read: readonly (ReceivedFrame | ChunkFrame)[]): Accepted | undefined {
+    const whole = read.some(isChunk) ? this.#reassemble(read) : (read as readonly ReceivedFrame[])
+    if (whole === undefined) return undefined
+    const frames: ReceivedFrame[] = []
+    let strayAnswers = 0
+    let repeatedRequests = 0
+    for (const frame of whole) {
+      const isRequest = frame.kind === 'request' && frame.id !== 0
+      if ((frame.kind === 'answer' || frame.kind === 'failure') && !this.asked.delete(frame.id)) strayAnswers++
+      else if (isRequest && this.answering.has(frame.id)) repeatedRequests++
+      else {
+        if (isRequest) this.answering.add(frame.id, true)
+        frames.push(frame)
+      }
+    }
+    return { frames, strayAnswers, repeatedRequests }
+  }
+
+  #reassemble(read: readonly (ReceivedFrame | ChunkFrame)[]): readonly ReceivedFrame[] | undefined {
+    this.#reassembly ??= new Reassembly()
+    const frames: ReceivedFrame[] = []
+    for (const frame of read) {
+      const whole = isChunk(frame) ? this.#reassembly.add(frame) : [frame]
+      if (whole === undefined) return undefined
+      for (const each of whole) frames.push(each)
+    }
+    return frames
+  }
+
+  #takeNotice(notice: NoticeFrame): Part<Call>[] {
+    this.notice = undefined
+    const bytes = encodeFrame(notice)
+    return [{ segment: new Segment('notice', bytes), bytes, chunk: undefined }]
+  }
+}
+
+const isChunk = (frame: ReceivedFrame | ChunkFrame): frame is ChunkFrame => frame.kind === 'chunk'

@@ -1,0 +1,213 @@
+/** The streams under the connections of one member: it dials and accepts them, and seals and opens their batches. */
+import { concatBytes } from '@hearsay/encoding'
+import { Fifo } from '@hearsay/runtime'
+import type { TransportStream } from '@hearsay/transport'
+import type { MessagingSystem } from '../system.ts'
+import type { Counters } from '../telemetry/metrics.ts'
+import { BatchReader, BatchSealer } from '../wire/batches.ts'
+import {
+  carriesPackets,
+  Handshake,
+  hasClocks,
+  hasHeaders,
+  hasSessions,
+  isHello,
+  lacksStore,
+  runOf,
+} from '../wire/handshake.ts'
+import type { MemberConnection, MessagingHost } from './host.ts'
+import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
+
+/** Memory for partially received batches, across all connections. Above it, the connection with the largest batch is closed. */
+export const MAX_UNFINISHED_BYTES = 256 * 1024 * 1024
+/** Concurrent dials for a broadcast. The remaining members are dialled as slots free up. */
+export const MAX_BROADCAST_DIALS = 64
+
+/** A finished connection is broken off when the other side does not finish it, too. */
+const FINISH_MS = 10_000
+
+interface Open {
+  readonly stream: TransportStream
+  readonly sealer: BatchSealer
+  readonly reader: BatchReader
+  /** Of the reader, as counted in the sum of all. */
+  heldBytes: number
+}
+
+type Dial = Extract<ConnectionsEffect<never>, { readonly kind: 'connect' }>
+
+export interface StreamsOptions {
+  readonly host: MessagingHost
+  readonly system: MessagingSystem
+  readonly counters: Counters
+  readonly carriesPackets: boolean
+  readonly lacksStore: boolean
+  input(input: ConnectionsInput<never>): void
+  /** `remote`: the address of the other side. */
+  onBatch(connection: number, bytes: Uint8Array, remote: string): void
+  /** A member has answered, and speaks only memberlist's protocol. */
+  onUnsupported(member: string): void
+}
+
+export class Streams {
+  readonly #options: StreamsOptions
+  readonly #handshake: Handshake
+  readonly #open = new Map<number, Open>()
+  /** Streams that are finished here, and how to cancel their timers. */
+  readonly #finishing = new Map<TransportStream, () => void>()
+  readonly #waitingDials = new Fifo<Dial>()
+  #broadcastDials = 0
+  #lastId = 0
+  #heldBytes = 0
+  #isClosed = false
+
+  constructor(options: StreamsOptions) {
+    this.#options = options
+    this.#handshake = new Handshake(options)
+    options.host.acceptConnections({
+      answer: (_member, hello) => (this.#isClosed || !isHello(hello) ? undefined : this.#handshake.newHello()),
+      opened: (connection) => this.#opened(connection),
+    })
+  }
+
+  offerClocks(): void {
+    this.#handshake.offerClocks()
+  }
+
+  connect(dial: Dial): void {
+    if (!dial.isForBroadcast) return void this.#dial(dial)
+    this.#waitingDials.push(dial)
+    if (this.#broadcastDials < MAX_BROADCAST_DIALS) void this.#dialWaiting()
+  }
+
+  write(id: number, batches: readonly Uint8Array[]): void {
+    const open = this.#open.get(id)
+    if (!open) return
+    for (const frames of batches) {
+      const batch = open.sealer.seal(frames)
+      this.#options.counters.bytesSent += batch.length
+      open.stream.write(batch)
+    }
+  }
+
+  /** Closes a stream when everything is written (`idle`), or at once. */
+  end(id: number, reason: CloseReason): void {
+    const stream = this.#forget(id)?.stream
+    if (!stream) return
+    if (reason === 'idle') return this.#finish(stream)
+    if (!this.#isClosed) this.#options.counters.drop(`connection-${reason}`)
+    stream.destroy()
+  }
+
+  /** Opens no more streams. Those that are open are ended one by one. */
+  close(): void {
+    this.#isClosed = true
+    for (const stream of this.#finishing.keys()) stream.destroy()
+  }
+
+  async #dialWaiting(): Promise<void> {
+    this.#broadcastDials++
+    for (let dial = this.#waitingDials.shift(); dial && !this.#isClosed; dial = this.#waitingDials.shift())
+      await this.#dial(dial)
+    this.#broadcastDials--
+  }
+
+  async #dial({ member, attempt }: Dial): Promise<void> {
+    const { host, input, onUnsupported } = this.#options
+    const notOpened = (problem: NotOpened, detail: string): void =>
+      input({ kind: 'not-opened', member, attempt, problem, detail })
+    try {
+      const connection = await host.connect(member, this.#handshake.newHello())
+      if (connection && isHello(connection.hello)) return this.#opened(connection, attempt)
+      connection?.stream.destroy()
+      onUnsupported(member)
+      notOpened('memberlist-only', '')
+    } catch (error) {
+      const { code, message } = Object(error) as NodeJS.ErrnoException
+      notOpened(code === 'UNKNOWN_MEMBER' ? 'unknown-member' : 'unreachable', message)
+    }
+  }
+
+  /** `attempt`: it was begun here. */
+  #opened(connection: MemberConnection, attempt?: number): void {
+    const { host, counters, input, onBatch } = this.#options
+    const { member, address, hello, ownHello, label = host.label, stream } = connection
+    if (this.#isClosed) return stream.destroy()
+    const id = ++this.#lastId
+    const isDialler = attempt !== undefined
+    const hellos = isDialler ? [ownHello, hello] : [hello, ownHello]
+    const sealing = { label, encryption: host.encryption, connection: concatBytes(hellos), isDialler }
+    const open: Open = { stream, sealer: new BatchSealer(sealing), reader: new BatchReader(sealing), heldBytes: 0 }
+    this.#open.set(id, open)
+    input({
+      kind: 'opened',
+      connection: id,
+      member,
+      run: runOf(hello),
+      attempt,
+      packetAddress: this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
+      hasSessions: hasSessions(hello) && hasSessions(ownHello),
+      hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
+      lacksStore: lacksStore(hello),
+      hasClocks: hasClocks(hello) && hasClocks(ownHello),
+    })
+    const { remote } = stream
+    const take = (bytes: Uint8Array): void => onBatch(id, bytes, remote)
+    stream.receive({
+      onData: (chunk) => {
+        if (!this.#open.has(id)) return
+        counters.bytesReceived += chunk.length
+        const problem = open.reader.read(chunk, take)
+        // What was read may have ended the connection.
+        if (!this.#open.has(id)) return
+        this.#heldBytes += open.reader.heldBytes - open.heldBytes
+        open.heldBytes = open.reader.heldBytes
+        if (problem) this.#breakOff(id, problem)
+        else if (this.#heldBytes > MAX_UNFINISHED_BYTES) this.#breakOffLargest()
+      },
+      onEnd: () => {
+        this.#lost(id)
+        this.#finish(stream)
+      },
+      onClose: () => {
+        this.#lost(id)
+        this.#finishing.get(stream)?.()
+        this.#finishing.delete(stream)
+      },
+    })
+  }
+
+  #lost(id: number): void {
+    const open = this.#forget(id)
+    if (!open) return
+    if (open.heldBytes > 0) this.#options.counters.drop('batch-unfinished')
+    this.#options.input({ kind: 'closed', connection: id })
+  }
+
+  #forget(id: number): Open | undefined {
+    const open = this.#open.get(id)
+    this.#heldBytes -= open?.heldBytes ?? 0
+    this.#open.delete(id)
+    return open
+  }
+
+  #breakOff(id: number, reason: string): void {
+    this.#options.counters.drop(reason)
+    const { stream } = this.#open.get(id)!
+    this.#lost(id)
+    stream.destroy()
+  }
+
+  #breakOffLargest(): void {
+    const [first, ...others] = this.#open
+    const [id] = others.reduce((most, next) => (next[1].heldBytes > most[1].heldBytes ? next : most), first!)
+    this.#breakOff(id, 'too-many-unfinished-bytes')
+  }
+
+  #finish(stream: TransportStream): void {
+    if (this.#finishing.has(stream)) return
+    const disarm = this.#options.system.arm(FINISH_MS, () => stream.destroy())
+    this.#finishing.set(stream, disarm)
+    stream.end()
+  }
+}

@@ -1,0 +1,62 @@
+/** Converts between the values of an application and the bodies of messages. */
+import { isUint8Array } from 'node:util/types'
+import {
+  decodeData,
+  decodeDataRange,
+  encodeData,
+  encodePooledData,
+  type InvalidData,
+} from '@hearsay/encoding/plain-data'
+import { MessagingError } from '../errors.ts'
+import { Format } from './frames.ts'
+
+const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
+/** The cause has the code with which the store refuses the same value. It tells a bad body from other invalid arguments. */
+const invalidArgument: InvalidData = (message) =>
+  new MessagingError('INVALID_ARGUMENT', message, {
+    cause: Object.assign(new Error(message), { code: 'VALUE_INVALID' }),
+  })
+const unreadable: InvalidData = (message) => new MessagingError('ANSWER_INVALID', message)
+
+/** Whether a body is sent as it is: a `Uint8Array` of any realm. Jest, for one, runs each test file in a realm of its own. */
+export const isBytes = (body: unknown): body is Uint8Array => isUint8Array(body)
+
+/**
+ * Encodes a message body: bytes are passed through, and plain data is encoded as MessagePack. Throws INVALID_ARGUMENT for any other value except `undefined`.
+ *
+ * @param what The name of the value in that error.
+ */
+export function encodeBody(value: unknown, what = 'body'): Body {
+  if (value instanceof Uint8Array) return { format: Format.bytes, bytes: value }
+  if (isBytes(value)) return encodeBody(new Uint8Array(value.buffer, value.byteOffset, value.length))
+  return value === undefined ? nothing : { format: Format.data, bytes: encodeData(value, what, invalidArgument) }
+}
+
+/**
+ * As {@link encodeBody}, in half the time. Small bodies share a buffer of 8 KiB, which each of them keeps in memory and exposes. So it is
+ * for a body that is copied into a batch soon.
+ */
+export function encodePooledBody(value: unknown, what = 'body'): Body {
+  if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)
+  return { format: Format.data, bytes: encodePooledData(value, what, invalidArgument) }
+}
+
+/** Decodes a body produced by {@link encodeBody}. Bytes are not copied. Throws ANSWER_INVALID for a malformed body. */
+export function decodeBody({ format, bytes }: Body): unknown {
+  if (format === Format.nothing) return undefined
+  if (format === Format.bytes) return bytes
+  if (format === Format.data) return decodeData(bytes, unreadable)
+  throw unreadable(`the body has an unknown format (${format}). The sender runs a newer release; upgrade this member.`)
+}
+
+/** As {@link decodeBody}, for a body between two offsets. */
+export const decodeBodyAt = (format: number, bytes: Uint8Array, start: number, end: number): unknown =>
+  format === Format.data
+    ? decodeDataRange(bytes, start, end, unreadable)
+    : decodeBody({ format, bytes: bytes.subarray(start, end) })
+
+/** An encoded body: its bytes and their `Format`. */
+export interface Body {
+  readonly format: number
+  readonly bytes: Uint8Array
+}

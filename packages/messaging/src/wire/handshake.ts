@@ -1,0 +1,57 @@
+/** The handshake has the version of what travels on a connection, a random name of the process, a random part of the encryption, and optional features. */
+import { concatBytes, toHex } from '@hearsay/encoding'
+import { randomBytes } from '../system.ts'
+
+const VERSION = 1
+const RUN_BYTES = 8
+const HELLO_BYTES = 1 + RUN_BYTES + 16
+
+/** Flags in the byte of features, which follows the other fields. A hello without that byte offers none. */
+const CARRIES_PACKETS = 1
+const HAS_SESSIONS = 2
+const HAS_HEADERS = 4
+/** Negative, because releases without this flag do have a store. */
+const LACKS_STORE = 8
+const HAS_CLOCKS = 16
+
+/** The side of this process. */
+export class Handshake {
+  readonly #run = randomBytes(RUN_BYTES)
+  readonly #features: Uint8Array
+
+  constructor({ carriesPackets, lacksStore }: { readonly carriesPackets: boolean; readonly lacksStore: boolean }) {
+    this.#features = Uint8Array.of(
+      HAS_SESSIONS | HAS_HEADERS | (carriesPackets ? CARRIES_PACKETS : 0) | (lacksStore ? LACKS_STORE : 0),
+    )
+  }
+
+  /** Offers clock frames on later connections. */
+  offerClocks(): void {
+    this.#features[0]! |= HAS_CLOCKS
+  }
+
+  newHello(): Uint8Array {
+    return concatBytes([Uint8Array.of(VERSION), this.#run, randomBytes(HELLO_BYTES - 1 - RUN_BYTES), this.#features])
+  }
+}
+
+export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && hello.length >= HELLO_BYTES
+
+/** Whether the sender of a hello accepts packet frames. */
+export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & CARRIES_PACKETS) !== 0
+
+/** Whether the sender of a hello resumes its session on a new connection. */
+export const hasSessions = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_SESSIONS) !== 0
+
+/** Whether the sender of a hello accepts headers on requests. They require sessions. */
+export const hasHeaders = (hello: Uint8Array): boolean =>
+  hasSessions(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_HEADERS) !== 0
+
+/** Whether the sender of a hello discards store frames. */
+export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & LACKS_STORE) !== 0
+
+/** Whether the sender of a hello responds to clock frames. */
+export const hasClocks = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_CLOCKS) !== 0
+
+/** Names the process that sent it. */
+export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))
