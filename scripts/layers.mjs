@@ -1,5 +1,5 @@
-// The layering rules of docs/architecture.md, as a check: imports point only where they may, no package reads clock,
-// chance or network outside its system and socket files, every index.ts is a list of re-exports, and the apps stay thin.
+// Checks the layering rules of docs/architecture.md: imports point only where they may and form no cycle at run time, only system
+// and socket files use clocks, randomness or the network, every index.ts is a list of re-exports, and the apps stay thin.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -59,6 +59,15 @@ const layers = {
   'apps/demo': { node: 'any', admin: 'any', transport: 'any' },
 }
 
+/**
+ * The folders of a package, lowest first. A file may import, types included, from its own folder, from lower ones, and from the files
+ * directly in `src`. Of those, only the entry points may import from a folder.
+ */
+const folders = {
+  'packages/messaging': ['wire', 'telemetry', 'sessions', 'calls', 'clocks', 'topics', 'presence', 'node'],
+}
+const isEntryPoint = (file) => /\/src\/(index|internal)\.ts$/.test(file)
+
 /** Files that touch the process: sockets, the driver with Node's clock, the system.ts of a package, the listener of node:http, and the
  * requests to Kubernetes, whose client offers no watch without an import. */
 const touchesProcess = (file) =>
@@ -80,6 +89,8 @@ const maxLines = { 'apps/node': 2000, 'apps/daemon': 1200 }
 const ownTiming = /\.(arm|random)\(|\b(pause|backoff|sleep|randomUUID|randomBytes|randomInt|getRandomValues)\(/
 
 const problems = []
+/** For each source file, the files of its package that it loads at run time. */
+const loads = new Map()
 for (const [place, limit] of Object.entries(maxLines)) {
   let count = 0
   for (const path of sources(join(root, place, 'src'))) {
@@ -93,6 +104,7 @@ for (const [place, limit] of Object.entries(maxLines)) {
 }
 for (const [place, allowed] of Object.entries(layers))
   for (const file of sources(join(root, place, 'src'))) check(place, allowed, file)
+for (const cycle of cycles(loads)) problems.push(`import cycle at run time: ${cycle.join(' → ')}`)
 
 if (problems.length > 0) {
   for (const problem of problems) console.error(problem)
@@ -104,7 +116,13 @@ console.log('layers: all imports point as drawn')
 function check(place, allowed, path) {
   const file = relative(root, path)
   const text = readFileSync(path, 'utf8')
+  loads.set(file, [])
   for (const { module, typeOnly, names } of imports(text)) {
+    if (/^\.\.?\//.test(module)) {
+      const target = join(file, '..', module)
+      if (!typeOnly) loads.get(file).push(target)
+      checkFolders(place, file, target)
+    }
     const ours = /^@hearsay\/([a-z-]+)/.exec(module)?.[1]
     if (ours && ours !== place.split('/')[1]) {
       const rule = ours === 'runtime' ? 'any' : allowed[ours]
@@ -133,6 +151,27 @@ function check(place, allowed, path) {
     )
     if (rest.trim() !== '') problems.push(`${file}: holds more than re-exports: ${rest.trim().split('\n')[0]}`)
   }
+}
+
+function checkFolders(place, file, target) {
+  const order = folders[place]
+  if (!order || isEntryPoint(file)) return
+  const [from, to] = [file, target].map((each) => /\/src\/([^/]+)\//.exec(each)?.[1])
+  if (from !== undefined && !order.includes(from)) problems.push(`${file}: add ${from} to the folders of ${place}`)
+  else if (order.indexOf(to) > order.indexOf(from))
+    problems.push(`${file}: may not import from a higher folder: ${target}`)
+}
+
+/** Yields one cycle for each back edge of a depth-first search. */
+function* cycles(graph) {
+  const visited = new Set()
+  function* visit(file, path) {
+    if (path.includes(file)) yield [...path.slice(path.indexOf(file)), file]
+    if (visited.has(file)) return
+    visited.add(file)
+    for (const next of graph.get(file) ?? []) yield* visit(next, [...path, file])
+  }
+  for (const file of graph.keys()) yield* visit(file, [])
 }
 
 function* imports(text) {
