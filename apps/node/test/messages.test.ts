@@ -193,7 +193,11 @@ it('the owner of a key is asked, and the next one when it is gone', async () => 
   for (const node of nodes) node.handle('who', (key) => `${key} at ${node.name}`)
   await soon(() => expect(rings.map((ring) => ring.working().length)).toEqual([3, 3, 3]))
   const [ring] = rings
-  const keys = Array.from({ length: 20 }, (_, index) => `job ${index}`)
+  // Tokens are random, so a fixed list of keys can miss a member.
+  const candidates = Array.from({ length: 10_000 }, (_, index) => `job ${index}`)
+  const keys = nodes.flatMap(({ name }) =>
+    candidates.filter((key) => ring!.owner(key)!.instance.id === name).slice(0, 7),
+  )
   const owners = keys.map((key) => ring!.owner(key)!.instance.id)
   expect(new Set(owners).size).toBe(3)
   const answers = await Promise.all(keys.map((key) => ring!.request(key, 'who', key)))

@@ -51,7 +51,7 @@ describe('a cluster', () => {
     await a!.ring('workers').join({ tokens: 64 })
     await b!.ring('workers').join({ tokens: 64 })
     const owners = (node: HearsayNode) =>
-      Array.from({ length: 50 }, (_, job) => node.ring('workers').owner(`job-${job}`)?.instance.id)
+      Array.from({ length: 500 }, (_, job) => node.ring('workers').owner(`job-${job}`)?.instance.id)
     await soon(() => {
       expect(new Set(owners(a!))).toEqual(new Set(['a', 'b']))
       expect(owners(b!)).toEqual(owners(a!))

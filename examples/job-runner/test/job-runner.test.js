@@ -11,6 +11,8 @@ import { doubleRuns, merged, quietTimes, runsOf } from '../src/check-log.js'
 const home = join(import.meta.dirname, '..')
 const bundle = join(home, 'node_modules', '.cache', `bundle-${process.pid}`)
 const workers = []
+/** Tokens are random. With this many jobs, a worker gets none in less than one run of a million. */
+const JOBS = 70
 
 beforeAll(() => {
   const tsup = join(home, 'node_modules', 'tsup', 'dist', 'cli-default.js')
@@ -23,7 +25,7 @@ afterAll(() => {
 
 /** Starts a worker and waits until it has joined the ring. */
 async function start(name, ...options) {
-  const child = spawn(process.execPath, [join(bundle, 'worker.js'), '--name', name, ...options])
+  const child = spawn(process.execPath, [join(bundle, 'worker.js'), '--name', name, '--jobs', `${JOBS}`, ...options])
   const worker = { name, child, log: '', errors: '' }
   workers.push(worker)
   child.stdout.on('data', (chunk) => {
@@ -64,7 +66,7 @@ it('runs each job on its owner, after a kill and a leave as well, and never twic
   const quiet = () => quietTimes(log()).find(([from, to]) => from > complete && to > from + 500)
   await expect.poll(quiet, { timeout: 60_000 }).toBeDefined()
   const settled = quiet()[0]
-  await expect.poll(() => jobsSince(settled).size, { timeout: 30_000 }).toBe(30)
+  await expect.poll(() => jobsSince(settled).size, { timeout: 30_000 }).toBe(JOBS)
   expect([...ownersSince(settled)].sort()).toEqual(['a', 'b', 'c'])
 
   // Any process can ask for a run, and the owner does it.
@@ -92,7 +94,7 @@ it('runs each job on its owner, after a kill and a leave as well, and never twic
   expect(await b.ended).toBe(0)
   await expect
     .poll(() => runsSince(leftAt).filter(({ by }) => by === 'a').length, { timeout: 30_000 })
-    .toBeGreaterThan(60)
+    .toBeGreaterThan(2 * JOBS)
 
   const entries = log()
   expect(doubleRuns(entries)).toEqual([])
