@@ -55,11 +55,21 @@ describe('the page of a ring', () => {
     })
   })
 
-  it('removes a healthy instance only by force, and answers 302', async () => {
+  it('refuses a healthy instance when the form is sent with its box unticked', async () => {
     const { call, ids } = await withRing()
-    expect(await (await call('/rings/collectors%2Fring')).text()).toContain('value="alive"')
-    expect((await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive' })).status).toBe(409)
-    const posted = await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive&force=true' })
+    const page = await (await call('/rings/collectors%2Fring')).text()
+    expect(page).toContain('<input type="hidden" name="force" value="false"><button name="forget" value="alive"')
+    const posted = await call('/rings/collectors%2Fring', { method: 'POST', body: 'force=false&forget=alive' })
+    expect([posted.status, await problemType(posted)]).toEqual([409, 'instance-healthy'])
+    expect(await ids()).toContain('alive')
+  })
+
+  it.each([
+    ['the form with its box ticked', 'force=false&forget=alive&force=true'],
+    ['a script that sends no force', 'forget=alive'],
+  ])('removes a healthy instance for %s, and answers 302', async (_, body) => {
+    const { call, ids } = await withRing()
+    const posted = await call('/rings/collectors%2Fring', { method: 'POST', body })
     expect([posted.status, posted.headers.get('location')]).toEqual([302, '#'])
     expect(await ids()).toEqual(['reading', 'silent'])
     const again = await call('/rings/collectors%2Fring', { method: 'POST', body: 'forget=alive' })

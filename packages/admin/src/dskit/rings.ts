@@ -60,11 +60,15 @@ ${table(
   })
 }
 
-/** Unlike dskit's page, this one removes a running instance only with `force=true`. */
+/**
+ * The page's form sends `force=false`, and also `force=true` if its box is ticked. A script that sends no `force` removes any instance, as
+ * on dskit's page and in earlier releases.
+ */
 async function forget(node: AdminNode, key: string, form: URLSearchParams, log: ForgetLog): Promise<void> {
   const id = form.get('forget')
   if (!id) throw new ProblemError('request-invalid', 'POST needs the form value forget=ID')
-  await forgetInstance(node, key, id, form.get('force') === 'true', log)
+  const force = !form.has('force') || form.getAll('force').includes('true')
+  await forgetInstance(node, key, id, force, log)
 }
 
 const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
@@ -81,7 +85,7 @@ const row = (instance: InstanceView, share: OwnershipShare | undefined) => {
     timestamp,
     instance.tokens.length,
     `${Number(((share?.zone ?? 0) * 100).toPrecision(3))}%`,
-    html`<form method="post"><button name="forget" value="${id}">Forget</button> <label><input type="checkbox" name="force" value="true"> even if running</label></form>`,
+    html`<form method="post"><input type="hidden" name="force" value="false"><button name="forget" value="${id}">Forget</button> <label><input type="checkbox" name="force" value="true"> even if running</label></form>`,
   ]
 }
 
