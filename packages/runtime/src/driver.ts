@@ -2,6 +2,7 @@
  * The loop around a state machine that does no I/O. It hands the machine one input at a time, carries out the effects in
  * order before it takes the next input, and comes back at the machine's next deadline.
  */
+import { detached } from './async-context.ts'
 
 /**
  * The input for an expired deadline. The machine fires one due timer, and the driver then asks for the next deadline.
@@ -36,8 +37,12 @@ export interface DriverSystem {
 /** The longest delay that Node accepts; it fires a timer with a longer one at once. */
 const LONGEST_DELAY_MS = 2 ** 31 - 1
 
+const startTimer = (run: () => void, delayMs: number): NodeJS.Timeout => setTimeout(run, delayMs)
+const startImmediate = (run: () => void): NodeJS.Immediate => setImmediate(run)
+
 /**
  * The clocks and timers of Node.js. A timer with a very long delay may fire early; the driver then sets another one.
+ * Timers run in an empty `AsyncLocalStorage` context.
  */
 export const nodeClock = {
   /** Monotonic time in fractional milliseconds. */
@@ -47,12 +52,12 @@ export const nodeClock = {
   /** Sets a timer. If `hold` is false, the timer does not keep the process alive. */
   arm(delayMs: number, run: () => void, hold = true): () => void {
     // Rounded up, since Node keeps one list of timers for each delay.
-    const timer = setTimeout(run, Math.min(LONGEST_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
+    const timer = detached(startTimer, run, Math.min(LONGEST_DELAY_MS, Math.max(0, Math.ceil(delayMs))))
     if (!hold) timer.unref()
     return () => clearTimeout(timer)
   },
   /** Calls `run` after pending I/O events have been processed. */
-  afterIo: (run: () => void): void => void setImmediate(run),
+  afterIo: (run: () => void): void => void detached(startImmediate, run),
 }
 
 const NEVER = Number.POSITIVE_INFINITY

@@ -135,6 +135,3 @@ export class ThrottledLogger {
     return this.#subjects.delete(oldest[0])
   }
 }
-
-/** The message of an error, or any other thrown value as text. */
-export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))

@@ -1,0 +1,58 @@
+/**
+ * Work that serves every caller runs in an empty `AsyncLocalStorage` context. Otherwise a listener, a shared timer or a connection would
+ * inherit the tenant or the trace of whichever caller happened to trigger it.
+ */
+
+interface Scope {
+  runInAsyncScope<A, B, T>(run: (a: A, b: B) => T, self?: undefined, a?: A, b?: B): T
+}
+
+/** Not imported, so that this package also loads outside Node.js. */
+const hooks = globalThis.process?.getBuiltinModule?.('node:async_hooks')
+
+/** The descriptions of the symbols under which an `AsyncResource` keeps its context: before Node.js 24, and since. */
+const CONTEXT_SYMBOLS: readonly unknown[] = ['kResourceStore', 'context_frame']
+
+function newScope(): Scope {
+  if (hooks === undefined) return { runInAsyncScope: (run, _self, a, b) => run(a!, b!) }
+  return new hooks.AsyncResource('hearsay', { requireManualDestroy: true })
+}
+
+/** Node.js has no API for an empty context, and this module may be loaded lazily, during a request. */
+function emptied(scope: Scope): Scope {
+  for (const key of Object.getOwnPropertySymbols(scope))
+    if (CONTEXT_SYMBOLS.includes(key.description)) Reflect.set(scope, key, undefined)
+  return scope
+}
+
+const emptyScope = emptied(newScope())
+
+/** Before Node.js 24, `run` and `enterWith` write to the current scope, so callbacks cannot share one. */
+const areScopesMutable = hooks !== undefined && '_propagate' in hooks.AsyncLocalStorage.prototype
+
+/** Calls `run` synchronously in an empty context, which the timers, sockets and promises that it creates inherit. */
+export function detached<T>(run: () => T): T
+export function detached<A, T>(run: (a: A) => T, a: A): T
+export function detached<A, B, T>(run: (a: A, b: B) => T, a: A, b: B): T
+export function detached<A, B, T>(run: (a: A, b: B) => T, a?: A, b?: B): T {
+  const scope = areScopesMutable ? emptyScope.runInAsyncScope(newScope) : emptyScope
+  return scope.runInAsyncScope(run, undefined, a, b)
+}
+
+/** The part of OpenTelemetry's context manager that {@link untraced} uses. */
+interface TraceContexts {
+  active(): { setValue(key: symbol, value: unknown): unknown }
+  with<T>(context: unknown, run: () => T): T
+}
+
+const OPENTELEMETRY_API: unique symbol = Symbol.for('opentelemetry.js.api.1')
+const SUPPRESS_TRACING = Symbol.for('OpenTelemetry SDK Context Key SUPPRESS_TRACING')
+
+/**
+ * Like {@link detached}, and OpenTelemetry's instrumentations record no spans. For background I/O, which would otherwise start a trace with
+ * each connection. The sockets inherit the suppression, so their events must reach the application through {@link detached}.
+ */
+export function untraced<T>(run: () => T): T {
+  const contexts = (globalThis as { [OPENTELEMETRY_API]?: { context?: TraceContexts } })[OPENTELEMETRY_API]?.context
+  return detached(() => (contexts ? contexts.with(contexts.active().setValue(SUPPRESS_TRACING, true), run) : run()))
+}

@@ -1,0 +1,36 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { describe, expect, it, vi } from 'vitest'
+import { detached } from '../src/async-context.ts'
+import { nodeClock } from '../src/driver.ts'
+
+const tenant = new AsyncLocalStorage<string>()
+const current = (): string | undefined => tenant.getStore()
+
+describe('detached', () => {
+  it('hides the context of the caller, and restores it afterwards', () => {
+    expect(tenant.run('a', () => [detached(current), current()])).toEqual([undefined, 'a'])
+  })
+
+  it('hides a context that an enclosing or earlier detached call has set', () => {
+    expect(detached(() => tenant.run('a', () => detached(current)))).toBeUndefined()
+    detached(() => tenant.enterWith('b'))
+    expect([detached(current), current()]).toEqual([undefined, undefined])
+  })
+
+  it('hides the context in which the module was loaded', async () => {
+    vi.resetModules()
+    const loaded = await tenant.run('a', () => import('../src/async-context.ts'))
+    expect(loaded.detached).not.toBe(detached)
+    expect(loaded.detached(current)).toBeUndefined()
+  })
+})
+
+describe('nodeClock', () => {
+  it('runs timers outside the context of the caller that set them', async () => {
+    const seen = tenant.run('a', () => [
+      new Promise((resolve) => nodeClock.arm(0, () => resolve(current()))),
+      new Promise((resolve) => nodeClock.afterIo(() => resolve(current()))),
+    ])
+    expect(await Promise.all(seen)).toEqual([undefined, undefined])
+  })
+})
