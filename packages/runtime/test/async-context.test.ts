@@ -1,5 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { detached } from '../src/async-context.ts'
 import { nodeClock } from '../src/driver.ts'
 
@@ -18,8 +18,8 @@ describe('detached', () => {
   })
 
   it('hides the context in which the module was loaded', async () => {
-    vi.resetModules()
-    const loaded = await tenant.run('a', () => import('../src/async-context.ts'))
+    const secondCopy = new URL('../src/async-context.ts?copy', import.meta.url).href
+    const loaded: { detached: typeof detached } = await tenant.run('a', () => import(secondCopy))
     expect(loaded.detached).not.toBe(detached)
     expect(loaded.detached(current)).toBeUndefined()
   })
