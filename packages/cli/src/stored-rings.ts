@@ -25,9 +25,24 @@ export interface Stored {
 type Block = KvstoreSettings & { readonly isMulti: boolean }
 
 /** Reads each configured store once. A failure of a store is part of the result. */
-export async function readStored(config: Config): Promise<Stored> {
+export function readStored(config: Config): Promise<Stored> {
   const { primary, assumedPrimary } = readPrimary(config)
-  const blocks = (config.kvstores ?? []).map((block) => withPrimary(block, primary))
+  return readBlocks(
+    (config.kvstores ?? []).map((block) => withPrimary(block, primary)),
+    assumedPrimary,
+  )
+}
+
+/** Like {@link readStored}, as if the servers had switched stores. Resolves with `undefined` if their primary store is known. */
+export async function readSwitched(config: Config): Promise<Stored | undefined> {
+  const { assumedPrimary } = readPrimary(config)
+  if (!assumedPrimary) return undefined
+  const blocks = (config.kvstores ?? []).map((block) => withPrimary(block, block.multi?.secondary))
+  const stores = [...new Set(blocks.filter(({ isMulti }) => isMulti).map(({ store }) => store))]
+  return readBlocks(blocks, { ...assumedPrimary, stores })
+}
+
+async function readBlocks(blocks: readonly Block[], assumedPrimary: Stored['assumedPrimary']): Promise<Stored> {
   const isRemote = ({ store, problems }: Block): boolean => store !== 'memberlist' || problems.length > 0
   const blockOf = (key: string): Block | undefined => {
     const block = blocks.find(

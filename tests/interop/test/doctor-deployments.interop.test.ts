@@ -18,7 +18,7 @@ import { hearsay } from '../src/hearsay-command.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const scratch = mkdtempSync(join(tmpdir(), 'hearsay-deployments-'))
-/** Its runtime file exists only on the server. The secondary store is never contacted. */
+/** Its runtime file exists only on the server. The secondary store is this HTTP server, so it cannot be read. */
 const multiPage = (): object => ({
   runtime_config: { file: join(scratch, 'only-on-server.yaml') },
   ingester: {

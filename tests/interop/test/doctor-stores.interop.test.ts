@@ -60,6 +60,21 @@ test.concurrent.for(['etcd', 'consul'] as const)(
     const multi = configWith('multi', '10m', { store: 'multi', multi: { primary: store, secondary: 'memberlist' } })
     expect(await findings(multi, gossiping.address)).toEqual([])
 
+    // The servers have switched from memberlist, where their old heartbeats remain, with a file that only they can read.
+    await using abandoned = await DskitPeer.start('go-2')
+    await abandoned.register(RING, 'ingester-0', [1], { heartbeatAge: 900 })
+    const switched = configWith(
+      'switched',
+      '10m',
+      { store: 'multi', multi: { primary: 'memberlist', secondary: store } },
+      { runtime_config: { file: join(scratch, 'only-on-server.yaml') } },
+    )
+    const report = JSON.parse((await hearsay('doctor', '--json', '--timeout=30s', switched, abandoned.address)).out)
+    expect(report).toMatchObject({ findings: [], rings: [{ key: RING, store, instances: 2 }] })
+    expect(report.notes).toContainEqual(
+      expect.objectContaining({ code: 'PRIMARY_STORE_ASSUMED', summary: expect.stringContaining(store) }),
+    )
+
     await crashing.kill()
     const impatient = configWith('impatient', '3s')
     await waitFor('only the crashed instance is unhealthy', async () =>

@@ -71,7 +71,7 @@ export interface SurveyedRing extends RingFacts {
   readonly entries: ReadonlyMap<string, EntryFacts>
 }
 
-/** The configured primary stores of `multi`, used because the runtime configuration that may switch them cannot be read. */
+/** The stores of `multi` that are taken as primary, because the runtime configuration that selects them cannot be read. */
 export interface AssumedPrimary {
   readonly stores: readonly string[]
   readonly reason: string

@@ -92,9 +92,9 @@ function checkPrimary({ assumedPrimary }: Survey): Finding[] {
     {
       code: 'PRIMARY_STORE_ASSUMED',
       severity: 'note',
-      summary: `The runtime configuration cannot be read, so the configured primary store is used: ${names(assumedPrimary.stores)}`,
+      summary: `The runtime configuration cannot be read, so the primary store is inferred from heartbeats: ${names(assumedPrimary.stores)}`,
       details: [assumedPrimary.reason],
-      remedy: `If the servers have switched stores, this report describes an outdated copy of their rings. ${assumedPrimary.remedy}.`,
+      remedy: `If the servers use the other store, this report describes an outdated copy of their rings. ${assumedPrimary.remedy}.`,
     },
   ]
 }

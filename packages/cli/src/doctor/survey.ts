@@ -3,17 +3,21 @@ import { isIngesterRing, liveMembersOf, partitionRingOf, productOf, type Survey 
 import type { Config } from '@hearsay/config'
 import type { Product } from '@hearsay/config/internal'
 import { startedAtMs } from '@hearsay/membership/internal'
+import type { RingDesc } from '@hearsay/ring'
 import type { Connection } from '../connection.ts'
 import { CommandError, exitCodes } from '../errors.ts'
 import { printable } from '../output.ts'
 import { overriddenRings } from '../ring-settings.ts'
-import { readStored, type Stored } from '../stored-rings.ts'
+import { readStored, readSwitched, type Stored } from '../stored-rings.ts'
 import { wallNow } from '../system.ts'
 import { type Crawl, crawl } from './crawl.ts'
+import { entriesOf } from './member-state.ts'
 import { surveyedRing } from './surveyed-ring.ts'
 
 /** Maximum number of failed seeds listed in an error message. */
 const MAX_NAMED_SEEDS = 10
+/** How much the newest heartbeats in the two stores of `multi` may differ while both are written: dskit's default heartbeat period. */
+const MAX_MIRROR_LAG_MS = 15_000
 
 /** A survey, and the answers that it was made from. */
 export interface Surveyed {
@@ -27,14 +31,19 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
   const { seeds, config, options } = connection
   // Waiting for a member that does not answer must not age the heartbeats that were read before.
   const nowMs = wallNow()
-  const [crawled, stored] = await Promise.all([crawl(connection), readStored(config)])
+  const [crawled, configured, switched] = await Promise.all([
+    crawl(connection),
+    readStored(config),
+    readSwitched(config),
+  ])
+  const stored = switched && hasNewerHeartbeats(switched, configured, crawled) ? switched : configured
   const { views, silences, unaskedCount } = crawled
   if (views.length === 0 && !stored.isConfigured) throw noAnswer(seeds, silences)
   const hasGoMember = views.some(({ members }) =>
     members.some(({ incarnation }) => startedAtMs(incarnation) === undefined),
   )
   const isGossiped = ([key]: readonly [string, unknown]): boolean => stored.blockOf(key) === undefined
-  const found = new Map([...[...crawled.rings].filter(isGossiped), ...stored.rings])
+  const found = ringsOf(stored, crawled)
   const keys = [...found.keys()].sort()
   // Mimir's partition ring has its own block, so it may be gossiped although a block for another store covers its key.
   const partitionRings = new Map([...crawled.partitionRings, ...stored.partitionRings])
@@ -72,6 +81,21 @@ export async function takeSurvey(connection: Connection, namedRings: readonly st
     assumedPrimary: stored.assumedPrimary,
   }
   return { survey, crawled, stored }
+}
+
+/** Each ring, from the store that holds it. */
+const ringsOf = (stored: Stored, { rings }: Crawl): ReadonlyMap<string, RingDesc> =>
+  new Map([...[...rings].filter(([key]) => stored.blockOf(key) === undefined), ...stored.rings])
+
+/** Whether a ring has later heartbeats in `candidate`. Servers that have switched stores leave an outdated copy behind. */
+function hasNewerHeartbeats(candidate: Stored, other: Stored, crawled: Crawl): boolean {
+  const newestMs = (ring: RingDesc | undefined): number =>
+    [...(ring ? entriesOf(ring).values() : [])].reduce((ms, { heartbeatAtMs }) => Math.max(ms, heartbeatAtMs), 0)
+  const others = ringsOf(other, crawled)
+  return [...ringsOf(candidate, crawled)].some(
+    // A mirror must not hide that the configured store is down.
+    ([key, ring]) => !other.failures.has(key) && newestMs(ring) > newestMs(others.get(key)) + MAX_MIRROR_LAG_MS,
+  )
 }
 
 function noAnswer(seeds: readonly string[], silences: Survey['silences']): CommandError {
