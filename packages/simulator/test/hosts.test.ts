@@ -95,6 +95,31 @@ describe('a process on a host', () => {
     expect([server.resources().connections, client.resources().connections]).toEqual([2, 1])
   })
 
+  it('cannot reach an address that its host rejects, and learns so at once, until it is allowed', async () => {
+    const { world, host, server, serverLog, clientLog, dial } = await pair()
+    const { transport } = server.options
+    const stream = await dial()
+    host.reject('10.0.0.2:7946')
+    transport.send('10.0.0.2:7946', Uint8Array.of(1), 'gossip')
+    const refused = world.finish(transport.dial('10.0.0.2:7946', { timeoutMs: 1000 }), 1)
+    await expect(refused).rejects.toMatchObject({ code: 'DIAL_REFUSED' })
+    stream.write(Uint8Array.of(2))
+    await world.advance(1000)
+    expect([serverLog, clientLog]).toEqual([['data 2', 'reset'], []])
+
+    host.allow('10.0.0.2:7946')
+    const second = await world.finish(transport.dial('10.0.0.2:7946', { timeoutMs: 1000 }))
+    read(second, serverLog)
+    second.write(Uint8Array.of(3))
+    await world.advance(1000)
+    expect(clientLog).toEqual(['reset', 'data 3'])
+
+    host.reject('10.0.0.2:7946')
+    second.write(Uint8Array.of(4))
+    await world.advance(1)
+    expect(serverLog).toEqual(['data 2', 'reset', 'reset'])
+  })
+
   it('has the wall clock of its host, whose jumps leave the monotonic clock alone', async () => {
     const { host, server, client } = await pair()
     host.jumpClock(-3000)

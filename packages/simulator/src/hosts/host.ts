@@ -58,6 +58,7 @@ export class Host {
   readonly #wallNow: () => number
   /** Processes that have not crashed. */
   readonly #pids = new Set<number>()
+  readonly #rejected = new Set<Address>()
   #lastPid = 0
   #clockOffsetMs = 0
 
@@ -82,12 +83,27 @@ export class Host {
     this.#clockOffsetMs += byMs
   }
 
+  /**
+   * Simulates a firewall rule that rejects everything that this host sends to `to`: packets are lost, dials are refused
+   * at once, and open connections are reset when they are next used. `network.cut` drops silently instead.
+   */
+  reject(to: Address): void {
+    this.#rejected.add(to)
+    this.#network.cut(this.address, to)
+  }
+
+  /** Reverts {@link reject}. */
+  allow(to: Address): void {
+    this.#rejected.delete(to)
+    this.#network.heal(this.address, to)
+  }
+
   /** Starts a process with its own random source. Only one process at a time can listen on the host's address. */
   spawn(): HostProcess {
     const { address } = this
     const pid = ++this.#lastPid
     const loop = new EventLoop(this.#world)
-    const transport = new ProcessTransport(this.#network.transport(address), loop)
+    const transport = new ProcessTransport(this.#network.transport(address), loop, this.#rejected)
     const openFiles = new Set<SimFile>()
     const { now, random, resolver } = this.#world.system(`${address}/${pid}`)
     const system: HostSystem = {

@@ -13,16 +13,22 @@ import type {
 import { TransportError } from '@hearsay/transport'
 import type { EventLoop } from './event-loop.ts'
 
+/** A rejection takes some time, so that a caller that retries at once cannot stop the clock. */
+const REJECTION_MS = 0.1
+
 export class ProcessTransport implements Transport {
   readonly packetBudgetBytes: number
   readonly #inner: Transport
   readonly #loop: EventLoop
+  readonly #rejected: ReadonlySet<Address>
   readonly #streams = new Set<ProcessStream>()
 
-  constructor(inner: Transport, loop: EventLoop) {
+  /** `rejected`: the destinations that the host's firewall currently rejects. */
+  constructor(inner: Transport, loop: EventLoop, rejected: ReadonlySet<Address>) {
     this.packetBudgetBytes = inner.packetBudgetBytes
     this.#inner = inner
     this.#loop = loop
+    this.#rejected = rejected
   }
 
   get connectionCount(): number {
@@ -52,6 +58,10 @@ export class ProcessTransport implements Transport {
   }
 
   dial(to: Address, options: DialOptions): Promise<TransportStream> {
+    if (this.#rejected.has(to)) {
+      const error = new TransportError('DIAL_REFUSED', `A firewall rejected the connection to ${to}.`, to)
+      return new Promise((_, reject) => this.#loop.deliverAfter(REJECTION_MS, () => reject(error)))
+    }
     return this.#loop.relay(this.#inner.dial(to, options).then((inner) => this.#wrap(inner)))
   }
 
@@ -73,7 +83,7 @@ export class ProcessTransport implements Transport {
   }
 
   #wrap(inner: TransportStream): ProcessStream {
-    const stream = new ProcessStream(inner, this.#loop, () => this.#streams.delete(stream))
+    const stream = new ProcessStream(inner, this.#loop, this.#rejected, () => this.#streams.delete(stream))
     this.#streams.add(stream)
     return stream
   }
@@ -85,6 +95,7 @@ class ProcessStream implements TransportStream {
   readonly remote: Address
   readonly #inner: TransportStream
   readonly #loop: EventLoop
+  readonly #rejected: ReadonlySet<Address>
   readonly #onClosed: () => void
   #handler: StreamHandler | undefined
   /** What arrived before the handler could get it. `undefined` from then on. */
@@ -93,13 +104,17 @@ class ProcessStream implements TransportStream {
   #isDestroyed = false
   #isClosed = false
 
-  constructor(inner: TransportStream, loop: EventLoop, onClosed: () => void) {
+  constructor(inner: TransportStream, loop: EventLoop, rejected: ReadonlySet<Address>, onClosed: () => void) {
     this.remote = inner.remote
     this.#inner = inner
     this.#loop = loop
+    this.#rejected = rejected
     this.#onClosed = onClosed
     const arrive = (event: StreamEvent): void => {
-      if (!this.#isDropped) loop.deliver(() => this.#emit(event))
+      if (this.#isDropped) return
+      loop.deliver(() => this.#emit(event))
+      // The firewall also rejects the TCP acknowledgement.
+      if (rejected.has(this.remote)) inner.destroy()
     }
     inner.receive({
       onData: (chunk) => arrive((handler) => this.#isDestroyed || handler.onData(chunk)),
@@ -125,7 +140,9 @@ class ProcessStream implements TransportStream {
   }
 
   write(bytes: Uint8Array): void {
-    if (!this.#isDropped) this.#inner.write(bytes)
+    if (this.#isDropped) return
+    if (this.#rejected.has(this.remote)) this.#inner.destroy()
+    else this.#inner.write(bytes)
   }
 
   end(): void {
