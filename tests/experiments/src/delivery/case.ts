@@ -1,0 +1,103 @@
+/** What a seed decides: the size of a cluster, and a few episodes, each with one fault and one change during it. */
+import { randomFrom, seedOf } from '../statistics/random.ts'
+
+/** Members are given by their replica index. */
+export type Fault =
+  | { readonly kind: 'none' }
+  | {
+      readonly kind: 'link'
+      readonly from: number
+      readonly to: number
+      readonly isOneWay: boolean
+      /** By a firewall that answers. Otherwise traffic is dropped silently. */
+      readonly isRejected: boolean
+    }
+  | { readonly kind: 'partition'; readonly minority: readonly number[] }
+  | { readonly kind: 'pause'; readonly replica: number }
+
+export type Change =
+  | { readonly kind: 'none' }
+  /** A new process on the majority's side publishes, broadcasts and leaves. */
+  | { readonly kind: 'job' }
+  | {
+      readonly kind: 'leave' | 'crash'
+      readonly replica: number
+      /** `restart` keeps the name and the host. `replace` has new ones, on the majority's side. `later` does that after the episode. */
+      readonly successor: 'restart' | 'replace' | 'later'
+    }
+  /** `resubscribe`: new subscriptions. `burst`: over 1 MiB for re-entrant listeners. `hang`: a listener hangs on a quiet topic. */
+  | { readonly kind: 'resubscribe' | 'burst' | 'hang'; readonly replica: number }
+
+export interface Episode {
+  readonly fault: Fault
+  readonly durationMs: number
+  readonly change: Change
+  /** From the start of the fault. */
+  readonly changeAfterMs: number
+}
+
+export interface DeliveryCase {
+  readonly seed: number
+  readonly size: number
+  readonly maxDelayMs: number
+  readonly episodes: readonly Episode[]
+}
+
+const MIN_NODES = 3
+export const MAX_NODES = 5
+const EPISODES = 2
+
+/** Too short for a death; long enough for one, but well within the retention time; and beyond that time. */
+const BRIEF_MS = [1000, 5000] as const
+const MEDIUM_MS = [12_000, 25_000] as const
+const LONG_MS = [75_000, 90_000] as const
+
+export function drawDeliveryCase(seed: number, maxNodes = MAX_NODES): DeliveryCase {
+  const random = randomFrom(seedOf('delivery', seed))
+  const below = (count: number): number => Math.floor(random() * count)
+  const oneOf = <Item>(...items: Item[]): Item => items[below(items.length)]!
+  const size = MIN_NODES + below(Math.max(MIN_NODES, maxNodes) - MIN_NODES + 1)
+
+  const drawFault = (): Fault => {
+    const kind = oneOf<Fault['kind']>(
+      'none',
+      'link',
+      'link',
+      'link',
+      'partition',
+      'partition',
+      'partition',
+      'pause',
+      'pause',
+    )
+    const replica = below(size)
+    const other = (replica + 1 + below(size - 1)) % size
+    if (kind === 'link') return { kind, from: replica, to: other, isOneWay: random() < 0.5, isRejected: random() < 0.5 }
+    if (kind === 'partition') return { kind, minority: size > 3 && random() < 0.4 ? [replica, other] : [replica] }
+    return kind === 'pause' ? { kind, replica } : { kind }
+  }
+
+  const drawChange = (fault: Fault): Change => {
+    const calm = fault.kind === 'none' ? (['burst', 'hang'] as const) : (['none', 'none'] as const)
+    const kind = oneOf<Change['kind']>(...calm, 'leave', 'leave', 'crash', 'job', oneOf('resubscribe', 'burst'))
+    if (kind === 'none' || kind === 'job') return { kind }
+    if (kind !== 'leave' && kind !== 'crash') return { kind, replica: below(size) }
+    // Without its only third member, a broken link would be a partition.
+    const replica = fault.kind === 'link' && size === MIN_NODES ? oneOf(fault.from, fault.to) : below(size)
+    return { kind, replica, successor: oneOf('restart', 'replace', 'later') }
+  }
+
+  const drawEpisode = (): Episode => {
+    const fault = drawFault()
+    const change = drawChange(fault)
+    const usual = fault.kind === 'link' ? MEDIUM_MS : BRIEF_MS
+    const [minMs, maxMs] =
+      fault.kind === 'none'
+        ? BRIEF_MS
+        : oneOf<readonly [number, number]>(BRIEF_MS, usual, MEDIUM_MS, MEDIUM_MS, LONG_MS)
+    const durationMs = minMs + below(maxMs - minMs)
+    return { fault, durationMs, change, changeAfterMs: below(durationMs) }
+  }
+
+  return { seed, size, maxDelayMs: 1 + below(10), episodes: Array.from({ length: EPISODES }, drawEpisode) }
+}

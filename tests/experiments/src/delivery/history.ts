@@ -1,0 +1,117 @@
+/** What the applications of a run did and saw, recorded outside the nodes. A time that has not come yet is `Infinity`. */
+import type { World } from '@hearsay/simulator'
+import type { Episode } from './case.ts'
+
+/** Each topic is named for the behaviour of its listeners. */
+export const topics = ['plain', 'throwing', 'slow', 're-entrant'] as const
+export type Channel = (typeof topics)[number] | 'broadcast'
+
+/** One process. */
+export interface Member {
+  /** Its name and a number that is unique in the run, such as `m1#4`. */
+  readonly label: string
+  readonly name: string
+  readonly address: string
+  readonly isJob: boolean
+  /** When it had joined, announced itself and subscribed. */
+  readyMs: number
+  /** When it began to leave, or crashed. */
+  stopMs: number
+  hasCrashed: boolean
+  /** When it wrote each version of its presence entry and its key in the store. */
+  readonly versionsMs: number[]
+}
+
+export interface Call {
+  readonly kind: 'publish' | 'broadcast' | 'subscribe' | 'request' | 'leave'
+  readonly caller: Member
+  readonly text: string
+  readonly startMs: number
+  readonly channel?: Channel
+  /** The receiver of a request. */
+  readonly target?: Member
+  endMs: number
+  /** The code with which it rejected. */
+  error?: string
+}
+
+/** A subscription, or the listeners of `message` and `gap`. */
+export interface Listener {
+  readonly member: Member
+  readonly channel: Channel
+  /** When `subscribe` or `announce` resolved. */
+  sinceMs: number
+  untilMs: number
+  /** `call` is an index into the calls, so it grows with each message of a sender. */
+  readonly messages: { readonly call: number; readonly atMs: number }[]
+  readonly gaps: { readonly from: string; readonly atMs: number }[]
+}
+
+/** What one member reads at one instant. */
+export interface Reading {
+  readonly member: Member
+  readonly atMs: number
+  /** The versions that it has of each process, by label. */
+  readonly presence: ReadonlyMap<string, readonly number[]>
+  readonly store: ReadonlyMap<string, number | undefined>
+  /** Each as `code: message`. */
+  readonly problems: readonly string[]
+}
+
+/** An episode as it took place. */
+export interface Period {
+  readonly episode: Episode
+  /** The addresses that the fault names: the ends of a link, a minority, or a paused host. */
+  readonly addresses: readonly string[]
+  readonly startMs: number
+  /** When the fault began, and when a process stopped or started or made the episode's change. */
+  readonly changesMs: number[]
+  /** The processes that stopped, started or made the change. */
+  readonly changed: Member[]
+  healMs: number
+  /** When all members agreed again on who is alive. */
+  agreedMs: number
+  endMs: number
+}
+
+export class History {
+  readonly members: Member[] = []
+  readonly calls: Call[] = []
+  readonly listeners: Listener[] = []
+  readonly readings: Reading[] = []
+  readonly periods: Period[] = []
+  /** The index of a request's call, for each time that a handler ran. */
+  readonly handled: number[] = []
+  readonly lines: { readonly atMs: number; readonly text: string; readonly isTraffic: boolean }[] = []
+  readonly #world: World
+
+  constructor(world: World) {
+    this.#world = world
+  }
+
+  get now(): number {
+    return this.#world.now
+  }
+
+  /** Adds a line to the trace. Traffic is printed only on request. */
+  trace(text: string, isTraffic = false): void {
+    this.lines.push({ atMs: this.now, text, isTraffic })
+  }
+
+  /** Records a call and its outcome. `run` gets the call's index. The result never rejects. */
+  async call(call: Omit<Call, 'startMs' | 'endMs'>, run: (index: number) => Promise<unknown>): Promise<void> {
+    const index = this.calls.length
+    const record: Call = { ...call, text: `${call.text} (call ${index})`, startMs: this.now, endMs: Infinity }
+    this.calls.push(record)
+    this.trace(`${call.caller.label} begins ${record.text}`, true)
+    try {
+      await run(index)
+    } catch (error) {
+      record.error = (error as { readonly code?: string }).code ?? String(error)
+    }
+    record.endMs = this.now
+    this.trace(`${call.caller.label} ends ${record.text}: ${record.error ?? 'ok'}`, true)
+  }
+}
+
+export const timeText = (ms: number): string => `${(ms / 1000).toFixed(3)} s`

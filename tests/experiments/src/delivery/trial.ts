@@ -1,0 +1,222 @@
+/** One run: whole nodes go through the episodes of a case, and the invariants judge the recorded history. */
+import { createHash } from 'node:crypto'
+import { inspect } from 'node:util'
+import { Host, World } from '@hearsay/simulator'
+import type { MemoryNetwork } from '@hearsay/transport'
+import { Application } from './application.ts'
+import type { Change, DeliveryCase, Episode, Fault } from './case.ts'
+import { History, type Period } from './history.ts'
+import { type DeliveryViolation, judge, SETTLE_MS } from './invariants.ts'
+
+/** The longest wait for a change to finish, and for members to agree on who is alive. */
+const AGREEMENT_MS = 120_000
+/** A member that fell silent is presumed to have stopped after this time, and only then causes a gap. */
+const SILENCE_MS = 120_000
+/** Traffic after a start, and at the end of an episode. */
+const CALM_MS = 3000
+
+export interface DeliveryResult {
+  /** The first of each invariant. */
+  readonly violations: readonly DeliveryViolation[]
+  readonly history: History
+  /** Of the whole trace, with its times. */
+  readonly digest: string
+  readonly counts: Readonly<Record<string, number>>
+}
+
+/** Runs must not overlap, since each takes every unhandled rejection of the process for its own. */
+export const deliveryTrial = (each: DeliveryCase): Promise<DeliveryResult> => new Trial(each).run()
+
+class Trial {
+  readonly #case: DeliveryCase
+  readonly #world: World
+  readonly #network: MemoryNetwork
+  readonly #history: History
+  readonly #hosts: Host[] = []
+  /** By replica. */
+  readonly #replicas: { readonly host: Host; readonly application: Application }[] = []
+  /** The addresses that a partition cuts off. */
+  #minority: readonly string[] = []
+
+  constructor(each: DeliveryCase) {
+    this.#case = each
+    this.#world = new World({ seed: each.seed })
+    const random = this.#world.random('delays')
+    this.#network = this.#world.network({ delayMs: () => 0.1 + random() * each.maxDelayMs })
+    this.#history = new History(this.#world)
+  }
+
+  async run(): Promise<DeliveryResult> {
+    const world = this.#world
+    const history = this.#history
+    const failures: DeliveryViolation[] = []
+    let found: DeliveryViolation[] = []
+    const fail = (error: unknown): void => {
+      failures.push({ checker: 'no-exception', atMs: world.now, node: undefined, what: inspect(error) })
+    }
+    // Time passes with a turn of the real event loop for each event, so a rejection that is handled only later counts too.
+    process.on('unhandledRejection', fail)
+    try {
+      for (let replica = 0; replica < this.#case.size; replica++) void this.#start(replica)
+      await world.until(() => history.members.every(({ readyMs }) => readyMs <= world.now), AGREEMENT_MS)
+      await world.advance(CALM_MS)
+      for (const episode of this.#case.episodes) await this.#episode(episode)
+      found = judge(history)
+    } catch (error) {
+      fail(error)
+    } finally {
+      process.off('unhandledRejection', fail)
+    }
+    const violations = [...failures.slice(0, 1), ...found]
+    const digest = createHash('sha256').update(JSON.stringify(history.lines)).digest('hex').slice(0, 16)
+    return { violations, history, digest, counts: this.#counts() }
+  }
+
+  async #episode(episode: Episode): Promise<void> {
+    const world = this.#world
+    const history = this.#history
+    const { fault, change, durationMs, changeAfterMs } = episode
+    history.trace(`EPISODE ${JSON.stringify(episode)}`)
+    const { hosts, heal } = this.#inject(fault, durationMs)
+    const addresses = hosts.map(({ address }) => address)
+    const times = { startMs: world.now, changesMs: [world.now], healMs: Infinity, agreedMs: Infinity, endMs: Infinity }
+    const period: Period = { episode, addresses, changed: [], ...times }
+    history.periods.push(period)
+
+    await world.advance(changeAfterMs)
+    const changing = this.#change(change, period)
+    await world.advance(durationMs - changeAfterMs)
+    heal()
+    period.healMs = world.now
+    history.trace('HEALED')
+    await world.finish(changing, AGREEMENT_MS)
+    await this.#agreement()
+    period.agreedMs = world.now
+    history.trace('AGREED on the live members')
+    await world.advance(SETTLE_MS)
+    if (period.changed.some(({ stopMs }) => stopMs < Infinity) || episode === this.#case.episodes.at(-1)) {
+      // Late gaps need no traffic, which is most of the cost of a run.
+      for (const application of this.#running) application.rest()
+      await world.advance(SILENCE_MS)
+      for (const application of this.#running) application.work()
+      await world.advance(CALM_MS)
+    }
+    period.endMs = world.now
+    if ('successor' in change && change.successor === 'later') await world.finish(this.#start(change.replica))
+    await world.advance(CALM_MS)
+  }
+
+  /** Returns the hosts that the fault names. */
+  #inject(fault: Fault, durationMs: number): { readonly hosts: readonly Host[]; heal(): void } {
+    const hostOf = (replica: number): Host => this.#replicas[replica]!.host
+    switch (fault.kind) {
+      case 'none':
+        return { hosts: [], heal() {} }
+      case 'pause':
+        this.#replicas[fault.replica]!.application.process.pause(durationMs)
+        return { hosts: [hostOf(fault.replica)], heal() {} }
+      case 'link': {
+        const [from, to] = [hostOf(fault.from), hostOf(fault.to)]
+        const block = (host: Host, { address }: Host): void =>
+          fault.isRejected ? host.reject(address) : this.#network.cut(host.address, address)
+        block(from, to)
+        if (!fault.isOneWay) block(to, from)
+        const heal = (): void => {
+          from.allow(to.address)
+          to.allow(from.address)
+        }
+        return { hosts: [from, to], heal }
+      }
+      case 'partition': {
+        const hosts = fault.minority.map(hostOf)
+        this.#minority = hosts.map(({ address }) => address)
+        for (const host of this.#hosts) if (!hosts.includes(host)) this.#cutFromMinority(host)
+        const heal = (): void => {
+          this.#minority = []
+          this.#network.heal()
+        }
+        return { hosts, heal }
+      }
+    }
+  }
+
+  async #change(change: Change, { changed, changesMs }: Period): Promise<void> {
+    const note = ({ member }: Application): void => {
+      changed.push(member)
+      changesMs.push(this.#world.now)
+    }
+    if (change.kind === 'none') return
+    if (change.kind === 'job') {
+      const job = new Application(this.#history, this.#newHost(), `job${this.#hosts.length}`, true)
+      note(job)
+      return job.runJob(this.#seeds)
+    }
+    const { host, application } = this.#replicas[change.replica]!
+    // A paused process can be killed, but does anything else only when it resumes.
+    if (change.kind !== 'crash') await application.sleep(0)
+    note(application)
+    await application[change.kind]()
+    note(application)
+    if (!('successor' in change) || change.successor === 'later') return
+    const isRestart = change.successor === 'restart'
+    const starting = isRestart
+      ? this.#start(change.replica, host, application.member.name)
+      : this.#start(change.replica)
+    const successor = this.#replicas[change.replica]!.application
+    note(successor)
+    await starting
+    note(successor)
+  }
+
+  #start(replica: number, host = this.#newHost(), name = `m${this.#hosts.length - 1}`): Promise<void> {
+    const application = new Application(this.#history, host, name, false)
+    this.#replicas[replica] = { host, application }
+    return application.serve(this.#seeds)
+  }
+
+  get #running(): Application[] {
+    return this.#replicas.map(({ application }) => application).filter(({ member }) => member.stopMs === Infinity)
+  }
+
+  readonly #seeds = (): string[] => this.#replicas.map(({ host }) => host.address)
+
+  #newHost(): Host {
+    const host = new Host(this.#world, this.#network, `10.0.0.${this.#hosts.length + 1}:7946`)
+    this.#hosts.push(host)
+    this.#cutFromMinority(host)
+    return host
+  }
+
+  #cutFromMinority({ address }: Host): void {
+    for (const other of this.#minority) this.#network.cut(address, other, 'both')
+  }
+
+  /** Waits until every running member sees exactly the running ones, all alive. */
+  async #agreement(): Promise<void> {
+    const running = this.#running
+    const agrees = ({ node, liveNames }: Application): boolean =>
+      liveNames.length === running.length && running.every(({ member }) => node.member(member.name)?.status === 'alive')
+    for (let waitedMs = 0; !running.every(agrees); waitedMs += 500) {
+      if (waitedMs > AGREEMENT_MS) throw new Error(`the members still disagree after ${AGREEMENT_MS} ms`)
+      await this.#world.advance(500)
+    }
+  }
+
+  #counts(): Record<string, number> {
+    const { calls, listeners } = this.#history
+    const counts: Record<string, number> = { events: this.#world.eventCount }
+    const add = (name: string, count = 1): void => {
+      counts[name] = (counts[name] ?? 0) + count
+    }
+    for (const { fault, change } of this.#case.episodes) {
+      add(`fault: ${fault.kind}`)
+      add(`change: ${change.kind}`)
+    }
+    for (const { kind } of calls) add(`call: ${kind}`)
+    for (const { messages, gaps } of listeners) {
+      add('messages received', messages.length)
+      add('gaps', gaps.length)
+    }
+    return counts
+  }
+}
