@@ -15,7 +15,7 @@ export type {
 export type { Call, RetainedCall } from './sessions/call.ts'
 export type { MemberConnection, MessagingHost, PacketEndpoint } from './sessions/host.ts'
 export type { MessagingSystem } from './system.ts'
-export type { MessagingMetrics } from './telemetry/metrics.ts'
+export type { BrokenLink, MessagingMetrics } from './telemetry/metrics.ts'
 export type { RequestMetrics } from './telemetry/request-metrics.ts'
 export type { Body } from './wire/bodies.ts'
 export { decodeBody, encodeBody } from './wire/bodies.ts'

@@ -462,6 +462,11 @@ export type WarningCode =
    */
   | 'HEARSAY_STREAMS_BLOCKED'
   /**
+   * Two live members cannot connect to each other, but a third one reaches both and relays their messages. Fix: allow TCP
+   * and UDP between the two addresses in the warning, in both directions.
+   */
+  | 'HEARSAY_LINK_BROKEN'
+  /**
    * An instance's tokens file was corrupt and has been renamed. The instance generates new tokens, and therefore owns
    * different keys. Fix: check the disk.
    */

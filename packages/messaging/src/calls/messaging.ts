@@ -12,7 +12,7 @@ import { type CarrierConnections, PacketCarrier } from '../sessions/packet-carri
 import type { Session } from '../sessions/session.ts'
 import { Streams } from '../sessions/streams.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
-import { Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
+import { type BrokenLink, Counters, type MessagingMetrics } from '../telemetry/metrics.ts'
 import type { Body } from '../wire/bodies.ts'
 import {
   type ClockFrame,
@@ -136,6 +136,8 @@ export class Messaging {
       },
       onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
       onUnsupported: (member) => this.#packets?.unsupported(member),
+      isConnected: (member) => this.isConnected(member),
+      onLinkChange: (link, isBroken) => this.#guard(() => options.onLinkChange?.(link, isBroken)),
     })
   }
 
@@ -331,11 +333,13 @@ export class Messaging {
   ): void {
     this.#packets?.forget(member)
     this.#input({ kind: 'gone', member, ...how })
+    this.#streams.router.gone(member)
   }
 
   /** Reports that a member joined. It may now run a different release. */
   memberJoined(member: string): void {
     this.#packets?.forget(member)
+    this.#streams.router.joined(member)
     this.#input({ kind: 'restarted', member })
   }
 
@@ -383,6 +387,11 @@ export class Messaging {
     return { stalled: this.#receiver.stalled(), handlers: this.#handlers.overloaded() }
   }
 
+  /** Returns the live members that this one cannot connect to directly. */
+  brokenLinks(): readonly BrokenLink[] {
+    return this.#streams.router.gauges().brokenLinks
+  }
+
   /** Returns the topics that have a stalled listener. */
   stalledTopics(): readonly string[] {
     return this.#topics?.stalled() ?? []
@@ -427,7 +436,8 @@ export class Messaging {
 
   metrics(): MessagingMetrics {
     const clocks = this.#clocks && { clockSkewsMs: this.#clocks.skewsMs() }
-    return { ...this.#counters.all(this.#machine.openCount), ...this.#topics?.gauges(), ...clocks }
+    const gauges = { ...this.#streams.router.gauges(), ...this.#topics?.gauges(), ...clocks }
+    return { ...this.#counters.all(this.#machine.openCount), ...gauges }
   }
 
   /** Closes all connections and rejects pending calls with CLOSED. */

@@ -3,6 +3,7 @@
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'
+import type { BrokenLink } from '../telemetry/metrics.ts'
 import type { ClockFrame } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import type { HandlerFailure, UnfinishedCalls } from './handlers.ts'
@@ -26,6 +27,8 @@ export interface MessagingOptions {
   readonly onDeclaredDead?: ((member: string, incarnation: number) => void) | undefined
   /** Called when a connection that acknowledged nothing for `silentMs` was replaced by a working one. */
   readonly onReconnected?: ((member: string, silentMs: number) => void) | undefined
+  /** Called when the direct link to a member turns out to be broken, and when it works again. */
+  readonly onLinkChange?: ((link: BrokenLink, isBroken: boolean) => void) | undefined
   /** Called when a consumer has not consumed any of its queued messages for 30 s. From then on, calls from paused senders fail. */
   readonly onStalled?: ((consumer: StalledConsumer) => void) | undefined
   /** Called when a handler starts rejecting requests because it has too many unfinished calls. */

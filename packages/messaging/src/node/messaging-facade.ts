@@ -123,6 +123,7 @@ export class MessagingFacade {
       onDeclaredDead: declaredDead,
       onConnected: (member, isConnected) => isConnected && this.presences.connected(member),
       onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
+      onLinkChange: (link, isBroken) => reports.linkChanged(link, isBroken),
       onStalled: (consumer) => reports.stalled(consumer),
       onOverloaded: (calls) => reports.overloaded(calls),
       onHandlerFailed: (failure) => reports.handlerFailed(failure),

@@ -5,6 +5,7 @@ import type { GapEvent, RejoinEvent } from '../calls/call-types.ts'
 import type { HandlerFailure, UnfinishedCalls } from '../calls/handlers.ts'
 import type { Messaging } from '../calls/messaging.ts'
 import type { StalledConsumer } from '../calls/options.ts'
+import type { BrokenLink } from '../telemetry/metrics.ts'
 
 /** The events about delivery, by name. */
 export interface DeliveryEvents {
@@ -69,6 +70,12 @@ export class Reports {
     })
   }
 
+  linkChanged(link: BrokenLink, isBroken: boolean): void {
+    const { code, message } = this.#linkProblem(link)
+    if (isBroken) this.#log.warn(`link ${link.member}`, message, { ...link, code })
+    else this.#logger?.info('the direct link to a member works again', { member: link.member })
+  }
+
   handlerFailed({ name, from, error }: HandlerFailure): void {
     this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
       request: name,
@@ -120,6 +127,7 @@ export class Reports {
     return [
       ...stalled.map(stalledProblem),
       ...handlers.map(overloadedProblem),
+      ...messaging.brokenLinks().slice(0, MAX_LOGGED_NAMES).map((link) => this.#linkProblem(link)),
       ...messaging.stalledTopics().slice(0, MAX_LOGGED_NAMES).map(stalledTopicProblem),
     ]
   }
@@ -140,6 +148,17 @@ export class Reports {
         code: 'HEARSAY_LEAVE_CUT_SHORT',
       },
     )
+  }
+
+  #linkProblem({ member, relay }: BrokenLink): MemberProblem {
+    const { name, address } = this.#memberlist
+    const detour = relay === undefined ? 'messages need a relay' : `${relay} relays their messages`
+    return {
+      code: 'HEARSAY_LINK_BROKEN',
+      message:
+        `the link between ${name} and ${member} is broken, so ${detour}; ` +
+        `allow traffic between ${address} and ${this.#memberlist.member(member)?.address} in both directions`,
+    }
   }
 
   #warn({ code, message }: MemberProblem, subject = message): void {

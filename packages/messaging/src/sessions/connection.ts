@@ -72,6 +72,8 @@ export class Connection<Call> {
   isWriting: boolean
   /** Whether both sides have agreed to exchange clock frames. */
   hasClocks = false
+  /** Whether it passes through a third member. */
+  isRelayed = false
 
   constructor(id: number, session: Session<Call>, now: number, packetAddress?: string) {
     this.id = id

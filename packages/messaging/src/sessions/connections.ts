@@ -439,11 +439,13 @@ export class Connections<Call> {
     if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
     const connection = new Connection<Call>(id, session, this.#now, packetAddress)
     connection.hasClocks = input.hasClocks ?? false
+    connection.isRelayed = input.isRelayed ?? false
     connection.setFlow(peer.flow)
     this.#byId.set(id, connection)
     peer.open.add(connection)
     if (!wasConnected) this.#effects.push({ kind: 'connected', member, isConnected: true })
     if (current === undefined) this.#setCurrent(peer, connection)
+    else if (current.isRelayed !== connection.isRelayed) this.#changeRoute(peer, connection) // mutant: change-route
     else if (attempt !== undefined && attempt === peer.replacement?.attempt) this.#offerReplacement(peer, connection)
     peer.joinedAfter = undefined
     peer.hasFailedSinceJoin = false
@@ -462,6 +464,13 @@ export class Connections<Call> {
     for (const connection of Array.from(peer.open)) this.#close(connection, 'restarted')
     this.#effects.push(...restartSession(peer.session))
     this.#retention.restarted(peer)
+  }
+
+  /** A relayed connection opens only when the direct link has failed, and a direct one when it works again. Both sides move at once. */
+  #changeRoute(peer: Peer<Call>, connection: Connection<Call>): void {
+    peer.replacement = undefined
+    this.#setCurrent(peer, connection)
+    for (const other of peer.open) if (other.isRelayed !== connection.isRelayed && !other.isClosing) this.#retire(other)
   }
 
   /** A release without sessions loses what is in flight, so its silent connection gets time to show that it was only slow. */

@@ -1,8 +1,17 @@
 /** What connections need of membership. */
+import { concatBytes } from '@hearsay/encoding'
 import type { ConnectionHandler, MemberConnection, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
 import type { Encryption } from '@hearsay/wire'
+import type { Sealing } from '../wire/batches.ts'
 
 export type { MemberConnection, PacketEndpoint }
+
+/** What relaying needs to know of a member. */
+interface KnownMember {
+  readonly name: string
+  readonly address: string
+  readonly status: string
+}
 
 /** The membership interface that messaging depends on. `Memberlist` from `@hearsay/membership` implements it. */
 export interface MessagingHost {
@@ -14,6 +23,9 @@ export interface MessagingHost {
   /** Opens a connection to a member. Resolves with `undefined` if the member supports only the memberlist protocol. */
   connect(member: string, hello: Uint8Array): Promise<MemberConnection | undefined>
   acceptConnections(handler: ConnectionHandler): void
+  /** Looks up a member. Without this and {@link members}, the local member takes no part in relaying. */
+  member?(name: string): KnownMember | undefined
+  members?(): readonly KnownMember[]
   /**
    * Offers packets to `carrier`, which returns false to leave a packet to the transport. Returns `undefined` if the transport sends packets without
    * connections.
@@ -27,4 +39,17 @@ export interface MessagingHost {
       readonly member: { readonly name: string; readonly incarnation?: number }
     }) => void,
   ): unknown
+}
+
+/** Another member that is alive or suspect. */
+export function liveMember(host: MessagingHost, name: string): KnownMember | undefined {
+  const member = name === host.name ? undefined : host.member?.(name)
+  return member?.status === 'alive' || member?.status === 'suspect' ? member : undefined
+}
+
+/** What the batches of a connection are encrypted with. */
+export function sealingOf(host: MessagingHost, connection: MemberConnection, isDialler: boolean): Sealing {
+  const { hello, ownHello, label = host.label } = connection
+  const hellos = isDialler ? [ownHello, hello] : [hello, ownHello]
+  return { label, encryption: host.encryption, connection: concatBytes(hellos), isDialler }
 }

@@ -64,6 +64,8 @@ export type ConnectionsInput<Call> =
       readonly member: string
       readonly run: string
       readonly attempt: number | undefined
+      /** Whether the connection passes through a third member. */
+      readonly isRelayed?: boolean | undefined
       /** The address of the member, if both sides have agreed to carry packets. */
       readonly packetAddress?: string | undefined
       /** Whether the other side resumes its session on a new connection. */

@@ -1,9 +1,8 @@
 /** The streams under the connections of one member: it dials and accepts them, and seals and opens their batches. */
-import { concatBytes } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
 import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../system.ts'
-import type { Counters } from '../telemetry/metrics.ts'
+import type { BrokenLink, Counters } from '../telemetry/metrics.ts'
 import { BatchReader, BatchSealer } from '../wire/batches.ts'
 import {
   carriesPackets,
@@ -11,12 +10,12 @@ import {
   hasClocks,
   hasHeaders,
   hasSessions,
-  isHello,
   lacksStore,
   runOf,
 } from '../wire/handshake.ts'
-import type { MemberConnection, MessagingHost } from './host.ts'
+import { type MemberConnection, type MessagingHost, sealingOf } from './host.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
+import { type Route, Router } from './relaying/router.ts'
 
 /** Memory for partially received batches, across all connections. Above it, the connection with the largest batch is closed. */
 export const MAX_UNFINISHED_BYTES = 256 * 1024 * 1024
@@ -47,9 +46,12 @@ export interface StreamsOptions {
   onBatch(connection: number, bytes: Uint8Array, remote: string): void
   /** A member has answered, and speaks only memberlist's protocol. */
   onUnsupported(member: string): void
+  isConnected(member: string): boolean
+  onLinkChange(link: BrokenLink, isBroken: boolean): void
 }
 
 export class Streams {
+  readonly router: Router
   readonly #options: StreamsOptions
   readonly #handshake: Handshake
   readonly #open = new Map<number, Open>()
@@ -64,9 +66,10 @@ export class Streams {
   constructor(options: StreamsOptions) {
     this.#options = options
     this.#handshake = new Handshake(options)
-    options.host.acceptConnections({
-      answer: (_member, hello) => (this.#isClosed || !isHello(hello) ? undefined : this.#handshake.newHello()),
-      opened: (connection) => this.#opened(connection),
+    this.router = new Router({
+      ...options,
+      newHello: () => this.#handshake.newHello(),
+      opened: (connection, route) => this.#opened(connection, route),
     })
   }
 
@@ -102,6 +105,7 @@ export class Streams {
   /** Opens no more streams. Those that are open are ended one by one. */
   close(): void {
     this.#isClosed = true
+    this.router.close()
     for (const stream of this.#finishing.keys()) stream.destroy()
   }
 
@@ -113,13 +117,11 @@ export class Streams {
   }
 
   async #dial({ member, attempt }: Dial): Promise<void> {
-    const { host, input, onUnsupported } = this.#options
+    const { input, onUnsupported } = this.#options
     const notOpened = (problem: NotOpened, detail: string): void =>
       input({ kind: 'not-opened', member, attempt, problem, detail })
     try {
-      const connection = await host.connect(member, this.#handshake.newHello())
-      if (connection && isHello(connection.hello)) return this.#opened(connection, attempt)
-      connection?.stream.destroy()
+      if (await this.router.connect(member, attempt)) return
       onUnsupported(member)
       notOpened('memberlist-only', '')
     } catch (error) {
@@ -128,15 +130,12 @@ export class Streams {
     }
   }
 
-  /** `attempt`: it was begun here. */
-  #opened(connection: MemberConnection, attempt?: number): void {
+  #opened(connection: MemberConnection, { isDialler, isRelayed, attempt }: Route): void {
     const { host, counters, input, onBatch } = this.#options
-    const { member, address, hello, ownHello, label = host.label, stream } = connection
+    const { member, address, hello, ownHello, stream } = connection
     if (this.#isClosed) return stream.destroy()
     const id = ++this.#lastId
-    const isDialler = attempt !== undefined
-    const hellos = isDialler ? [ownHello, hello] : [hello, ownHello]
-    const sealing = { label, encryption: host.encryption, connection: concatBytes(hellos), isDialler }
+    const sealing = sealingOf(host, connection, isDialler)
     const open: Open = { stream, sealer: new BatchSealer(sealing), reader: new BatchReader(sealing), heldBytes: 0 }
     this.#open.set(id, open)
     input({
@@ -145,7 +144,9 @@ export class Streams {
       member,
       run: runOf(hello),
       attempt,
-      packetAddress: this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
+      isRelayed,
+      // Membership must see the link as it is, so its packets are never relayed.
+      packetAddress: !isRelayed && this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
       hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
       lacksStore: lacksStore(hello),

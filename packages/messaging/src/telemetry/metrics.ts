@@ -2,6 +2,13 @@
 import type { MessagingErrorCode } from '../errors.ts'
 import { type RequestMetrics, RequestsByName } from './request-metrics.ts'
 
+/** A live member that this one cannot connect to directly, although a third member has reached both. */
+export interface BrokenLink {
+  readonly member: string
+  /** The member that relays the connection, or `undefined` while none is open. */
+  readonly relay: string | undefined
+}
+
 /** Gauges, and counters since startup. */
 export interface MessagingMetrics {
   readonly openConnections: number
@@ -22,6 +29,12 @@ export interface MessagingMetrics {
   readonly remoteSubscriptions: number
   readonly bytesSent: number
   readonly bytesReceived: number
+  /** The links that `HEARSAY_LINK_BROKEN` currently names. */
+  readonly brokenLinks?: readonly BrokenLink[]
+  /** Connections that this member relays between others. */
+  readonly relayedConnections?: number
+  /** Bytes that this member has relayed between others. */
+  readonly bytesRelayed?: number
   /** Membership packets sent over persistent connections. Always 0 unless the transport opens a connection for each packet. */
   readonly packetsSent: number
   readonly packetsReceived: number
@@ -52,6 +65,7 @@ export class Counters {
   topicGaps = 0
   bytesSent = 0
   bytesReceived = 0
+  bytesRelayed = 0
   packetsSent = 0
   packetsReceived = 0
   readonly #packetFallbacks = new Map<string, number>()

@@ -3,6 +3,9 @@ import { concatBytes, toHex } from '@hearsay/encoding'
 import { randomBytes } from '../system.ts'
 
 const VERSION = 1
+/** Takes the place of the version on a hop of a relayed connection. Releases without relaying decline it as an unknown version. */
+const HOP_VERSION = 0x81
+const HOP_HELLO_BYTES = 1 + 16
 const RUN_BYTES = 8
 const HELLO_BYTES = 1 + RUN_BYTES + 16
 
@@ -36,6 +39,10 @@ export class Handshake {
 }
 
 export const isHello = (hello: Uint8Array): boolean => hello[0] === VERSION && hello.length >= HELLO_BYTES
+
+export const newHopHello = (): Uint8Array => concatBytes([Uint8Array.of(HOP_VERSION), randomBytes(HOP_HELLO_BYTES - 1)])
+
+export const isHopHello = (hello: Uint8Array): boolean => hello[0] === HOP_VERSION && hello.length >= HOP_HELLO_BYTES
 
 /** Whether the sender of a hello accepts packet frames. */
 export const carriesPackets = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & CARRIES_PACKETS) !== 0

@@ -1,0 +1,279 @@
+/** Opens and accepts the connections of one member: directly if possible, and otherwise through a relay. */
+import type { BrokenLink } from '../../telemetry/metrics.ts'
+import { hasSessions, isHello, isHopHello, newHopHello } from '../../wire/handshake.ts'
+import { liveMember, type MemberConnection } from '../host.ts'
+import { BrokenLinks } from './broken-links.ts'
+import { type Hop, Hops, type RelayContext } from './hops.ts'
+import { Relay } from './relay.ts'
+import { type Found, RelaySearch } from './relay-search.ts'
+import { RelayedStream } from './relayed-stream.ts'
+
+/** Accepted hops whose handshake is not complete. Further ones are closed. */
+export const MAX_OPENING_HOPS = 256
+/** An accepted hop is closed unless its handshake is complete after this time. */
+const HOP_HANDSHAKE_MS = 5000
+/** Relays are tried when a direct dial has not completed after this time. */
+const DIRECT_HEAD_START_MS = 500
+/** An attempt whose direct dial has failed waits this long for a search, from the start of the search. */
+const SEARCH_WAIT_MS = 1500
+/** Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats. */
+const SEARCH_BACKOFF_MS = [500, 1000, 2000, 3000]
+
+/** How a connection came about. */
+export interface Route {
+  readonly isDialler: boolean
+  readonly isRelayed: boolean
+  /** The attempt that the connection completes. */
+  readonly attempt: number | undefined
+}
+
+interface RouterOptions extends RelayContext {
+  newHello(): Uint8Array
+  /** Must call `receive` on the stream, or destroy it. */
+  opened(connection: MemberConnection, route: Route): void
+  /** Whether a connection to a member is open. */
+  isConnected(member: string): boolean
+  onLinkChange(link: BrokenLink, isBroken: boolean): void
+}
+
+interface Attempt {
+  readonly id: number
+  resolve(isSupported: boolean): void
+  /** Rejects with the error of the direct dial, once that has failed. */
+  fail?: () => void
+}
+
+/** A member that is being dialled, or whose last dial failed. */
+interface Target {
+  attempt?: Attempt | undefined
+  /** Cancels the timer for the next step of the attempt. */
+  disarm?: () => void
+  search?: RelaySearch | undefined
+  /** When the current search began, or the earliest time of the next one. */
+  searchAtMs: number
+  failedSearches: number
+  /** Candidates that the searches have asked. They come last in the next search. */
+  askedCount: number
+}
+
+export class Router {
+  readonly #options: RouterOptions
+  readonly #hops: Hops
+  readonly #relay: Relay
+  readonly #links: BrokenLinks
+  /** Has entries only for live members, and for dials in flight. */
+  readonly #targets = new Map<string, Target>()
+  /** Cancels the timeout of each accepted hop whose handshake is not complete. */
+  readonly #opening = new Map<Hop, () => void>()
+  #isClosed = false
+
+  constructor(options: RouterOptions) {
+    const { host, system, newHello, onLinkChange } = options
+    this.#options = options
+    this.#hops = new Hops(options)
+    this.#relay = new Relay(options, this.#hops)
+    const dialDirectly = (member: string): void => void this.#dialDirectly(member, undefined).catch(() => {})
+    this.#links = new BrokenLinks({ system, dialDirectly, onChange: onLinkChange })
+    host.acceptConnections({
+      answer: (_member, hello) => {
+        if (this.#isClosed) return undefined
+        if (isHopHello(hello)) return host.member && newHopHello()
+        return isHello(hello) ? newHello() : undefined
+      },
+      opened: (connection) =>
+        isHopHello(connection.hello) ? this.#acceptHop(connection) : this.#openedDirectly(connection, false, undefined),
+    })
+  }
+
+  gauges(): { readonly relayedConnections: number; readonly brokenLinks: readonly BrokenLink[] } {
+    return { relayedConnections: this.#relay.count, brokenLinks: this.#links.reported() }
+  }
+
+  /**
+   * Resolves with true after a connection was passed to `opened`, and with false if the member speaks only memberlist's protocol. Rejects with
+   * the error of the direct dial if no relay reaches the member either.
+   */
+  connect(member: string, id: number): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const attempt: Attempt = { id, resolve }
+      const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, askedCount: 0 }
+      this.#targets.set(member, target)
+      this.#release(target)
+      target.attempt = attempt
+      this.#advanceAfter(member, target, this.#links.lastRelay(member) === undefined ? DIRECT_HEAD_START_MS : 0)
+      this.#dialDirectly(member, id).then(resolve, (error: unknown) => {
+        attempt.fail = () => reject(error)
+        if (target.attempt === attempt) this.#advance(member, target)
+        else attempt.fail()
+      })
+    })
+  }
+
+  joined(member: string): void {
+    this.#hops.joined(member)
+  }
+
+  gone(member: string): void {
+    this.#forget(member)
+    this.#links.forget(member)
+    this.#hops.gone(member)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const member of this.#targets.keys()) this.#forget(member)
+    for (const disarm of this.#opening.values()) disarm()
+    this.#links.close()
+    this.#relay.close()
+    this.#hops.close()
+  }
+
+  // Direct connections
+
+  async #dialDirectly(member: string, attempt: number | undefined): Promise<boolean> {
+    const { host, newHello } = this.#options
+    const connection = await host.connect(member, newHello())
+    if (connection && isHello(connection.hello)) {
+      this.#openedDirectly(connection, true, attempt)
+      return true
+    }
+    connection?.stream.destroy()
+    this.#forget(member)
+    this.#links.healed(member)
+    return false
+  }
+
+  #openedDirectly(connection: MemberConnection, isDialler: boolean, attempt: number | undefined): void {
+    const { member } = connection
+    // An attempt that another connection has overtaken is complete, or its dial would keep the next attempt waiting.
+    const overtaken = this.#targets.get(member)?.attempt
+    overtaken?.resolve(true)
+    this.#forget(member)
+    this.#options.opened(connection, { isDialler, isRelayed: false, attempt: overtaken?.id ?? attempt })
+    this.#links.healed(member)
+  }
+
+  // Searching for a relay
+
+  /** Starts a search if one is due, and fails the attempt when nothing is left to wait for. */
+  #advance(member: string, target: Target): void {
+    const { host, system } = this.#options
+    const now = system.now()
+    const hasFailed = target.attempt?.fail !== undefined
+    if (!liveMember(host, member)) return this.#forget(member)
+    const isDue = target.searchAtMs <= now // mutant: search-backoff
+    if (isDue && !target.search) this.#search(member, target)
+    const waitMs = target.searchAtMs + (target.search ? SEARCH_WAIT_MS : 0) - now
+    if (hasFailed && (!target.search || waitMs <= 0)) this.#release(target)
+    else if (hasFailed || !target.search) this.#advanceAfter(member, target, waitMs)
+  }
+
+  #advanceAfter(member: string, target: Target, delayMs: number): void {
+    target.disarm?.()
+    target.disarm = this.#options.system.arm(Math.ceil(delayMs), () => this.#advance(member, target))
+  }
+
+  #search(member: string, target: Target): void {
+    const { system } = this.#options
+    const candidates = this.#candidates(member, target.askedCount)
+    const count = candidates.length
+    const backOff = (): void => {
+      const delayMs = SEARCH_BACKOFF_MS[Math.min(target.failedSearches++, SEARCH_BACKOFF_MS.length - 1)]!
+      target.searchAtMs = system.now() + delayMs
+      target.askedCount += count - candidates.length
+    }
+    if (count === 0) return backOff()
+    const done = (found: Found | undefined): void => {
+      target.search = undefined
+      if (found) return this.#openedThroughRelay(member, found, true)
+      backOff()
+      if (target.attempt) this.#advance(member, target)
+    }
+    target.searchAtMs = system.now()
+    target.search = new RelaySearch({ ...this.#options, hops: this.#hops, target: member, candidates, done })
+  }
+
+  /** The members that may relay to `target`, the most promising first. `skipCount` of them move to the end. */
+  #candidates(target: string, skipCount: number): string[] {
+    const { host, isConnected } = this.#options
+    const lastRelay = this.#links.lastRelay(target)
+    const rank = (name: string): number => {
+      if (this.#targets.has(name) || this.#links.lastRelay(name) !== undefined) return 3
+      return name === lastRelay ? 0 : isConnected(name) ? 1 : 2
+    }
+    const names = (host.members?.() ?? [])
+      .map(({ name }) => name)
+      .filter((name) => name !== target && liveMember(host, name) && !this.#hops.hasDeclined(name))
+      .sort()
+    // Each member begins with its successor, which spreads the load of a member that many cannot reach.
+    const ranked = rotated(names, names.filter((name) => name < host.name).length).sort((a, b) => rank(a) - rank(b))
+    return rotated(ranked, skipCount)
+  }
+
+  /** Leaves the current attempt to its direct dial. */
+  #release(target: Target): void {
+    target.disarm?.()
+    target.attempt?.fail?.()
+    target.attempt = undefined
+  }
+
+  #forget(member: string): void {
+    const target = this.#targets.get(member)
+    if (target === undefined) return
+    this.#targets.delete(member)
+    target.search?.cancel()
+    this.#release(target)
+  }
+
+  // Relayed connections
+
+  #acceptHop(connection: MemberConnection): void {
+    const { host, system, newHello } = this.#options
+    const hop = this.#hops.add(connection, false)
+    if (this.#opening.size >= MAX_OPENING_HOPS) return hop.reject('relay-full')
+    const disarm = system.arm(HOP_HANDSHAKE_MS, () => hop.reject('relay-timeout'))
+    const settle = (): void => {
+      disarm()
+      this.#opening.delete(hop)
+    }
+    this.#opening.set(hop, disarm)
+    let offer: (Found & { readonly origin: string }) | undefined
+    hop.handler = {
+      onClose: settle,
+      onFrame: (frame) => {
+        if (offer && frame.kind === 'confirm') {
+          settle()
+          return this.#openedThroughRelay(offer.origin, offer, false)
+        }
+        if (offer || !('member' in frame) || !isHello(frame.hello) || !hasSessions(frame.hello))
+          return hop.reject('relay-malformed')
+        if (frame.kind === 'connect') {
+          settle()
+          return this.#relay.connect(hop, frame.member, frame.hello)
+        }
+        if (frame.member === hop.member || !liveMember(host, frame.member) || !liveMember(host, hop.member))
+          return hop.reject('relay-unknown-member')
+        offer = { hop, origin: frame.member, hello: frame.hello, ownHello: newHello() }
+        hop.send({ kind: 'accept', hello: offer.ownHello })
+      },
+    }
+  }
+
+  #openedThroughRelay(member: string, { hop, hello, ownHello }: Found, isDialler: boolean): void {
+    const { host, opened } = this.#options
+    const address = liveMember(host, member)?.address
+    const attempt = this.#targets.get(member)?.attempt
+    if (address !== undefined) attempt?.resolve(true)
+    this.#forget(member)
+    if (address === undefined) return hop.reject('relay-unknown-member')
+    const stream = new RelayedStream(hop, address, this.#links.relayed(member, hop))
+    if (isDialler) hop.send({ kind: 'confirm' })
+    // Each hop has authenticated the label of its own dialler, and the labels differ while a cluster changes its label.
+    opened({ member, hello, ownHello, label: '', stream }, { isDialler, isRelayed: true, attempt: attempt?.id })
+  }
+}
+
+const rotated = <T>(items: readonly T[], by: number): T[] => {
+  const at = by % Math.max(1, items.length)
+  return [...items.slice(at), ...items.slice(0, at)]
+}

@@ -1,0 +1,68 @@
+/** What a member and a relay say to each other on a hop, the stream between them. Each batch of a hop holds one frame. */
+import { concatBytes, decodeText, encodeText } from '@hearsay/encoding'
+import { MAX_HELLO_BYTES } from '@hearsay/wire'
+import { BATCH_HEADER_BYTES, uint32, writeUint32 } from './frames.ts'
+
+/** The largest piece of a relayed connection in one frame. */
+export const MAX_RELAY_DATA_BYTES = 64 * 1024
+/** Bytes in flight in each direction of a relayed connection. A relay closes a connection that exceeds it. */
+export const MAX_RELAY_WINDOW_BYTES = 256 * 1024
+/** The share of the window that a data frame takes beyond its content, so that tiny frames cannot multiply a relay's memory. */
+const DATA_OVERHEAD_BYTES = 256
+
+const Kind = { connect: 1, incoming: 2, accept: 3, confirm: 4, data: 5, credit: 6 } as const
+
+export type RelayFrame =
+  /** `connect` asks a relay for the target `member`. `incoming` offers the target a connection from the origin `member`. */
+  | { readonly kind: 'connect' | 'incoming'; readonly member: string; readonly hello: Uint8Array }
+  /** The target's side of the end-to-end handshake. */
+  | { readonly kind: 'accept'; readonly hello: Uint8Array }
+  /** The origin has chosen this relay. Until then, the target's session knows nothing of the connection. */
+  | { readonly kind: 'confirm' }
+  | { readonly kind: 'data'; readonly bytes: Uint8Array }
+  /** The receiver has read this much more of the window. */
+  | { readonly kind: 'credit'; readonly sizeBytes: number }
+
+/** The share of the window that a data frame takes. */
+export const windowBytesOf = (data: Uint8Array): number => data.length + DATA_OVERHEAD_BYTES
+
+/** Encodes a frame after room for the header of its batch, as `BatchSealer` expects. */
+export function encodeRelayFrame(frame: RelayFrame): Uint8Array {
+  const head = new Uint8Array(BATCH_HEADER_BYTES + 1).fill(Kind[frame.kind], BATCH_HEADER_BYTES)
+  return concatBytes([head, ...contentOf(frame)]).subarray(BATCH_HEADER_BYTES)
+}
+
+function contentOf(frame: RelayFrame): readonly Uint8Array[] {
+  if (frame.kind === 'confirm') return []
+  if (frame.kind === 'data') return [frame.bytes]
+  if (frame.kind === 'accept') return [frame.hello]
+  if (frame.kind !== 'credit') return [Uint8Array.of(frame.hello.length), frame.hello, encodeText(frame.member)]
+  const count = new Uint8Array(4)
+  writeUint32(count, 0, frame.sizeBytes)
+  return [count]
+}
+
+/** Returns `undefined` for a malformed frame. Never throws. */
+export function readRelayFrame(bytes: Uint8Array): RelayFrame | undefined {
+  const content = bytes.subarray(1)
+  switch (bytes[0]) {
+    case Kind.connect:
+    case Kind.incoming: {
+      const helloBytes = content[0] ?? 0
+      const name = content.subarray(1 + helloBytes)
+      if (helloBytes > MAX_HELLO_BYTES || name.length === 0) return undefined
+      const hello = new Uint8Array(content.subarray(1, 1 + helloBytes))
+      return { kind: bytes[0] === Kind.connect ? 'connect' : 'incoming', member: decodeText(name), hello }
+    }
+    case Kind.accept:
+      return content.length > MAX_HELLO_BYTES ? undefined : { kind: 'accept', hello: new Uint8Array(content) }
+    case Kind.confirm:
+      return { kind: 'confirm' }
+    case Kind.data:
+      return content.length > MAX_RELAY_DATA_BYTES ? undefined : { kind: 'data', bytes: content }
+    case Kind.credit:
+      return content.length === 4 ? { kind: 'credit', sizeBytes: uint32(content, 0) } : undefined
+    default:
+      return undefined
+  }
+}

@@ -1,0 +1,48 @@
+/** Relaying with one thing wrong. The scenarios must catch each of them. */
+import { code, condition, drop, type Mutant } from '../mutants/mutant.ts'
+
+export const relayMutants: readonly Mutant[] = [
+  {
+    name: 'route not changed',
+    wrong: 'a session stays on its relayed connection when a direct one opens',
+    at: 'change-route',
+    change: condition(false),
+  },
+  {
+    name: 'no direct dials',
+    wrong: 'a member that is reached through a relay is never dialled directly again',
+    at: 'redial-directly',
+    change: drop,
+  },
+  {
+    name: 'one candidate at a time',
+    wrong: 'a search waits for a candidate that does not answer',
+    at: 'widen-search',
+    change: drop,
+  },
+  {
+    name: 'searches without a pause',
+    wrong: 'each call to a dead member starts a search',
+    at: 'search-backoff',
+    change: code('true'),
+  },
+  {
+    name: 'dials not shared',
+    wrong: 'a relay dials a paused member once for each request',
+    at: 'share-hop-dial',
+    change: condition(false),
+  },
+  {
+    name: 'relay window ignored',
+    wrong: 'a member sends more than a relay may hold',
+    at: 'relay-window',
+    change: condition(false),
+  },
+  { name: 'no credit', wrong: 'the receiver never reopens the window', at: 'relay-credit', change: drop },
+  {
+    name: 'half a connection kept',
+    wrong: 'a relay keeps one hop when the other has broken',
+    at: 'relay-close-both',
+    change: condition(false),
+  },
+]
