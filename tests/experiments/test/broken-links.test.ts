@@ -42,7 +42,10 @@ class Cluster {
   async start(names: string, options: NodeOptions = {}): Promise<Member[]> {
     for (const name of names) {
       const process = new Host(this.world, this.network, Cluster.address(name)).spawn()
-      const member = { process, warnings: [], received: [], dials: [], refused: new Set(), streams: [] } as Omit<Member, 'node'>
+      const member = { process, warnings: [], received: [], dials: [], refused: new Set(), streams: [] } as Omit<
+        Member,
+        'node'
+      >
       const { transport } = process.options
       const dial: Transport['dial'] = transport.dial.bind(transport)
       transport.dial = async (to, dialOptions) => {
@@ -80,7 +83,10 @@ class Cluster {
 
   /** Resets the connections of a pair and refuses new ones. Packets still pass. */
   reject(one: Member, other: Member): void {
-    for (const [from, { node }] of [[one, other], [other, one]] as const) {
+    for (const [from, { node }] of [
+      [one, other],
+      [other, one],
+    ] as const) {
       from.refused.add(node.address)
       for (const { to, stream } of from.streams) if (to === node.address) stream.destroy()
     }

@@ -9,6 +9,7 @@ import { messagingMutants } from '../src/messaging/mutants.ts'
 import { markedFiles, mutate } from '../src/mutants/mutant.ts'
 import { mutants } from '../src/mutants/mutants.ts'
 import { joiningMutants, publishingMutants, ringMutants } from '../src/nodes/mutants.ts'
+import { relayMutants } from '../src/relays/mutants.ts'
 import { tickMutants } from '../src/ticks/mutants.ts'
 
 const packages = join(import.meta.dirname, '../../../packages')
@@ -18,7 +19,7 @@ describe.each([
   ['store', 'kv', [...storeMutants, ...disseminationMutants, ...publishingMutants, ...clockMutants]],
   ['ring', 'ring', ringMutants],
   ['seed joiner', 'discovery', joiningMutants],
-  ['messaging', 'messaging', messagingMutants],
+  ['messaging', 'messaging', [...messagingMutants, ...relayMutants]],
   ['leases', 'lease', [...leaseMutants, ...tickMutants]],
 ] as const)('the mutants of the %s', (_, name, list) => {
   const files = markedFiles(join(packages, name, 'src'))

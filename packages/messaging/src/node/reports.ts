@@ -127,7 +127,10 @@ export class Reports {
     return [
       ...stalled.map(stalledProblem),
       ...handlers.map(overloadedProblem),
-      ...messaging.brokenLinks().slice(0, MAX_LOGGED_NAMES).map((link) => this.#linkProblem(link)),
+      ...messaging
+        .brokenLinks()
+        .slice(0, MAX_LOGGED_NAMES)
+        .map((link) => this.#linkProblem(link)),
       ...messaging.stalledTopics().slice(0, MAX_LOGGED_NAMES).map(stalledTopicProblem),
     ]
   }

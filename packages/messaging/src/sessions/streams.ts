@@ -4,15 +4,7 @@ import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../system.ts'
 import type { BrokenLink, Counters } from '../telemetry/metrics.ts'
 import { BatchReader, BatchSealer } from '../wire/batches.ts'
-import {
-  carriesPackets,
-  Handshake,
-  hasClocks,
-  hasHeaders,
-  hasSessions,
-  lacksStore,
-  runOf,
-} from '../wire/handshake.ts'
+import { carriesPackets, Handshake, hasClocks, hasHeaders, hasSessions, lacksStore, runOf } from '../wire/handshake.ts'
 import { type MemberConnection, type MessagingHost, sealingOf } from './host.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import { type Route, Router } from './relaying/router.ts'
