@@ -39,6 +39,9 @@ export function detached<A, B, T>(run: (a: A, b: B) => T, a?: A, b?: B): T {
   return scope.runInAsyncScope(run, undefined, a, b)
 }
 
+/** Binds a function to the current context. For a timer that goes on with the work of one call, since timers are detached. */
+export const inCurrentContext = (run: () => void): (() => void) => hooks?.AsyncResource.bind(run) ?? run
+
 /** The part of OpenTelemetry's context manager that {@link untraced} uses. */
 interface TraceContexts {
   active(): { setValue(key: symbol, value: unknown): unknown }

@@ -1,4 +1,5 @@
 /** Promises that may be dropped, and signals with many callbacks. */
+import { textProperty } from './thrown.ts'
 
 /**
  * Marks a promise as handled, so that it causes no unhandled rejection if nobody awaits it. Returns the same promise.
@@ -65,12 +66,40 @@ export function droppableIf<T>(mayDrop: (error: unknown) => boolean, run: () => 
       return await run()
     } catch (error) {
       // First: the engine follows only a promise that a single one waits for.
-      if (error instanceof Error) Error.captureStackTrace?.(error)
+      restack(error)
       if (running && mayDrop(error)) droppable(running)
       throw error
     }
   })()
   return running
+}
+
+/** The codes with which calls reject because their signal aborted, or because their owner was closed. */
+const CANCELLATION_CODES: readonly unknown[] = ['ABORTED', 'CLOSED', 'STOPPED']
+
+/**
+ * Runs an operation that may be started without being awaited. An abort or a close then causes no unhandled rejection, and any other
+ * failure does. The error is passed on unchanged, since it may be the application's own abort reason.
+ *
+ * @param ownCode A further code that means cancellation for this operation.
+ */
+export function cancellable<T>(signal: AbortSignal | undefined, run: () => Promise<T>, ownCode?: string): Promise<T> {
+  const result = run().catch((error: unknown) => {
+    const code = textProperty(error, 'code') ?? ''
+    if ((signal?.aborted && error === signal.reason) || CANCELLATION_CODES.includes(code) || code === ownCode)
+      droppable(result)
+    throw error
+  })
+  return result
+}
+
+/** Replaces the stack of an error with that of the caller. */
+function restack(error: unknown): void {
+  try {
+    if (error instanceof Error) Error.captureStackTrace?.(error, restack)
+  } catch {
+    // An application can throw a frozen error, or a revoked proxy.
+  }
 }
 
 /**
@@ -81,7 +110,7 @@ export async function droppableFailure(error: Error, mayDrop: boolean, promise: 
   // The engine needs two turns to see that the promise follows this one, and who awaits it.
   await undefined
   await undefined
-  Error.captureStackTrace?.(error)
+  restack(error)
   if (mayDrop) droppable(promise)
   throw error
 }

@@ -2,11 +2,13 @@
 
 export * from './async-context.ts'
 export * from './callbacks.ts'
+export { cancellable } from './cancellation.ts'
 export * from './copies.ts'
 export { hasDefaultId, withDefaultId } from './default-id.ts'
 export * from './entry-point.ts'
 export * from './identifiers.ts'
 export * from './incarnations.ts'
+export { warnOfCallback } from './logger.ts'
 export * from './option-checks.ts'
 export * from './permissions.ts'
 export * from './request-definition.ts'

@@ -1,3 +1,5 @@
+import { guarded } from './callbacks.ts'
+import { stackOf, stringOf } from './thrown.ts'
 import type { WarningCode } from './warning-codes.ts'
 
 /** Receives log entries as a message and fields. Any object with these four methods can be used. */
@@ -30,23 +32,45 @@ const silentLogger: Logger = { debug() {}, info() {}, warn() {}, error() {} }
  * Resolves a `logger` option. `undefined` emits warnings and errors as process warnings, and `false` disables logging.
  * Loggers that take the fields first, such as pino and bunyan, are adapted. An invalid value is returned unchanged, so
  * that option validation can report it. `Level` names the methods that are required.
+ *
+ * The result never throws, and calls the logger in an empty context. The first failure of a logger becomes a process warning.
  */
 export function loggerOf<Level extends keyof Logger = keyof Logger>(
   given: Pick<Logger, Level> | false | undefined,
 ): Pick<ProblemLogger, Level> {
   if (given === undefined) return processWarnings()
   if (given === false) return silentLogger
-  const known = Object(given) as Record<string, unknown>
+  if (guardedLoggers.has(given)) return given
+  const known = Object(given) as Record<string, (...args: unknown[]) => unknown>
+  const present = levels.filter((level) => typeof known[level] === 'function')
+  if (present.length === 0) return given
   // Of pino and of bunyan.
-  const takesFieldsFirst = ['bindings', 'addSerializers'].some((name) => typeof known[name] === 'function')
-  if (!takesFieldsFirst || levels.some((level) => typeof known[level] !== 'function')) return given
-  const call = given as unknown as Record<string, (fields: Fields, message: string) => void>
+  const takesFieldsFirst =
+    present.length === levels.length && ['bindings', 'addSerializers'].some((name) => typeof known[name] === 'function')
   const at =
     (level: (typeof levels)[number]) =>
-    (message: string, fields: Fields = {}) =>
-      call[level]!(fields, message)
-  const logger: Logger = { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+    (...entry: [message: string, fields?: Fields]): void =>
+      void guarded(() => (takesFieldsFirst ? known[level]!(entry[1] ?? {}, entry[0]) : known[level]!(...entry)), failed)
+  let hasFailed = false
+  const failed = (error: unknown): void => {
+    if (hasFailed) return
+    hasFailed = true
+    warnOfCallback('the logger', error)
+  }
+  const logger = Object.fromEntries(present.map((level) => [level, at(level)])) as unknown as Logger
+  guardedLoggers.add(logger)
   return logger
+}
+
+/** The results of {@link loggerOf}, which components pass on to each other. */
+const guardedLoggers = new WeakSet<object>([silentLogger])
+
+let callbackWarnings: ProblemLogger | undefined
+
+/** Reports the failure of a callback as a process warning, where there is no logger. Each error is reported once. */
+export function warnOfCallback(callback: string, error: unknown): void {
+  callbackWarnings ??= processWarnings()
+  callbackWarnings.warn(`${callback} threw an error`, { error: stackOf(error), code: 'HEARSAY_LISTENER_FAILED' })
 }
 
 /** Where Node.js prints warnings, unless the application listens for them. Browsers have no such place. */
@@ -64,7 +88,7 @@ function processWarnings(): ProblemLogger {
   const said = new Set<string>()
   const warn = (message: string, { code, ...fields }: ProblemFields): void => {
     const peer = peerFields.map((name) => fields[name]).find((value) => value !== undefined)
-    const [error = '', ...stack] = String(fields.error ?? '').split('\n')
+    const [error = '', ...stack] = stringOf(fields.error ?? '').split('\n')
     // A peer that connects again has another port.
     const subject = [code, hostOf(peer), error].join(' ')
     if (said.has(subject) || said.size >= MAX_LOGGED_SUBJECTS) return
@@ -90,7 +114,7 @@ function textOf(value: unknown): string {
   try {
     return JSON.stringify(value) ?? String(value)
   } catch {
-    return String(value)
+    return stringOf(value)
   }
 }
 

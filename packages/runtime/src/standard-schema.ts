@@ -1,4 +1,5 @@
 /** Validation with any library that implements Standard Schema (https://standardschema.dev), such as Zod, Valibot or ArkType. */
+import { needsZodWorkaround, runZod } from './zod.ts'
 
 /** The most issues that a failed validation reports. */
 const MAX_SCHEMA_ISSUES = 8
@@ -40,7 +41,8 @@ export function validate<Output>(
   schema: StandardSchema<unknown, Output>,
   value: unknown,
 ): Validation<Output> | Promise<Validation<Output>> {
-  const result = schema['~standard'].validate(value)
+  const standardValidate = () => schema['~standard'].validate(value)
+  const result = needsZodWorkaround(schema) ? runZod(schema, value, standardValidate) : standardValidate()
   return 'then' in result ? Promise.resolve(result).then(toValidation) : toValidation(result)
 }
 

@@ -233,7 +233,7 @@ export type WarningCode =
   | 'HEARSAY_LEAVE_FAILED'
   /** A ring's `onLeaving` hook threw, so `onFlush` runs instead. Fix: correct the hook; see `error`. */
   | 'HEARSAY_LEAVING_HOOK_FAILED'
-  /** An application listener or delegate threw. Fix: correct it; the stack trace is in the warning's detail. */
+  /** An application listener, delegate, logger or other callback threw. Fix: correct it; the stack trace is in the warning's detail. */
   | 'HEARSAY_LISTENER_FAILED'
   /** An internal error occurred in membership. The member keeps running. Fix: report it as a bug, including `error`. */
   | 'HEARSAY_MEMBERSHIP_FAULT'

@@ -1,0 +1,123 @@
+/**
+ * Runs Zod 4 schemas that contain functions of the application. Zod drops promises, so one check that rejects would end the process:
+ *
+ * - `~standard.validate` runs a schema synchronously first, and drops the promises of that run when it starts again.
+ * - The checks of one schema start together, but are awaited one by one, and only until the first rejects.
+ * - A function that throws abandons the promises of the checks that have already started.
+ *
+ * The wrappers that this module installs on a schema do not change the results of the application's own `parse` calls.
+ */
+import { droppable } from './cancellation.ts'
+import { isInstance } from './thrown.ts'
+
+interface Payload {
+  readonly value: unknown
+  readonly issues: readonly unknown[]
+}
+
+/** The `_zod` property of a schema or a check. */
+interface Internals {
+  readonly def: Record<string, unknown>
+  /** Of a lazy schema. */
+  readonly innerType?: unknown
+  run?: (payload: Payload, context: object) => Payload | Promise<Payload>
+  check?: (payload: Payload) => unknown
+}
+
+/** Bounds the search, because a lazy schema can generate parts for ever. */
+const INSPECTED_PARTS = 10_000
+/** The properties of a definition that hold schemas or checks, apart from `shape`. */
+const PART_NAMES =
+  'checks schema catchall element options left right items rest keyType valueType innerType in out'.split(' ')
+
+/** Without `async`, Zod returns a promise only if a function does, so a synchronous schema stays synchronous. */
+const OWN_RUN = Symbol('hearsay')
+const ownPayloads = new WeakSet<Payload>()
+const wrapped = new WeakSet<Internals>()
+const hasFunctions = new WeakMap<Internals, boolean>()
+
+const internalsOf = (schema: unknown): Internals | undefined => (schema as { _zod?: Internals } | undefined)?._zod
+
+/** Whether this is a Zod 4 schema that needs {@link runZod}. The first call prepares it. */
+export function needsZodWorkaround(schema: unknown): boolean {
+  const root = internalsOf(schema)
+  if (typeof root?.run !== 'function') return false
+  if (!hasFunctions.has(root)) hasFunctions.set(root, prepare(root))
+  return hasFunctions.get(root)!
+}
+
+/** Runs the schema once. `standardValidate` calls its `~standard.validate`, which turns raw issues into messages. */
+export function runZod<Result>(
+  schema: unknown,
+  value: unknown,
+  standardValidate: () => Result,
+): Result | Promise<Result> {
+  const internals = internalsOf(schema)!
+  const run = internals.run!
+  const toResult = (payload: Payload): Result => {
+    internals.run = () => payload
+    try {
+      return standardValidate()
+    } finally {
+      internals.run = run
+    }
+  }
+  const outcome = internals.run!({ value, issues: [] }, { [OWN_RUN]: true })
+  return outcome instanceof Promise ? outcome.then(toResult) : toResult(outcome)
+}
+
+/** Wraps each part that calls the application. Returns whether there may be any. */
+function prepare(root: Internals): boolean {
+  const parts = new Set([root])
+  let isFound = false
+  for (const part of parts) {
+    if (parts.size > INSPECTED_PARTS) return true
+    const { def } = part
+    if (isCustomCheck(part) || typeof def.transform === 'function' || checksOf(part).some(isCustomCheck)) {
+      isFound = true
+      wrap(part)
+    }
+    const children = [part.innerType, Object.values(def.shape ?? {}), ...PART_NAMES.map((name) => def[name])]
+    for (const child of children.flat().map(internalsOf)) if (child) parts.add(child)
+  }
+  return isFound
+}
+
+const isCustomCheck = (part: Internals | undefined): boolean => part?.def.check === 'custom'
+
+const checksOf = ({ def }: Internals): (Internals | undefined)[] => ((def.checks ?? []) as unknown[]).map(internalsOf)
+
+const handled = <T>(result: T): T => (result instanceof Promise ? (droppable(result) as T) : result)
+
+/** In our own runs an exception becomes a rejection, so that Zod goes on to combine the promises that it has. */
+function wrap(part: Internals): void {
+  if (wrapped.has(part)) return
+  wrapped.add(part)
+  const { def, run, check } = part
+  const { transform } = def
+  if (typeof transform === 'function') def.transform = (...args: unknown[]) => handled(transform.apply(def, args))
+  if (check)
+    part.check = (payload) => {
+      try {
+        return handled(check.call(part, payload))
+      } catch (error) {
+        if (!ownPayloads.has(payload)) throw error
+        return handled(Promise.reject(error))
+      }
+    }
+  if (run)
+    part.run = (payload, context) => {
+      if (!(OWN_RUN in context)) return run.call(part, payload, context)
+      ownPayloads.add(payload)
+      try {
+        return run.call(part, payload, context)
+      } catch (error) {
+        // Zod Mini accepts a promise from a transform only in an asynchronous run.
+        if (!isAsyncError(error)) return Promise.reject(error)
+        return (async () => run.call(part, payload, { ...context, async: true }))()
+      }
+    }
+}
+
+const isAsyncError = (error: unknown): boolean =>
+  isInstance(error, Error) && error.constructor.name === '$ZodAsyncError'
