@@ -2,7 +2,7 @@
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { shown } from '@hearsay/runtime'
-import { isThenable } from '@hearsay/runtime/internal'
+import { detached, isInstance, isThenable, stringOf, textProperty } from '@hearsay/runtime/internal'
 import { invalidArgument, MessagingError, type MessagingErrorCode } from '../errors.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { OTHER_REQUESTS, type RequestHistogram } from '../telemetry/request-metrics.ts'
@@ -62,17 +62,30 @@ export class Answering implements RequestContext {
   readonly headers: MessageHeaders
   /** The encoded size of the headers. */
   readonly #headersBytes: number
+  readonly #session: object | undefined
+  readonly #isNotification: boolean
   #abort: AbortController | undefined
   #isAborted = false
 
-  constructor(from: string, headers?: RequestHeaders) {
+  constructor(from: string, headers?: RequestHeaders, session?: object, isNotification = false) {
     this.from = from
+    this.#session = session
+    this.#isNotification = isNotification
     this.headers = headers?.values ?? noHeaders
     this.#headersBytes = headers?.bytes.length ?? 0
   }
 
   get headersBytes(): number {
     return this.#headersBytes
+  }
+
+  /** Identifies the calling process. `undefined` for the local member. */
+  get session(): object | undefined {
+    return this.#session
+  }
+
+  get isNotification(): boolean {
+    return this.#isNotification
   }
 
   /** Made when it is first read: most handlers do not look at it. */
@@ -84,7 +97,8 @@ export class Answering implements RequestContext {
 
   abort(): void {
     this.#isAborted = true
-    this.#abort?.abort()
+    const controller = this.#abort
+    if (controller) detached(() => controller.abort())
   }
 }
 
@@ -187,17 +201,17 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   /** Calls the handler of a notification. Returns false, and does not call it, while it is busy with earlier ones. */
-  notify(from: string, { name, format, body, headers }: RequestFrame): boolean {
+  notify(from: string, { name, format, body, headers }: RequestFrame, session?: object): boolean {
     const registered = this.#registered.get(name)
     if (registered && (registered.sizeBytes >= MAX_NOTIFIED_BYTES || this.#isFull(registered, body))) return false
-    this.call(name, { format, bytes: body }, new Answering(from, headers), true)
+    this.call(name, { format, bytes: body }, new Answering(from, headers, session, true))
     return true
   }
 
   /** Answers the request of another member. */
   answer(source: Source, { id, name, format, body, headers }: RequestFrame): void {
-    const context = new Answering(source.member, headers)
-    const outcome = this.call(name, { format, bytes: body }, context, false)
+    const context = new Answering(source.member, headers, source)
+    const outcome = this.call(name, { format, bytes: body }, context)
     if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
     const running = this.#answering.get(source) ?? new Map<number, Answering>()
     this.#answering.set(source, running.set(id, context))
@@ -227,12 +241,12 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   /** Never throws or rejects. `name` is as it arrives from another member. */
-  call(name: string, body: Body, context: Answering, isNotification: boolean): Outcome | Promise<Outcome> {
+  call(name: string, body: Body, context: Answering): Outcome | Promise<Outcome> {
     const registered = this.#registered.get(name)
     const { counters, clock } = this.#host
     if (registered) registered.histogram ??= counters.handled.of(name)
     const histogram = registered ? registered.histogram : counters.handled.of(name && OTHER_REQUESTS)
-    const call = { name, context, isNotification, histogram, startMs: clock.recent() }
+    const call = { name, context, histogram, startMs: clock.recent() }
     if (!registered)
       return this.#refuse(call, 'NO_HANDLER', `there is no handler for ${shown(name)}: call handle() with this name`)
     if (this.#isFull(registered, body.bytes)) {
@@ -243,7 +257,7 @@ export class Handlers<Source extends { readonly member: string }> {
     // The handler may call others on this member.
     clock.invalidate()
     try {
-      const answer = registered.handler(body, context)
+      const answer = detached(registered.handler, body, context)
       if (!isThenable(answer)) return this.#checked(call, answer)
       clock.invalidate()
       return this.#await(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
@@ -287,24 +301,25 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   #threw(call: Call, error: unknown): Refusal {
-    if (error instanceof InvalidBody) return this.#refuse(call, 'BODY_INVALID', error.message)
-    const { code, name, message } = Object(error) as Partial<NodeJS.ErrnoException>
+    if (isInstance(error, InvalidBody)) return this.#refuse(call, 'BODY_INVALID', error.message)
+    const [code, name, message] = (['code', 'name', 'message'] as const).map((key) => textProperty(error, key))
     // It has stopped as its signal told it to.
     if (name === 'AbortError' && call.context.signal.aborted) {
       this.#measure(call, true)
       return new Refusal('ABORTED', '', String(message))
     }
-    const cause = [code, name].find((text) => typeof text === 'string' && text !== 'Error') ?? ''
-    const text = typeof message === 'string' ? message : shown(error)
+    const cause = [code, name].find((text) => text !== undefined && text !== 'Error') ?? ''
+    const text = message ?? (Object(error) === error ? stringOf(error) : shown(error))
     // An error with a code is meant for the caller.
-    const fault = call.isNotification || typeof code !== 'string' ? error : undefined
+    const fault =
+      call.context.isNotification || code === undefined ? error || new Error(`the handler threw ${text}`) : undefined
     return this.#refuse(call, 'HANDLER_FAILED', text, cause, fault)
   }
 
   #refuse(call: Call, code: MessagingErrorCode, message: string, cause = '', fault?: unknown): Refusal {
     this.#host.counters.drop(code)
     this.#measure(call, true)
-    if (call.isNotification || fault)
+    if (call.context.isNotification || fault)
       this.#host.failed({ name: call.name, from: call.context.from, error: fault ?? new MessagingError(code, message) })
     return new Refusal(code, cause, message)
   }
@@ -325,8 +340,7 @@ export class Handlers<Source extends { readonly member: string }> {
 
 interface Call {
   readonly name: string
-  readonly context: RequestContext
-  readonly isNotification: boolean
+  readonly context: Answering
   /** `undefined` for a system request. */
   readonly histogram: RequestHistogram | undefined
   readonly startMs: number

@@ -2,7 +2,7 @@
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
-import { isPartOfNode } from '@hearsay/runtime/internal'
+import { guarded, isPartOfNode } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
 import { Connections } from '../sessions/connections.ts'
@@ -484,7 +484,7 @@ export class Messaging {
   }
 
   readonly #flush = (): void => {
-    if (this.#options.isBehind?.()) {
+    if (this.#options.isBehind && this.#guard(() => this.#options.isBehind?.()) === true) {
       this.#behindSinceMs ??= this.#system.now()
       if (this.#system.now() - this.#behindSinceMs < MAX_ACK_DELAY_MS) return this.#system.afterIo(this.#flush)
     }
@@ -669,18 +669,13 @@ export class Messaging {
   }
 
   /** What the application does wrong must not end the connection, or the process. */
-  #guard(call: () => unknown): void {
-    try {
-      const result = call()
-      if (result instanceof Promise) result.catch(this.#listenerFailed)
-    } catch (error) {
-      this.#listenerFailed(error)
-    }
+  #guard<T>(call: () => T): T | undefined {
+    return guarded(call, this.#listenerFailed)
   }
 
-  readonly #listenerFailed = (error: unknown): void => {
+  readonly #listenerFailed = (error: unknown): unknown => {
     this.#counters.drop('listener-failed')
-    this.#options.onFault?.(error)
+    return this.#options.onFault?.(error)
   }
 }
 

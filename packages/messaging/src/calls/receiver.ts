@@ -22,7 +22,7 @@ export interface ReceiverHost<S extends Source> {
   readonly counters: Counters
   readonly system: MessagingSystem
   /** Calls the application, whose errors must not end a connection. */
-  guard(call: () => unknown): void
+  guard<T>(call: () => T): T | undefined
   setFlow(member: string, flow: Flow): void
   /** Whether any member has paused this one. */
   isPaused(): boolean
@@ -125,10 +125,10 @@ export class Receiver<S extends Source> {
     const { options, handlers, guard } = this.#host
     const { member, address } = source
     if (frame.kind === 'messages') {
-      if (!this.#isClosed && options.acceptsMessages?.() === false) return false
+      if (!this.#isClosed && guard(() => options.acceptsMessages?.()) === false) return false
       guard(() => options.onMessages?.(new ReceivedMessages(member, address, frame)))
     } else if (frame.kind === 'request') {
-      if (frame.id === 0) return handlers.notify(member, frame)
+      if (frame.id === 0) return handlers.notify(member, frame, source === this.#self ? undefined : source)
       handlers.answer(source as S, frame)
     } else if (frame.kind === 'cancel') handlers.cancel(source as S, frame.id)
     else if (frame.kind === 'gap') guard(() => options.onGap?.(member))

@@ -184,7 +184,7 @@ export class Requests {
     const { handlers, localTurns } = this.#host
     asked.context = new Answering(member, headers)
     // Caller and handler may both write into their bytes later.
-    const outcome = handlers.call(asReceived(name), { format, bytes: new Uint8Array(bytes) }, asked.context, false)
+    const outcome = handlers.call(asReceived(name), { format, bytes: new Uint8Array(bytes) }, asked.context)
     const finish = (answer: Body | Refusal): void => {
       const result =
         answer instanceof Refusal

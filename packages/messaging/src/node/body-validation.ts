@@ -1,44 +1,110 @@
 /** Validates the bodies of requests before their handlers run, without changing the order in which the handlers start. */
-import { whenAborted } from '@hearsay/runtime'
+import { shown, whenAborted } from '@hearsay/runtime'
 import { type StandardSchema, type Validation, validate } from '@hearsay/runtime/internal'
 import { InvalidBody } from '../calls/call-errors.ts'
-import type { RequestContext, RequestHandler } from '../calls/call-types.ts'
+import type { RequestHandler } from '../calls/call-types.ts'
+import type { Answering } from '../calls/handlers.ts'
+import type { MessagingSystem } from '../system.ts'
 
-type Result = Validation<unknown> | Promise<Validation<unknown>>
+/** Time for which an asynchronous schema delays the later requests of its sender. They then overtake it. */
+export const MAX_SCHEMA_DELAY_MS = 3000
+/** Time after which an asynchronous schema fails its call. Later notifications keep their order, so they wait this long. */
+export const MAX_SCHEMA_WAIT_MS = 30_000
+
+export interface ValidationHost {
+  readonly system: Pick<MessagingSystem, 'arm'>
+  /** A schema has exceeded {@link MAX_SCHEMA_DELAY_MS}. Returns a function to call when its wait has ended. */
+  stalled(name: string): () => void
+}
+
+/** A handler with its request name and schema. */
+export interface ValidatedHandler {
+  readonly name: string
+  readonly handler: RequestHandler
+  readonly schema: StandardSchema | undefined
+}
+
+/** The calls of one sender, while any of them waits for an asynchronous schema. */
+interface Queue {
+  /** Resolves when the latest call has started or failed. */
+  last: Promise<unknown> | undefined
+  /** The number of schemas that have exceeded {@link MAX_SCHEMA_DELAY_MS}. */
+  stalledCount: number
+  /** For each waiting request, a function that lets it overtake. */
+  readonly overtakers: Set<() => void>
+}
 
 export class BodyValidation {
-  /** For each sender with a call that waits for an asynchronous schema: resolves when its latest call has started or failed. */
-  readonly #lastStarts = new Map<string, Promise<unknown>>()
+  readonly #host: ValidationHost
+  /** By session, so that a restarted sender does not wait for its former process. `undefined` is the local member. */
+  readonly #queues = new Map<object | undefined, Queue>()
+
+  constructor(host: ValidationHost) {
+    this.#host = host
+  }
 
   /** Calls the handler with the validated body. A call without a schema also waits for the earlier calls of its sender. */
-  call(handler: RequestHandler, schema: StandardSchema | undefined, body: unknown, context: RequestContext): unknown {
-    const earlier = this.#lastStarts.get(context.from)
-    if (!schema && !earlier) return handler(body, context)
-    const result: Result = schema ? validate(schema, body) : { ok: true, value: body }
-    if (!earlier && !(result instanceof Promise)) return handler(outputOf(result), context)
+  call({ name, handler, schema }: ValidatedHandler, body: unknown, context: Answering): unknown {
+    const { session } = context
+    const known = this.#queues.get(session)
+    if (!schema && !known) return handler(body, context)
+    const result = schema ? validate(schema, body) : ({ ok: true, value: body } as const)
+    if (!known && !(result instanceof Promise)) return handler(outputOf(result), context)
+    const queue = known ?? { last: undefined, stalledCount: 0, overtakers: new Set() }
+    const validation = result instanceof Promise ? this.#bounded(result, name, queue, context.signal) : result
     // The answer is wrapped, so that the next call waits only for this handler to start, not to finish.
-    const start = Promise.all([unlessAborted(result, context.signal), earlier]).then(([validated]) => ({
-      answer: handler(outputOf(validated), context),
-    }))
-    const last = Promise.allSettled([earlier, start]).then(() => {
-      if (this.#lastStarts.get(context.from) === last) this.#lastStarts.delete(context.from)
+    const start = Promise.all([validation, context.isNotification ? queue.last : turnOfRequest(queue)]).then(
+      ([validated]) => ({ answer: handler(outputOf(validated), context) }),
+    )
+    const last = Promise.allSettled([queue.last, start]).then(() => {
+      if (queue.last === last) this.#queues.delete(session)
     })
-    this.#lastStarts.set(context.from, last)
+    queue.last = last
+    this.#queues.set(session, queue)
     return start.then(({ answer }) => answer)
   }
+
+  /** Settles like the schema, unless that takes too long or its request is cancelled. */
+  #bounded<T>(result: Promise<T>, name: string, queue: Queue, signal: AbortSignal): Promise<T> {
+    const { system, stalled } = this.#host
+    let stopListening: (() => void) | undefined
+    let endStall: (() => void) | undefined
+    let disarm: () => void
+    return new Promise<T>((resolve, reject) => {
+      const timeOut = (): void =>
+        reject(new Error(`the schema of ${shown(name)} did not finish within ${MAX_SCHEMA_WAIT_MS / 1000} s`))
+      disarm = system.arm(MAX_SCHEMA_DELAY_MS, () => {
+        disarm = system.arm(MAX_SCHEMA_WAIT_MS - MAX_SCHEMA_DELAY_MS, timeOut)
+        endStall = stalled(name)
+        queue.stalledCount++
+        for (const overtake of queue.overtakers) overtake()
+      })
+      if (signal.aborted) reject(signal.reason)
+      else stopListening = whenAborted(signal, () => reject(signal.reason))
+      result.then(resolve, reject)
+    }).finally(() => {
+      disarm()
+      stopListening?.()
+      if (endStall) queue.stalledCount--
+      endStall?.()
+    })
+  }
+}
+
+/** Resolves when the earlier calls have started, or when one of their schemas has stalled. */
+function turnOfRequest({ last, stalledCount, overtakers }: Queue): Promise<void> | undefined {
+  if (last === undefined || stalledCount > 0) return undefined
+  return new Promise((resolve) => {
+    const go = (): void => {
+      overtakers.delete(go)
+      resolve()
+    }
+    overtakers.add(go)
+    void last.then(go)
+  })
 }
 
 function outputOf(result: Validation<unknown>): unknown {
   if (result.ok) return result.value
   throw new InvalidBody(`the body is invalid: ${result.problem}`)
-}
-
-/** A schema that hangs stops holding up later calls when its request is cancelled or times out. */
-function unlessAborted(result: Result, signal: AbortSignal): Result {
-  if (!(result instanceof Promise)) return result
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason)
-    const stopListening = signal.aborted ? void abort() : whenAborted(signal, abort)
-    void result.then(resolve, reject).finally(stopListening)
-  })
 }

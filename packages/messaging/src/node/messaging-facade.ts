@@ -9,7 +9,9 @@ import {
   abortSignal,
   assertOptions,
   type Checks,
+  cancellable,
   checkedLater,
+  detached,
   flag,
   isThenable,
   must,
@@ -26,7 +28,7 @@ import type {
   RequestHandler,
   RequestOptions,
 } from '../calls/call-types.ts'
-import type { RequestHandler as EncodedHandler } from '../calls/handlers.ts'
+import type { Answering, RequestHandler as EncodedHandler } from '../calls/handlers.ts'
 import { Messaging } from '../calls/messaging.ts'
 import { OutgoingCall, tracedHandler } from '../calls/request-tracing.ts'
 import type { Caller } from '../calls/requests.ts'
@@ -87,7 +89,7 @@ export class MessagingFacade {
   readonly clocks: ClockMonitor
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
-  readonly #validation = new BodyValidation()
+  readonly #validation: BodyValidation
   readonly #payloadError: FacadeOptions['payloadError']
   /** The last incarnation at which this member is known to have been declared dead. */
   #deadIncarnation = -1
@@ -104,6 +106,7 @@ export class MessagingFacade {
     this.#memberlist = memberlist
     this.#payloadError = payloadError
     this.reports = reports
+    this.#validation = new BodyValidation({ system, stalled: (name) => reports.schemaStalled(name) })
     this.readers = new MessageReaders({
       now: () => system.now(),
       resume: () => messaging.resume(),
@@ -206,21 +209,24 @@ export class MessagingFacade {
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>, schema?: StandardSchema): () => void {
+    const validated = { name, handler: handler as RequestHandler, schema }
     const run = tracedHandler(name, (body, context) => {
-      const answer = this.#validation.call(handler as RequestHandler, schema, decodeBody(body), context)
+      const answer = this.#validation.call(validated, decodeBody(body), context as Answering)
       return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)
     })
     // Messages that came before the request may still be on their way to the listeners.
     const runInTurn: EncodedHandler = (body, context) =>
       this.#memberlist.hasPendingEvents
-        ? new Promise((resolve) => this.#memberlist.inTurn(() => resolve((async () => run(body, context))())))
+        ? new Promise((resolve) => this.#memberlist.inTurn(() => resolve(detached(async () => run(body, context)))))
         : run(body, context)
     return this.messaging.handle(name, typeof handler === 'function' ? runInTurn : handler)
   }
 
-  async announce(options: Abortable = {}): Promise<BroadcastResult> {
-    assertOptions(options, abortChecks, invalidArgument)
-    return this.#announcements.announce(options.signal)
+  announce(options: Abortable = {}): Promise<BroadcastResult> {
+    return cancellable(options?.signal, async () => {
+      assertOptions(options, abortChecks, invalidArgument)
+      return this.#announcements.announce(options.signal)
+    })
   }
 
   #declaredDead(by: string, incarnation: number): void {
@@ -426,7 +432,7 @@ class Asking<Answer> extends Pending<Answer> implements Caller {
 
   async #parse({ parseAnswer }: RequestDefinition, answer: unknown): Promise<void> {
     try {
-      const parsed = parseAnswer(answer, this.to)
+      const parsed = detached(parseAnswer, answer, this.to)
       this.#succeed(isThenable(parsed) ? await parsed : parsed)
     } catch (error) {
       this.failed(error as MessagingError)

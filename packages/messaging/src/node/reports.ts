@@ -1,6 +1,7 @@
 /** What a node tells its application and its operator about messaging: events, warnings and problems. */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { ListenerList, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
+import { stackOf } from '@hearsay/runtime/internal'
 import type { GapEvent, RejoinEvent } from '../calls/call-types.ts'
 import type { HandlerFailure, UnfinishedCalls } from '../calls/handlers.ts'
 import type { Messaging } from '../calls/messaging.ts'
@@ -20,6 +21,7 @@ export class Reports {
   readonly #memberlist: Memberlist
   readonly #logger: ProblemLogger | undefined
   readonly #log: ThrottledLogger
+  readonly #stalledSchemas = new Set<{ readonly name: string }>()
   readonly #listeners = { gap: new ListenerList<GapEvent>(), rejoin: new ListenerList<RejoinEvent>() }
 
   constructor(memberlist: Memberlist, clock: { now(): number }, logger: ProblemLogger | undefined) {
@@ -80,13 +82,21 @@ export class Reports {
     this.#log.warn(`handler ${name}`, 'failed to handle a request from a member', {
       request: name,
       from,
-      error: errorText(error),
+      error: stackOf(error),
       code: 'HEARSAY_HANDLER_FAILED',
     })
   }
 
   stalled(consumer: StalledConsumer): void {
     this.#warn(stalledProblem(consumer))
+  }
+
+  /** The problem is listed until the returned function is called. */
+  schemaStalled(name: string): () => void {
+    const stall = { name }
+    this.#stalledSchemas.add(stall)
+    this.#warn(stalledSchemaProblem(name))
+    return () => this.#stalledSchemas.delete(stall)
   }
 
   overloaded(calls: UnfinishedCalls): void {
@@ -126,6 +136,7 @@ export class Reports {
     const { stalled, handlers } = messaging.overload()
     return [
       ...stalled.map(stalledProblem),
+      ...Array.from(new Set(Array.from(this.#stalledSchemas, ({ name }) => name)), stalledSchemaProblem),
       ...handlers.map(overloadedProblem),
       ...messaging
         .brokenLinks()
@@ -176,7 +187,10 @@ export class Reports {
   }
 }
 
-const errorText = (error: unknown): string => (error instanceof Error ? (error.stack ?? error.message) : String(error))
+const stalledSchemaProblem = (name: string): MemberProblem => ({
+  code: 'HEARSAY_CONSUMER_STALLED',
+  message: `the schema of ${shown(name)} has not finished for 3 s, and is blocking later notifications; find what it is waiting for`,
+})
 
 const stalledProblem = ({ handler }: StalledConsumer): MemberProblem => ({
   code: 'HEARSAY_CONSUMER_STALLED',

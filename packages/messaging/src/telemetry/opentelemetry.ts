@@ -4,7 +4,7 @@
  * after the node has started.
  */
 
-import { isThenable } from '@hearsay/runtime/internal'
+import { isInstance, isThenable, textProperty } from '@hearsay/runtime/internal'
 import type {
   Context,
   ContextManager,
@@ -108,10 +108,10 @@ export class OpenSpan {
   /** Ends the span with the status ERROR. Never throws. */
   fail(error: unknown): void {
     this.#finish(() => {
-      const { code, name, message } = Object(error) as Partial<NodeJS.ErrnoException>
-      this.#span.setAttribute('error.type', [code, name].find((text) => typeof text === 'string') ?? '_OTHER')
-      this.#span.setStatus({ code: STATUS_ERROR, ...(typeof message === 'string' && { message }) })
-      if (error instanceof Error) this.#span.recordException(error)
+      const message = textProperty(error, 'message')
+      this.#span.setAttribute('error.type', textProperty(error, 'code') ?? textProperty(error, 'name') ?? '_OTHER')
+      this.#span.setStatus({ code: STATUS_ERROR, ...(message !== undefined && { message }) })
+      if (isInstance(error, Error)) this.#span.recordException(error)
     })
   }
 
@@ -124,8 +124,11 @@ export class OpenSpan {
     if (this.#hasEnded) return
     this.#hasEnded = true
     try {
-      describe?.()
-      this.#span.end()
+      try {
+        describe?.()
+      } finally {
+        this.#span.end()
+      }
     } catch (error) {
       // Spans end while a batch is being read. A span processor that throws must not lose the rest of it.
       this.#sdk.diag?.error(`${TRACER_NAME}: ending a span failed`, error)
