@@ -1,6 +1,6 @@
 /** Other ways to use a store: with a prefix before its keys, or as one of several stores. */
 import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
-import { messageOf, throwIfAny } from '@hearsay/runtime/internal'
+import { cancellable, isInstance, messageOf, throwIfAny } from '@hearsay/runtime/internal'
 import type { ValueType } from './contract.ts'
 import { type CasOptions, type Decide, type UpdatedValue, type UpdateResult, withValue } from './edits.ts'
 import { KvError } from './errors.ts'
@@ -170,16 +170,21 @@ export class MultiClient implements KvClient {
     fn: (state: State) => State | Promise<State>,
     options?: Pick<CasOptions, 'attempts' | 'signal'>,
   ): Promise<UpdatedValue<State>> {
-    return this.#written(key, type, async (store) => {
-      const result = await store.update(key, type, fn, options)
-      if ('value' in result) return result as UpdatedValue<State>
-      const value = store.get(key, type) ?? type.empty()
-      return withValue({ ...result }, () => value)
-    })
+    return this.#written(
+      key,
+      type,
+      async (store) => {
+        const result = await store.update(key, type, fn, options)
+        if ('value' in result) return result as UpdatedValue<State>
+        const value = store.get(key, type) ?? type.empty()
+        return withValue({ ...result }, () => value)
+      },
+      options?.signal,
+    )
   }
 
   cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options?: CasOptions): Promise<UpdateResult> {
-    return this.#written(key, type, (store) => store.cas(key, type, fn, options))
+    return this.#written(key, type, (store) => store.cas(key, type, fn, options), options?.signal)
   }
 
   mergeIn<State>(key: string, type: ValueType<State>, state: State): Promise<UpdateResult> {
@@ -217,21 +222,24 @@ export class MultiClient implements KvClient {
     return this.#options.stores[this.#primary]!
   }
 
-  async #written<State, Result extends UpdateResult>(
+  #written<State, Result extends UpdateResult>(
     key: string,
     type: ValueType<State>,
     write: (store: KvClient) => Promise<Result>,
+    callSignal?: AbortSignal,
   ): Promise<Result> {
-    const { stores, mirrorTimeoutMs = DEFAULT_MIRROR_TIMEOUT_MS } = this.#options
-    const primary = this.#store
-    const result = await write(primary)
-    const value = primary.get(key, type)
-    if (!this.#mirror || !result.changed || value === undefined) return result
-    const signal = mirrorTimeoutMs > 0 ? { signal: AbortSignal.timeout(mirrorTimeoutMs) } : {}
-    const others = Object.entries(stores).filter(([, store]) => store !== primary)
-    const mirror = (store: KvClient) => store.cas(key, type, () => value, { attempts: 1, ...signal })
-    await Promise.all(others.map(([name, store]) => this.#mirrorInto(name, () => mirror(store))))
-    return result
+    return cancellable(callSignal, async () => {
+      const { stores, mirrorTimeoutMs = DEFAULT_MIRROR_TIMEOUT_MS } = this.#options
+      const primary = this.#store
+      const result = await write(primary)
+      const value = primary.get(key, type)
+      if (!this.#mirror || !result.changed || value === undefined) return result
+      const signal = mirrorTimeoutMs > 0 ? { signal: AbortSignal.timeout(mirrorTimeoutMs) } : {}
+      const others = Object.entries(stores).filter(([, store]) => store !== primary)
+      const mirror = (store: KvClient) => store.cas(key, type, () => value, { attempts: 1, ...signal })
+      await Promise.all(others.map(([name, store]) => this.#mirrorInto(name, () => mirror(store))))
+      return result
+    })
   }
 
   /** A failure is logged and counted: the write into the primary store was successful. */
@@ -241,7 +249,7 @@ export class MultiClient implements KvClient {
       await write()
     } catch (error) {
       // The other store had the value already.
-      if (error instanceof KvError && error.code === 'CAS_NO_CHANGE') return
+      if (isInstance(error, KvError) && error.code === 'CAS_NO_CHANGE') return
       this.#mirrorWriteErrors++
       this.#logger.warn('failed to mirror a write', {
         store,

@@ -1,6 +1,7 @@
 /** Local edits, by compare-and-set: read the value, let the application change it, and write it unless it was written in between. */
 
 import { asReceived } from '@hearsay/encoding/internal'
+import { isInstance, messageOf } from '@hearsay/runtime/internal'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleState, demandCompatibleType } from './copies.ts'
 import { KvError } from './errors.ts'
@@ -341,13 +342,11 @@ function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unk
     case 'store-full':
       return new KvError('STORE_FULL', `${quote(key)}: the store is full: ${messageOf(cause)}`, { cause })
     default: {
-      const reason = cause instanceof Error ? `: ${cause.message}` : ''
+      const reason = isInstance(cause, Error) ? `: ${messageOf(cause)}` : ''
       return new KvError('VALUE_INVALID', `${quote(key)}: invalid ${codecId} value${reason}`, { cause })
     }
   }
 }
-
-const messageOf = (cause: unknown): string => (cause instanceof Error ? cause.message : String(cause))
 
 const quote = (text: string): string => JSON.stringify(text)
 

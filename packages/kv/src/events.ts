@@ -5,6 +5,7 @@
 
 import { EventEmitter } from 'node:events'
 import { EventStream, Fifo, MAX_COMPARED_PEERS, OwnClock, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
+import { guarded, messageOf, stackOf } from '@hearsay/runtime/internal'
 import type { AnyValueType, ImplausibleEntry } from './contract.ts'
 import { KvError } from './errors.ts'
 import type { KvStore } from './kv-store.ts'
@@ -86,7 +87,7 @@ export interface KvStoreEvents {
   'type-failed': [failure: KvTypeFailure]
   /**
    * A listener threw or returned a rejected promise. If this event has no listener and the `logger` option is not set,
-   * the error becomes an uncaught exception.
+   * the error becomes a process warning.
    */
   fault: [error: unknown]
 }
@@ -108,6 +109,8 @@ export class Subscribers {
   #isTelling = false
   /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
   readonly dropped = new Map<string, number>()
+  /** Receives the errors that no `fault` listener has handled. */
+  onUnheardFault: ((error: unknown) => void) | undefined
   listenerErrors = 0
   typeErrors = 0
 
@@ -201,21 +204,14 @@ export class Subscribers {
   /** Calls each listener, also after one that threw. */
   #emit<Name extends keyof KvStoreEvents>(name: Name, ...args: KvStoreEvents[Name]): void {
     for (const listener of this.#listeners.listeners(name) as ((...args: KvStoreEvents[Name]) => unknown)[])
-      try {
-        const result = listener(...args)
-        if (result instanceof Promise) result.catch((error: unknown) => this.#listenerFailed(error))
-      } catch (error) {
-        this.#listenerFailed(error)
-      }
+      guarded(() => listener(...args), this.#listenerFailed)
   }
 
-  #listenerFailed(error: unknown): void {
+  readonly #listenerFailed = (error: unknown): void => {
     this.listenerErrors++
-    if (this.#listeners.listenerCount('fault') > 0) this.#listeners.emit('fault', error)
-    else
-      queueMicrotask(() => {
-        throw error
-      })
+    const listeners = this.#listeners.listeners('fault') as ((error: unknown) => unknown)[]
+    if (listeners.length === 0) this.onUnheardFault?.(error)
+    for (const listener of listeners) guarded(() => listener(error), this.onUnheardFault)
   }
 
   #typeFailed(failure: KvTypeFailure): void {
@@ -413,24 +409,15 @@ export function logClockSetBack(logger: Pick<ProblemLogger, 'warn'> | undefined,
   )
 }
 
-/** Logs what listeners of a store throw. It is then no uncaught exception. */
-export function logFaults(
-  store: Pick<KvStore, 'on'>,
-  logger: Pick<ProblemLogger, 'warn'>,
-  clock: { now(): number },
-): void {
+/** Returns a function that logs what a listener of a store has thrown. */
+export function logFaults(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): (error: unknown) => void {
   const log = new ThrottledLogger(clock, logger)
-  store.on('fault', (error) =>
+  return (error) =>
     log.warn(`fault ${messageOf(error)}`, 'a store listener threw an error', {
       error: stackOf(error),
       code: 'HEARSAY_STORE_LISTENER_FAILED',
-    }),
-  )
+    })
 }
-
-const stackOf = (error: unknown): string => (error instanceof Error && error.stack) || messageOf(error)
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error))
 
 /** Two writes of one peer that are closer than this say nothing about its clock. */
 const MIN_STEP_MS = 1000

@@ -1,5 +1,5 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
-import { markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
+import { cancellable, markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
 import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
@@ -175,7 +175,9 @@ export class KvStore {
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
     if (this.#logger) logStoreProblems(this, this.#logger, system, remedies)
-    if (settings.logger) logFaults(this, loggerOf<'warn'>(settings.logger), system)
+    const logFault = logFaults(loggerOf<'warn'>(settings.logger), system)
+    this.#subscribers.onUnheardFault = logFault
+    if (settings.logger) this.on('fault', logFault)
   }
 
   /**
@@ -275,10 +277,14 @@ export class KvStore {
     fn: (state: State) => State | Promise<State>,
     options: Pick<CasOptions, 'attempts' | 'signal'> = {},
   ): Promise<UpdatedValue<State>> {
-    return this.#edit('CAS', () => {
-      checkCallOptions(options, callChecks.update)
-      return this.#edits.update(storedKey(key), type, fn, options)
-    })
+    return this.#edit(
+      'CAS',
+      () => {
+        checkCallOptions(options, callChecks.update)
+        return this.#edits.update(storedKey(key), type, fn, options)
+      },
+      options?.signal,
+    )
   }
 
   /**
@@ -291,10 +297,14 @@ export class KvStore {
    * With `expectVersion`, a version mismatch fails with PRECONDITION_FAILED.
    */
   cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions = {}): Promise<UpdateResult> {
-    return this.#edit('CAS', () => {
-      checkCallOptions(options, callChecks.cas)
-      return this.#edits.cas(storedKey(key), type, fn, options)
-    })
+    return this.#edit(
+      'CAS',
+      () => {
+        checkCallOptions(options, callChecks.cas)
+        return this.#edits.cas(storedKey(key), type, fn, options)
+      },
+      options?.signal,
+    )
   }
 
   /** Merges `state` into the stored value. Entries missing from `state` are kept, and deleted ones in it are written again. */
@@ -311,8 +321,12 @@ export class KvStore {
   }
 
   /** An edit after the end of the store rejects, but a program that does not await it goes on. */
-  #edit<Result extends UpdateResult>(operation: 'CAS' | 'Delete', edit: () => Promise<Result>): Promise<Result> {
-    const result = this.#writeTurns.write(() => this.#requests.measure(operation, edit))
+  #edit<Result extends UpdateResult>(
+    operation: 'CAS' | 'Delete',
+    edit: () => Promise<Result>,
+    signal?: AbortSignal,
+  ): Promise<Result> {
+    const result = cancellable(signal, () => this.#writeTurns.write(() => this.#requests.measure(operation, edit)))
     return this.closing.aborted ? droppable(result) : result
   }
 

@@ -103,16 +103,19 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
     get,
     set: (value, options) => droppableIf(isClosed, () => write((state) => state.set(value, options), {})),
     update: (fn, options = {}) =>
-      droppableIf(isClosed, () => {
-        checkCallOptions(options, callChecks.keyUpdate)
-        const { ttlMs, ...rest } = options
-        return write((state) => {
-          const next = fn(read(state))
-          const set = (value: unknown): Register<unknown> => state.set(value, { ttlMs })
-          // A synchronous function stays synchronous, so that concurrent updates need no retries.
-          return typeof Object(next).then === 'function' ? Promise.resolve(next).then(set) : set(next)
-        }, rest)
-      }),
+      droppableIf(
+        () => isClosed() || options?.signal?.aborted === true,
+        () => {
+          checkCallOptions(options, callChecks.keyUpdate)
+          const { ttlMs, ...rest } = options
+          return write((state) => {
+            const next = fn(read(state))
+            const set = (value: unknown): Register<unknown> => state.set(value, { ttlMs })
+            // A synchronous function stays synchronous, so that concurrent updates need no retries.
+            return typeof Object(next).then === 'function' ? Promise.resolve(next).then(set) : set(next)
+          }, rest)
+        },
+      ),
     delete: () => store.delete(name),
     watch: (options = {}) => watchKey(store, name, get, options, onSkipped),
   }

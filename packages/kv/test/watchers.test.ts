@@ -255,19 +255,18 @@ describe('a listener', () => {
     expect(heard).toEqual(['k@1', 'echo@1', 'k@2'])
   })
 
-  it('can throw without a consequence for the store: the error is an uncaught exception', async () => {
+  it('can throw without a consequence for the store: the error is a process warning', async () => {
     const peer = new StorePeer()
     const watch = peer.store.watch('k')
-    const outside: (() => void)[] = []
-    const spy = vi.spyOn(globalThis, 'queueMicrotask').mockImplementation((run) => outside.push(run))
+    using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     peer.store.on('change', () => {
       throw new Error('mine')
     })
     await set(peer, 'k', 'a', 1)
     await set(peer, 'k', 'a', 2)
-    spy.mockRestore()
-    expect(outside).toHaveLength(2)
-    expect(outside[0]).toThrowError('mine')
+    expect(emitWarning.mock.calls).toMatchObject([
+      [expect.stringContaining('mine'), { code: 'HEARSAY_STORE_LISTENER_FAILED' }],
+    ])
     expect(seenIn(await watch.next())).toEqual({ a: 2 })
   })
 
