@@ -31,6 +31,8 @@ import { type PartitionRing, type Ring, ringDesc } from '@hearsay/ring'
 import { DelayTracker, dskitCodecIds } from '@hearsay/ring/internal'
 import { shown } from '@hearsay/runtime'
 import {
+  cancellable,
+  detached,
   isAccessDenied,
   messageOf,
   permissionRemedy,
@@ -83,7 +85,7 @@ import { createTransport } from './transport.ts'
  * the bind address is not available on this host. All resources are released on failure.
  */
 export function createNode(options: NodeOptions = {}): Promise<HearsayNode> {
-  return explainMissingAwait(startNode(options))
+  return explainMissingAwait(cancellable(undefined, () => startNode(options)))
 }
 
 async function startNode(options: NodeOptions): Promise<HearsayNode> {
@@ -95,7 +97,7 @@ async function startNode(options: NodeOptions): Promise<HearsayNode> {
   const close = (): void => void node.close()
   signal?.addEventListener('abort', close)
   try {
-    await node.start()
+    await detached(() => node.start())
     if (signal?.aborted) throw aborted(signal)
   } catch (error) {
     await node.close()

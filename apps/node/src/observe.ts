@@ -5,7 +5,7 @@ import type { Member } from '@hearsay/membership'
 import { checkEncryptionKeys, encryptionOf, memberOf, statuses } from '@hearsay/membership/internal'
 import { partitionRingDesc, propagationDelayTracker, RingView, replicaDesc, ringDesc } from '@hearsay/ring'
 import { nodeClock, OptionProblems } from '@hearsay/runtime'
-import { type Checks, checkedLater, checkOptions } from '@hearsay/runtime/internal'
+import { type Checks, cancellable, checkedLater, checkOptions } from '@hearsay/runtime/internal'
 import { decodeMessage, type SharedState } from '@hearsay/serf'
 import type { TlsOptions } from '@hearsay/transport'
 import type { PushPull } from '@hearsay/wire'
@@ -43,22 +43,24 @@ const checks: Checks<ObserveOptions> = {
  *
  * Rejects with a `NodeError`: `CONFIG_INVALID`, `ABORTED`, or `NOT_OBSERVED` if no seed responds, with the reasons in `seeds`.
  */
-export async function observe(seeds: readonly string[], options: ObserveOptions = {}): Promise<Observation> {
-  const problems = new OptionProblems()
-  checkOptions(problems, options, checks)
-  const isList = Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string')
-  if (problems.require(isList, 'seeds', "must be a list of strings, such as ['10.0.0.1:7946']"))
-    problems.require(seeds.length > 0, 'seeds', 'must contain at least one seed')
-  throwIfInvalid(problems.all)
-  const signal = options.signal ?? new AbortController().signal
-  const failed: SeedStatus[] = []
-  for (const seed of seeds) {
-    const found = await fetchState(seed, { ...options, encryption: encryptionOf(options) }, signal)
-    if (signal.aborted) throw new NodeError('ABORTED', 'the observation was aborted', { cause: signal.reason })
-    if (typeof found !== 'string') return Observation.of({ ...found, seed }, found.state)
-    failed.push({ seed, outcome: 'failed', reason: found })
-  }
-  throw new NodeError('NOT_OBSERVED', failed.map(({ reason }) => reason).join('; '), { seeds: failed })
+export function observe(seeds: readonly string[], options: ObserveOptions = {}): Promise<Observation> {
+  return cancellable(options?.signal, async () => {
+    const problems = new OptionProblems()
+    checkOptions(problems, options, checks)
+    const isList = Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string')
+    if (problems.require(isList, 'seeds', "must be a list of strings, such as ['10.0.0.1:7946']"))
+      problems.require(seeds.length > 0, 'seeds', 'must contain at least one seed')
+    throwIfInvalid(problems.all)
+    const signal = options.signal ?? new AbortController().signal
+    const failed: SeedStatus[] = []
+    for (const seed of seeds) {
+      const found = await fetchState(seed, { ...options, encryption: encryptionOf(options) }, signal)
+      if (signal.aborted) throw new NodeError('ABORTED', 'the observation was aborted', { cause: signal.reason })
+      if (typeof found !== 'string') return Observation.of({ ...found, seed }, found.state)
+      failed.push({ seed, outcome: 'failed', reason: found })
+    }
+    throw new NodeError('NOT_OBSERVED', failed.map(({ reason }) => reason).join('; '), { seeds: failed })
+  })
 }
 
 type Origin = Pick<Observation, 'seed' | 'address' | 'transport'>
@@ -97,7 +99,6 @@ export class Observation {
       types: [ringDesc, partitionRingDesc, replicaDesc, propagationDelayTracker],
       logger: false,
     })
-    kv.on('fault', () => {})
     if (userState.length > 0)
       kv.delegate().mergeRemoteState(userState, false, { from: origin.address, channel: 'stream' })
     await kv.idle()

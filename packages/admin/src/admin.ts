@@ -1,7 +1,14 @@
 /** The HTTP API, metrics and pages of a node as one fetch handler, for any server. */
 
 import { loggerOf } from '@hearsay/runtime'
-import { assertOptions, brandError, type Checks, hasMethods, mustWithoutValue as must } from '@hearsay/runtime/internal'
+import {
+  assertOptions,
+  brandError,
+  type Checks,
+  hasMethods,
+  isInstance,
+  mustWithoutValue as must,
+} from '@hearsay/runtime/internal'
 import type { Hono } from 'hono'
 import { Registry } from 'prom-client'
 import type { AdminNode } from './admin-node.ts'
@@ -123,7 +130,7 @@ async function answer(
     if (!openPaths.has(new URL(request.url).pathname)) checkHost(request, access)
     return await app.fetch(request, { mayWrite: () => checkWrite(request, info, access) })
   } catch (error) {
-    if (error instanceof ProblemError) return problemResponse(error)
+    if (isInstance(error, ProblemError)) return problemResponse(error)
     return problemResponse(new ProblemError('internal', 'the request failed with an internal error'))
   }
 }

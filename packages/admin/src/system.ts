@@ -1,4 +1,5 @@
 /** Clock and timers of this package: the only place that touches them. */
+import { detached } from '@hearsay/runtime/internal'
 
 /** The clock and timers that the handler uses. */
 export interface AdminSystem {
@@ -12,7 +13,7 @@ export interface AdminSystem {
 export const hostSystem: AdminSystem = {
   wallNowMs: () => Date.now(),
   every(periodMs, tick) {
-    const timer = setInterval(tick, periodMs)
+    const timer = detached(() => setInterval(tick, periodMs))
     timer.unref()
     return () => clearInterval(timer)
   },

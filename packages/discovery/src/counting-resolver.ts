@@ -1,5 +1,6 @@
 /** Metrics of the name lookups for seeds. */
 import type { Resolver } from '@hearsay/membership'
+import { textProperty } from '@hearsay/runtime/internal'
 
 /** Counters of DNS lookups for seeds. */
 export interface NameLookupMetrics {
@@ -51,7 +52,7 @@ export class CountingResolver implements Resolver {
       if (seed !== undefined) this.#results.set(seed, found.length)
       return found
     } catch (error) {
-      if (notFound.has((error as { readonly code?: unknown } | undefined)?.code)) {
+      if (notFound.has(textProperty(error, 'code'))) {
         if (seed !== undefined) this.#results.set(seed, 0)
       } else if (isCounted) this.#failures++
       throw error

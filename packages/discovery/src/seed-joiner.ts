@@ -9,8 +9,12 @@ import {
   callable,
   checkedLater,
   configError,
+  detached,
+  guarded,
   messageOf,
   pause,
+  stackOf,
+  textProperty,
   withTimeout,
 } from '@hearsay/runtime/internal'
 import { defaultPort, parseAddress } from '@hearsay/transport'
@@ -153,7 +157,7 @@ export class SeedJoiner {
   /** Starts the background join rounds, which continue until {@link stop}. */
   start(): void {
     const { rejoinIntervalMs, rejoinEveryMs } = this.#settings
-    this.#seeds.watch(() => void this.#round(), this.#stopped.signal)
+    this.#seeds.watch(() => void detached(() => this.#round()), this.#stopped.signal)
     // mutant: joined-later
     if (this.#hasTargets && rejoinIntervalMs > 0) void this.#untilJoined().then(() => this.#whileAlone())
     if (!this.#rejoinSeeds.isEmpty && rejoinEveryMs > 0) void this.#regularly()
@@ -161,7 +165,7 @@ export class SeedJoiner {
 
   /** Stops the background rounds and aborts any round in progress. */
   stop(): void {
-    this.#stopped.abort()
+    detached(() => this.#stopped.abort())
   }
 
   /** Whether there is anything to join: seeds, or a port range on the own host. */
@@ -194,7 +198,7 @@ export class SeedJoiner {
           error: error.message,
           code: 'HEARSAY_JOIN_FAILED',
         })
-        onFailure?.(error)
+        this.#callBack(() => onFailure?.(error))
         return
       }
       if (await this.#isStoppedAfter(nextPause())) return
@@ -235,7 +239,7 @@ export class SeedJoiner {
       return seeds.length > 0 || this.#memberlist.portRange ? await this.#memberlist.join(seeds, { signal }) : undefined
     }).catch((error: unknown) => {
       // When the time is over, each seed has a reason of its own.
-      if (!this.#stopped.signal.aborted && (error as { code?: unknown }).code !== 'ABORTED')
+      if (!this.#stopped.signal.aborted && textProperty(error, 'code') !== 'ABORTED')
         logger?.warn('joining failed', { error: messageOf(error), code: 'HEARSAY_JOIN_ROUND_FAILED' })
       return undefined
     })
@@ -275,7 +279,16 @@ export class SeedJoiner {
         },
       )
     list.note(status)
-    this.#settings.onOutcome?.(status)
+    this.#callBack(() => this.#settings.onOutcome?.(status))
+  }
+
+  #callBack(call: () => unknown): void {
+    guarded(call, (error) =>
+      this.#settings.logger?.error('a join callback threw an error', {
+        error: stackOf(error),
+        code: 'HEARSAY_LISTENER_FAILED',
+      }),
+    )
   }
 }
 

@@ -1,6 +1,6 @@
 /** The members to join, and where their addresses come from: a string, a function, a file, or a provider of the application. */
 import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { detached, guarded, messageOf } from '@hearsay/runtime/internal'
 
 /** The result of the latest attempt to join a seed. */
 export interface SeedStatus {
@@ -85,7 +85,16 @@ export class SeedList {
 
   /** Calls back when a provider has other seeds. */
   watch(changed: () => void, signal: AbortSignal): void {
-    for (const { provider } of this.#sources) provider.watch?.(changed, { signal })
+    for (const { provider } of this.#sources)
+      guarded(
+        () => provider.watch?.(changed, { signal }),
+        (error) =>
+          this.#logger?.warn('a seed provider failed to watch for changes; it is still asked in each round', {
+            provider: provider.name,
+            error: messageOf(error),
+            code: 'HEARSAY_SEED_PROVIDER_FAILED',
+          }),
+      )
   }
 
   /** Keeps the outcome of a seed. */
@@ -109,7 +118,10 @@ export class SeedList {
     const { provider } = source
     try {
       signal.throwIfAborted()
-      const seeds = await unlessAborted(Promise.resolve(provider.seeds({ signal })), signal)
+      const seeds = await unlessAborted(
+        detached(async () => provider.seeds({ signal })),
+        signal,
+      )
       if (!(Array.isArray(seeds) && seeds.every((seed) => typeof seed === 'string' && seed !== '')))
         throw new TypeError('it must return an array of strings')
       source.seeds = seeds.slice(0, MAX_PROVIDED_SEEDS)

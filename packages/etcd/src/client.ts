@@ -1,6 +1,14 @@
 /** The public methods of the client. */
 import { whenAborted } from '@hearsay/runtime'
-import { abortSignal, assertOptions, type Checks, checkedLater, flag, withTimeout } from '@hearsay/runtime/internal'
+import {
+  abortSignal,
+  assertOptions,
+  type Checks,
+  cancellable,
+  checkedLater,
+  flag,
+  withTimeout,
+} from '@hearsay/runtime/internal'
 import { Authenticator } from './authenticator.ts'
 import { EtcdError } from './errors.ts'
 import { sendWithFailover } from './failover.ts'
@@ -63,71 +71,84 @@ export class EtcdClient {
   }
 
   /** Reads one key or all keys with a prefix. The read is linearizable. */
-  async range(keys: Keys, options: CallOptions = {}): Promise<RangeResult> {
-    return this.#idempotent(rangeRequest(keys), rangeResponse, options)
+  range(keys: Keys, options: CallOptions = {}): Promise<RangeResult> {
+    return cancellable(undefined, async () => {
+      return this.#idempotent(rangeRequest(keys), rangeResponse, options)
+    })
   }
 
   /** Writes a key. */
-  async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<{ readonly revision: number }> {
-    assertOptions(options, putChecks, invalidArguments)
-    return this.#call(putRequest(key, value, options.lease), revisionResponse, options)
+  put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<{ readonly revision: number }> {
+    return cancellable(undefined, async () => {
+      assertOptions(options, putChecks, invalidArguments)
+      return this.#call(putRequest(key, value, options.lease), revisionResponse, options)
+    })
   }
 
   /** Deletes one key or all keys with a prefix. */
-  async delete(
-    keys: Keys,
-    options: WriteOptions = {},
-  ): Promise<{ readonly revision: number; readonly deleted: number }> {
-    assertOptions(options, writeChecks, invalidArguments)
-    return this.#call(deleteRequest(keys), deleteResponse, options)
+  delete(keys: Keys, options: WriteOptions = {}): Promise<{ readonly revision: number; readonly deleted: number }> {
+    return cancellable(undefined, async () => {
+      assertOptions(options, writeChecks, invalidArguments)
+      return this.#call(deleteRequest(keys), deleteResponse, options)
+    })
   }
 
   /** Runs a transaction. */
-  async txn(transaction: Transaction, options: WriteOptions = {}): Promise<TransactionResult> {
-    assertOptions(options, writeChecks, invalidArguments)
-    return this.#call(txnRequest(transaction), txnResponse, options)
+  txn(transaction: Transaction, options: WriteOptions = {}): Promise<TransactionResult> {
+    return cancellable(undefined, async () => {
+      assertOptions(options, writeChecks, invalidArguments)
+      return this.#call(txnRequest(transaction), txnResponse, options)
+    })
   }
 
   /**
    * Creates a lease. etcd may grant a longer TTL than requested. A failover can leave a second lease behind, which has
    * no keys and expires after its TTL.
    */
-  async grantLease(
+  grantLease(
     ttlSeconds: number,
     options: CallOptions = {},
   ): Promise<{ readonly id: bigint; readonly ttlSeconds: number }> {
-    return this.#idempotent(grantRequest(ttlSeconds), leaseResponse, options)
+    return cancellable(undefined, async () => {
+      return this.#idempotent(grantRequest(ttlSeconds), leaseResponse, options)
+    })
   }
 
   /**
    * Renews a lease once. Resolves with its new TTL in seconds, or with `undefined` if it has expired or was revoked.
    */
-  async renewLease(id: bigint, options: CallOptions = {}): Promise<number | undefined> {
-    const { ttlSeconds } = await this.#idempotent(leaseRequest('KeepAlive', id), leaseResponse, options)
-    return ttlSeconds > 0 ? ttlSeconds : undefined
+  renewLease(id: bigint, options: CallOptions = {}): Promise<number | undefined> {
+    return cancellable(undefined, async () => {
+      const { ttlSeconds } = await this.#idempotent(leaseRequest('KeepAlive', id), leaseResponse, options)
+      return ttlSeconds > 0 ? ttlSeconds : undefined
+    })
   }
 
   /**
    * Resolves with a lease's remaining TTL in seconds, rounded down, or with `undefined` if it has expired or was
    * revoked.
    */
-  async leaseTimeToLive(id: bigint, options: CallOptions = {}): Promise<number | undefined> {
-    const { ttlSeconds } = await this.#idempotent(leaseRequest('TimeToLive', id), leaseResponse, options)
-    return ttlSeconds >= 0 ? ttlSeconds : undefined
+  leaseTimeToLive(id: bigint, options: CallOptions = {}): Promise<number | undefined> {
+    return cancellable(undefined, async () => {
+      const { ttlSeconds } = await this.#idempotent(leaseRequest('TimeToLive', id), leaseResponse, options)
+      return ttlSeconds >= 0 ? ttlSeconds : undefined
+    })
   }
 
   /**
    * Revokes a lease and deletes its keys. Resolves with `false` if it was already gone, possibly because of an earlier
    * attempt of this call.
    */
-  async revokeLease(id: bigint, options: CallOptions = {}): Promise<boolean> {
-    try {
-      await this.#idempotent(leaseRequest('Revoke', id), revisionResponse, options)
-      return true
-    } catch (error) {
-      if (hasCode(error, 'LEASE_NOT_FOUND')) return false
-      throw error
-    }
+  revokeLease(id: bigint, options: CallOptions = {}): Promise<boolean> {
+    return cancellable(undefined, async () => {
+      try {
+        await this.#idempotent(leaseRequest('Revoke', id), revisionResponse, options)
+        return true
+      } catch (error) {
+        if (hasCode(error, 'LEASE_NOT_FOUND')) return false
+        throw error
+      }
+    })
   }
 
   /** Yields a snapshot of the keys and then their changes, until `signal` aborts or the client is closed. Keeps the process alive meanwhile. */

@@ -3,7 +3,7 @@ import { type ClientHttp2Session, connect as connectHttp2 } from 'node:http2'
 import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, createSecureContext, type SecureContext } from 'node:tls'
 import { nodeClock } from '@hearsay/runtime'
-import type { Clock } from '@hearsay/runtime/internal'
+import { type Clock, untraced } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
@@ -34,7 +34,10 @@ export function secureContextOf(
 }
 
 /** Starts to connect. The socket does not keep the process alive. Destroying it ends the session without waiting for the peer. */
-export function openSession({ url, host, port, tls }: Endpoint): { socket: Socket; session: ClientHttp2Session } {
+export const openSession = (endpoint: Endpoint): { socket: Socket; session: ClientHttp2Session } =>
+  untraced(() => connect(endpoint))
+
+function connect({ url, host, port, tls }: Endpoint): { socket: Socket; session: ClientHttp2Session } {
   const socket = tls
     ? connectTls({
         host,

@@ -1,6 +1,7 @@
 /** Calls of the application that the machine answers. Each becomes one request, and its outcome a result or an error. */
 import { isUint8Array } from 'node:util/types'
 import { shown, whenAborted } from '@hearsay/runtime'
+import { isInstance, stringOf } from '@hearsay/runtime/internal'
 import { aborted, MemberlistError } from './errors.ts'
 import type { Input, Outcome, RequestId } from './protocol/inputs-effects.ts'
 
@@ -69,7 +70,8 @@ export class Calls {
 
   /** Rejects the call that an input came from, if there is one. */
   fail(input: Input, error: unknown): void {
-    if ('request' in input) this.#take(input.request)?.reject(error instanceof Error ? error : new Error(String(error)))
+    if ('request' in input)
+      this.#take(input.request)?.reject(isInstance(error, Error) ? error : new Error(stringOf(error)))
   }
 
   /** Rejects all calls: the machine has stopped. */

@@ -3,6 +3,7 @@
  * these names; neither package imports the other.
  */
 import { shown } from '@hearsay/runtime'
+import { detached, isThenable } from '@hearsay/runtime/internal'
 import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
 import type { Counters } from './metrics.ts'
@@ -115,16 +116,16 @@ export interface Delegate {
 
 const noBytes = new Uint8Array(0)
 
-/** Calls code of the application. What it throws, or rejects with, goes to `failed`. */
+/** Calls code of the application, in an empty context. What it throws, or rejects with, goes to `failed`. */
 export function callGuarded<Argument, Result>(
   call: (argument: Argument) => Result,
   argument: Argument,
   failed: (error: unknown) => void,
 ): Result | undefined {
   try {
-    const result = call(argument)
+    const result = detached(call, argument)
     // An async function is allowed where no answer is needed. Its failure must not end the process.
-    if (result instanceof Promise) result.catch(failed)
+    if (isThenable(result)) void Promise.resolve(result).then(undefined, failed)
     return result
   } catch (error) {
     failed(error)
@@ -229,7 +230,7 @@ export class Delegates {
     for (const delegate of this.#all) {
       if (!delegate.merge) continue
       try {
-        if ((await delegate.merge(members, request)) === false) return false
+        if ((await detached(() => delegate.merge?.(members, request))) === false) return false
       } catch (error) {
         this.#failed(error)
         return false

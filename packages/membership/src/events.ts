@@ -1,7 +1,7 @@
 /** Tells an application what happens: delegates, listeners and event streams. What any of them throws goes no further. */
 
 import { EventStream, Fifo, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
-import { clustersMerged } from '@hearsay/runtime/internal'
+import { clustersMerged, stackOf } from '@hearsay/runtime/internal'
 import { callGuarded, Delegates, type MessageSource } from './delegates.ts'
 import { MemberlistError } from './errors.ts'
 import type { System } from './io/driver.ts'
@@ -180,7 +180,7 @@ export class EventListeners {
     this.#counters.faults++
     this.#settings.logger?.error('internal error in membership: please report it', {
       input,
-      error: errorText(error),
+      error: stackOf(error),
       code: 'HEARSAY_MEMBERSHIP_FAULT',
     })
   }
@@ -189,7 +189,7 @@ export class EventListeners {
   failed(error: unknown): void {
     this.#counters.delegateErrors++
     this.#settings.logger?.error('an application listener or delegate threw an error', {
-      error: errorText(error),
+      error: stackOf(error),
       code: 'HEARSAY_LISTENER_FAILED',
     })
   }
@@ -209,8 +209,6 @@ export class EventListeners {
     else if (type === 'join' && this.#dead.delete(name)) logger?.info('a member is back', { name, address })
   }
 }
-
-const errorText = (error: unknown): string => (error instanceof Error ? (error.stack ?? error.message) : String(error))
 
 /** Checks the arguments of `on`, for callers without types. Throws `INVALID_ARGUMENT`. */
 export function demandListener(listener: unknown, event: unknown, events: readonly string[]): void {

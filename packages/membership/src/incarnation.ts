@@ -1,5 +1,5 @@
 /** The first incarnation of a member, and how it is kept over restarts. */
-import { messageOf, TimeLimit } from '@hearsay/runtime/internal'
+import { messageOf, stringOf, TimeLimit } from '@hearsay/runtime/internal'
 import { MemberlistError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
@@ -107,7 +107,7 @@ export class IncarnationKeeper {
           this.#counters.incarnationSaveErrors++
           this.#settings.logger?.warn('the incarnation could not be saved', {
             incarnation,
-            error: String(error),
+            error: stringOf(error),
             code: 'HEARSAY_INCARNATION_UNSAVED',
           })
         },

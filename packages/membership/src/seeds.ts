@@ -1,7 +1,7 @@
 /** Seeds: which members to join, as a user writes it, and the addresses that this stands for. */
 
 import { unlessAborted } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import { formatAddress, parseAddress } from '@hearsay/wire'
 import { aborted, closed, MemberlistError } from './errors.ts'
 import type { Counters } from './metrics.ts'
@@ -125,7 +125,7 @@ export async function resolveSeed(text: string, defaultPort: number, resolver: R
     if (addresses.length > 0) return { text, addresses, reason: undefined }
     return notFound('has no address; check the name, or whether the service has members yet')
   } catch (error) {
-    const code = (error as { code?: unknown }).code
+    const code = textProperty(error, 'code')
     const why = typeof code === 'string' ? code : messageOf(error)
     return notFound(`cannot be resolved (${why}); check the name and the DNS server`)
   }

@@ -5,6 +5,7 @@ import { EventStream, loggerOf, ThrottledLogger, unlessAborted } from '@hearsay/
 import {
   assertOptions,
   type Checks,
+  cancellable,
   flag,
   hasMethods,
   loggerWith,
@@ -115,28 +116,30 @@ export class MultiRingStore implements RingStore {
   }
 
   /** Updates the primary store. A mirroring failure is logged and counted, but does not fail the update. */
-  async update<State>(
+  update<State>(
     key: string,
     type: ValueType<State>,
     fn: (state: State) => State,
   ): Promise<{ readonly changed: boolean }> {
-    const primary = this.#store
-    const { changed } = await primary.update(key, type, fn)
-    const value = this.#isMirroring ? primary.get(key, type) : undefined
-    if (value === undefined) return { changed }
-    // A partition ring has no heartbeats, so it would never arrive if only changes were copied.
-    const targets = [...this.#stores].filter(([, store]) => store !== primary && (changed || !store.get(key, type)))
-    // Unlike dskit's plain copy, `replace` keeps a newer heartbeat of an instance that has switched already.
-    const copy = (current: State): State =>
-      changed || type.names(current).length === 0
-        ? type.dropTombstones(type.replace(current, value, clock.wallNow() as UnixMs).state, undefined).state
-        : current
-    await Promise.all(
-      targets.map(([name, store]: [string, { update: CancellableUpdate }]) =>
-        this.#mirror(name, key, (signal) => store.update(key, type, copy, { signal })),
-      ),
-    )
-    return { changed }
+    return cancellable(undefined, async () => {
+      const primary = this.#store
+      const { changed } = await primary.update(key, type, fn)
+      const value = this.#isMirroring ? primary.get(key, type) : undefined
+      if (value === undefined) return { changed }
+      // A partition ring has no heartbeats, so it would never arrive if only changes were copied.
+      const targets = [...this.#stores].filter(([, store]) => store !== primary && (changed || !store.get(key, type)))
+      // Unlike dskit's plain copy, `replace` keeps a newer heartbeat of an instance that has switched already.
+      const copy = (current: State): State =>
+        changed || type.names(current).length === 0
+          ? type.dropTombstones(type.replace(current, value, clock.wallNow() as UnixMs).state, undefined).state
+          : current
+      await Promise.all(
+        targets.map(([name, store]: [string, { update: CancellableUpdate }]) =>
+          this.#mirror(name, key, (signal) => store.update(key, type, copy, { signal })),
+        ),
+      )
+      return { changed }
+    })
   }
 
   /** Yields after each change in any of the stores, and after a switch. Ends with the signal, or when all stores are closed. */

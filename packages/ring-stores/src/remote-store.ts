@@ -9,7 +9,7 @@ import {
   ringDesc,
 } from '@hearsay/ring'
 import { loggerOf, type ProblemFields, ThrottledLogger, unlessAborted } from '@hearsay/runtime'
-import { type Checks, loggerWith, must, withTimeout } from '@hearsay/runtime/internal'
+import { type Checks, cancellable, loggerWith, must, withTimeout } from '@hearsay/runtime/internal'
 import { type Backend, covers, type Scope } from './backend.ts'
 import { ChangeSignals } from './change-signals.ts'
 import { compareAndSwap } from './compare-and-swap.ts'
@@ -74,13 +74,15 @@ export class RemoteRingStore implements RingStore {
    * Starts watching a key, and resolves when its ring has been loaded. Await this before lookups in a process that only
    * reads the ring. Rejects with the key's {@link problem}, and keeps retrying in the background.
    */
-  async load(key: string): Promise<void> {
-    await this.#feedOf(key)?.started
-    // The key has its own feed by now if that of the prefix cannot deliver it.
-    await this.#feedOf(key)?.started
-    if (this.#closing.signal.aborted) throw stopped()
-    const problem = this.problem(key)
-    if (problem) throw problem
+  load(key: string): Promise<void> {
+    return cancellable(undefined, async () => {
+      await this.#feedOf(key)?.started
+      // The key has its own feed by now if that of the prefix cannot deliver it.
+      await this.#feedOf(key)?.started
+      if (this.#closing.signal.aborted) throw stopped()
+      const problem = this.problem(key)
+      if (problem) throw problem
+    })
   }
 
   /** Returns the reason why a key's ring may be stale, or `undefined` if no problem is known. */
@@ -97,39 +99,41 @@ export class RemoteRingStore implements RingStore {
   }
 
   /** Changes a ring by compare-and-swap. `fn` may be called several times. */
-  async update<State>(
+  update<State>(
     key: string,
     type: ValueType<State>,
     fn: (state: State) => State,
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<{ readonly changed: boolean }> {
-    if (!isRingType(type))
-      throw new RingStoreError(
-        'CODEC_MISMATCH',
-        `this store holds only rings. Keep a ${type.codecId} in a KvStore, such as node.kv.`,
-      )
-    if (typeof key !== 'string' || key === '')
-      throw new RingStoreError('KEY_INVALID', 'the key must be a non-empty string')
-    const feed = this.#feedOf(key)
-    const previous = this.#lastUpdates.get(key)
-    const closing = this.#closing.signal
-    const run = async (signal: AbortSignal): Promise<boolean> => {
-      if (previous) await unlessAborted(previous, signal, closing)
-      closing.throwIfAborted()
-      const edit = { key, type, fn, trustsReplica: feed?.isLive ?? false, signal }
-      return compareAndSwap(this.#backend, this.#replica, edit)
-    }
-    // `withTimeout` gives the update a signal of its own, which leaves no listener on the long-lived one.
-    const update = withTimeout(clock, Number.POSITIVE_INFINITY, options.signal ?? closing, run)
-    const turn = Promise.allSettled([previous, update]).then(() => {
-      if (this.#lastUpdates.get(key) === turn) this.#lastUpdates.delete(key)
+    return cancellable(options?.signal, async () => {
+      if (!isRingType(type))
+        throw new RingStoreError(
+          'CODEC_MISMATCH',
+          `this store holds only rings. Keep a ${type.codecId} in a KvStore, such as node.kv.`,
+        )
+      if (typeof key !== 'string' || key === '')
+        throw new RingStoreError('KEY_INVALID', 'the key must be a non-empty string')
+      const feed = this.#feedOf(key)
+      const previous = this.#lastUpdates.get(key)
+      const closing = this.#closing.signal
+      const run = async (signal: AbortSignal): Promise<boolean> => {
+        if (previous) await unlessAborted(previous, signal, closing)
+        closing.throwIfAborted()
+        const edit = { key, type, fn, trustsReplica: feed?.isLive ?? false, signal }
+        return compareAndSwap(this.#backend, this.#replica, edit)
+      }
+      // `withTimeout` gives the update a signal of its own, which leaves no listener on the long-lived one.
+      const update = withTimeout(clock, Number.POSITIVE_INFINITY, options.signal ?? closing, run)
+      const turn = Promise.allSettled([previous, update]).then(() => {
+        if (this.#lastUpdates.get(key) === turn) this.#lastUpdates.delete(key)
+      })
+      this.#lastUpdates.set(key, turn)
+      try {
+        return { changed: await update }
+      } catch (error) {
+        throw closing.aborted ? stopped() : options.signal?.aborted ? options.signal.reason : error
+      }
     })
-    this.#lastUpdates.set(key, turn)
-    try {
-      return { changed: await update }
-    } catch (error) {
-      throw closing.aborted ? stopped() : options.signal?.aborted ? options.signal.reason : error
-    }
   }
 
   /** Yields the key after each change of its ring. Ends with the signal and with {@link close}. */
@@ -147,19 +151,21 @@ export class RemoteRingStore implements RingStore {
   }
 
   /** Reads all values under a prefix from the server once, without watching them. */
-  async readRings(prefix: string): Promise<StoredRings> {
-    const { signal } = this.#closing
-    const { states } = await this.#backend.read({ prefix }, signal).catch((error: unknown) => {
-      throw signal.aborted ? stopped() : error
+  readRings(prefix: string): Promise<StoredRings> {
+    return cancellable(undefined, async () => {
+      const { signal } = this.#closing
+      const { states } = await this.#backend.read({ prefix }, signal).catch((error: unknown) => {
+        throw signal.aborted ? stopped() : error
+      })
+      const found = { rings: new Map(), partitionRings: new Map(), invalid: new Map() }
+      for (const { key, bytes = new Uint8Array() } of states) {
+        const value = decodeValue(key, bytes)
+        if (value instanceof RingStoreError) found.invalid.set(key, value)
+        else if (holdsInstances(key, value)) found.rings.set(key, stateAs(value, ringDesc))
+        else found.partitionRings.set(key, stateAs(value, partitionRingDesc))
+      }
+      return found
     })
-    const found = { rings: new Map(), partitionRings: new Map(), invalid: new Map() }
-    for (const { key, bytes = new Uint8Array() } of states) {
-      const value = decodeValue(key, bytes)
-      if (value instanceof RingStoreError) found.invalid.set(key, value)
-      else if (holdsInstances(key, value)) found.rings.set(key, stateAs(value, ringDesc))
-      else found.partitionRings.set(key, stateAs(value, partitionRingDesc))
-    }
-    return found
   }
 
   /** Ends all watches and closes the connections. Updates reject with `STOPPED`. */

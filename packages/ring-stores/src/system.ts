@@ -4,7 +4,7 @@ import { Agent as SecureAgent } from 'node:https'
 import { createSecureContext } from 'node:tls'
 import type { EtcdTlsOptions } from '@hearsay/etcd'
 import { nodeClock } from '@hearsay/runtime'
-import type { Clock } from '@hearsay/runtime/internal'
+import { type Clock, untraced } from '@hearsay/runtime/internal'
 
 export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
@@ -46,6 +46,10 @@ export class HttpClient {
 
   /** The request must be safe to repeat: it is sent again if the server had closed the idle connection. */
   send(call: HttpRequest): Promise<HttpResponse> {
+    return untraced(() => this.#send(call))
+  }
+
+  #send(call: HttpRequest): Promise<HttpResponse> {
     const { body, maxResponseBytes, ...options } = call
     return new Promise((resolve, reject) => {
       const sent = request(this.#origin, { ...options, agent: this.#agent }, (response) => {

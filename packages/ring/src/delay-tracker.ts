@@ -4,7 +4,7 @@
  */
 import type { HistogramCounts, KvStore, UnixMs } from '@hearsay/kv'
 import type { Given, ProblemLogger } from '@hearsay/runtime'
-import { type Checks, type Clock, hexDigits, number, pause } from '@hearsay/runtime/internal'
+import { type Checks, type Clock, hexDigits, number, pause, stringOf } from '@hearsay/runtime/internal'
 import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from './other-dskit-values.ts'
 
 /** The member that measures. */
@@ -87,7 +87,7 @@ export class DelayTracker {
       await this.#publish().catch((error: unknown) => {
         if (!signal.aborted)
           this.#logger?.warn('failed to publish a propagation beacon', {
-            error: String(error),
+            error: stringOf(error),
             code: 'HEARSAY_BEACON_UNPUBLISHED',
           })
       })

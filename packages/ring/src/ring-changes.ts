@@ -1,4 +1,5 @@
 import { EventStream, whenAborted } from '@hearsay/runtime'
+import { cancellable } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
 import { InstanceState, type InstanceStateName, sameTokens } from './instances/instance-desc.ts'
 import { type MovedRange, movedRanges } from './lookup/key-ranges.ts'
@@ -267,19 +268,21 @@ export function whenStable(ring: ViewSource, options: StabilityOptions): Promise
   return until(isStable, `the ring has been stable for ${minStableMs} ms`, options)
 }
 
-async function until(
+function until(
   isTrue: () => boolean,
   what: string,
   { timeoutMs = Number.POSITIVE_INFINITY, signal, system = nodeSystem }: RingWaitOptions,
 ): Promise<void> {
-  const deadline = system.now() + timeoutMs
-  for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
-    signal?.throwIfAborted()
-    if (isTrue()) return
-    const left = deadline - system.now()
-    if (left <= 0) throw new RingError('WAIT_TIMED_OUT', `timed out after ${timeoutMs} ms waiting until ${what}`)
-    await pause(Math.min(pauseMs, left), system, signal)
-  }
+  return cancellable(signal, async () => {
+    const deadline = system.now() + timeoutMs
+    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+      signal?.throwIfAborted()
+      if (isTrue()) return
+      const left = deadline - system.now()
+      if (left <= 0) throw new RingError('WAIT_TIMED_OUT', `timed out after ${timeoutMs} ms waiting until ${what}`)
+      await pause(Math.min(pauseMs, left), system, signal)
+    }
+  })
 }
 
 /** Ends early when the signal aborts. */

@@ -3,6 +3,7 @@
 import type { UnixMs } from '@hearsay/kv/contract'
 import { shown, whenAborted } from '@hearsay/runtime'
 import {
+  cancellable,
   isRequestDefinition,
   type RequestArguments,
   type RequestDefinition,
@@ -139,20 +140,26 @@ export class Ring {
    * in the ring in its final state. Rejects with {@link RingError} ALREADY_JOINED, OPTION_INVALID or CLOSED, with
    * JOIN_FAILED if every write failed, or with NOT_JOINED if {@link leave} is called first.
    */
-  async join(options: JoinOptions = {}): Promise<void> {
-    checkJoinOptions(options, this.instance.id)
-    const { signal } = options
-    const leaves = this.#leaves
-    if (this.#registration?.isLeaving) await this.#registration.leave({}).catch(() => {})
-    this.#demandOpen()
-    if (this.#registration !== undefined)
-      throw new RingError('ALREADY_JOINED', `${this.instance.id} has already joined ${this.key}`)
-    if (signal?.aborted || this.#leaves > leaves)
-      throw new RingError('NOT_JOINED', `the join of ${this.instance.id} to ${this.key} was cancelled`)
-    const registration = new Registration(this.#options, options)
-    this.#last = registration
-    const cancel = () => void registration.leave({}).catch(() => {})
-    await registration.joined.finally(signal && whenAborted(signal, cancel))
+  join(options: JoinOptions = {}): Promise<void> {
+    return cancellable(
+      options?.signal,
+      async () => {
+        checkJoinOptions(options, this.instance.id)
+        const { signal } = options
+        const leaves = this.#leaves
+        if (this.#registration?.isLeaving) await this.#registration.leave({}).catch(() => {})
+        this.#demandOpen()
+        if (this.#registration !== undefined)
+          throw new RingError('ALREADY_JOINED', `${this.instance.id} has already joined ${this.key}`)
+        if (signal?.aborted || this.#leaves > leaves)
+          throw new RingError('NOT_JOINED', `the join of ${this.instance.id} to ${this.key} was cancelled`)
+        const registration = new Registration(this.#options, options)
+        this.#last = registration
+        const cancel = () => void registration.leave({}).catch(() => {})
+        await registration.joined.finally(signal && whenAborted(signal, cancel))
+      },
+      'NOT_JOINED',
+    )
   }
 
   /**
@@ -160,9 +167,11 @@ export class Ring {
    * instance still owns its keys, and `onLeaving` runs after they have moved. Rejects with {@link RingError}
    * LEAVE_FAILED if the removal could not be written, or CLOSED if the ring is closed first.
    */
-  async leave(options: LeaveOptions = {}): Promise<void> {
-    this.#leaves++
-    await this.#registration?.leave(options)
+  leave(options: LeaveOptions = {}): Promise<void> {
+    return cancellable(options?.signal, async () => {
+      this.#leaves++
+      await this.#registration?.leave(options)
+    })
   }
 
   /**
@@ -170,19 +179,23 @@ export class Ring {
    * change is in the ring. Rejects with {@link RingError} NOT_JOINED, or STATE_CHANGE_REFUSED if the `classic`
    * lifecycler does not allow the transition.
    */
-  async setState(state: 'ACTIVE' | 'JOINING' | 'PENDING' | 'LEAVING'): Promise<void> {
-    const number = stateNumber(state)
-    if (number === undefined || number === InstanceState.LEFT)
-      throw new RingError('OPTION_INVALID', `state: invalid instance state: ${state} (instance ${this.instance.id})`)
-    await this.#request({ kind: 'set-state', state: number })
+  setState(state: 'ACTIVE' | 'JOINING' | 'PENDING' | 'LEAVING'): Promise<void> {
+    return cancellable(undefined, async () => {
+      const number = stateNumber(state)
+      if (number === undefined || number === InstanceState.LEFT)
+        throw new RingError('OPTION_INVALID', `state: invalid instance state: ${state} (instance ${this.instance.id})`)
+      await this.#request({ kind: 'set-state', state: number })
+    })
   }
 
   /**
    * Sets the read-only flag. A read-only instance receives no new data: shuffle shards skip it, except in lookups with
    * `since`. Resolves when the change is in the ring. Rejects with {@link RingError} NOT_JOINED.
    */
-  async setReadOnly(readOnly: boolean): Promise<void> {
-    await this.#request({ kind: 'set-read-only', readOnly })
+  setReadOnly(readOnly: boolean): Promise<void> {
+    return cancellable(undefined, async () => {
+      await this.#request({ kind: 'set-read-only', readOnly })
+    })
   }
 
   /**
@@ -190,10 +203,12 @@ export class Ring {
    * when the change is in the ring. Rejects with {@link RingError} NOT_JOINED or INSTANCE_UNKNOWN, or INSTANCE_HEALTHY
    * if that instance is not LEAVING.
    */
-  async claimTokens(from: string): Promise<void> {
-    this.#demandRegistration()
-    if (this.#demandInstance(from).stateNumber !== InstanceState.LEAVING) throw notLeaving(from, this.key)
-    await this.#request({ kind: 'claim-tokens', from })
+  claimTokens(from: string): Promise<void> {
+    return cancellable(undefined, async () => {
+      this.#demandRegistration()
+      if (this.#demandInstance(from).stateNumber !== InstanceState.LEAVING) throw notLeaving(from, this.key)
+      await this.#request({ kind: 'claim-tokens', from })
+    })
   }
 
   /** Returns the lifecycler's counters, or `undefined` if this instance has not joined. */
@@ -236,25 +251,24 @@ export class Ring {
    * the store's error or with {@link RingError} INSTANCE_UNKNOWN. Unless `evenIfHealthy` is set, also rejects with
    * INSTANCE_HEALTHY if the instance has a recent heartbeat and is not known to be dead.
    */
-  async forget(
-    id: string,
-    { evenIfHealthy = false }: { readonly evenIfHealthy?: boolean | undefined } = {},
-  ): Promise<void> {
-    this.#demandOpen()
-    const { isHeartbeatHealthy, state } = this.#demandInstance(id, { followsMembership: true })
-    if (isHeartbeatHealthy && !evenIfHealthy)
-      throw new RingError('INSTANCE_HEALTHY', `instance ${id} of ${this.key} is ${state} and has a recent heartbeat`)
-    const { store } = this.#options
-    let removed: InstanceDesc | undefined
-    await store.update(this.key, ringDesc, (ring) => {
-      removed = this.#backdatedTombstone(ring, id)
-      return ring.with([[id, removed]])
+  forget(id: string, { evenIfHealthy = false }: { readonly evenIfHealthy?: boolean | undefined } = {}): Promise<void> {
+    return cancellable(undefined, async () => {
+      this.#demandOpen()
+      const { isHeartbeatHealthy, state } = this.#demandInstance(id, { followsMembership: true })
+      if (isHeartbeatHealthy && !evenIfHealthy)
+        throw new RingError('INSTANCE_HEALTHY', `instance ${id} of ${this.key} is ${state} and has a recent heartbeat`)
+      const { store } = this.#options
+      let removed: InstanceDesc | undefined
+      await store.update(this.key, ringDesc, (ring) => {
+        removed = this.#backdatedTombstone(ring, id)
+        return ring.with([[id, removed]])
+      })
+      const stored = store.entry?.(this.key)?.state
+      if (removed === undefined || !(stored instanceof RingDesc) || stored.get(id) !== undefined) return
+      // A store with a short tombstone timeout has dropped it as expired, without telling its peers.
+      const renewed = tombstone(removed, this.#system.wallNow())
+      await store.update(this.key, ringDesc, (ring) => ring.with([[id, renewed]]))
     })
-    const stored = store.entry?.(this.key)?.state
-    if (removed === undefined || !(stored instanceof RingDesc) || stored.get(id) !== undefined) return
-    // A store with a short tombstone timeout has dropped it as expired, without telling its peers.
-    const renewed = tombstone(removed, this.#system.wallNow())
-    await store.update(this.key, ringDesc, (ring) => ring.with([[id, renewed]]))
   }
 
   /** A tombstone dated by the heartbeats of other processes, or `undefined` to let the store date the removal. */

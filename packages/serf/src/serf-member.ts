@@ -2,7 +2,7 @@
 import type { Member, Memberlist, SpreadResult } from '@hearsay/membership'
 import { demandListener } from '@hearsay/membership/internal'
 import { ListenerList, type ProblemLogger } from '@hearsay/runtime'
-import { messageOf } from '@hearsay/runtime/internal'
+import { cancellable, guarded, messageOf } from '@hearsay/runtime/internal'
 import { type Keyring, KeyringError, keyFingerprint } from '@hearsay/wire'
 import type { UserEvent } from './messages.ts'
 import type { KeyAnswer, KeyRequest } from './queries.ts'
@@ -97,10 +97,12 @@ export class SerfMember implements SerfNode {
     return this.#serf.drops
   }
 
-  async updateTags(tags: Tags): Promise<SpreadResult> {
-    const meta = encodeTags(tags)
-    this.#tags = { ...tags }
-    return this.#memberlist.updateMeta(meta)
+  updateTags(tags: Tags): Promise<SpreadResult> {
+    return cancellable(undefined, async () => {
+      const meta = encodeTags(tags)
+      this.#tags = { ...tags }
+      return this.#memberlist.updateMeta(meta)
+    })
   }
 
   /** Tells agents that this member is about to leave; resolves when they know. */
@@ -130,14 +132,14 @@ export class SerfMember implements SerfNode {
 
   #call<T>(listeners: ListenerList<T>, event: T): void {
     for (const listener of listeners.all)
-      try {
-        listener(event)
-      } catch (error) {
-        this.#logger?.error('a Serf listener threw an error', {
-          error: messageOf(error),
-          code: 'HEARSAY_SERF_LISTENER_FAILED',
-        })
-      }
+      guarded(
+        () => listener(event),
+        (error) =>
+          this.#logger?.error('a Serf listener threw an error', {
+            error: messageOf(error),
+            code: 'HEARSAY_SERF_LISTENER_FAILED',
+          }),
+      )
   }
 }
 

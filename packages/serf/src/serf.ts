@@ -1,6 +1,7 @@
 /** A member of a Serf cluster: sends and receives intents, user events and queries through memberlist. */
 import { equalBytes } from '@hearsay/encoding'
 import { OrderedMap } from '@hearsay/runtime'
+import { guarded, warnOfCallback } from '@hearsay/runtime/internal'
 import { SerfError } from './errors.ts'
 import {
   MAX_INTENTS,
@@ -190,7 +191,10 @@ export class Serf {
     if (payload.length > MAX_RECEIVED_PAYLOAD_BYTES) return false
     const event: UserEvent = { name, payload: payload.slice() }
     if (!this.#events.isNews(event, time, this.#eventClock.now)) return false
-    this.#options.onEvent?.({ name, payload: payload.slice() })
+    guarded(
+      () => this.#options.onEvent?.({ name, payload: payload.slice() }),
+      (error) => warnOfCallback('onEvent', error),
+    )
     return true
   }
 
@@ -204,13 +208,17 @@ export class Serf {
       if (flags & QUERY_FLAGS.ack) this.#respond(query, QUERY_FLAGS.ack, new Uint8Array(0))
       if (name.startsWith(INTERNAL_QUERY)) this.#answerAgent(query)
       else
-        this.#options.onQuery?.({
-          name,
-          payload: payload.slice(),
-          from: source,
-          respond: (answer) =>
-            this.#respond(query, 0, answer, this.#options.maxSentBytes?.() ?? MAX_SENT_RESPONSE_BYTES),
-        })
+        guarded(
+          () =>
+            this.#options.onQuery?.({
+              name,
+              payload: payload.slice(),
+              from: source,
+              respond: (answer) =>
+                this.#respond(query, 0, answer, this.#options.maxSentBytes?.() ?? MAX_SENT_RESPONSE_BYTES),
+            }),
+          (error) => warnOfCallback('onQuery', error),
+        )
     }
     return (flags & QUERY_FLAGS.isPrivate) === 0
   }

@@ -129,9 +129,10 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
             this.#values(MessageType.BROADCAST, { packet: sent, opts: plainOptions(options), requestId }),
           )
         },
-        onPart: (part) => onAck('tagged' in part ? fromTagged(part.tagged) : part.packet),
+        onPart: (part) => this.#server.callBack(() => onAck('tagged' in part ? fromTagged(part.tagged) : part.packet)),
         // A server that has gone had as many clients as have acknowledged.
-        onEnd: (answer, partCount) => onClientCount(Number(answer?.clientCount ?? partCount)),
+        onEnd: (answer, partCount) =>
+          this.#server.callBack(() => onClientCount(Number(answer?.clientCount ?? partCount))),
       })
     }
     if (!options.flags?.local) outbox.withPayload(Payload.of(this.#namespace.name, packet.data), ask)
@@ -183,12 +184,14 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
       this.#server.outbox.send(this.#values(MessageType.SERVER_SIDE_EMIT, { packet }))
       return Promise.resolve()
     }
-    return this.#ask(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) }).then(({ answers, error }) =>
-      callback(
-        error,
-        answers.map((answer) => answer.packet),
-      ),
-    )
+    return this.#ask(MessageType.SERVER_SIDE_EMIT, { packet: packet.slice(0, -1) })
+      .then(({ answers, error }) =>
+        callback(
+          error,
+          answers.map((answer) => answer.packet),
+        ),
+      )
+      .catch((error: unknown) => this.#server.callbackFailed(error))
   }
 
   override persistSession(session: Omit<Session, 'missedPackets'>): void {

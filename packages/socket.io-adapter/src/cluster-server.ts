@@ -1,6 +1,7 @@
 /** A Socket.IO server of this process among the others: it joins them, and passes what they send to its namespaces. */
 import type { RequestContext } from '@hearsay/node'
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
+import { guarded, stackOf } from '@hearsay/runtime/internal'
 import { type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
 import { codeOf } from './cluster-node.ts'
 import { decode, type Message, type Target } from './codec.ts'
@@ -98,6 +99,18 @@ export class ClusterServer {
     this.outbox.flush()
     for (const cleanUp of this.#cleanUps) cleanUp()
     this.#report(this.link.directory.remove(this.number))
+  }
+
+  /** Calls an acknowledgement callback of the application. Socket.IO has no caller to pass its errors to. */
+  callBack(call: () => unknown): void {
+    guarded(call, (error) => this.callbackFailed(error))
+  }
+
+  callbackFailed(error: unknown): void {
+    this.#warnings.warn('callback', 'a Socket.IO acknowledgement callback threw an error', {
+      error: stackOf(error),
+      code: 'HEARSAY_LISTENER_FAILED',
+    })
   }
 
   async #start(): Promise<void> {

@@ -1,4 +1,5 @@
 /** Timers for the memory network and the contract tests. */
+import { detached } from '@hearsay/runtime/internal'
 
 /** Calls `run` asynchronously after `delayMs`. Returns a function that cancels the call. */
 export type Schedule = (delayMs: number, run: () => void) => () => void
@@ -9,11 +10,11 @@ export const MAX_TIMEOUT_MS = 2 ** 31 - 1
 /** {@link Schedule} with real timers. */
 export const realSchedule: Schedule = (delayMs, run) => {
   if (delayMs <= 0) {
-    const immediate = setImmediate(run)
+    const immediate = detached(() => setImmediate(run))
     return () => clearImmediate(immediate)
   }
   if (delayMs > MAX_TIMEOUT_MS) return () => {}
-  const timer = setTimeout(run, delayMs)
+  const timer = detached(() => setTimeout(run, delayMs))
   return () => clearTimeout(timer)
 }
 

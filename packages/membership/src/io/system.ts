@@ -4,7 +4,7 @@ import { lookup, Resolver as NameServers } from 'node:dns/promises'
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
 import { nodeClock } from '@hearsay/runtime'
-import { permissionRemedy } from '@hearsay/runtime/internal'
+import { permissionRemedy, untraced } from '@hearsay/runtime/internal'
 import type { Resolver } from '../seeds.ts'
 import type { System } from './driver.ts'
 import { addressesInHosts, fullNames } from './names.ts'
@@ -61,6 +61,8 @@ const QUERY_TRIES = 2
 /** Another query would not be answered either. */
 const isSilent = (error: unknown): boolean => ['ETIMEOUT', 'ECANCELLED'].includes((error as { code: string }).code)
 
+const lookUpAll = (host: string) => untraced(() => lookup(host, { all: true }))
+
 /** False if the permission model of Node.js is enabled and hides the file. */
 const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
 
@@ -113,7 +115,7 @@ export function nameResolver({
       if (host === 'localhost') return ['127.0.0.1', '::1']
       // The system's function still applies the files that this process may not read.
       if (!servers && !(mayRead(hosts) && mayRead(resolvConf)))
-        return (await lookup(host, { all: true })).map(({ address }) => address)
+        return (await lookUpAll(host)).map(({ address }) => address)
       const ask = async (from: NameServers, name: string): Promise<string[]> => {
         const answers = await Promise.allSettled([from.resolve4(name), from.resolve6(name)])
         const addresses = answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []))
@@ -125,7 +127,7 @@ export function nameResolver({
         return await query(host, before, ask)
       } catch (error) {
         if (isSilent(error)) throw error
-        const found = await lookup(host, { all: true }).catch(() => [])
+        const found = await lookUpAll(host).catch(() => [])
         if (found.length === 0) throw error
         return found.map(({ address }) => address)
       }

@@ -1,6 +1,7 @@
 /** Runs lifecyclers: their edits go to a store, their deadlines to a timer. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { type DeadlineInput, Driver } from '@hearsay/runtime'
+import { detached, isInstance, textProperty } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { RingStore } from '../ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
@@ -96,7 +97,7 @@ export function driveLifecycler<
     },
     {
       perform: (effect) => {
-        if (isEdit<Ring>(effect)) void change(effect.edit)
+        if (isEdit<Ring>(effect)) void detached(change, effect.edit)
         else onEffect(effect as Exclude<Effect, { kind: 'edit' }>)
       },
       // A timer from before a caller began to wait does not keep the process running.
@@ -128,7 +129,7 @@ const isDeadline = (input: { readonly kind: string }): input is DeadlineInput =>
 
 const isEdit = <Ring>(effect: { readonly kind: string }): effect is EditEffect<Ring> => effect.kind === 'edit'
 
-const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown } | undefined)?.code
+const codeOf = (error: unknown): unknown => textProperty(error, 'code')
 
 const storeClosed = (key: string, cause: unknown): RingError =>
   new RingError('CLOSED', `the store that holds ring ${key} was closed`, { cause })
@@ -138,6 +139,6 @@ const finalCodes: readonly unknown[] = ['CODEC_MISMATCH', 'COPY_INCOMPATIBLE', '
 
 /** Whether another attempt cannot help. Stores wrap what an edit throws. */
 const isFinal = (error: unknown): boolean =>
-  error instanceof RingError ||
+  isInstance(error, RingError) ||
   finalCodes.includes(codeOf(error)) ||
-  (error instanceof Error && error.cause !== undefined && isFinal(error.cause))
+  (isInstance(error, Error) && error.cause !== undefined && isFinal(error.cause))

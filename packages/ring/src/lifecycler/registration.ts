@@ -8,7 +8,7 @@ import {
   ThrottledLogger,
   whenAborted,
 } from '@hearsay/runtime'
-import { isPartOfNode, watchClockJumps } from '@hearsay/runtime/internal'
+import { detached, isPartOfNode, stringOf, watchClockJumps } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type InstanceDesc, InstanceState, stateNumber } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -96,7 +96,7 @@ export class Registration {
     this.#tokenSaver =
       options.tokenStore &&
       new TokenSaver(options.tokenStore, options.system ?? nodeSystem, (error) =>
-        this.#warn('failed to save the tokens', { error: String(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
+        this.#warn('failed to save the tokens', { error: stringOf(error), code: 'HEARSAY_TOKENS_UNSAVED' }),
       )
     this.#forgetter = new Forgetter(options)
     this.#claim = options.deaths?.marks?.claim(options.key, options.instance.id)
@@ -127,7 +127,7 @@ export class Registration {
 
   /** Resolves when the entry is removed, or LEAVING if it is kept. */
   async leave({ signal, keepEntry, forgetTokens }: LeaveOptions): Promise<void> {
-    const outOfTime = () => this.#outOfTime.abort()
+    const outOfTime = () => detached(() => this.#outOfTime.abort())
     if (signal?.aborted) outOfTime()
     const stopListening = signal && whenAborted(signal, outOfTime)
     if (!this.#isLeaving) void this.#leave(keepEntry)
@@ -148,7 +148,7 @@ export class Registration {
   /** Ends without leaving: the entry will time out. Resolves when the tokens file is written. */
   close(): Promise<void> {
     this.#end(new RingError('CLOSED', `the ring ${this.#options.key} was closed`))
-    this.#outOfTime.abort()
+    detached(() => this.#outOfTime.abort())
     return this.#tokenSaver?.close() ?? Promise.resolve()
   }
 
@@ -160,7 +160,7 @@ export class Registration {
       if (this.#tokenSaver !== undefined) savedTokens = await this.#tokenSaver.load()
     } catch (cause) {
       // Joining now would overwrite a file that may still be needed.
-      this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${String(cause)}`, { cause }))
+      this.#end(new RingError('JOIN_FAILED', `${instance.id}: ${stringOf(cause)}`, { cause }))
     }
     if (this.isOver) return
     this.#driver = driveLifecycler({
@@ -229,9 +229,9 @@ export class Registration {
       else whenAborted(signal, () => resolve(false))
     })
     try {
-      return await Promise.race([Promise.resolve(hook(signal)).then(() => true), outOfTime])
+      return await Promise.race([detached(async () => hook(signal)).then(() => true), outOfTime])
     } catch (error) {
-      this.#warn(complaint, { error: String(error), code })
+      this.#warn(complaint, { error: stringOf(error), code })
       return false
     }
   }
@@ -269,7 +269,7 @@ export class Registration {
       case 'heartbeat-failed':
         this.#heartbeatFailures++
         this.#warn('failed to write a heartbeat to the ring', {
-          error: String(effect.cause),
+          error: stringOf(effect.cause),
           code: 'HEARSAY_RING_HEARTBEAT_FAILED',
         })
         break

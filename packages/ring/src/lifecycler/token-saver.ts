@@ -1,5 +1,5 @@
 /** Saves the tokens of an instance, and repeats a save that fails. */
-import { backoff, pause } from '@hearsay/runtime/internal'
+import { backoff, detached, pause } from '@hearsay/runtime/internal'
 import { sameTokens } from '../instances/instance-desc.ts'
 
 import type { RingSystem } from '../system.ts'
@@ -50,7 +50,7 @@ export class TokenSaver {
     for (let attempt = 1; tokens === this.#latest; attempt++) {
       const isLast = signal.aborted
       try {
-        return await this.#store.save(tokens)
+        return await detached(() => this.#store.save(tokens))
       } catch (error) {
         if (attempt === 1) this.#onFailing(error)
       }

@@ -1,7 +1,7 @@
 /** A partition ring in a gossip store: for applications that read it, for instances that own a partition, and for operators. */
 
 import type { Driver, ProblemLogger } from '@hearsay/runtime'
-import type { WithPlainClock } from '@hearsay/runtime/internal'
+import { cancellable, stringOf, type WithPlainClock } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { driveLifecycler, joinAdvice } from '../lifecycler/driver.ts'
 import { deferred } from '../lifecycler/registration.ts'
@@ -210,7 +210,7 @@ export class PartitionOwner {
         this.#reconciles++
         this.#ownedPartitionFailures++
         if (effect.what === 'all') this.#otherPartitionsFailures++
-        const error = String(effect.cause)
+        const error = stringOf(effect.cause)
         this.#logger.warn('failed to reconcile a partition', {
           ring: key,
           instance: instanceId,
@@ -278,23 +278,25 @@ export class PartitionRingEditor {
     return this.#edit((ring, wallNow) => removeOwner(ring, ownerName(instanceId, partition), wallNow))
   }
 
-  async #edit(
+  #edit(
     edit: (ring: PartitionRingDesc, wallNow: ReturnType<RingSystem['wallNow']>) => PartitionRingDesc,
   ): Promise<void> {
-    const { key, store, system = nodeSystem } = this.#options
-    let refusal: RingError | undefined
-    try {
-      await store.update(key, partitionRingDesc, (ring) => {
-        try {
-          return edit(ring, system.wallNow())
-        } catch (error) {
-          if (error instanceof RingError) refusal = error
-          throw error
-        }
-      })
-    } catch (error) {
-      // Stores wrap what an edit throws.
-      throw refusal ?? error
-    }
+    return cancellable(undefined, async () => {
+      const { key, store, system = nodeSystem } = this.#options
+      let refusal: RingError | undefined
+      try {
+        await store.update(key, partitionRingDesc, (ring) => {
+          try {
+            return edit(ring, system.wallNow())
+          } catch (error) {
+            if (error instanceof RingError) refusal = error
+            throw error
+          }
+        })
+      } catch (error) {
+        // Stores wrap what an edit throws.
+        throw refusal ?? error
+      }
+    })
   }
 }

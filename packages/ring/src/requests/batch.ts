@@ -1,5 +1,6 @@
 /** Gives each key of a batch to its replicas, with one call for each instance. */
 import { whenAborted } from '@hearsay/runtime'
+import { cancellable, guarded, warnOfCallback } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { type Operation, operations } from '../lookup/replicas.ts'
 import type { Replicas } from './quorum.ts'
@@ -31,7 +32,7 @@ export interface BatchOptions<Instance> {
   readonly signal?: AbortSignal | undefined
   /** Whether an error was caused by the request rather than the server. Default {@link isClientError}. */
   readonly isClientError?: ((error: unknown) => boolean) | undefined
-  /** Runs once after the last call has finished, which may be long after the batch has settled. Must not throw. */
+  /** Runs once after the last call has finished, which may be long after the batch has settled. What it throws becomes a process warning. */
   readonly cleanup?: (() => void) | undefined
 }
 
@@ -40,39 +41,44 @@ export interface BatchOptions<Instance> {
  * error as soon as any key cannot reach one. Also rejects with the signal's reason, with a lookup error, or with
  * {@link RingError} EMPTY_RING if the ring has no instances.
  */
-export async function doBatch<Instance extends { readonly address: string }>(
-  options: BatchOptions<Instance>,
-): Promise<void> {
-  const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
-  const tracker = new BatchTracker(keys.length)
-  let calls: readonly Call<Instance>[]
-  try {
-    if (options.ring.instances.length === 0) throw new RingError('EMPTY_RING', 'the ring has no instances')
-    signal?.throwIfAborted()
-    calls = callsOf(options, tracker)
-  } catch (error) {
-    cleanup?.()
-    throw error
-  }
-  if (calls.length === 0) return cleanup?.()
-  return new Promise((resolve, reject) => {
-    let underWay = calls.length
-    const stopListening = signal && whenAborted(signal, () => reject(signal.reason))
-    const settle = (outcome: BatchOutcome): void => {
-      if (outcome !== undefined) stopListening?.()
-      if (outcome === 'succeeded') resolve()
-      else if (outcome !== undefined) reject(outcome.error)
-      if (--underWay === 0) cleanup?.()
+export function doBatch<Instance extends { readonly address: string }>(options: BatchOptions<Instance>): Promise<void> {
+  return cancellable(options?.signal, async () => {
+    const { keys, signal, cleanup, send, isClientError: isClient = isClientError } = options
+    const cleanUp = (): void =>
+      void guarded(
+        () => cleanup?.(),
+        (error) => warnOfCallback('cleanup', error),
+      )
+    const tracker = new BatchTracker(keys.length)
+    let calls: readonly Call<Instance>[]
+    try {
+      if (options.ring.instances.length === 0) throw new RingError('EMPTY_RING', 'the ring has no instances')
+      signal?.throwIfAborted()
+      calls = callsOf(options, tracker)
+    } catch (error) {
+      cleanUp()
+      throw error
     }
-    const call = async ({ instance, indexes }: Call<Instance>): Promise<void> => {
-      try {
-        await send(instance, indexes)
-      } catch (error) {
-        return settle(tracker.failed(indexes, error, isClient(error) ? 'client' : 'server'))
+    if (calls.length === 0) return cleanUp()
+    return new Promise((resolve, reject) => {
+      let underWay = calls.length
+      const stopListening = signal && whenAborted(signal, () => reject(signal.reason))
+      const settle = (outcome: BatchOutcome): void => {
+        if (outcome !== undefined) stopListening?.()
+        if (outcome === 'succeeded') resolve()
+        else if (outcome !== undefined) reject(outcome.error)
+        if (--underWay === 0) cleanUp()
       }
-      settle(tracker.succeeded(indexes))
-    }
-    for (const each of calls) void call(each)
+      const call = async ({ instance, indexes }: Call<Instance>): Promise<void> => {
+        try {
+          await send(instance, indexes)
+        } catch (error) {
+          return settle(tracker.failed(indexes, error, isClient(error) ? 'client' : 'server'))
+        }
+        settle(tracker.succeeded(indexes))
+      }
+      for (const each of calls) call(each).catch((error: unknown) => settle({ error }))
+    })
   })
 }
 

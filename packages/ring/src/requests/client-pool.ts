@@ -1,15 +1,17 @@
 /** Keeps one client for each address of a ring. */
-import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
+import { droppable, type ProblemLogger, unlessAborted } from '@hearsay/runtime'
 import {
   assertOptions,
   type Check,
   type Checks,
   callable,
   checkedLater,
+  detached,
   each,
   loggerWith,
   must,
   required,
+  stringOf,
 } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
 import { operations } from '../lookup/replicas.ts'
@@ -90,10 +92,10 @@ export class ClientPool<Client> {
    */
   get(of: string | { readonly address: string }): Promise<Client> {
     const address = typeof of === 'string' ? of : of.address
-    if (this.#isClosed) return Promise.reject(new RingError('CLOSED', 'the client pool was closed'))
+    if (this.#isClosed) return droppable(Promise.reject(new RingError('CLOSED', 'the client pool was closed')))
     const known = this.#members.get(address)
     if (known !== undefined) return known.client
-    const client = (async () => this.#options.create(address))()
+    const client = detached(async () => this.#options.create(address))
     const member: Member<Client> = { client, unhealthySince: undefined }
     this.#members.set(address, member)
     client.catch(() => {
@@ -146,7 +148,7 @@ export class ClientPool<Client> {
       for (const address of this.addresses()) if (!listed.has(address)) this.remove(address)
     } catch (error) {
       this.#logger.warn('failed to list the addresses for the client pool; keeping all clients', {
-        error: String(error),
+        error: stringOf(error),
         code: 'HEARSAY_POOL_ADDRESSES_FAILED',
       })
     }
@@ -173,7 +175,7 @@ export class ClientPool<Client> {
       if (now - member.unhealthySince < gracePeriodMs || this.#members.get(address) !== member) return
       this.#logger.warn('closing the client of an unhealthy server', {
         address,
-        error: String(error),
+        error: stringOf(error),
         code: 'HEARSAY_POOL_SERVER_UNHEALTHY',
       })
       this.remove(address)
@@ -199,11 +201,11 @@ export class ClientPool<Client> {
   async #closeClient(address: string, { client }: Member<Client>): Promise<void> {
     const { close } = this.#options
     try {
-      await close?.(await client)
+      await detached(async () => close?.(await client))
     } catch (error) {
       this.#logger.warn('failed to close a client', {
         address,
-        error: String(error),
+        error: stringOf(error),
         code: 'HEARSAY_POOL_CLOSE_FAILED',
       })
     }

@@ -1,6 +1,6 @@
 /** A request to the owner of a key, which is asked again when the key has moved. */
 import { droppableIf, whenAborted } from '@hearsay/runtime'
-import { assertOptions, type Checks, checkedLater, must } from '@hearsay/runtime/internal'
+import { assertOptions, type Checks, checkedLater, must, textProperty } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { RingSystem } from '../system.ts'
@@ -46,7 +46,7 @@ const checks: Checks<OwnerRequestOptions> = {
   repeatable: checkedLater,
   headers: checkedLater,
 }
-const codeOf = (error: unknown): string | undefined => (Object(error) as { readonly code?: string }).code
+const codeOf = (error: unknown): string | undefined => textProperty(error, 'code')
 
 type Ask = (owner: InstanceView, time: RequestTime) => Promise<unknown>
 

@@ -1,5 +1,6 @@
 /** Asks the replicas of a key, or of all keys, until enough of them have answered. */
 import { whenAborted } from '@hearsay/runtime'
+import { cancellable, guarded, inCurrentContext, warnOfCallback } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 
@@ -75,10 +76,12 @@ export interface QuorumOptions<Instance extends InZone, Result> {
  * Rejects with the error that made a quorum impossible, a terminal error, the signal's reason, or {@link RingError}
  * OPTION_INVALID.
  */
-export async function doUntilQuorum<Instance extends InZone, Result>(
+export function doUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicas: Replicas<Instance> },
 ): Promise<Result[]> {
-  return new QuorumRun(options.replicas, options).start()
+  return cancellable(options?.signal, async () => {
+    return new QuorumRun(options.replicas, options).start()
+  })
 }
 
 /**
@@ -86,27 +89,29 @@ export async function doUntilQuorum<Instance extends InZone, Result>(
  * set, in the order in which the sets reached a quorum. The first set to fail aborts the others, and all results are
  * cleaned up. Rejects with {@link RingError} OPTION_INVALID if there are no sets.
  */
-export async function doMultiUntilQuorum<Instance extends InZone, Result>(
+export function doMultiUntilQuorum<Instance extends InZone, Result>(
   options: QuorumOptions<Instance, Result> & { readonly replicaSets: readonly Replicas<Instance>[] },
 ): Promise<Result[]> {
-  const { replicaSets, cleanup } = options
-  if (replicaSets.length === 0) throw new RingError('OPTION_INVALID', 'replicaSets: must have at least one set')
-  const runs = replicaSets.map((replicas) => new QuorumRun(replicas, options))
-  const results: Result[] = []
-  let failure: { readonly error: unknown } | undefined
-  const ask = async (run: QuorumRun<Instance, Result>): Promise<void> => {
-    try {
-      results.push(...(await run.start()))
-    } catch (error) {
-      if (failure !== undefined) return
-      failure = { error }
-      for (const other of runs) other.end(notNeeded('another replication set has failed', error))
+  return cancellable(options?.signal, async () => {
+    const { replicaSets } = options
+    if (replicaSets.length === 0) throw new RingError('OPTION_INVALID', 'replicaSets: must have at least one set')
+    const runs = replicaSets.map((replicas) => new QuorumRun(replicas, options))
+    const results: Result[] = []
+    let failure: { readonly error: unknown } | undefined
+    const ask = async (run: QuorumRun<Instance, Result>): Promise<void> => {
+      try {
+        results.push(...(await run.start()))
+      } catch (error) {
+        if (failure !== undefined) return
+        failure = { error }
+        for (const other of runs) other.end(notNeeded('another replication set has failed', error))
+      }
     }
-  }
-  await Promise.all(runs.map(ask))
-  if (failure === undefined) return results
-  for (const result of results) cleanup?.(result)
-  throw (failure as { readonly error: unknown }).error
+    await Promise.all(runs.map(ask))
+    if (failure === undefined) return results
+    for (const result of results) cleanUp(options, result)
+    throw (failure as { readonly error: unknown }).error
+  })
 }
 
 /** One replication set being asked. */
@@ -150,7 +155,7 @@ class QuorumRun<Instance extends InZone, Result> {
   end(reason: unknown): void {
     for (const position of [...this.#calls.keys()]) this.#abort(position, reason)
     if (!this.#close()) return
-    for (const result of this.#results.values()) this.#options.cleanup?.(result)
+    for (const result of this.#results.values()) cleanUp(this.#options, result)
     this.#reject(reason)
   }
 
@@ -173,14 +178,18 @@ class QuorumRun<Instance extends InZone, Result> {
       if (!this.#isOver) this.#failed(position, error)
       return
     }
-    if (this.#isOver) return this.#options.cleanup?.(result)
+    if (this.#isOver) return cleanUp(this.#options, result)
     this.#results.set(position, result)
     this.#quorum.succeeded(position)
     if (this.#quorum.isReached) this.#succeed()
   }
 
   #failed(position: number, error: unknown): void {
-    if (this.#options.isTerminal?.(error)) return this.end(error)
+    try {
+      if (this.#options.isTerminal?.(error)) return this.end(error)
+    } catch (thrown) {
+      return this.end(thrown)
+    }
     const others = this.#quorum.failed(position)
     const reason = notNeeded('this instance, or another in its zone, has failed', error)
     for (const spoiled of this.#quorum.zoneOf(position)) this.#abort(spoiled, reason)
@@ -190,14 +199,14 @@ class QuorumRun<Instance extends InZone, Result> {
 
   #succeed(): void {
     const used: Result[] = []
-    const { cleanup, keepSignals = false } = this.#options
+    const { keepSignals = false } = this.#options
     const reason = notNeeded('a quorum has been reached')
     this.#close()
     for (const position of this.#instances.keys()) {
       const isUsed = this.#results.has(position) && this.#quorum.counts(position)
       if (!(isUsed && keepSignals)) this.#abort(position, reason)
       if (isUsed) used.push(this.#results.get(position)!)
-      else if (this.#results.has(position)) cleanup?.(this.#results.get(position)!)
+      else if (this.#results.has(position)) cleanUp(this.#options, this.#results.get(position)!)
     }
     this.#resolve(used)
   }
@@ -209,7 +218,7 @@ class QuorumRun<Instance extends InZone, Result> {
       this.#hedge()
       this.#ask(this.#quorum.next())
     }
-    this.#disarm = system.arm(hedgeAfterMs, askNext, true)
+    this.#disarm = system.arm(hedgeAfterMs, inCurrentContext(askNext), true)
   }
 
   /** Whether it was not over yet. */
@@ -233,6 +242,13 @@ class QuorumRun<Instance extends InZone, Result> {
     if (this.#isOver && this.#calls.size === 0) this.#stopListening?.()
   }
 }
+
+/** The call may have settled already, so a failure can only be reported as a warning. */
+const cleanUp = <Result>({ cleanup }: Pick<QuorumOptions<never, Result>, 'cleanup'>, result: Result): void =>
+  void guarded(
+    () => cleanup?.(result),
+    (error) => warnOfCallback('cleanup', error),
+  )
 
 const notNeeded = (why: string, cause?: unknown): RingError => new RingError('RESULT_NOT_NEEDED', why, { cause })
 
@@ -380,45 +396,47 @@ export interface ReplicaCallOptions<Instance extends InZone, Result> {
  *
  * In contrast, {@link doUntilQuorum} returns only the quorum's results and cleans up the rest.
  */
-export async function doForReplicas<Instance extends InZone, Result>(
+export function doForReplicas<Instance extends InZone, Result>(
   options: ReplicaCallOptions<Instance, Result>,
 ): Promise<Result[]> {
-  const { replicas, call, spareForMs = 0, signal, system = nodeSystem } = options
-  signal?.throwIfAborted()
-  const isByZone = replicas.maxUnavailableZones !== undefined
-  const quorum = quorumOf(replicas, {}, !isByZone && spareForMs > 0)
-  const results: Result[] = []
-  if (quorum.isReached) return results
-  const calls = new AbortController()
-  return new Promise((resolve, reject) => {
-    const ask = (positions: readonly number[]): void => {
-      for (const position of positions) if (!calls.signal.aborted) void answer(position)
-    }
-    const answer = async (position: number): Promise<void> => {
-      try {
-        const result = await call(replicas.instances[position]!, calls.signal)
-        if (calls.signal.aborted) return
-        results.push(result)
-        quorum.succeeded(position)
-        if (quorum.isReached) end(() => resolve(results))
-      } catch (error) {
-        if (calls.signal.aborted) return
-        const others = quorum.failed(position)
-        if (quorum.isLost) end(() => reject(error))
-        else ask(others)
+  return cancellable(options?.signal, async () => {
+    const { replicas, call, spareForMs = 0, signal, system = nodeSystem } = options
+    signal?.throwIfAborted()
+    const isByZone = replicas.maxUnavailableZones !== undefined
+    const quorum = quorumOf(replicas, {}, !isByZone && spareForMs > 0)
+    const results: Result[] = []
+    if (quorum.isReached) return results
+    const calls = new AbortController()
+    return new Promise((resolve, reject) => {
+      const ask = (positions: readonly number[]): void => {
+        for (const position of positions) if (!calls.signal.aborted) void answer(position)
       }
-    }
-    const askSpared = (): void => {
-      for (let next = quorum.next(); next.length > 0; next = quorum.next()) ask(next)
-    }
-    const disarm = spareForMs > 0 ? system.arm(spareForMs, askSpared, true) : undefined
-    const stopListening = signal && whenAborted(signal, () => end(() => reject(signal.reason)))
-    const end = (settle: () => void): void => {
-      disarm?.()
-      stopListening?.()
-      calls.abort(notNeeded('a quorum has been reached, or has become impossible'))
-      settle()
-    }
-    ask(quorum.start())
+      const answer = async (position: number): Promise<void> => {
+        try {
+          const result = await call(replicas.instances[position]!, calls.signal)
+          if (calls.signal.aborted) return
+          results.push(result)
+          quorum.succeeded(position)
+          if (quorum.isReached) end(() => resolve(results))
+        } catch (error) {
+          if (calls.signal.aborted) return
+          const others = quorum.failed(position)
+          if (quorum.isLost) end(() => reject(error))
+          else ask(others)
+        }
+      }
+      const askSpared = (): void => {
+        for (let next = quorum.next(); next.length > 0; next = quorum.next()) ask(next)
+      }
+      const disarm = spareForMs > 0 ? system.arm(spareForMs, inCurrentContext(askSpared), true) : undefined
+      const stopListening = signal && whenAborted(signal, () => end(() => reject(signal.reason)))
+      const end = (settle: () => void): void => {
+        disarm?.()
+        stopListening?.()
+        calls.abort(notNeeded('a quorum has been reached, or has become impossible'))
+        settle()
+      }
+      ask(quorum.start())
+    })
   })
 }

@@ -1,5 +1,6 @@
 /** TCP connections: dialling, and streams. */
 import { connect, type Socket } from 'node:net'
+import { untraced } from '@hearsay/runtime/internal'
 import {
   alreadyReceiving,
   closedEarly,
@@ -40,10 +41,11 @@ export function dialTcp(
   const { timeoutMs, signal } = options
   if (signal?.aborted) return Promise.reject(dialAborted(to, signal))
   return new Promise((resolve, reject) => {
-    const socket =
+    const socket = untraced(() =>
       tls === undefined
         ? connect({ host: parts.ip, port: parts.port, allowHalfOpen: true, noDelay: true })
-        : connectTls(parts, tls)
+        : connectTls(parts, tls),
+    )
     socket.pause()
     connections.track(socket)
     let error: TransportError | undefined
