@@ -18,6 +18,8 @@ catalog:
   "@nestjs/schedule": 12.0.2
   # The SDK does not accept the next minor version yet.
   "@opentelemetry/api": 1.9.1
+  # The next minor version needs Node.js 22.
+  "@opentelemetry/instrumentation-net": 0.67.0
   "@opentelemetry/sdk-trace-node": 2.12.2
   "@seriousme/openapi-schema-validator": 2.11.0
   "@socket.io/redis-adapter": 8.3.0
