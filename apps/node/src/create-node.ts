@@ -451,6 +451,7 @@ class ClusterNode implements HearsayNode {
       rings: this.#rings.all(),
       published: this.#published,
       presences: this.#messages.presences,
+      witness: this.#messages.continuity.witness,
       store: this.kv,
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,
@@ -477,6 +478,7 @@ class ClusterNode implements HearsayNode {
     await this.#rings.close()
     await this.kv.close()
     this.#messages.presences.close()
+    this.#messages.continuity.close()
     this.#messages.messaging.close()
     await this.#memberlist.close()
     await this.#dataDir?.close()

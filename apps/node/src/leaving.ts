@@ -4,7 +4,7 @@ import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
-import type { Presences } from '@hearsay/messaging/internal'
+import { HANDOVER_TIMEOUT_MS, type Presences, type Witness } from '@hearsay/messaging/internal'
 import type { Ring, RingError } from '@hearsay/ring'
 import { leaveRing } from '@hearsay/ring/internal'
 import { OptionProblems } from '@hearsay/runtime'
@@ -34,6 +34,7 @@ export interface LeavingParts {
   readonly rings: readonly Ring[]
   readonly published: PublishedState
   readonly presences: Presences
+  readonly witness: Witness
   readonly store: KvStore
   readonly memberlist: Memberlist
   readonly messaging: Messaging
@@ -47,7 +48,7 @@ export interface LeavingParts {
  * a ring does not stop the other steps; its error is returned.
  */
 export async function leaveCluster(
-  { rings, published, presences, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
+  { rings, published, presences, witness, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
   { flushTimeoutMs, goodbyeTimeoutMs }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
@@ -55,11 +56,13 @@ export async function leaveCluster(
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
   presences.stop()
+  witness.stop()
   const others = (): string[] =>
     memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
   const finish = (signal: AbortSignal): Promise<unknown> =>
     Promise.all([flushBeforeLeaving(store, others, limit.timers, signal), messaging.idle(signal)])
   await whileOthersListen(memberlist, limit, flushTimeoutMs || Number.POSITIVE_INFINITY, finish)
+  await whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
   const failure = failures.find((each) => each !== undefined)
   if (isNameInUse) return failure
   // To an agent, a member that leaves without announcing it has failed.

@@ -18,6 +18,7 @@ export type { MessagingMethods } from './node/messaging-methods.ts'
 export { NodeListeners } from './node/node-listeners.ts'
 export { bindRpc, type Rpc } from './node/rpc.ts'
 export { storePeers } from './node/store-peers.ts'
+export { HANDOVER_TIMEOUT_MS, type Witness } from './node/witness.ts'
 export { Presences } from './presence/presences.ts'
 export {
   defineTopic,

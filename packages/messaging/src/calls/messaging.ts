@@ -9,6 +9,7 @@ import { Connections } from '../sessions/connections.ts'
 import type { MessagingHost } from '../sessions/host.ts'
 import type { ConnectionsEffect, ConnectionsInput, SendProblem } from '../sessions/inputs-effects.ts'
 import { type CarrierConnections, PacketCarrier } from '../sessions/packet-carrier.ts'
+import type { RemoteProcess } from '../sessions/peer.ts'
 import type { Session } from '../sessions/session.ts'
 import { Streams } from '../sessions/streams.ts'
 import { type MessagingSystem, nodeSystem } from '../system.ts'
@@ -372,6 +373,22 @@ export class Messaging {
     return this.#machine.hasSessions(member)
   }
 
+  /** What is known of the last process of a member that was connected, if it has sessions. */
+  process(member: string): RemoteProcess | undefined {
+    return this.#machine.peer(member)?.process
+  }
+
+  /** Notes that a member sends messages, although none may come here. */
+  noteSender(member: string): void {
+    const session = this.#machine.peer(member)?.session
+    if (session) session.hasSent = true
+  }
+
+  /** Members that have not acknowledged a broadcast, a topic message or a gap. */
+  owed(): readonly string[] {
+    return this.#machine.owed()
+  }
+
   /** Members with an open connection. */
   connected(): readonly string[] {
     return this.#machine.connected()
@@ -613,6 +630,8 @@ export class Messaging {
         return this.#receiver.resume()
       case 'reconnected':
         return this.#guard(() => this.#options.onReconnected?.(effect.member, effect.silentMs))
+      case 'process-replaced':
+        return this.#guard(() => this.#options.onProcessReplaced?.(effect.member, effect.previous))
       case 'declared-dead':
         return this.#guard(() => this.#options.onDeclaredDead?.(effect.member, effect.incarnation))
       case 'shut-down':

@@ -11,6 +11,7 @@ import { MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
+import type { DepartureNotice } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before it answers that it does not know it. */
 const GOSSIP_WAIT_MS = 1000
@@ -25,7 +26,7 @@ const CATCH_UP_AFTER_MS = 60_000
 /** Former member names that are remembered. Once the limit is reached, every name is treated as a former member. */
 const MAX_NAMES = 65_536
 
-interface Announcement {
+interface Announcement extends DepartureNotice {
   /** Of the names of the live members. Left out by a member that only says that it is back. */
   readonly digest?: number
 }
@@ -42,6 +43,7 @@ export interface AnnouncementsHost {
   readonly system: MessagingSystem
   /** A member that stopped while this one was away cannot say whether it had retained anything. */
   senderGone(member: string): void
+  receiveNotice(from: string, notice: DepartureNotice): void
 }
 
 export class Announcements {
@@ -105,6 +107,14 @@ export class Announcements {
     void forEach(names, (name) => this.#sayReturned(name))
   }
 
+  /**
+   * Sends a notice in an announcement, which a release that knows no notices answers as usual. Resolves with whether the member has answered,
+   * or has no announcements.
+   */
+  tell(name: string, notice: DepartureNotice, signal: AbortSignal): Promise<boolean> {
+    return this.#ask(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(() => true, isUnsupported)
+  }
+
   async #sayReturned(name: string): Promise<void> {
     const { messaging, senderGone } = this.#host
     const hadSessions = messaging.hasSessions(name)
@@ -128,7 +138,7 @@ export class Announcements {
     const ask = (): Promise<Reply> => this.#ask(name, { digest: digestOf(this.#liveNames()) }, signal)
     const exchange = (): Promise<boolean> => memberlist.exchangeWith(name, { signal })
     const reply = await ask().catch((error: MessagingError) => {
-      if (error.code === 'NOT_SUPPORTED' || error.code === 'NO_HANDLER') return undefined
+      if (isUnsupported(error)) return undefined
       throw error
     })
     // A Go program or an older release learns of this member from its state.
@@ -152,7 +162,8 @@ export class Announcements {
   }
 
   async #answer(body: Body, { from }: RequestContext): Promise<Body> {
-    const { digest } = Object(decodeBody(body)) as Announcement
+    const { digest, ...notice } = Object(decodeBody(body)) as Announcement
+    this.#host.receiveNotice(from, notice)
     if (digest === undefined) this.#host.messaging.memberReturned(from)
     else if (!this.#notifiedLive.has(from)) await this.#joinOf(from)
     const members = digest === undefined ? [] : this.#liveNames()
@@ -179,6 +190,8 @@ export class Announcements {
     return this.#host.memberlist.members().flatMap((member) => (isLive(member) ? [member.name] : []))
   }
 }
+
+const isUnsupported = ({ code }: MessagingError): boolean => code === 'NOT_SUPPORTED' || code === 'NO_HANDLER'
 
 const isLive = ({ status }: Member): boolean => status === 'alive' || status === 'suspect'
 

@@ -45,6 +45,7 @@ import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { Announcements } from './announcements.ts'
 import { BodyValidation } from './body-validation.ts'
 import { BroadcastOutcome } from './broadcast-outcome.ts'
+import { Continuity } from './continuity.ts'
 import { MessageReaders } from './message-readers.ts'
 import { ReceivedMessage } from './node-message.ts'
 import { Reports } from './reports.ts'
@@ -87,6 +88,7 @@ export class MessagingFacade {
   readonly presences: Presences
   readonly topics: Topics
   readonly clocks: ClockMonitor
+  readonly continuity: Continuity
   readonly #memberlist: Memberlist
   readonly #announcements: Announcements
   readonly #validation: BodyValidation
@@ -124,7 +126,12 @@ export class MessagingFacade {
       acceptsMessages: () => this.readers.accepts(),
       onGap: (member) => gap(member, true),
       onDeclaredDead: declaredDead,
-      onConnected: (member, isConnected) => isConnected && this.presences.connected(member),
+      onConnected: (member, isConnected) => {
+        if (!isConnected) return
+        this.continuity.connected(member)
+        this.presences.connected(member)
+      },
+      onProcessReplaced: (member, previous) => this.continuity.replaced(member, previous),
       onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
       onLinkChange: (link, isBroken) => reports.linkChanged(link, isBroken),
       onStalled: (consumer) => reports.stalled(consumer),
@@ -134,8 +141,17 @@ export class MessagingFacade {
     this.messaging = messaging
     this.topics = new Topics(memberlist, messaging, system, reports)
     this.clocks = new ClockMonitor({ memberlist, messaging, system, logger })
-    const senderGone = (member: string): void => gap(member, false)
-    this.#announcements = new Announcements({ memberlist, messaging, system, senderGone })
+    this.#announcements = new Announcements({
+      ...{ memberlist, messaging, system },
+      senderGone: (member) => this.continuity.senderGone(member),
+      receiveNotice: (from, notice) => this.continuity.receive(from, notice),
+    })
+    this.continuity = new Continuity({
+      ...{ memberlist, messaging, system },
+      gap: (member) => gap(member, false),
+      owed: () => [...messaging.owed(), ...this.topics.owed()],
+      tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
+    })
     this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     memberlist.onDeclaredDead(declaredDead)
   }
@@ -235,6 +251,7 @@ export class MessagingFacade {
     this.#deadIncarnation = incarnation
     this.reports.rejoin(by)
     this.#announcements.returned()
+    this.continuity.returned()
   }
 
   #deliver(messages: ReceivedMessages): void {

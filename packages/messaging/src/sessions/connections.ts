@@ -168,6 +168,15 @@ export class Connections<Call> {
     return this.#retention.absent()
   }
 
+  /** Members that lack a broadcast, or the gap in its place. */
+  owed(): string[] {
+    return this.#peers.all().flatMap((peer) => (this.#retention.owes(peer) ? [peer.name] : []))
+  }
+
+  peer(member: string): Pick<Peer<Call>, 'process' | 'session'> | undefined {
+    return this.#peers.find(member)
+  }
+
   /** Notes a broadcast, which is lost to the dead members that it does not include. */
   countBroadcast(): void {
     this.#retention.countBroadcast()
@@ -431,6 +440,7 @@ export class Connections<Call> {
     peer.memberlistOnlyUntilMs = 0
     if (attempt === peer.attempt) peer.attempt = undefined
     if (peer.run !== run) this.#meet(peer, run)
+    peer.closedAtMs = undefined
     const { current } = peer
     const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
     session.isResumable = hasSessions
@@ -459,6 +469,7 @@ export class Connections<Call> {
   /** The member is a process that this one has not been connected to. What was meant for its predecessor is discarded. */
   #meet(peer: Peer<Call>, run: string): void {
     const hadRun = peer.run !== ''
+    if (peer.process) this.#effects.push({ kind: 'process-replaced', member: peer.name, previous: peer.process })
     peer.run = run
     peer.epoch = 0
     if (!hadRun) return
@@ -586,6 +597,7 @@ export class Connections<Call> {
     if (reason === 'restarted') return
     if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
     if (reason === 'gone') return
+    if (peer.open.size === 0 && reason === 'broken' && !connection.isClosing) peer.closedAtMs = this.#now
     if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
     if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
     this.#checkBy(peer.nextDeadlineMs)

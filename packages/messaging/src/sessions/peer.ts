@@ -16,6 +16,15 @@ export interface Failure {
   readonly keepsLate?: boolean
 }
 
+/** What the connections have shown of the process of another member. */
+export interface RemoteProcess {
+  readonly run: string
+  /** When it closed its last connection without being idle, as a crash does. `undefined` if there has been a connection since. */
+  readonly closedAtMs: number | undefined
+  /** Whether it is known to send messages. */
+  readonly hasSent: boolean
+}
+
 interface Replacement<Call> {
   readonly attempt: number
   readonly dialledAtMs: number
@@ -39,6 +48,8 @@ export class Peer<Call> {
   memberlistOnlyUntilMs = 0
   /** The process that the last connection led to; empty if there was none. */
   run = ''
+  /** See {@link RemoteProcess}. */
+  closedAtMs: number | undefined
   /** The highest epoch that a release without sessions has named. */
   epoch = 0
   /** Whether this side accepts its messages. */
@@ -68,6 +79,12 @@ export class Peer<Call> {
   constructor(name: string) {
     this.name = name
     this.session = new Session(name)
+  }
+
+  /** `undefined` unless a handshake has shown a process with sessions. Others retain nothing. */
+  get process(): RemoteProcess | undefined {
+    const { run, closedAtMs, session } = this
+    return run !== '' && session.isResumable ? { run, closedAtMs, hasSent: session.hasSent } : undefined
   }
 
   get nextDeadlineMs(): number {

@@ -14,6 +14,11 @@ export class Peers<Call> {
   }
 
   /** For reading. */
+  all(): Peer<Call>[] {
+    return [...this.#active.values(), ...this.#dormant.values()]
+  }
+
+  /** For reading. */
   find(name: string): Peer<Call> | undefined {
     return this.#active.get(name) ?? this.#dormant.get(name)
   }

@@ -29,6 +29,11 @@ export class Retention<Call> {
     this.#broadcasts++
   }
 
+  /** Whether a member lacks a broadcast, or the gap in its place. */
+  owes({ hasLeft, excludedAfter = this.#broadcasts, session }: Peer<Call>): boolean {
+    return !hasLeft && (excludedAfter < this.#broadcasts || session.has(({ traffic }) => traffic === 'retained'))
+  }
+
   /** Fails the calls of a member. Its broadcasts are retained only if its process can be recognized later. */
   fail(peer: Peer<Call>, failure: Failure, now: number): void {
     const { session, run } = peer

@@ -33,6 +33,8 @@ export class Session<Call> {
   hasHeaders = false
   /** Whether the other side discards store frames. */
   lacksStore = false
+  /** Whether the process at the other side is known to send messages. */
+  hasSent = false
   /** The address of the other side of the last connection that brought something. */
   address = ''
   /** Requests of this member that have no answer yet, with the segments that carry them. */
@@ -166,6 +168,7 @@ export class Session<Call> {
   restart(): void {
     this.#inFlight = new Fifo()
     this.received = 0
+    this.hasSent = false
     this.notice = undefined
     this.#lastGap = undefined
     this.discardUnfinished()
@@ -191,6 +194,7 @@ export class Session<Call> {
       else if (isRequest && this.answering.has(frame.id)) repeatedRequests++
       else {
         if (isRequest) this.answering.add(frame.id, true)
+        else this.hasSent ||= frame.kind === 'messages' || frame.kind === 'topic' || frame.kind === 'request'
         frames.push(frame)
       }
     }

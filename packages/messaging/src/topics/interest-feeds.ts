@@ -6,6 +6,7 @@
 import { Fifo } from '@hearsay/runtime'
 import { type Deferred, deferred } from '../deferred.ts'
 import type { MessagingError } from '../errors.ts'
+import { MAX_DORMANT_PEERS } from '../sessions/peers.ts'
 import { RETENTION_MS } from '../sessions/retention.ts'
 import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
 import { encodeUpdate, type Interest, ReplyFlag, UpdateFlag } from './wire.ts'
@@ -53,6 +54,8 @@ export class InterestFeeds {
   readonly #host: TopicsHost
   readonly #topics: LocalTopics
   readonly #feeds = new Map<string, Feed>()
+  /** What members had confirmed whose feeds have expired. Without it, their return would be a gap for every topic. */
+  readonly #confirmedByDead = new Map<string, number>()
   readonly #waiting = new Fifo<Deferred & { readonly version: number }>()
   /** Resolves when the topics that were added in this turn are established. */
   #next: Deferred | undefined
@@ -85,6 +88,8 @@ export class InterestFeeds {
   restart(member: string): void {
     const feed = this.#feeds.get(member) ?? new Feed(member)
     this.#feeds.set(member, feed)
+    feed.confirmed = this.#confirmedByDead.get(member) ?? feed.confirmed
+    this.#confirmedByDead.delete(member)
     if (feed.state === 'idle') feed.confirmed = this.#established
     this.#reset(feed, 'active')
     this.#schedule()
@@ -104,7 +109,7 @@ export class InterestFeeds {
     if (feed === undefined) return
     if (feed.state === 'idle') feed.confirmed = this.#established
     this.#reset(feed, 'dead')
-    feed.disarm = this.#host.system.arm(RETENTION_MS, () => this.#feeds.delete(member))
+    feed.disarm = this.#host.system.arm(RETENTION_MS, () => this.#expire(feed))
     this.#settle()
   }
 
@@ -123,6 +128,13 @@ export class InterestFeeds {
     for (const feed of this.#feeds.values()) feed.disarm?.()
     this.#feeds.clear()
     this.#settle()
+  }
+
+  #expire({ member, confirmed }: Feed): void {
+    const dead = this.#confirmedByDead
+    this.#feeds.delete(member)
+    dead.set(member, confirmed)
+    if (dead.size > MAX_DORMANT_PEERS) dead.delete(dead.keys().next().value!)
   }
 
   #reset(feed: Feed, state: Feed['state']): void {

@@ -84,6 +84,13 @@ export class Routes {
     return count
   }
 
+  /** Members for which messages are held, or were discarded without their knowledge. */
+  owed(): string[] {
+    const isOwed = ({ held, loss, table, isResponsive }: Route): boolean =>
+      held.length > 0 || (loss === 'unreported' && table !== 'complete' && !isResponsive)
+    return Array.from(this.#routes.values()).flatMap((route) => (isOwed(route) ? [route.member] : []))
+  }
+
   /** The members that subscribe to a topic, or may. */
   recipients(topic: string): readonly Route[] {
     if (!this.#isPublishing) this.#beginPublishing()

@@ -87,6 +87,11 @@ export class Topics implements TopicsPort {
     this.#subscriptions.gap(member)
   }
 
+  /** Members that may lack messages which never reached their send queue. */
+  owed(): string[] {
+    return this.#routes.owed()
+  }
+
   stalled(): string[] {
     const stalled = Array.from(this.#subscriptions.busy).filter(({ isStalled }) => isStalled)
     return Array.from(new Set(stalled.map(({ topic }) => topic)))
@@ -112,6 +117,7 @@ export class Topics implements TopicsPort {
     const update = decodeUpdate(bytes)
     if (update === undefined) throw invalidArgument(`${member} sent a malformed update of its subscriptions`)
     if (update.flags & UpdateFlag.wantsSnapshot) {
+      this.#messaging.noteSender(member)
       this.#subscriptions.feeds.restart(member)
       return Uint8Array.of(0)
     }

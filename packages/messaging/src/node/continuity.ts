@@ -1,0 +1,217 @@
+/**
+ * Decides whether the end of another member's process is a gap. A running sender reports its own losses, in its session. For one that has
+ * stopped there are two proofs of continuity: it left and no witness says otherwise, or it crashed while its connection was working.
+ */
+import type { MemberEvent, Memberlist } from '@hearsay/membership'
+import type { Messaging } from '../calls/messaging.ts'
+import type { RemoteProcess } from '../sessions/peer.ts'
+import type { MessagingSystem } from '../system.ts'
+import { type Departure, type DepartureNotice, decodeDepartures, decodeNames, remember } from './departures.ts'
+import { Witness, type WitnessHost } from './witness.ts'
+
+/** A dead member whose connection was not closed may be paused or cut off. After this time it counts as stopped, which raises a gap. */
+export const MAX_SENDER_SILENCE_MS = 120_000
+/** After the return of this member, how long those that it had declared dead have to come back. */
+const REUNION_MS = 10_000
+/** A connection that was closed longer than this before its member's death says nothing about that death. */
+const CLOSE_BEFORE_DEATH_MS = 60_000
+/** A crash closes all connections of a process at once. A member that saw it at another time than a witness was disconnected. */
+const CLOSE_TOLERANCE_MS = 1000
+
+export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
+  readonly memberlist: Memberlist
+  readonly messaging: Messaging
+  readonly system: MessagingSystem
+  gap(member: string): void
+}
+
+/** What this member knows about the end of a process. */
+interface Ending {
+  hasLeft?: boolean
+  closedAtMs?: number | undefined
+  /** A gap was raised for it. Several witnesses may report the same process. */
+  isRaised?: boolean
+}
+
+/** A process that was declared dead without a sign that it has stopped. */
+interface Silent extends Departure {
+  disarm: () => void
+}
+
+export class Continuity {
+  readonly witness: Witness
+  readonly #host: ContinuityHost
+  readonly #startedAtMs: number
+  readonly #endings = new Map<string, Ending>()
+  readonly #silent = new Map<string, Silent>()
+  readonly #closed = new AbortController()
+
+  constructor(host: ContinuityHost) {
+    const { memberlist, messaging, system, owed, tell } = host
+    this.#host = host
+    this.#startedAtMs = system.now()
+    this.witness = new Witness({
+      ...{ system, owed, tell },
+      liveMembers: () => this.#liveMembers(),
+      isLive: (member) => this.#isLive(member),
+      isConnected: (member) => messaging.isConnected(member),
+    })
+    memberlist.on('member', (event) => this.#memberChanged(event))
+  }
+
+  /** A connection to a member has opened. If membership agrees, its process is running, whatever was assumed before. */
+  connected(member: string): void {
+    const run = this.#host.messaging.process(member)?.run
+    if (run === undefined || !this.#isLive(member)) return
+    if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
+    if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
+  }
+
+  /** A connection has led to another process than the one before. */
+  replaced(member: string, previous: RemoteProcess): void {
+    this.witness.replaced(member)
+    const isSilent = this.#forgetSilent(member)
+    if (!isSilent && this.#endings.has(keyOf(member, previous.run))) return
+    const departure = this.#crashed(member, previous)
+    if (departure.cause === 'vanished') this.#raise(member, previous.run) // mutant: gap-on-replacement
+    this.witness.departed(departure, previous.hasSent)
+  }
+
+  /** This member was disconnected, and is back. Those that it had declared dead either come back too, or have stopped. */
+  returned(): void {
+    for (const silent of this.#silent.values()) {
+      silent.disarm()
+      silent.disarm = this.#host.system.arm(REUNION_MS, () => {
+        this.#forgetSilent(silent.member)
+        this.#raise(silent.member, silent.run)
+      })
+    }
+  }
+
+  /** A member has stopped while this one was away. */
+  senderGone(member: string): void {
+    this.#raise(member, this.#host.messaging.process(member)?.run ?? '')
+  }
+
+  /** Takes the notice of a witness, or the handover of a member that is leaving. */
+  receive(from: string, { departures, owed }: DepartureNotice): void {
+    const { memberlist, messaging, system } = this.#host
+    for (const departure of decodeDepartures(departures, system.now())) void this.#judge(departure)
+    const run = messaging.process(from)?.run
+    if (run === undefined) return
+    // A member that is told directly gets the messages on the same connection, unless it has paused them.
+    for (const member of decodeNames(owed))
+      if (member === memberlist.name) this.#raise(from, run)
+      else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
+  }
+
+  close(): void {
+    this.#closed.abort()
+    this.witness.stop()
+    for (const { disarm } of this.#silent.values()) disarm()
+  }
+
+  #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
+    if (isSelf || this.#closed.signal.aborted) return
+    if (type === 'join') this.#joined(name)
+    else if (type === 'fail') this.#died(name)
+    else if (type === 'leave') this.#left(name)
+  }
+
+  #joined(member: string): void {
+    const { messaging } = this.#host
+    if (messaging.isConnected(member)) this.connected(member)
+    // The handshake shows whether it is the same process.
+    else if (this.#silent.has(member)) messaging.open(member)
+    this.witness.joined(member, Array.from(this.#silent.values()))
+    // Nobody may be left who had declared this member dead, and could tell it so.
+    if (this.#silent.size > 0 && this.#liveMembers().length === 1) this.returned()
+  }
+
+  #died(member: string): void {
+    const { messaging, system } = this.#host
+    this.witness.died(member)
+    const process = messaging.process(member)
+    if (process === undefined || this.#silent.has(member) || this.#endings.get(keyOf(member, process.run))?.hasLeft)
+      return
+    const departure = this.#crashed(member, process)
+    if (departure.cause === 'closed') return this.witness.departed(departure, process.hasSent)
+    // The entry stays: if this member is the one that is cut off, more can be lost until it returns.
+    const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
+      if (this.#silent.get(member)?.disarm !== disarm) return
+      this.#host.gap(member) // mutant: presume-stopped
+      this.witness.departed(departure, process.hasSent)
+    })
+    remember(this.#silent, member, { ...departure, disarm })
+  }
+
+  #left(member: string): void {
+    const process = this.#host.messaging.process(member)
+    this.witness.left(member)
+    this.#ending(member, process?.run ?? '').hasLeft = true
+    if (process === undefined) return
+    const departure = { member, run: process.run, cause: 'left', atMs: this.#host.system.now() } as const
+    this.witness.departed(departure, process.hasSent)
+  }
+
+  /** Records the end of a process that has not left. */
+  #crashed(member: string, { run, closedAtMs }: RemoteProcess): Departure {
+    const now = this.#host.system.now()
+    const isClosed = closedAtMs !== undefined && now - closedAtMs <= CLOSE_BEFORE_DEATH_MS
+    this.#ending(member, run).closedAtMs = isClosed ? closedAtMs : undefined
+    return isClosed ? { member, run, cause: 'closed', atMs: closedAtMs } : { member, run, cause: 'vanished', atMs: now }
+  }
+
+  async #judge({ member, run, cause, atMs }: Departure): Promise<void> {
+    const { memberlist, messaging, tell } = this.#host
+    if (atMs < this.#startedAtMs || member === memberlist.name) return
+    if (cause === 'missed') return this.#raise(member, run)
+    const current = (): RemoteProcess | undefined => {
+      const process = messaging.process(member)
+      return process?.run === run ? process : undefined
+    }
+    const ending = (): Ending | undefined => this.#endings.get(keyOf(member, run))
+    // A process that was connected to this one knew of it, and has handed over what it owed.
+    if (cause === 'left') return current() || ending() ? undefined : this.#raise(member, run)
+    const isSameTime = (closedAtMs: number | undefined): boolean =>
+      closedAtMs !== undefined && (cause === 'vanished' || Math.abs(closedAtMs - atMs) <= CLOSE_TOLERANCE_MS)
+    const isExplained = (): boolean =>
+      isSameTime(ending()?.closedAtMs ?? current()?.closedAtMs) ||
+      (ending() ?? this.#endings.get(keyOf(member, '')))?.hasLeft === true ||
+      (cause === 'vanished' && this.#silent.get(member)?.run === run)
+    if (isExplained()) return
+    // The witness may have been the one that was disconnected.
+    const isRunning = this.#isLive(member) && (await tell(member, {}, this.#closed.signal)) && current() !== undefined
+    if (!isRunning && (cause === 'closed' || !isExplained())) this.#raise(member, run)
+  }
+
+  /** Raises a gap for a process that can send nothing more, once. */
+  #raise(member: string, run: string): void {
+    const ending = this.#ending(member, run)
+    if (this.#silent.get(member)?.run === run) this.#forgetSilent(member)
+    if (ending.isRaised || this.#closed.signal.aborted) return
+    ending.isRaised = true
+    this.#host.gap(member)
+  }
+
+  #ending(member: string, run: string): Ending {
+    const key = keyOf(member, run)
+    return this.#endings.get(key) ?? remember(this.#endings, key, {})
+  }
+
+  #forgetSilent(member: string): boolean {
+    this.#silent.get(member)?.disarm()
+    return this.#silent.delete(member)
+  }
+
+  #isLive(member: string): boolean {
+    const status = this.#host.memberlist.member(member)?.status
+    return status === 'alive' || status === 'suspect'
+  }
+
+  #liveMembers(): string[] {
+    return this.#host.memberlist.members().flatMap(({ name, isSelf }) => (!isSelf && this.#isLive(name) ? [name] : []))
+  }
+}
+
+const keyOf = (member: string, run: string): string => `${run} ${member}`
