@@ -40,6 +40,52 @@ async function trio(seed = 1, options = {}) {
   return { cluster, a, b, c, ann, bob, cy }
 }
 
+describe('the first event after announce()', () => {
+  async function busyTrio(count: number) {
+    const members = await trio()
+    const { cluster, a, b, c } = members
+    for (let user = 3; user < count; user++) room([a, b, c][user % 3]!).track(`user-${user}`)
+    await cluster.wait(1000)
+    return members
+  }
+  const firstJoins = async (member: Member) => (await room(member).watch().next()).value.joins as PresenceDiff['joins']
+
+  it('lists all 20,000 users of three members', async () => {
+    const { cluster, a } = await busyTrio(20_000)
+    const fresh = await cluster.start('fresh', [a])
+    const joins = await cluster.finish(
+      fresh.node.announce().then(() => firstJoins(fresh)),
+      2000,
+    )
+    expect([joins.length, fresh.warnings]).toEqual([20_000, []])
+  })
+
+  it('lists the users of the others if one member never answers', async () => {
+    const { cluster, a, c } = await busyTrio(6000)
+    c.process.pause(600_000)
+    const fresh = await cluster.start('fresh', [a])
+    const announced = fresh.node.announce().then(async ({ missed }) => [missed, (await firstJoins(fresh)).length])
+    expect(await cluster.finish(announced, 11_000)).toEqual([['c'], 4000])
+  })
+
+  it.each(['waits 5 s at most', 'can be aborted'])('%s if a member stops in the middle of its entries', async (how) => {
+    const { cluster, a, c } = await busyTrio(30_000)
+    const fresh = await cluster.start('fresh', [a])
+    const abort = new AbortController()
+    const announced = fresh.node.announce({ signal: abort.signal }).catch(({ code }) => code)
+    await cluster.until(() => room(fresh).has('user-20000'), 2000)
+    c.process.pause(600_000)
+    await cluster.wait(1000)
+    if (how === 'can be aborted') {
+      abort.abort()
+      expect(await cluster.finish(announced, 1)).toBe('ABORTED')
+    } else {
+      expect(await cluster.finish(announced, 5000)).toMatchObject({ missed: [] })
+      expect(['user-29997', 'user-29998', 'user-29999'].map(room(fresh).has)).toEqual([true, true, false])
+    }
+  })
+})
+
 describe('replication', () => {
   it('delivers a track, an update and an untrack within milliseconds, and counts no requests', async () => {
     const { cluster, a, b } = await trio()

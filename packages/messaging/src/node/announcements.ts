@@ -8,6 +8,7 @@ import type { BroadcastResult } from '../calls/call-types.ts'
 import type { RequestContext } from '../calls/handlers.ts'
 import type { Messaging } from '../calls/messaging.ts'
 import { MessagingError } from '../errors.ts'
+import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
@@ -35,12 +36,18 @@ interface Reply {
   readonly knowsYou: boolean
   /** The live members, if the digests differ. */
   readonly members?: readonly string[]
+  /** Whether it tracks presence entries. Left out by older releases. */
+  readonly hasPresence?: boolean
 }
+
+/** `undefined`: the member's release does not say whether it has entries. */
+type PresenceOwners = Map<string, true | undefined>
 
 export interface AnnouncementsHost {
   readonly memberlist: Memberlist
   readonly messaging: Messaging
   readonly system: MessagingSystem
+  readonly presences: Pick<Presences, 'announced' | 'whenComplete'>
   /** A member that stopped while this one was away cannot say whether it had retained anything. */
   senderGone(member: string): void
   receiveNotice(from: string, notice: DepartureNotice): void
@@ -75,18 +82,23 @@ export class Announcements {
       .flatMap((member) => (!member.isSelf && isIncluded(member) ? [member.name] : []))
   }
 
-  /** Resolves when every live member knows this one, and this one knows every member that they know. */
+  /** Resolves when every live member knows this one, and this one knows every member that they know, and their presence entries. */
   async announce(signal: AbortSignal | undefined): Promise<BroadcastResult> {
     const result: { readonly reached: string[]; readonly missed: string[] } = { reached: [], missed: [] }
     const asked = new Set([this.#host.memberlist.name])
+    const owners: PresenceOwners = new Map()
     for (;;) {
       if (signal?.aborted) throw abortedBy(signal)
       if (this.#host.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
       const names = this.#liveNames().filter((name) => !asked.has(name))
-      if (names.length === 0) return result
+      if (names.length + owners.size === 0) return result
+      if (names.length === 0) {
+        await this.#host.presences.whenComplete(new Map(owners), signal)
+        owners.clear()
+      }
       await forEach(names, async (name) => {
         asked.add(name)
-        const isReached = await this.#introduceTo(name, signal).catch(() => false)
+        const isReached = await this.#introduceTo(name, signal, owners).catch(() => false)
         result[isReached ? 'reached' : 'missed'].push(name)
       })
     }
@@ -133,7 +145,8 @@ export class Announcements {
     if (!isSelf && now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
   }
 
-  async #introduceTo(name: string, signal: AbortSignal | undefined): Promise<boolean> {
+  /** Adds the member to `owners` unless it has no presence entries. */
+  async #introduceTo(name: string, signal: AbortSignal | undefined, owners: PresenceOwners): Promise<boolean> {
     const { memberlist } = this.#host
     const ask = (): Promise<Reply> => this.#ask(name, { digest: digestOf(this.#liveNames()) }, signal)
     const exchange = (): Promise<boolean> => memberlist.exchangeWith(name, { signal })
@@ -143,6 +156,7 @@ export class Announcements {
     })
     // A Go program or an older release learns of this member from its state.
     if (reply === undefined) return exchange()
+    if (reply.hasPresence !== false) owners.set(name, reply.hasPresence)
     if (!reply.knowsYou) return (await exchange()) && (await ask()).knowsYou
     const hasNews = (): boolean =>
       Array.isArray(reply.members) && reply.members.some((other) => !memberlist.member(other))
@@ -168,7 +182,12 @@ export class Announcements {
     else if (!this.#notifiedLive.has(from)) await this.#joinOf(from)
     const members = digest === undefined ? [] : this.#liveNames()
     const isSame = digest === undefined || digest === digestOf(members)
-    return encodeBody({ knowsYou: this.#notifiedLive.has(from), ...(!isSame && { members }) } satisfies Reply)
+    const hasPresence = this.#host.presences.announced(from)
+    return encodeBody({
+      knowsYou: this.#notifiedLive.has(from),
+      hasPresence,
+      ...(!isSame && { members }),
+    } satisfies Reply)
   }
 
   /** Resolves when a member joins, or after {@link GOSSIP_WAIT_MS}. */

@@ -141,8 +141,9 @@ export class MessagingFacade {
     this.messaging = messaging
     this.topics = new Topics(memberlist, messaging, system, reports)
     this.clocks = new ClockMonitor({ memberlist, messaging, system, logger })
+    this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     this.#announcements = new Announcements({
-      ...{ memberlist, messaging, system },
+      ...{ memberlist, messaging, system, presences: this.presences },
       senderGone: (member) => this.continuity.senderGone(member),
       receiveNotice: (from, notice) => this.continuity.receive(from, notice),
     })
@@ -152,7 +153,6 @@ export class MessagingFacade {
       owed: () => [...messaging.owed(), ...this.topics.owed()],
       tell: (member, notice, signal) => this.#announcements.tell(member, notice, signal),
     })
-    this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     memberlist.onDeclaredDead(declaredDead)
   }
 

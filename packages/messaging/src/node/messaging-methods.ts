@@ -54,7 +54,7 @@ export interface MessagingMethods {
   rpc<Definition extends RequestDefinition>(definition: Definition): Rpc<Definition>
   /**
    * Resolves once every live member knows this node, so that later broadcasts include it, and this node knows every member that they know. Await it before
-   * serving data that depends on broadcasts. `missed` lists the members that did not respond.
+   * serving data that depends on broadcasts. It also waits up to 5 s for their presence entries. `missed` lists the members that did not respond.
    */
   announce(options?: Abortable): Promise<BroadcastResult>
   /**

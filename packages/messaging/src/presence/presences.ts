@@ -92,6 +92,18 @@ export class Presences {
     return presence as Presence<Meta>
   }
 
+  /** Answers the announcement of a member: returns whether this one has entries, and sends them now if that member lacks them. */
+  announced(member: string): boolean {
+    const hasEntries = this.#own.size > 0 && !this.#stop.signal.aborted
+    if (hasEntries) this.#senders.verify(member)
+    return hasEntries
+  }
+
+  /** Resolves when the entries of `owners` are in the view, or after a bounded wait. */
+  whenComplete(owners: ReadonlyMap<string, true | undefined>, signal: AbortSignal | undefined): Promise<void> {
+    return this.#receivers.whenComplete(owners, signal)
+  }
+
   /** A connection to a member has opened. It may lead to a new process of that name. */
   connected(member: string): void {
     if (this.#own.size > 0) this.#senders.verify(member)

@@ -1,5 +1,5 @@
 /** Keeps a replica for each live member that sends entries, and discards it when that member's process is gone. */
-import { Fifo } from '@hearsay/runtime'
+import { Fifo, whenAborted } from '@hearsay/runtime'
 import type { MessagingError } from '../errors.ts'
 import { MAX_PRESENCE_UPDATE_CHANGES } from './limits.ts'
 import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
@@ -10,6 +10,9 @@ import type { View } from './view.ts'
 
 /** An owner that has been silent for this long is asked whether it is still the same process. */
 const SILENCE_MS = 1.5 * HEARTBEAT_MS
+
+/** Maximum time that `announce()` waits for the presence entries of the other members. */
+export const MAX_PRESENCE_SYNC_MS = 5000
 
 interface Owner {
   readonly replica: Replica
@@ -23,6 +26,8 @@ export class Receivers {
   readonly #owners = new Map<string, Owner>()
   /** Entries that are being removed from the view, a slice in each turn of the event loop. */
   readonly #removals = new Fifo<Iterator<Entry>>()
+  /** Called when a replica has changed, or was discarded. */
+  readonly #waiters = new Set<() => void>()
   #disarm: (() => void) | undefined
 
   constructor(link: PresenceLink, view: View) {
@@ -47,7 +52,44 @@ export class Receivers {
       this.#link.warn(member, 'its entries are malformed or exceed a limit, and were discarded')
     }
     this.#view.flush()
+    this.#wake()
     return status
+  }
+
+  /**
+   * Resolves when the snapshots of those members that are still live have arrived, after {@link MAX_PRESENCE_SYNC_MS}, or on an abort.
+   *
+   * @param owners For each member, whether it has entries. `undefined` if its release does not say.
+   */
+  whenComplete(owners: ReadonlyMap<string, true | undefined>, signal: AbortSignal | undefined): Promise<void> {
+    const { live, system, warn } = this.#link
+    const members = Array.from(owners.keys())
+    const awaited = new Set(members)
+    const isLacking = (member: string): boolean =>
+      awaited.has(member) && live.has(member) && !this.#owners.get(member)?.replica.isComplete
+    if (!members.some(isLacking) || signal?.aborted) return Promise.resolve()
+    // An owner begins its snapshot when it sees this member join, which was before it answers a check.
+    for (const member of members.filter((each) => !owners.get(each) && isLacking(each)))
+      void this.check(member).then(() => {
+        if (!this.#owners.has(member)) awaited.delete(member)
+        this.#wake()
+      })
+    return new Promise((resolve) => {
+      const done = (): void => {
+        this.#waiters.delete(check)
+        stopListening?.()
+        disarm()
+        resolve()
+      }
+      const check = (): void => void (members.some(isLacking) || done())
+      const stopListening = signal && whenAborted(signal, done)
+      const disarm = system.arm(MAX_PRESENCE_SYNC_MS, () => {
+        for (const member of members.filter(isLacking))
+          warn(member, `its entries did not arrive within ${MAX_PRESENCE_SYNC_MS} ms of announce(), and follow later`)
+        done()
+      })
+      this.#waiters.add(check)
+    })
   }
 
   /** Whether entries of a member are held. */
@@ -70,10 +112,16 @@ export class Receivers {
     const owner = this.#owners.get(member)
     this.#owners.delete(member)
     owner?.replica.discard()
+    this.#wake()
   }
 
   close(): void {
     this.#owners.clear()
+    this.#wake()
+  }
+
+  #wake(): void {
+    for (const check of this.#waiters) check()
   }
 
   #apply(member: string, update: unknown): UpdateStatus {

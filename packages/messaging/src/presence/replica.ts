@@ -23,6 +23,8 @@ export interface ReplicaSink {
 
 export class Replica {
   readonly run: string
+  /** Whether a snapshot has arrived in full. */
+  isComplete = false
   readonly #member: string
   readonly #sink: ReplicaSink
   readonly #entries = new Map<number, ReplicatedEntry>()
@@ -52,6 +54,7 @@ export class Replica {
       if (typeof change === 'number') this.#remove(change)
       else if (!this.#set(change)) return 'rejected'
     if (ends === true) this.#removeStale()
+    this.isComplete ||= ends === true
     return 'ok'
   }
 

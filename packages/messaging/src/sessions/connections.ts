@@ -597,7 +597,8 @@ export class Connections<Call> {
     if (reason === 'restarted') return
     if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
     if (reason === 'gone') return
-    if (peer.open.size === 0 && reason === 'broken' && !connection.isClosing) peer.closedAtMs = this.#now
+    const isCrash = reason === 'broken' && !connection.isClosing && !connection.isRelayed
+    if (isCrash && peer.open.size === 0) peer.closedAtMs = this.#now
     if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
     if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
     this.#checkBy(peer.nextDeadlineMs)
