@@ -1,6 +1,6 @@
 /** Lets a store remove unused names in the background. */
 import { nodeClock, type ThrottledLogger } from '@hearsay/runtime'
-import { pause } from '@hearsay/runtime/internal'
+import { isInstance, pause, untraced } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseStore } from './lease-store.ts'
 
@@ -16,11 +16,11 @@ export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: 
     await pause(nodeClock, delayMs, signal, false)
     if (signal.aborted) return
     try {
-      delayMs = await store.removeUnused(signal)
+      delayMs = await untraced(() => store.removeUnused!(signal))
     } catch (error) {
       // An outage is reported by the calls that need the store.
       delayMs = RETRY_MS
-      if (!(error instanceof LeaseError && error.code === 'STORE_UNUSABLE')) continue
+      if (!(isInstance(error, LeaseError) && error.code === 'STORE_UNUSABLE')) continue
       warnings.warn(
         'clean-up',
         `unused leases cannot be removed from ${store.name}. Apply the remedy in \`error\`, or pass \`cleanup: false\` to the store.`,

@@ -1,5 +1,6 @@
 /** One lease of this process: runs its contender against the store, and tells its owner when the lease ends. */
 import { Driver, droppable, type ThrottledLogger } from '@hearsay/runtime'
+import { detached, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
 import { Contender, type ContenderEffect, type ContenderInput } from './contender.ts'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
@@ -127,7 +128,7 @@ export class Hold implements HeldLease, AsyncDisposable {
 
   /** Aborts `signal`, and keeps the lease. */
   interrupt(reason: unknown): void {
-    this.#stop.abort(reason)
+    detached(() => this.#stop.abort(reason))
   }
 
   /** Stops waiting for the lease, for this reason. */
@@ -146,7 +147,9 @@ export class Hold implements HeldLease, AsyncDisposable {
       case 'request':
         this.#request.abort()
         this.#request = new AbortController()
-        void this.#ask(effect, this.#request.signal)
+        // Renewals belong to no caller, and would each start a trace.
+        if (effect.operation === 'renew') untraced(() => void this.#ask(effect, this.#request.signal))
+        else void this.#ask(effect, this.#request.signal)
         break
       case 'acquired':
         this.#fence = effect.fence
@@ -219,18 +222,18 @@ export class Hold implements HeldLease, AsyncDisposable {
       this.#failure = undefined
       this.#driver.input({ kind: 'answered', id, state })
     } catch (cause) {
-      const isFinal = cause instanceof LeaseError && cause.code === 'STORE_UNUSABLE'
+      const isFinal = isInstance(cause, LeaseError) && cause.code === 'STORE_UNUSABLE'
       this.#driver.input({ kind: 'failed', id, cause, isFinal })
     }
   }
 
   #lose(holder: string | undefined): void {
     const { name, store } = this.#settings
-    const failure = this.#failure instanceof Error ? `: ${this.#failure.message}` : ''
+    const failure = isInstance(this.#failure, Error) ? `: ${messageOf(this.#failure)}` : ''
     const why =
       holder === undefined ? `it was not renewed in time in ${store.name}${failure}` : `${holder} now holds it`
     this.#loss ??= new LeaseError('LOST', `the lease ${name} was lost: ${why}`)
-    this.#losing.abort(this.#loss)
+    detached(() => this.#losing.abort(this.#loss))
     this.interrupt(this.#loss)
   }
 
@@ -244,11 +247,11 @@ export class Hold implements HeldLease, AsyncDisposable {
       `leases cannot be acquired or renewed in ${store.name}: see \`error\`, and check that the store is running`,
       {
         lease: name,
-        error: String(cause),
+        error: stringOf(cause),
         code: 'HEARSAY_LEASE_STORE_FAILED',
       },
     )
-    const message = `${store.name} did not respond to a request for the lease ${name}: ${String(cause)}`
+    const message = `${store.name} did not respond to a request for the lease ${name}: ${stringOf(cause)}`
     const obstacle = new LeaseError('STORE_UNREACHABLE', message, { cause })
     onObstacle?.(obstacle, undefined)
     this.#wait(obstacle)

@@ -1,5 +1,6 @@
 /** Follows who holds a lease. A holder that dies causes no change in the store, so its silence has to be noticed here. */
 import { whenAborted } from '@hearsay/runtime'
+import { untraced } from '@hearsay/runtime/internal'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
 import type { LeaseSystem } from './system.ts'
 import { watchLease } from './watch.ts'
@@ -61,7 +62,7 @@ export class HolderWatch {
 
   #read(): void {
     const { signal } = this.#checks
-    this.#store.read({ lease: this.#lease, signal }).then(
+    untraced(async () => this.#store.read({ lease: this.#lease, signal })).then(
       (state) => signal.aborted || this.#update(state),
       () => signal.aborted || this.#after(READ_INTERVAL_MS, () => this.#read()),
     )

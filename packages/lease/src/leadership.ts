@@ -12,11 +12,12 @@ export type LeadershipChange =
  *
  * In `for await (… of leases.leader(name))` there is no reference on which to call `close()`, so leaving the loop releases the lease. If
  * the object is also used in any other way, it stays in the election until `close()`. If that other use happens only after the release, the
- * object rejoins the election.
+ * object rejoins the election, and a read logs `HEARSAY_LEASE_REJOINED`. Declare it with `await using` to make its lifetime explicit.
  */
 export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposable {
   readonly name: string
   readonly #acquire: (signal: AbortSignal) => Promise<Hold | undefined>
+  readonly #onRejoin: (() => void) | undefined
   readonly #closing = new AbortController()
   readonly #streams = new Set<EventStream<LeadershipChange>>()
   /** Aborts when this process stops competing for the lease. */
@@ -27,10 +28,11 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
   /** The caller has shown that it keeps a reference besides that of one loop. */
   #isKept = false
 
-  /** `hold` waits for the lease; `undefined`: its signal has aborted. */
-  constructor(name: string, hold: (signal: AbortSignal) => Promise<Hold | undefined>) {
+  /** `hold` waits for the lease; `undefined`: its signal has aborted. `onRejoin` is called when a late use restarts the campaign. */
+  constructor(name: string, hold: (signal: AbortSignal) => Promise<Hold | undefined>, onRejoin?: () => void) {
     this.name = name
     this.#acquire = hold
+    this.#onRejoin = onRejoin
     this.#ended = this.#lead(this.#campaign.signal)
     // A loop over the call itself starts synchronously.
     queueMicrotask(() => {
@@ -38,9 +40,10 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     })
   }
 
-  /** Whether this process is the leader now, checked against the clock. */
+  /** Whether this process is the leader now, checked against the clock. Reading it after a loop has released the lease rejoins the election. */
   get isLeader(): boolean {
-    this.#keep()
+    // A new loop or `await using` also rejoins, but on purpose. A read looks harmless, and no loop may be left to do the work.
+    if (this.#keep()) this.#onRejoin?.()
     return this.#hold?.isHeld ?? false
   }
 
@@ -81,12 +84,14 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
     return () => this.close()
   }
 
-  #keep(): void {
+  /** Returns whether this process had left the election, and has now rejoined it. */
+  #keep(): boolean {
     this.#isKept = true
-    if (!this.#campaign.signal.aborted || this.#closing.signal.aborted) return
+    if (!this.#campaign.signal.aborted || this.#closing.signal.aborted) return false
     this.#campaign = new AbortController()
     const { signal } = this.#campaign
     this.#ended = this.#ended.then(() => this.#lead(signal))
+    return true
   }
 
   async #lead(signal: AbortSignal): Promise<void> {

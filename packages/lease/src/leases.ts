@@ -16,13 +16,17 @@ import {
   type Checks,
   callable,
   checkedLater,
+  detached,
   hasMethods,
+  isInstance,
   loggerWith,
   must,
   mustWithoutValue,
   pause,
   required,
+  stringOf,
   text,
+  textProperty,
 } from '@hearsay/runtime/internal'
 import { cleanUp } from './cleanup.ts'
 import { RELIABLE_PART } from './contender.ts'
@@ -226,7 +230,7 @@ export class Leases implements AsyncDisposable {
   /** Joins a leader election. It lasts until `close()`, or until the end of a `for await` loop if that is the only use of the result. */
   leader(name: string): Leadership {
     this.#check(name)
-    return new Leadership(name, async (signal) => {
+    const acquire = async (signal: AbortSignal): Promise<Hold | undefined> => {
       while (!signal.aborted && !this.#closing.signal.aborted) {
         try {
           return await this.#acquireUnscoped(name, { signal })
@@ -234,13 +238,21 @@ export class Leases implements AsyncDisposable {
           if (signal.aborted || this.#closing.signal.aborted) break
           this.#warnings.warn('leader', 'no leader can be elected, because the store cannot hold leases', {
             lease: name,
-            error: String(error),
+            error: stringOf(error),
             code: 'HEARSAY_LEASE_STORE_UNUSABLE',
           })
           await pause(this.#system, this.#durationMs, signal)
         }
       }
       return undefined
+    }
+    return new Leadership(name, acquire, () => {
+      if (this.#closing.signal.aborted) return
+      this.#warnings.warn(
+        `rejoined ${name}`,
+        `reading \`isLeader\` or \`fence\` after its loop had ended made this process compete for the lease ${name} again, and it may now lead without doing the work. Call \`close()\` after the loop, or declare the leadership with \`await using\`.`,
+        { lease: name, code: 'HEARSAY_LEASE_REJOINED' },
+      )
     })
   }
 
@@ -298,7 +310,7 @@ export class Leases implements AsyncDisposable {
       holder: `${holder}_${uniqueText()}`,
       durationMs: this.#durationMs,
       waitMs,
-      isPreferred: () => ring?.owner(name)?.isLocal,
+      isPreferred: () => ring && detached(() => ring.owner(name)?.isLocal),
       warnings: this.#warnings,
       system: this.#system,
       onObstacle: (obstacle, other) => {
@@ -391,8 +403,8 @@ function assertWork(work: unknown): void {
 
 /** A job that passes its `signal` on rejects with an `AbortError` whose cause is the reason of the signal. */
 const isOperational = (error: unknown): boolean =>
-  [error, Object(error).name === 'AbortError' && (error as Error).cause].some(
-    (each) => each instanceof LeaseError && OPERATIONAL_CODES.includes(each.code),
+  [error, textProperty(error, 'name') === 'AbortError' && (error as Error).cause].some(
+    (each) => isInstance(each, LeaseError) && OPERATIONAL_CODES.includes(each.code),
   )
 
 /** Creates a {@link Leases} instance for locks, leader election and scheduled jobs, backed by the given store. */

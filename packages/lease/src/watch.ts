@@ -1,6 +1,6 @@
 /** Listens to the changes of a lease for as long as somebody wants to know, also after the store was away. */
 
-import { pause } from '@hearsay/runtime/internal'
+import { detached, isInstance, pause, untraced } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
 import type { LeaseSystem } from './system.ts'
@@ -33,14 +33,15 @@ export async function watchLease(
       listener.onChange(state)
     }
     try {
-      await store.watch?.(lease, onChange, signal)
+      // A store may report a change from inside the call that made it.
+      await untraced(() => store.watch?.(lease, (state) => detached(onChange, state), signal))
     } catch (cause) {
       // Whether the store answers, the contender finds out by itself.
-      if (cause instanceof LeaseError && !signal.aborted) listener.onDeaf?.(cause)
+      if (isInstance(cause, LeaseError) && !signal.aborted) listener.onDeaf?.(cause)
     }
     if (signal.aborted) return
     if (isWatching) listener.onWatching?.(false)
-    if (reads) await store.read({ lease, signal }).then(listener.onChange, () => {})
+    if (reads) await untraced(async () => store.read({ lease, signal })).then(listener.onChange, () => {})
     else if (!store.watch) return
     await pause(system, AGAIN_MS, signal)
   }

@@ -1,5 +1,6 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import {
   type AcquireRequest,
   createLeases,
@@ -231,11 +232,56 @@ describe('a leadership that is kept in a variable', () => {
     await leadership.close()
   })
 
+  it.for([
+    { use: 'isLeader', codes: ['HEARSAY_LEASE_REJOINED'] },
+    { use: 'fence', codes: ['HEARSAY_LEASE_REJOINED'] },
+    { use: 'a new loop', codes: [] },
+    { use: 'isLeader after close()', codes: [] },
+  ])('logs $codes for $use after its loop has released the lease', async ({ use, codes }) => {
+    const logged: unknown[] = []
+    const logger = { warn: (_message: string, fields?: { code?: unknown }) => void logged.push(fields?.code) }
+    const store = memoryLeases()
+    const leadership = member('m0', store, { logger }).leader('scheduler')
+    for await (const { isLeader } of leadership) if (isLeader) break
+    await member('m1', store).run('scheduler', () => {})
+    if (use === 'a new loop') for await (const { isLeader } of leadership) if (isLeader) break
+    if (use === 'isLeader after close()') await leadership.close()
+    for (let reads = 0; reads < 2; reads++) void leadership[use === 'fence' ? 'fence' : 'isLeader']
+    expect(logged).toEqual(codes)
+    await leadership.close()
+  })
+
   it('leads on after its loop if it is declared with `await using`', async () => {
     const [one, two] = pair()
     await using leadership = one.leader('scheduler')
     for await (const { isLeader } of leadership) if (isLeader) break
     await expect(two.hold('scheduler', { waitMs: 100 })).rejects.toMatchObject({ code: 'HELD' })
+  })
+})
+
+describe('the AsyncLocalStorage context', () => {
+  const tenant = new AsyncLocalStorage<string>()
+
+  it('of a caller that closes the leases does not reach the abort listeners of other work', async () => {
+    const [leases] = pair()
+    const { signal } = await tenant.run('holder', () => leases.hold('job'))
+    const seen: unknown[] = []
+    signal.addEventListener('abort', () => seen.push(tenant.getStore()))
+    await tenant.run('closer', () => leases.close())
+    expect(seen).toEqual([undefined])
+  })
+
+  it('of a holder reaches neither the work nor the ring of a waiter', async () => {
+    const store = memoryLeases()
+    const seen = new Set<unknown>()
+    const ring = { owner: () => void seen.add(tenant.getStore()) }
+    const held = await member('m0', store).hold('job')
+    const watch = vi.spyOn(store, 'watch')
+    const waiting = tenant.run('waiter', () => member('m1', store, { ring }).run('job', () => tenant.getStore()))
+    await expect.poll(() => watch.mock.calls, { timeout: 30_000 }).not.toEqual([])
+    await tenant.run('holder', () => held.release())
+    expect(await waiting).toBe('waiter')
+    expect([...seen]).toEqual([undefined])
   })
 })
 

@@ -134,6 +134,12 @@ export type WarningCode =
   /** The `load` method of the `incarnationStore` returned a value that is not an integer. Fix: correct `load`. */
   | 'HEARSAY_INCARNATION_INVALID'
   /**
+   * An alive, suspect or dead message from `peer` was ignored, because its incarnation is so near 2^32 that the member
+   * could not outbid it. Fix: check the program at that address, which may only be forwarding the message. Encryption
+   * keys keep strangers out.
+   */
+  | 'HEARSAY_INCARNATION_TOO_HIGH'
+  /**
    * The incarnation could not be written to the `incarnationStore` or `dataDir`. Fix: see `error`; the disk may be
    * full, or the directory read-only.
    */
@@ -186,6 +192,12 @@ export type WarningCode =
    * aborts, and pass the fencing token with every write.
    */
   | 'HEARSAY_LEASE_OVERRUN'
+  /**
+   * `isLeader` or `fence` of a leadership was read after its loop had released the lease. The process competes again,
+   * and may lead without doing the work. Fix: call `close()` after the loop, or declare the leadership with
+   * `await using`.
+   */
+  | 'HEARSAY_LEASE_REJOINED'
   /**
    * A lease query timed out in a connection pool or pooler shared with the application. Fix: give `postgresLeases` a
    * `pg.Pool` that can open its own connections to the server.

@@ -159,7 +159,42 @@ describe('Redis', () => {
       message: expect.stringContaining('grant its user'),
     })
     expect(await admin.exists('hearsay:lease:silent')).toBe(0)
+    const stored = await admin.hgetall(`hearsay:lease:${lease}`)
+    await expect(redisLeases(silent!).release({ ...request, lease })).rejects.toMatchObject({ code: 'STORE_UNUSABLE' })
+    expect(await admin.hgetall(`hearsay:lease:${lease}`)).toEqual(stored)
     for (const client of [service, silent]) client!.disconnect()
+  })
+
+  it('reports no change to watchers that it refused for lack of memory', async ({ onTestFinished }) => {
+    const full = await startRedis('--maxmemory-policy', 'noeviction', '--rename-command', 'INFO', '')
+    // Without INFO, the store does not wait for holders from before the start.
+    const client = new Redis(`redis://${HOST}:${full.port}`, { enableReadyCheck: false })
+    const stop = new AbortController()
+    onTestFinished(async () => {
+      stop.abort()
+      client.disconnect()
+      await full.stop()
+    })
+    const store = redisLeases(client)
+    const own = { ...request, lease: 'full', durationMs: 600_000 }
+    const holders: (string | undefined)[] = []
+    void store.watch!(own.lease, ({ holder }) => holders.push(holder), stop.signal)
+    await expect.poll(() => holders).toHaveLength(1)
+    const whileFull = async (...calls: (() => Promise<unknown>)[]): Promise<void> => {
+      await client.config('SET', 'maxmemory', '1')
+      for (const call of calls) await expect(call()).rejects.toThrow('OOM')
+      await client.config('SET', 'maxmemory', '0')
+    }
+    await whileFull(() => store.acquire({ ...own, holder: 'refused' }))
+    const { fence } = await store.acquire(own)
+    await whileFull(
+      () => store.renew({ ...own, fence }),
+      () => store.release(own),
+    )
+    await store.release(own)
+    await store.acquire({ ...own, holder: 'last' })
+    await expect.poll(() => holders.at(-1)).toBe('last')
+    expect(holders).toEqual([undefined, 'a', undefined, 'last'])
   })
 
   it('keeps databases and prefixes apart, and their changes', async () => {

@@ -4,9 +4,9 @@
 export const FORGOTTEN = 'a holder from before the start of Redis'
 
 /**
- * `KEYS[1]`: the lease. `ARGV`: its channel, then what the operation needs. Operations on a lease return it as `recordOf` reads it. Changes are published
- * first: if that is not allowed, nothing is written. Each change has a greater version than any before, which is the time in milliseconds unless the
- * clock was set back. So a version does not come again after Redis has lost some.
+ * `KEYS[1]`: the lease. `ARGV`: its channel, then what the operation needs. Operations on a lease return it as `recordOf` reads it. A change is written
+ * before it is published, so that watchers never see one that Redis refused, and is undone if publishing is not allowed. Each change has a greater
+ * version than any before, which is the time in milliseconds unless the clock was set back. So a version does not come again after Redis has lost some.
  */
 const BEGINNING = `
 local time = redis.call('TIME')
@@ -22,10 +22,13 @@ local function record()
 end
 local function store()
   version = math.max(version + 1, now)
-  redis.call('PUBLISH', ARGV[1], record())
   redis.call('HSET', KEYS[1], 'holder', holder, 'fence', string.format('%.0f', fence),
     'version', string.format('%.0f', version), 'duration', string.format('%.0f', duration))
-  return record()
+  local published = redis.pcall('PUBLISH', ARGV[1], record())
+  if type(published) ~= 'table' then return record() end
+  redis.call('HSET', KEYS[1], 'holder', entry[1] or '', 'fence', entry[2] or '0', 'version', entry[3] or '0', 'duration', entry[4] or '0')
+  if not entry[2] then redis.pcall('DEL', KEYS[1]) end
+  return published
 end
 `
 

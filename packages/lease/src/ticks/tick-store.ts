@@ -1,6 +1,6 @@
 /** The requests of one `runOnce` call to its store, each repeated until the store answers or the time is up. */
 import { type ThrottledLogger, unlessAborted } from '@hearsay/runtime'
-import { backoff, messageOf, pause, withTimeout } from '@hearsay/runtime/internal'
+import { backoff, isInstance, messageOf, pause, stringOf, textProperty, withTimeout } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
 import type { LeaseState, LeaseStore } from '../lease-store.ts'
 import type { LeaseSystem } from '../system.ts'
@@ -72,14 +72,14 @@ export class TickStore {
         )
       } catch (error) {
         signal.throwIfAborted()
-        if (error instanceof LeaseError && error.code === 'STORE_UNUSABLE') throw error
-        const cause = Object(error).name === 'AbortError' ? new Error('the request timed out') : error
+        if (isInstance(error, LeaseError) && error.code === 'STORE_UNUSABLE') throw error
+        const cause = textProperty(error, 'name') === 'AbortError' ? new Error('the request timed out') : error
         warnings.warn(
           'ticks',
           `scheduled jobs are delayed because requests to ${store.name} are failing. Check that it is running.`,
           {
             lease,
-            error: String(cause),
+            error: stringOf(cause),
             code: 'HEARSAY_LEASE_TICK_DELAYED',
           },
         )

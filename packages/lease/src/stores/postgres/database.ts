@@ -1,6 +1,6 @@
 /** The database behind a pool of the application. All stores and fenced transactions on that pool share one instance and its connections. */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
-import { withTimeout } from '@hearsay/runtime/internal'
+import { untraced, withTimeout } from '@hearsay/runtime/internal'
 import type { Connection, Connector } from './connection.ts'
 import { ConnectionPool } from './connection-pool.ts'
 import { type Driver, isPostgresJs, type PostgresJsFactory } from './drivers.ts'
@@ -73,7 +73,8 @@ export class Database {
   async open(): Promise<Connection> {
     this.ended.throwIfAborted()
     return withTimeout(nodeClock, CONNECT_TIMEOUT_MS, this.ended, async (signal) => {
-      const connection = await this.#connect(signal)
+      // The connection outlives this caller, and the application's connect hooks must not see its context.
+      const connection = await untraced(() => this.#connect(signal))
       if (connection.isBorrowed) return connection
       try {
         const session = await unlessAborted(startSession(connection), signal)

@@ -1,5 +1,6 @@
 /** Reads watched leases periodically, in one statement for all of them, while notifications do not arrive. */
 import { nodeClock } from '@hearsay/runtime'
+import { untraced } from '@hearsay/runtime/internal'
 import type { LeaseRecord } from '../silence.ts'
 import { ignore } from './connection.ts'
 
@@ -41,7 +42,7 @@ export class Poller {
 
   #schedule(): void {
     if (this.#subscriptions.size > 0 && !this.#isReading)
-      this.#disarm ??= nodeClock.arm(POLL_MS, () => void this.#poll())
+      this.#disarm ??= nodeClock.arm(POLL_MS, () => void untraced(() => this.#poll()))
   }
 
   async #poll(): Promise<void> {
