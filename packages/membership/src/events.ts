@@ -9,8 +9,9 @@ import type { Counters } from './metrics.ts'
 import type { MemberlistSettings } from './options.ts'
 import { nameInUse } from './own-problems.ts'
 import type { OtherCluster } from './protocol/cluster-merges.ts'
-import type { Member, MemberEvent } from './protocol/members.ts'
-import { MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from './protocol/tuning.ts'
+import type { IncarnationClaim } from './protocol/inputs-effects.ts'
+import { hostOf, type Member, type MemberEvent } from './protocol/members.ts'
+import { MAX_NAME_BYTES, MAX_WAITING_NOTICE_BYTES, MAX_WAITING_NOTICES } from './protocol/tuning.ts'
 import { RepeatedFailures } from './repeated-failures.ts'
 
 /** A received user message. The payload is a copy that the listener may keep. */
@@ -33,6 +34,8 @@ export class EventListeners {
   readonly #recordCount: () => number
   readonly #notifications: Notifications
   readonly #warnings: ThrottledLogger
+  /** Separate, so that many senders cannot crowd out other warnings. */
+  readonly #incarnationWarnings: ThrottledLogger
   readonly #streams = new Set<EventStream<MemberEvent>>()
   readonly #listeners = { message: new ListenerList<Message>(), member: new ListenerList<MemberEvent>() }
   /** Members that were declared dead, until they are back or forgotten. */
@@ -47,6 +50,7 @@ export class EventListeners {
     this.#recordCount = recordCount
     this.#notifications = new Notifications(settings.system, () => void counters.noticesHurried++)
     this.#warnings = new ThrottledLogger(settings.system, settings.logger)
+    this.#incarnationWarnings = new ThrottledLogger(settings.system, settings.logger)
   }
 
   add<Type extends keyof Events>(type: Type, listener: (event: Events[Type]) => void): void {
@@ -119,6 +123,18 @@ export class EventListeners {
         claimedBy,
         ...nameInUse,
       },
+    )
+  }
+
+  /** Reports the sender of a message that was ignored because no member could outbid its incarnation. */
+  incarnationTooHigh({ type, node, incarnation }: IncarnationClaim, peer: string): void {
+    // Streams come from a new port each time.
+    const host = hostOf(peer)
+    this.#counters.dropsByPeer.add(host, 'incarnation-ceiling')
+    this.#incarnationWarnings.warn(
+      host,
+      'ignored a message about a member with an incarnation near the maximum: check the program at `peer`, and keep strangers out with encryption keys',
+      { peer, type, name: node.slice(0, MAX_NAME_BYTES), incarnation, code: 'HEARSAY_INCARNATION_TOO_HIGH' },
     )
   }
 

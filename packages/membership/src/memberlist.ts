@@ -305,7 +305,8 @@ export class Memberlist {
   }
 
   /**
-   * Gossips bytes to `retransmitMultiplier × ceil(log10(n + 1))` of the `n` members. Recipients do not forward them. A
+   * Best-effort gossip that may miss members, without an error. The bytes go to at most
+   * `retransmitMultiplier × ceil(log10(n + 1))` of the `n` members. Recipients do not forward them. A
    * newer broadcast replaces a queued one with the same key. When the queue is full, the most transmitted broadcast is
    * dropped and counted as `broadcast-queue-full`. Throws `TOO_LARGE`, `NOT_STARTED` or `CLOSED`.
    */
@@ -594,6 +595,7 @@ export class Memberlist {
       case 'settle':
         return this.#listeners.afterNotifications(() => this.#calls.settle(effect.request, effect.outcome))
       case 'ignored':
+        if (effect.claim && effect.from) this.#listeners.incarnationTooHigh(effect.claim, effect.from)
         return this.#counters.ignored.add(effect.reason, effect.times)
       case 'health':
         if (effect.score > 0) this.#settings.logger?.debug('local health changed', { score: effect.score })

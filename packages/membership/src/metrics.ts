@@ -14,7 +14,7 @@ export interface MemberlistMetrics {
   readonly messagesOut: Readonly<Record<string, number>>
   /** Rejected packets and streams, by reason. */
   readonly drops: Readonly<Record<string, number>>
-  /** Rejected packets and streams by host and reason, for the most recently rejected hosts. */
+  /** Rejected packets and streams, and messages ignored as `incarnation-ceiling`, by host and reason, for the most recent hosts. */
   readonly dropsByPeer: Readonly<Record<string, Readonly<Record<string, number>>>>
   /** Messages that were decoded but ignored, by cause. */
   readonly ignoredMessages?: Readonly<Record<string, number>>

@@ -114,6 +114,13 @@ export type Command =
 /** Why a message was ignored. */
 export type IgnoreReason = string
 
+/** What an alive, suspect or dead message says about a member. */
+export interface IncarnationClaim {
+  readonly type: 'alive' | 'suspect' | 'dead'
+  readonly node: string
+  readonly incarnation: number
+}
+
 /** The effects of the state machine, which the driver performs in order. */
 export type Effect =
   /** Send these parts in one packet. They fit, with label and encryption. */
@@ -163,5 +170,7 @@ export type Effect =
       readonly reason: IgnoreReason
       readonly from: string | undefined
       readonly times?: number
+      /** What the message claimed, if it was ignored for an incarnation near the maximum. */
+      readonly claim?: IncarnationClaim
     }
   | { readonly kind: 'health'; readonly score: number }

@@ -81,8 +81,7 @@ export class StatusChanges {
   alive(message: Alive, source: Source, now: number, from?: string): void {
     const { table, out, policy } = this.#context
     if (!isComplete(message)) return out.ignored(flawOf(message)!, from)
-    if (policy.incarnationCeiling && message.incarnation > MAX_INCARNATION)
-      return out.ignored('incarnation-ceiling', from)
+    if (policy.incarnationCeiling && message.incarnation > MAX_INCARNATION) return this.#ignoreAtCeiling(message, from)
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
     if (peer === table.selfIndex) return this.#aliveSelf(message, port, source, now, from)
@@ -421,11 +420,17 @@ export class StatusChanges {
     }
     // Results of the local failure detector count at any incarnation, otherwise a member there could never be declared dead.
     const isReceived = source === 'gossip' || source === 'push-pull'
-    if (policy.incarnationCeiling && isReceived && message.incarnation >= ACCUSATION_CEILING)
-      return ignore('incarnation-ceiling')
+    if (policy.incarnationCeiling && isReceived && message.incarnation >= ACCUSATION_CEILING) {
+      this.#ignoreAtCeiling(message, from)
+      return NO_PEER
+    }
     if (isTooLong(message.from)) return ignore('name-length')
     const peer = table.find(message.node)
     return peer === NO_PEER ? ignore(message.type === 'suspect' ? 'suspect-of-unknown' : 'dead-of-unknown') : peer
+  }
+
+  #ignoreAtCeiling({ type, node, incarnation }: Alive | Suspect | Dead, from: string | undefined): void {
+    this.#context.out.push({ kind: 'ignored', reason: 'incarnation-ceiling', from, claim: { type, node, incarnation } })
   }
 
   /** Sets the incarnation of an accepted message. */
