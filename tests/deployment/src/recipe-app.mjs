@@ -6,14 +6,14 @@ import express from 'express'
 import { rateLimit } from 'express-rate-limit'
 import { clusterCache } from './cache.ts'
 import { clusterStore } from './limiter.ts'
-import { say, streamRoom } from './rooms.ts'
+import { clusterRooms } from './rooms.ts'
 
 process.stdin.on('end', () => process.exit(1)).resume()
-const { name, join, database, limit, windowMs } = JSON.parse(process.argv[2])
+const { name, join, database, limit, windowMs, usesTwice } = JSON.parse(process.argv[2])
 const node = await createNode({ name, join, bindAddress: '127.0.0.1', bindPort: 0 })
 const app = express().set('env', 'test')
 
-const cache = await clusterCache(node, async (key) => {
+const cache = await clusterCache(node, 'main', async (key) => {
   const response = await fetch(`${database}/${key}`)
   if (!response.ok) throw Object.assign(new Error('the database failed'), { code: 'DATABASE_FAILED' })
   return response.text()
@@ -26,32 +26,53 @@ app.get('/cache/:key', async ({ params }, response) => {
 })
 app.delete('/cache/:key', async ({ params }, response) => response.send(await cache.invalidate(params.key)))
 
-const store = await clusterStore(node, windowMs)
+const store = await clusterStore(node, 'main', windowMs)
 const keyGenerator = ({ params }) => params.user
 const limiter = rateLimit({ windowMs, limit, store, keyGenerator })
 app.get('/limited/:user', limiter, (_, response) => response.end())
 app.post('/limited/:user/refund', async ({ params }, response) => response.send(await store.decrement(params.user)))
 app.delete('/limited/:user', async ({ params }, response) => response.send(await limiter.resetKey(params.user)))
 
-/** Calls of `streamRoom` that have not returned. */
+const rooms = clusterRooms(node, 'main')
+/** Calls of `rooms.stream` that have not returned. */
 let streams = 0
 app.get('/rooms/:room/:user', async ({ params, query }, response) => {
   // Stands for slow middleware, such as authentication, during which the client disconnects.
   if (query.disconnect === 'before') await once(response.destroy(), 'close')
   streams++
-  const streaming = streamRoom(node, params.room, params.user, response)
+  const streaming = rooms.stream(params.room, params.user, response)
   if (query.disconnect === 'subscribing') response.destroy()
   await streaming
   streams--
 })
 app.post('/rooms/:room', express.text({ limit: '1mb' }), async ({ params, body }, response) =>
-  response.send(await say(node, params.room, body)),
+  response.send(await rooms.say(params.room, body)),
 )
 
+if (usesTwice) {
+  let loads = 0
+  const secondCache = await clusterCache(node, 'second', async (key) => `${key}, load ${++loads}`)
+  app.get('/second/cache/:key', async ({ params }, response) => response.send(await secondCache.get(params.key)))
+
+  const misuses = []
+  const logger = { warn: ({ code }) => misuses.push(code), error: ({ code }) => misuses.push(code) }
+  const store = await clusterStore(node, 'second', windowMs)
+  const secondLimiter = rateLimit({ windowMs, limit: 1, store, keyGenerator, logger })
+  app.get('/second/limited/:user', limiter, secondLimiter, (_, response) => response.json(misuses))
+
+  const secondRooms = clusterRooms(node, 'second')
+  app.get('/second/rooms/:room/:user', ({ params }, response) => secondRooms.stream(params.room, params.user, response))
+  app.post('/second/rooms/:room', express.text(), async ({ params, body }, response) =>
+    response.send(await secondRooms.say(params.room, body)),
+  )
+}
+
 app.get('/owner/:ring/:key', ({ params }, response) =>
-  response.send(node.ring(params.ring).owner(params.key).instance.id),
+  response.send(node.ring(`${params.ring}-main`).owner(params.key).instance.id),
 )
-app.get('/hits/:user', ({ params }, response) => response.json(node.kv.get(`hits/${params.user}`, counter)?.value ?? 0))
+app.get('/hits/:user', ({ params }, response) =>
+  response.json(node.kv.get(`hits-main/${params.user}`, counter)?.value ?? 0),
+)
 app.get('/status', (_, response) => {
   const { failures, subscriptions } = node.metrics().messaging
   const members = (wanted) =>
@@ -61,7 +82,7 @@ app.get('/status', (_, response) => {
       .sort()
   const working = (ring) =>
     node
-      .ring(ring)
+      .ring(`${ring}-main`)
       .working()
       .map(({ id }) => id)
       .sort()

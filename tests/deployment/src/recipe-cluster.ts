@@ -96,9 +96,9 @@ export class RecipeCluster {
     return [...this.replicas] as [Replica, Replica, Replica]
   }
 
-  async start(name = `replica-${this.#children.length}`): Promise<Replica> {
+  async start(name = `replica-${this.#children.length}`, { usesTwice = false } = {}): Promise<Replica> {
     const seeds = this.replicas.map(({ address }) => address)
-    const options = { name, join: seeds, database: this.#database, limit: LIMIT, windowMs: WINDOW_MS }
+    const options = { name, join: seeds, database: this.#database, limit: LIMIT, windowMs: WINDOW_MS, usesTwice }
     const child = spawn(process.execPath, [this.#program, JSON.stringify(options)], {
       stdio: ['pipe', 'pipe', 'inherit'],
     })
