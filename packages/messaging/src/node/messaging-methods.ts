@@ -22,8 +22,10 @@ export interface MessagingMethods {
     options?: Abortable & { readonly reliable?: boolean | undefined },
   ): Promise<void>
   /**
-   * Gossips bytes, best effort, to a few members (`retransmitMultiplier` × the number of digits in the member count), which do not forward them. A broadcast
-   * with a `key` replaces a queued broadcast with the same key. To reach every member, pass `{ to: 'all' }`.
+   * Best-effort gossip that **may miss members**, without an error or a `gap` event. To reach every member, pass `{ to: 'all' }`.
+   *
+   * The bytes are sent in `retransmitMultiplier × ceil(log10(n + 1))` packets to random members, which do not forward them: by default, to at most 8 in a
+   * cluster of 20. A broadcast with a `key` replaces a queued broadcast with the same key.
    */
   broadcast(payload: Uint8Array, options?: { readonly key?: string | undefined }): void
   /**
