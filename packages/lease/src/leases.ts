@@ -1,5 +1,6 @@
 /** Runs work under leases, so that one member does it at a time. */
 import {
+  droppable,
   droppableIf,
   EventStream,
   type Logger,
@@ -82,8 +83,9 @@ export const MAX_HOLDER_BYTES = 200
 const DEFAULT_DURATION_MS = 10_000
 /** Default of `storeTimeoutMs`. */
 const DEFAULT_STORE_TIMEOUT_MS = 60_000
+const CANCELLATION_CODES: readonly string[] = ['ABORTED', 'CLOSED']
 /** Failures of `runOnce` that are no mistake of the program. A call that nobody awaits does not end the process with one. */
-const OPERATIONAL_CODES: readonly string[] = ['STORE_UNREACHABLE', 'LOST', 'ABORTED', 'CLOSED']
+const OPERATIONAL_CODES: readonly string[] = ['STORE_UNREACHABLE', 'LOST', ...CANCELLATION_CODES]
 
 const checks: Checks<LeasesOptions> = {
   store: required(
@@ -138,13 +140,15 @@ export class Leases implements AsyncDisposable {
    * Waits for the lease, runs `work`, releases the lease, and resolves with the result of `work`. Rejects with `LOST` if the lease was lost
    * before `work` finished; in that case its `signal` has aborted and another process may have started.
    */
-  async run<Result>(
+  run<Result>(
     name: string,
     work: (lease: HeldLease) => Promise<Result> | Result,
     options: WaitOptions = {},
   ): Promise<Result> {
-    assertWork(work)
-    return this.#runUnder(await this.#acquire(name, options), work, options.signal)
+    return droppableIfCancelled(options?.signal, async () => {
+      assertWork(work)
+      return this.#runUnder(await this.#acquire(name, options), work, options.signal)
+    })
   }
 
   /**
@@ -160,33 +164,36 @@ export class Leases implements AsyncDisposable {
     job: (lease: TickLease) => Promise<Value> | Value,
     options: RunOnceOptions,
   ): Promise<RunOnceResult<Value>> {
-    return droppableIf(isOperational, async () => {
-      this.#check(name)
-      assertWork(job)
-      assertOptions(options ?? {}, runOnceChecks, invalidOptions('runOnce'))
-      const tick = tickOf(options ?? {}, wallNowOf(this.#system))
-      const inFlight = this.#jobs.get(name) ?? { calls: 0, tick }
-      this.#jobs.set(name, Object.assign(inFlight, { calls: inFlight.calls + 1, tick }))
-      try {
-        return await new TickRun({
-          name,
-          tick,
-          job,
-          options,
-          store: this.#options.store,
-          durationMs: this.#durationMs,
-          storeTimeoutMs: options.storeTimeoutMs ?? DEFAULT_STORE_TIMEOUT_MS,
-          warnings: this.#warnings,
-          system: this.#system,
-          closing: this.#closing.signal,
-          hasLaterCall: () => inFlight.tick > tick,
-          acquire: (signal, onObstacle) => this.#acquire(name, { signal }, onObstacle),
-          runUnder: (hold, work) => this.#runUnder(hold, work, options.signal),
-        }).run()
-      } finally {
-        if (--inFlight.calls === 0) this.#jobs.delete(name)
-      }
-    })
+    return droppableIf(
+      (error) => isCausedBy(error, OPERATIONAL_CODES, options?.signal),
+      async () => {
+        this.#check(name)
+        assertWork(job)
+        assertOptions(options ?? {}, runOnceChecks, invalidOptions('runOnce'))
+        const tick = tickOf(options ?? {}, wallNowOf(this.#system))
+        const inFlight = this.#jobs.get(name) ?? { calls: 0, tick }
+        this.#jobs.set(name, Object.assign(inFlight, { calls: inFlight.calls + 1, tick }))
+        try {
+          return await new TickRun({
+            name,
+            tick,
+            job,
+            options,
+            store: this.#options.store,
+            durationMs: this.#durationMs,
+            storeTimeoutMs: options.storeTimeoutMs ?? DEFAULT_STORE_TIMEOUT_MS,
+            warnings: this.#warnings,
+            system: this.#system,
+            closing: this.#closing.signal,
+            hasLaterCall: () => inFlight.tick > tick,
+            acquire: (signal, onObstacle) => this.#acquire(name, { signal }, onObstacle),
+            runUnder: (hold, work) => this.#runUnder(hold, work, options.signal),
+          }).run()
+        } finally {
+          if (--inFlight.calls === 0) this.#jobs.delete(name)
+        }
+      },
+    )
   }
 
   #runUnder<Result>(
@@ -224,7 +231,7 @@ export class Leases implements AsyncDisposable {
 
   /** Waits for the lease and keeps renewing it until `release()` is called. */
   hold(name: string, options: WaitOptions = {}): Promise<HeldLease & Pick<Hold, 'release'> & AsyncDisposable> {
-    return this.#acquireUnscoped(name, options)
+    return droppableIfCancelled(options?.signal, () => this.#acquireUnscoped(name, options))
   }
 
   /** Joins a leader election. It lasts until `close()`, or until the end of a `for await` loop if that is the only use of the result. */
@@ -401,11 +408,21 @@ function assertWork(work: unknown): void {
     throw new LeaseError('CONFIG_INVALID', `the work under a lease must be a function, not ${shown(work)}`)
 }
 
-/** A job that passes its `signal` on rejects with an `AbortError` whose cause is the reason of the signal. */
-const isOperational = (error: unknown): boolean =>
+/** Work that passes its `signal` on rejects with an `AbortError` whose cause is the reason of the signal. */
+const isCausedBy = (error: unknown, codes: readonly string[], signal: AbortSignal | undefined): boolean =>
   [error, textProperty(error, 'name') === 'AbortError' && (error as Error).cause].some(
-    (each) => isInstance(each, LeaseError) && OPERATIONAL_CODES.includes(each.code),
+    (each) =>
+      (signal?.aborted && each === signal.reason) || (isInstance(each, LeaseError) && codes.includes(each.code)),
   )
+
+/** An abort or `close()` causes no unhandled rejection. Unlike `droppableIf`, this keeps the stack of the work's error. */
+function droppableIfCancelled<T>(signal: AbortSignal | undefined, run: () => Promise<T>): Promise<T> {
+  const result: Promise<T> = run().catch((error: unknown) => {
+    if (isCausedBy(error, CANCELLATION_CODES, signal)) droppable(result)
+    throw error
+  })
+  return result
+}
 
 /** Creates a {@link Leases} instance for locks, leader election and scheduled jobs, backed by the given store. */
 export const createLeases = (options: LeasesOptions): Leases => new Leases(options)

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   type AcquireRequest,
   createLeases,
@@ -257,6 +257,25 @@ describe('a leadership that is kept in a variable', () => {
     for await (const { isLeader } of leadership) if (isLeader) break
     await expect(two.hold('scheduler', { waitMs: 100 })).rejects.toMatchObject({ code: 'HELD' })
   })
+})
+
+it.for(['abort', 'close'])('%s causes no unhandled rejection in calls that nobody awaits', async (how) => {
+  const unhandled = vi.fn()
+  process.on('unhandledRejection', unhandled)
+  onTestFinished(() => void process.off('unhandledRejection', unhandled))
+  const [leases] = pair()
+  const stop = new AbortController()
+  const options = { signal: stop.signal }
+  const work = vi.fn(({ signal }: Pick<HeldLease, 'signal'>) => sleep(600_000, undefined, { signal }))
+  void leases.run('running', work, options)
+  void leases.runOnce('job', work, { ...options, everyMs: 1000 })
+  await expect.poll(() => work.mock.calls, { timeout: 30_000, interval: 5 }).toHaveLength(2)
+  void leases.run('running', work, options)
+  void leases.hold('running', options)
+  if (how === 'abort') stop.abort(new Error('the client disconnected'))
+  await leases.close()
+  await sleep(20)
+  expect(unhandled).not.toHaveBeenCalled()
 })
 
 describe('the AsyncLocalStorage context', () => {
