@@ -101,3 +101,15 @@ export function drawDeliveryCase(seed: number, maxNodes = MAX_NODES): DeliveryCa
 
   return { seed, size, maxDelayMs: 1 + below(10), episodes: Array.from({ length: EPISODES }, drawEpisode) }
 }
+
+function faultText(fault: Fault): string {
+  if (fault.kind === 'link')
+    return `link ${fault.from}${fault.isOneWay ? '->' : '<->'}${fault.to} ${fault.isRejected ? 'rejected' : 'dropped'}`
+  if (fault.kind === 'partition') return `partition of ${fault.minority.join(' and ')}`
+  return fault.kind === 'pause' ? `pause of ${fault.replica}` : 'no fault'
+}
+
+export function episodeText({ fault, durationMs, change, changeAfterMs }: Episode): string {
+  const during = change.kind === 'none' ? '' : `, ${Object.values(change).join(' ')} after ${changeAfterMs} ms`
+  return `${faultText(fault)} for ${durationMs} ms${during}`
+}

@@ -1,6 +1,7 @@
 /** The guarantees of `docs/messages.md`, `topics.md` and `presence.md`, checked against a history. Nothing here looks inside a node. */
 import type { Violation } from '@hearsay/simulator'
 import { HANG_MS, REQUEST_TIMEOUT_MS } from './application.ts'
+import { episodeText } from './case.ts'
 import { type Call, type History, type Listener, type Member, type Period, timeText } from './history.ts'
 
 /** This long after the members agree again, everything is back to normal. */
@@ -162,7 +163,11 @@ const invariants = {
 export function judge(history: History): DeliveryViolation[] {
   return Object.entries(invariants).flatMap(([name, check]) => {
     const [first] = [...check(history)].sort(([a], [b]) => a - b)
-    return first ? [{ checker: name as keyof typeof invariants, atMs: first[0], node: undefined, what: first[1] }] : []
+    if (first === undefined) return []
+    const [atMs, text] = first
+    const period = history.periods.find(({ endMs }) => atMs <= endMs)
+    const what = period ? `${text} (${episodeText(period.episode)}, from ${timeText(period.startMs)})` : text
+    return [{ checker: name as keyof typeof invariants, atMs, node: undefined, what }]
   })
 }
 

@@ -4,7 +4,7 @@ import { inspect } from 'node:util'
 import { Host, World } from '@hearsay/simulator'
 import type { MemoryNetwork } from '@hearsay/transport'
 import { Application } from './application.ts'
-import type { Change, DeliveryCase, Episode, Fault } from './case.ts'
+import { type Change, type DeliveryCase, type Episode, episodeText, type Fault } from './case.ts'
 import { History, type Period } from './history.ts'
 import { type DeliveryViolation, judge, SETTLE_MS } from './invariants.ts'
 
@@ -76,7 +76,7 @@ class Trial {
     const world = this.#world
     const history = this.#history
     const { fault, change, durationMs, changeAfterMs } = episode
-    history.trace(`EPISODE ${JSON.stringify(episode)}`)
+    history.trace(`EPISODE ${episodeText(episode)}`)
     const { hosts, heal } = this.#inject(fault, durationMs)
     const addresses = hosts.map(({ address }) => address)
     const times = { startMs: world.now, changesMs: [world.now], healMs: Infinity, agreedMs: Infinity, endMs: Infinity }
@@ -178,7 +178,11 @@ class Trial {
     return this.#replicas.map(({ application }) => application).filter(({ member }) => member.stopMs === Infinity)
   }
 
-  readonly #seeds = (): string[] => this.#replicas.map(({ host }) => host.address)
+  /** As a service registry would, it omits members that are paused or cut off. A start would otherwise wait for them. */
+  readonly #seeds = (): string[] =>
+    this.#replicas
+      .filter(({ host, application }) => application.process.state !== 'paused' && !this.#minority.includes(host.address))
+      .map(({ host }) => host.address)
 
   #newHost(): Host {
     const host = new Host(this.#world, this.#network, `10.0.0.${this.#hosts.length + 1}:7946`)
