@@ -42,6 +42,16 @@ export function detached<A, B, T>(run: (a: A, b: B) => T, a?: A, b?: B): T {
 /** Binds a function to the current context. For a timer that goes on with the work of one call, since timers are detached. */
 export const inCurrentContext = (run: () => void): (() => void) => hooks?.AsyncResource.bind(run) ?? run
 
+/** Calls `run(a, b)` synchronously in a fixed context. */
+export type Detached = <A, B, T>(run: (a: A, b: B) => T, a: A, b: B) => T
+
+/** Returns a {@link detached} whose context holds nothing but `store` in `storage`. */
+export function detachedWith<S>(storage: { run<T>(store: S, run: () => T): T }, store: S): Detached {
+  const scope = detached(() => storage.run(store, newScope))
+  return (run, a, b) =>
+    (areScopesMutable ? scope.runInAsyncScope(newScope) : scope).runInAsyncScope(run, undefined, a, b)
+}
+
 /** The part of OpenTelemetry's context manager that {@link untraced} uses. */
 interface TraceContexts {
   active(): { setValue(key: symbol, value: unknown): unknown }
