@@ -452,6 +452,7 @@ class ClusterNode implements HearsayNode {
       published: this.#published,
       presences: this.#messages.presences,
       witness: this.#messages.continuity.witness,
+      topics: this.#messages.topics,
       store: this.kv,
       memberlist: this.#memberlist,
       messaging: this.#messages.messaging,

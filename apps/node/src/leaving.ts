@@ -4,7 +4,7 @@ import type { KvStore } from '@hearsay/kv'
 import { flushBeforeLeaving, type PublishedState } from '@hearsay/kv/internal'
 import type { Memberlist } from '@hearsay/membership'
 import type { Messaging } from '@hearsay/messaging'
-import { HANDOVER_TIMEOUT_MS, type Presences, type Witness } from '@hearsay/messaging/internal'
+import { HANDOVER_TIMEOUT_MS, type Presences, type Topics, type Witness } from '@hearsay/messaging/internal'
 import type { Ring, RingError } from '@hearsay/ring'
 import { leaveRing } from '@hearsay/ring/internal'
 import { OptionProblems } from '@hearsay/runtime'
@@ -35,6 +35,7 @@ export interface LeavingParts {
   readonly published: PublishedState
   readonly presences: Presences
   readonly witness: Witness
+  readonly topics: Topics
   readonly store: KvStore
   readonly memberlist: Memberlist
   readonly messaging: Messaging
@@ -48,7 +49,7 @@ export interface LeavingParts {
  * a ring does not stop the other steps; its error is returned.
  */
 export async function leaveCluster(
-  { rings, published, presences, witness, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
+  { rings, published, presences, witness, topics, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
   { flushTimeoutMs, goodbyeTimeoutMs }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
@@ -57,6 +58,7 @@ export async function leaveCluster(
   await published.unpublishAll()
   presences.stop()
   witness.stop()
+  topics.drain(flushTimeoutMs || Number.POSITIVE_INFINITY)
   const others = (): string[] =>
     memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
   const finish = (signal: AbortSignal): Promise<unknown> =>

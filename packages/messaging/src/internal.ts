@@ -30,4 +30,5 @@ export {
   type TopicDefinition,
   type TopicListener,
 } from './topics/definition.ts'
+export type { Topics } from './topics/topics.ts'
 export { isBytes } from './wire/bodies.ts'

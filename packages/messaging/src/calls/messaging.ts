@@ -31,6 +31,7 @@ import { LocalTurns } from './local-turns.ts'
 import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
+import { RetainedCalls } from './retained-calls.ts'
 
 /** The work that closing would interrupt. */
 interface Unfinished {
@@ -62,6 +63,7 @@ export class Messaging {
   readonly #receiver: Receiver<Session<Call>>
   readonly #requests: Requests
   readonly #localTurns: LocalTurns
+  readonly #retained: RetainedCalls
   readonly #clock: BatchClock
   /** `undefined`: the packets of membership need no connections. */
   readonly #packets: PacketCarrier | undefined
@@ -87,6 +89,8 @@ export class Messaging {
     this.#options = options
     this.#system = system
     this.#localTurns = new LocalTurns(system)
+    const overdueMs = (member: string): number | undefined => this.#machine.overdueMs(member, system.now())
+    this.#retained = new RetainedCalls({ system, overdueMs, yieldIfBusy: () => this.yieldIfBusy() })
     this.#clock = new BatchClock(system)
     const perform = (effect: ConnectionsEffect<Call>): void => {
       this.#isPerforming = true
@@ -333,6 +337,7 @@ export class Messaging {
     how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
   ): void {
     this.#packets?.forget(member)
+    this.#retained.reset(member)
     this.#input({ kind: 'gone', member, ...how })
     this.#streams.router.gone(member)
   }
@@ -341,6 +346,7 @@ export class Messaging {
   memberJoined(member: string): void {
     this.#packets?.forget(member)
     this.#streams.router.joined(member)
+    this.#retained.reset(member)
     this.#input({ kind: 'restarted', member })
   }
 
@@ -416,11 +422,12 @@ export class Messaging {
 
   /** Returns the work that closing now would interrupt. */
   unfinished(): Unfinished {
+    const members = this.#machine.awaited(({ name }) => name !== SYSTEM_REQUEST)
     return {
       handlers: this.#handlers.unfinished().filter(({ name }) => name !== SYSTEM_REQUEST),
-      members: this.#machine.awaited(({ name }) => name !== SYSTEM_REQUEST),
+      members: Array.from(new Set([...members, ...(this.#topics?.awaited() ?? [])])),
       requests: this.#requests.count,
-      hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread ?? false),
+      hasUnread: !this.#receiver.isEmpty || (this.#topics?.hasUnread || this.#topics?.hasDiscarded) === true,
     }
   }
 
@@ -490,7 +497,8 @@ export class Messaging {
   #input(input: ConnectionsInput<Call>): void {
     if (this.#closed) return
     if (!this.#gathered.isEmpty) this.#gathered.send() // mutant: gathered-first
-    this.#driver.input(input)
+    const isWatched = input.kind === 'send' && input.call !== undefined && isRetained(input.call)
+    this.#driver.input(isWatched ? { ...input, call: this.#retained.watch(input.member, input.call) } : input)
   }
 
   /** Writes what waits when the current turn is over. */
@@ -624,6 +632,7 @@ export class Messaging {
         return this.#receiver.lost(session)
       }
       case 'connected':
+        if (effect.isConnected) this.#retained.reset(effect.member)
         this.#requests.sendWaiting(effect.member)
         return this.#guard(() => this.#options.onConnected?.(effect.member, effect.isConnected))
       case 'flow-changed':
@@ -637,6 +646,7 @@ export class Messaging {
       case 'shut-down':
         this.#requests.close(this.#closed!)
         this.#receiver.close()
+        this.#retained.close()
         return this.#driver.stop()
       case 'ignored':
         return this.#counters.drop(effect.reason, effect.count)

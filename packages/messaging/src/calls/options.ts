@@ -54,6 +54,10 @@ export interface TopicsPort {
   readonly isFlushed: boolean
   /** Whether a listener is running, or messages wait for one. */
   readonly hasUnread: boolean
+  /** Whether leaving has discarded messages that waited for a listener. */
+  readonly hasDiscarded: boolean
+  /** Members for which messages are held until they have sent their subscriptions. */
+  awaited(): readonly string[]
   /** The topics with a listener that has finished nothing for a long time. */
   stalled(): readonly string[]
   gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }

@@ -46,13 +46,15 @@ export class BroadcastOutcome implements Broadcast {
   readonly callFor = (member: string): RetainedCall => {
     const missed = (): void => this.#note(member, 'missed')
     const reached = (): void => this.#note(member, 'reached')
+    const reject: RetainedCall['reject'] = ({ code }) =>
+      code === 'NOT_SUPPORTED' ? void this.#plan.fallBack(member).then(reached, missed) : missed()
     return {
       isMessage: true,
       resolve: reached,
       // A member that was alive at the time of the call has not confirmed it, although it may still get it.
       retained: () => this.#note(member, this.#plan.absent.includes(member) ? 'retained' : 'missed'),
-      reject: ({ code }) =>
-        code === 'NOT_SUPPORTED' ? void this.#plan.fallBack(member).then(reached, missed) : missed(),
+      reject,
+      failedLater: reject,
     }
   }
 

@@ -20,7 +20,7 @@ import { admittedAnswer, MAX_UNREAD_BYTES, refusalOf, trafficOf } from './admiss
 import { Connection } from './connection.ts'
 import { failCallsWithHeaders } from './header-support.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
-import { isOverdue, judge, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
+import { isOverdue, judge, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
 import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
 import { endRequests, type Failure, failQueuedMessages, failSession, type Peer, restartSession } from './peer.ts'
 import { Peers } from './peers.ts'
@@ -141,6 +141,12 @@ export class Connections<Call> {
 
   isConnected(member: string): boolean {
     return this.#peers.find(member)?.current !== undefined
+  }
+
+  /** How long an acknowledgement is overdue; `undefined` without a connection. A release without sessions withholds them as backpressure. */
+  overdueMs(member: string, now: number): number | undefined {
+    const connection = this.#peers.find(member)?.current
+    return connection && (connection.session.isResumable ? overdueMs(connection, now) : 0)
   }
 
   /** Whether a connection has shown that the member is a hearsay process. */

@@ -40,7 +40,7 @@ export function isOverdue<Call>(connection: Connection<Call>, replacements: numb
 }
 
 /** How long the next acknowledgement has taken beyond what the size of its batch explains. */
-const overdueMs = <Call>(
+export const overdueMs = <Call>(
   { isUnconfirmed, waitsSinceMs, oldestUnconfirmedBytes }: Connection<Call>,
   now: number,
 ): number => (isUnconfirmed ? now - waitsSinceMs - oldestUnconfirmedBytes / SLOWEST_BYTES_PER_MS : 0)

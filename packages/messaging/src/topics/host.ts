@@ -15,8 +15,13 @@ export interface TopicsHost {
   /** The other members that are alive or suspect. */
   liveMembers(): readonly string[]
   isLive(member: string): boolean
-  /** Sends an update. `done` gets the flags of the reply, or the error, and may be called before this returns. */
-  ask(member: string, update: Uint8Array, timeoutMs: number, done: (reply: number | MessagingError) => void): void
+  /** Sends an update. `done` gets the flags and the bytes of the reply, or the error, and may be called before this returns. */
+  ask(
+    member: string,
+    update: Uint8Array,
+    timeoutMs: number,
+    done: (reply: number | MessagingError, bytes?: Uint8Array) => void,
+  ): void
   /** Queues a frame with the guarantees of a broadcast. The frame must never change. */
   send(member: string, frame: Uint8Array, call: RetainedCall): void
 }

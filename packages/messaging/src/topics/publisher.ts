@@ -50,6 +50,7 @@ export class Publisher {
   #localBytes = 0
   /** Topics whose messages did not fit among {@link #local}. */
   readonly #localGaps = new Set<string>()
+  #skipsLocal = false
 
   constructor(host: TopicsHost, routes: Routes, subscriptions: Subscriptions) {
     this.#host = host
@@ -90,6 +91,12 @@ export class Publisher {
     if (batch) this.#send(batch, this.#writer!.take())
   }
 
+  /** Later messages go only to other members. */
+  skipLocal(): void {
+    this.#skipsLocal = true
+    this.#lastAudience = undefined
+  }
+
   close(error: MessagingError): void {
     for (const { promise, reject } of this.#open ? [...this.#inFlight, this.#open] : this.#inFlight) {
       droppable(promise)
@@ -108,14 +115,15 @@ export class Publisher {
       topic,
       routes: routes.recipients(topic),
       revision: routes.revision,
-      isLocal: this.#subscriptions.has(topic),
+      isLocal: !this.#skipsLocal && this.#subscriptions.has(topic),
       isPaused: routes.isPaused(topic),
     }
     return this.#lastAudience
   }
 
   #whenResumed(topic: string, { promise }: Batch): Promise<void> {
-    const resumed = this.#routes.resumed(topic)
+    const resumed = this.#routes.waits.resumed(topic, this.#subscriptions.contexts.currentTopic)
+    if (resumed === undefined) return promise
     const both = promise.then(() => resumed)
     droppable(both)
     return both
@@ -134,14 +142,18 @@ export class Publisher {
   #send(batch: Batch, frame: Uint8Array): void {
     const { routes, isLocal } = batch.audience
     let pending = routes.length + (isLocal ? 1 : 0)
+    let isSending = true
     const done = (): void => {
       if (--pending > 0) return
       this.#inFlight.delete(batch)
-      batch.resolve()
+      // Nobody was waited for. A loop of such calls would otherwise block the event loop.
+      if (isSending) this.#host.system.afterIo(batch.resolve)
+      else batch.resolve()
     }
     this.#inFlight.add(batch)
     for (const route of routes) this.#routes.send(route, frame, done)
     if (isLocal) this.#sendLocally(frame, done)
+    isSending = false
   }
 
   #sendLocally(frame: Uint8Array, done: () => void): void {

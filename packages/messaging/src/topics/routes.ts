@@ -3,13 +3,12 @@
  * the table of a member is complete, every message is held for it, and is filtered afterwards.
  */
 
-import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
-import { type Deferred, deferred } from '../deferred.ts'
 import { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
 import { RETENTION_MS } from '../sessions/retention.ts'
 import { isUnsupported, TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { PauseWaits } from './pause-waits.ts'
 import { MAX_SUBSCRIPTIONS } from './subscriptions.ts'
 import { filterFrame, Interest, ReplyFlag, type Update, UpdateFlag } from './wire.ts'
 
@@ -37,6 +36,10 @@ export class Route {
   heldBytes = 0
   /** Whether publishers wait for the table. */
   isResponsive = true
+  /** The request for its table could not be sent, so `leave()` does not wait for it either. */
+  isUnreachable = false
+  /** It has stopped responding, and may never resume the topics that it has paused. */
+  arePausesIgnored = false
   /** Whether any message has skipped the member because of its table. */
   hasFiltered = false
   /** `reported`: a reply has said so, but that reply may itself have been lost. */
@@ -57,10 +60,9 @@ export class Route {
 }
 
 export class Routes {
+  readonly waits: PauseWaits
   readonly #host: TopicsHost
   readonly #routes = new Map<string, Route>()
-  /** Publishers that wait for a paused topic. */
-  readonly #waiting = new Map<string, Deferred & { readonly disarm: () => void }>()
   readonly #isPausedHere: (topic: string) => boolean
   #isPublishing = false
   /** Changes whenever {@link recipients} or {@link isPaused} may give another result. */
@@ -69,12 +71,20 @@ export class Routes {
   constructor(host: TopicsHost, isPausedHere: (topic: string) => boolean) {
     this.#host = host
     this.#isPausedHere = isPausedHere
+    this.waits = new PauseWaits(host, {
+      isPaused: (topic) => this.isPaused(topic),
+      isPausedHere,
+      pausingMembers: () => this.#membersWhere(({ paused, arePausesIgnored }) => paused.size > 0 && !arePausesIgnored),
+      unresponsive: (member) => this.#ignorePauses(this.#routes.get(member), true),
+    })
   }
 
-  /** Whether no publisher waits for a table. */
-  get isIdle(): boolean {
-    for (const { held, isResponsive } of this.#routes.values()) if (isResponsive && held.length > 0) return false
-    return true
+  /** The members for which messages are held, and whose table may still arrive. `publish` may have stopped waiting for them. */
+  awaited(): string[] {
+    // mutant: leave-waits-for-held
+    return this.#membersWhere(
+      (route) => route.held.length > 0 && !route.isUnreachable && this.#host.isLive(route.member),
+    )
   }
 
   /** The subscriptions of other members that are known here. */
@@ -101,24 +111,15 @@ export class Routes {
   }
 
   isPaused(topic: string): boolean {
-    for (const { paused } of this.#routes.values()) if (paused.size > 0 && paused.has(topic)) return true
+    for (const { paused, arePausesIgnored } of this.#routes.values())
+      if (paused.size > 0 && !arePausesIgnored && paused.has(topic)) return true
     return this.#isPausedHere(topic)
-  }
-
-  /** Resolves when no subscriber pauses the topic. The wait is bounded, since the update that resumes it may never arrive. */
-  resumed(topic: string): Promise<void> {
-    const waiting = this.#waiting.get(topic) ?? {
-      ...deferred(),
-      disarm: this.#host.system.arm(CONSUMER_STALL_MS, () => this.#release(topic)),
-    }
-    this.#waiting.set(topic, waiting)
-    return waiting.promise
   }
 
   /** A local or remote subscriber has changed its interest in a topic. */
   changed(topic: string): void {
     this.revision++
-    if (this.#waiting.has(topic) && !this.isPaused(topic)) this.#release(topic)
+    this.waits.changed(topic)
   }
 
   /** Sends a frame, or holds it. Calls `done` once: when the member has acknowledged it, or is no longer waited for. */
@@ -140,6 +141,8 @@ export class Routes {
   update(member: string, { flags, changes }: Update): number {
     const route = this.#routes.get(member) ?? this.#add(member)
     if (!this.#isPublishing) return ReplyFlag.notPublishing
+    route.isUnreachable = false
+    this.#ignorePauses(route, false)
     if (flags & UpdateFlag.sawLoss && route.loss === 'reported') route.loss = 'none'
     if (flags & UpdateFlag.first) this.#clear(route, 'partial')
     if (route.table === 'unknown') return ReplyFlag.needsSnapshot
@@ -166,6 +169,7 @@ export class Routes {
     route.disarmExpiry?.()
     route.disarmExpiry = undefined
     route.isResponsive = true
+    route.isUnreachable = false
     if (this.#isPublishing) this.#resync(route)
   }
 
@@ -197,7 +201,17 @@ export class Routes {
 
   close(): void {
     for (const member of Array.from(this.#routes.keys())) this.remove(member)
-    for (const topic of Array.from(this.#waiting.keys())) this.#release(topic)
+    this.waits.close()
+  }
+
+  #membersWhere(test: (route: Route) => boolean): string[] {
+    return Array.from(this.#routes.values()).flatMap((route) => (test(route) ? [route.member] : []))
+  }
+
+  #ignorePauses(route: Route | undefined, areIgnored: boolean): void {
+    if (route === undefined || route.arePausesIgnored === areIgnored) return
+    route.arePausesIgnored = areIgnored
+    for (const topic of route.paused) this.changed(topic)
   }
 
   #beginPublishing(): void {
@@ -260,8 +274,9 @@ export class Routes {
     this.#awaitUpdate(route)
     this.#host.ask(route.member, Uint8Array.of(UpdateFlag.wantsSnapshot), TOPIC_SYNC_MS, (reply) => {
       if (typeof reply === 'number' || route.table !== 'unknown' || this.#routes.get(route.member) !== route) return
-      if (isUnsupported(reply)) this.unsupported(route)
-      else this.#stopWaiting(route)
+      if (isUnsupported(reply)) return this.unsupported(route)
+      route.isUnreachable ||= reply.code !== 'TIMEOUT'
+      this.#stopWaiting(route)
     })
   }
 
@@ -301,26 +316,27 @@ export class Routes {
 
   #transmit(route: Route, frame: Uint8Array, done: () => void): void {
     const call: RetainedCall = {
-      resolve: done,
+      resolve: () => {
+        this.#ignorePauses(route, false)
+        done()
+      },
       retained: done,
       reject: (error) => {
         done()
-        if (this.#routes.get(route.member) !== route) return
-        // A full send queue puts a gap in the place of the frame by itself.
-        if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
-        if (isUnsupported(error)) return this.unsupported(route)
-        route.loss = 'unreported'
-        if (route.table === 'complete') this.#resync(route)
+        this.#failed(route, error)
       },
+      failedLater: (error) => this.#failed(route, error),
     }
     this.#host.send(route.member, frame, call)
   }
 
-  #release(topic: string): void {
-    const waiting = this.#waiting.get(topic)
-    this.#waiting.delete(topic)
-    waiting?.disarm()
-    waiting?.resolve()
+  #failed(route: Route, error: MessagingError): void {
+    if (this.#routes.get(route.member) !== route) return
+    // A full send queue puts a gap in the place of the frame by itself.
+    if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
+    if (isUnsupported(error)) return this.unsupported(route)
+    route.loss = 'unreported'
+    if (route.table === 'complete') this.#resync(route)
   }
 }
 

@@ -1,13 +1,20 @@
 /** One subscription: it decodes and validates messages, calls the listener, and queues what arrives while the listener is busy. */
 import { Fifo } from '@hearsay/runtime'
-import { isThenable, messageOf, type StandardSchema, type Validation, validate } from '@hearsay/runtime/internal'
-import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
+import {
+  guarded,
+  isThenable,
+  messageOf,
+  type StandardSchema,
+  type Validation,
+  validate,
+} from '@hearsay/runtime/internal'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 import { registeredSdk } from '../telemetry/opentelemetry.ts'
-import { decodeBodyAt } from '../wire/bodies.ts'
-import { Format } from '../wire/frames.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
+import type { ListenerContexts } from './listener-contexts.ts'
+import type { BorrowedMessage, Decodable, KeptMessage } from './received-message.ts'
+import type { StallWatch, Watched } from './stall-watch.ts'
 import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
@@ -15,10 +22,10 @@ import { callInSpan } from './tracing.ts'
 export const TOPIC_PAUSE_BYTES = 1024 * 1024
 /** Memory of the queue of one subscription, when publishers do not await or its listener is stuck. Further messages become a gap. */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
-/** Memory of the queues of all subscriptions. A queue may take as much as remains free, so that stuck listeners leave room for the others. */
+/** Memory of the queues of all subscriptions, in which each message counts once. A queue may take as much as remains free, so that stuck listeners leave room for the others. */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
-/** Estimated memory of a queued message, beside its body and headers. */
-const ENTRY_BYTES = 256
+/** Estimated memory of a place in a queue. */
+const SLOT_BYTES = 16
 
 /** Where subscriptions report what the application or its operator has to know. */
 export interface TopicReports {
@@ -35,27 +42,34 @@ export interface SubscriberHost {
   readonly system: MessagingSystem
   readonly counters: Counters
   readonly reports: TopicReports
+  readonly contexts: ListenerContexts
   readonly slice: TimeSlice
+  readonly stalls: StallWatch
   /** Subscriptions with a running listener or queued messages. */
   readonly busy: Set<Subscriber>
   queuedBytes: number
+  /** Set once the member is leaving: the time by which a backlog has to be finished. */
+  drainByMs: number | undefined
+  /** Whether a backlog was discarded because of {@link drainByMs}. */
+  hasDiscarded: boolean
   pauseChanged(subscriber: Subscriber): void
 }
 
-/** An encoded message among other bytes. */
-export interface EncodedMessage {
-  readonly format: number
-  readonly bytes: Uint8Array
-  readonly headersStart: number
-  readonly start: number
-  readonly end: number
+type Entry = KeptMessage | { readonly gapOf: string }
+
+/** The state of a subscription whose listener is running, or for which messages wait. */
+class Backlog {
+  readonly entries = new Fifo<Entry>()
+  /** Counts each message in full, even if other queues share it. */
+  sizeBytes = 0
+  endsWithGap = false
+  runningSinceMs: number | undefined
+  finishedCalls = 0
+  /** The duration of all finished calls. */
+  totalMs = 0
 }
 
-type Entry =
-  | { readonly context: TopicContext; readonly format: number; readonly body: Uint8Array; readonly sizeBytes: number }
-  | { readonly gapOf: string }
-
-export class Subscriber {
+export class Subscriber implements Watched {
   readonly topic: string
   /** Whether it asks publishers to wait. */
   isPausing = false
@@ -65,12 +79,7 @@ export class Subscriber {
   readonly #listener: TopicListener
   readonly #schema: StandardSchema | undefined
   readonly #onGap: SubscribeOptions['onGap']
-  /** Exists only while the subscription is busy. */
-  #queue: Fifo<Entry> | undefined
-  #queuedBytes = 0
-  #endsWithGap = false
-  #hasProgressed = false
-  #disarm: (() => void) | undefined
+  #backlog: Backlog | undefined
   #isEnded = false
 
   constructor(
@@ -87,25 +96,40 @@ export class Subscriber {
     this.#onGap = onGap
   }
 
-  receive(message: EncodedMessage, context: TopicContext): void {
+  get runningSinceMs(): number | undefined {
+    return this.#backlog?.runningSinceMs
+  }
+
+  receive(message: BorrowedMessage): void {
     if (this.#isEnded) return
-    if (this.#queue === undefined && !this.#host.slice.isOver()) {
-      const running = this.#deliver(message.format, message.bytes, message.start, message.end, context)
-      if (running) this.#continueAfter(running)
+    if (this.#backlog === undefined && !this.#host.slice.isOver()) {
+      const running = this.#deliver(message)
+      if (running) this.#drainAfterCall(running)
       return
     }
-    if (this.#queue === undefined) this.#continueAfter(this.#host.slice.next())
-    this.#enqueue(message, context)
+    if (this.#backlog === undefined) this.#drainInNextSlice()
+    this.#enqueue(this.#backlog!, message.keep())
   }
 
   /** Signals a gap, behind the messages that are queued. */
   gap(member: string): void {
-    if (this.#isEnded || this.#endsWithGap) return
+    const backlog = this.#backlog
+    if (this.#isEnded || backlog?.endsWithGap) return
     this.#host.counters.topicGaps++
     if (this.#onGap === undefined) return this.#host.reports.topicMessagesLost(this.topic, member)
-    if (this.#queue === undefined) return this.#callOnGap(member)
-    this.#queue.push({ gapOf: member })
-    this.#endsWithGap = true
+    if (backlog === undefined) return this.#callOnGap(member)
+    backlog.entries.push({ gapOf: member })
+    backlog.endsWithGap = true
+  }
+
+  stall(): void {
+    this.isStalled = true
+    this.resumePublishers()
+    this.#host.reports.topicStalled(this.topic)
+  }
+
+  resumePublishers(): void {
+    this.#setPausing(false)
   }
 
   end(): void {
@@ -113,34 +137,39 @@ export class Subscriber {
     this.#becomeIdle()
   }
 
-  #enqueue({ format, bytes, headersStart, start, end }: EncodedMessage, context: TopicContext): void {
+  #enqueue(backlog: Backlog, message: KeptMessage): void {
     const host = this.#host
-    const sizeBytes = ENTRY_BYTES + end - headersStart
     const limitBytes = Math.min(MAX_SUBSCRIPTION_QUEUE_BYTES, MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES - host.queuedBytes)
-    if (this.#queuedBytes + sizeBytes > limitBytes) {
+    if (backlog.sizeBytes + SLOT_BYTES + message.sizeBytes > limitBytes) {
       host.counters.drop('subscription-full')
-      this.gap(context.from)
+      this.gap(message.context.from)
     } else {
-      // A view would keep the whole buffer of the socket in memory.
-      this.#queue!.push({ context, format, body: bytes.slice(start, end), sizeBytes })
-      this.#endsWithGap = false
-      this.#addQueued(sizeBytes)
+      backlog.entries.push(message)
+      backlog.endsWithGap = false
+      backlog.sizeBytes += SLOT_BYTES + message.sizeBytes
+      host.queuedBytes += SLOT_BYTES + (message.holders++ === 0 ? message.sizeBytes : 0)
     }
-    if (this.#queuedBytes > Math.min(TOPIC_PAUSE_BYTES, limitBytes / 4) && !this.isStalled) this.#setPausing(true)
+    const mayPause = !this.isStalled && host.drainByMs === undefined
+    if (mayPause && backlog.sizeBytes > Math.min(TOPIC_PAUSE_BYTES, limitBytes / 4)) this.#setPausing(true)
   }
 
-  #addQueued(sizeBytes: number): void {
-    this.#queuedBytes += sizeBytes
-    this.#host.queuedBytes += sizeBytes
+  #dequeue(backlog: Backlog): Entry {
+    const entry = backlog.entries.shift()!
+    if (backlog.entries.length === 0) backlog.endsWithGap = false
+    if ('gapOf' in entry) return entry
+    backlog.sizeBytes -= SLOT_BYTES + entry.sizeBytes
+    this.#host.queuedBytes -= SLOT_BYTES + (--entry.holders === 0 ? entry.sizeBytes : 0)
+    return entry
   }
 
   /** Returns a promise if the schema or the listener is still running. Never throws. */
-  #deliver(format: number, bytes: Uint8Array, start: number, end: number, context: TopicContext): Running {
+  #deliver(message: Decodable): Running {
+    const { context } = message
     let body: unknown
     try {
-      // Each listener gets bytes of its own, since the frame is shared with other listeners and with the send queues.
-      body = format === Format.bytes ? bytes.slice(start, end) : decodeBodyAt(format, bytes, start, end)
-      if (this.#schema) return this.#validated(validate(this.#schema, body), context)
+      body = message.decode()
+      if (this.#schema)
+        return this.#validated(this.#host.contexts.of(this.topic)(validate, this.#schema, body), context)
     } catch (error) {
       return this.#reject(context, messageOf(error))
     }
@@ -166,60 +195,95 @@ export class Subscriber {
     this.#host.counters.topicMessagesDelivered++
     try {
       const sdk = registeredSdk()
-      const result = sdk ? callInSpan(sdk, listener, body, context) : listener(body, context)
-      return isThenable(result) ? result : undefined
+      const inContext = this.#host.contexts.of(this.topic)
+      const result = inContext(sdk ? () => callInSpan(sdk, listener, body, context) : listener, body, context)
+      return isThenable(result) ? Promise.resolve(result) : undefined
     } catch (error) {
       return void this.#host.reports.listenerFailed(error)
     }
   }
 
   #callOnGap(member: string): void {
-    const failed = (error: unknown): void => this.#host.reports.listenerFailed(error)
     const onGap = this.#onGap!
-    try {
-      Promise.resolve(onGap({ member })).catch(failed)
-    } catch (error) {
-      failed(error)
-    }
+    guarded(
+      () => onGap({ member }),
+      (error) => this.#host.reports.listenerFailed(error),
+    )
   }
 
-  #continueAfter(running: PromiseLike<unknown>): void {
-    if (this.#queue === undefined && !this.#isEnded) {
-      this.#queue = new Fifo()
+  #becomeBusy(): Backlog {
+    if (this.#backlog === undefined) {
+      this.#backlog = new Backlog()
       this.#host.busy.add(this)
     }
-    Promise.resolve(running).then(
-      () => this.#drain(),
+    return this.#backlog
+  }
+
+  #drainInNextSlice(): void {
+    this.#becomeBusy()
+    void this.#host.slice.next().then(() => this.#drain())
+  }
+
+  #drainAfterCall(running: Promise<unknown>): void {
+    if (!this.#isEnded) {
+      this.#becomeBusy().runningSinceMs = this.#host.system.now()
+      this.#host.stalls.callBegan()
+    }
+    running.then(
+      () => this.#callFinished(),
       (error) => {
         this.#host.reports.listenerFailed(error)
-        this.#drain()
+        this.#callFinished()
       },
     )
   }
 
-  #drain(): void {
-    this.#hasProgressed = true
+  #callFinished(): void {
+    const backlog = this.#backlog
     this.isStalled = false
-    while (this.#queue !== undefined && this.#queue.length > 0) {
-      if (this.#host.slice.isOver()) return this.#continueAfter(this.#host.slice.next())
-      const entry = this.#queue.shift()!
+    if (backlog === undefined) return
+    if (backlog.entries.length > 0) this.#discardIfTooSlow(backlog)
+    backlog.runningSinceMs = undefined
+    this.#drain()
+  }
+
+  /** Measures the pace of the listener. While the member leaves, replaces a backlog that would take too long with a gap. */
+  #discardIfTooSlow(backlog: Backlog): void {
+    const host = this.#host
+    const nowMs = host.system.now()
+    const lastMs = nowMs - backlog.runningSinceMs!
+    backlog.totalMs += lastMs
+    if (++backlog.finishedCalls < 2 || host.drainByMs === undefined) return
+    // The lower estimate, so that one slow call does not cost a backlog of fast ones.
+    const callMs = Math.min(lastMs, backlog.totalMs / backlog.finishedCalls)
+    if (backlog.sizeBytes === 0 || nowMs + backlog.entries.length * callMs <= host.drainByMs) return
+    const first = this.#dequeue(backlog)
+    while (backlog.entries.length > 0) this.#dequeue(backlog)
+    host.hasDiscarded = true
+    host.counters.drop('topic-messages-discarded')
+    this.gap('gapOf' in first ? first.gapOf : first.context.from) // mutant: gap-for-backlog
+  }
+
+  #drain(): void {
+    for (let backlog = this.#backlog; backlog && backlog.entries.length > 0; backlog = this.#backlog) {
+      if (this.#host.slice.isOver()) return this.#drainInNextSlice()
+      const entry = this.#dequeue(backlog)
       if ('gapOf' in entry) {
-        if (this.#queue.length === 0) this.#endsWithGap = false
         this.#callOnGap(entry.gapOf)
         continue
       }
-      this.#addQueued(-entry.sizeBytes)
       // Resuming at half the limit saves an update for each message.
-      if (this.#queuedBytes <= TOPIC_PAUSE_BYTES / 2) this.#setPausing(false)
-      const running = this.#deliver(entry.format, entry.body, 0, entry.body.length, entry.context)
-      if (running) return this.#continueAfter(running)
+      if (backlog.sizeBytes <= TOPIC_PAUSE_BYTES / 2) this.#setPausing(false)
+      const running = this.#deliver(entry)
+      if (running) return this.#drainAfterCall(running)
     }
     this.#becomeIdle()
   }
 
   #becomeIdle(): void {
-    this.#queue = undefined
-    this.#addQueued(-this.#queuedBytes)
+    const backlog = this.#backlog
+    while (backlog && backlog.entries.length > 0) this.#dequeue(backlog)
+    this.#backlog = undefined
     this.#host.busy.delete(this)
     this.#setPausing(false)
   }
@@ -227,20 +291,8 @@ export class Subscriber {
   #setPausing(isPausing: boolean): void {
     if (this.isPausing === isPausing) return
     this.isPausing = isPausing
-    this.#disarm?.()
-    if (isPausing) this.#watchProgress()
     this.#host.pauseChanged(this)
-  }
-
-  #watchProgress(): void {
-    this.#hasProgressed = false
-    this.#disarm = this.#host.system.arm(CONSUMER_STALL_MS, () => {
-      if (this.#hasProgressed) return this.#watchProgress()
-      this.isStalled = true
-      this.#setPausing(false)
-      this.#host.reports.topicStalled(this.topic)
-    })
   }
 }
 
-type Running = PromiseLike<unknown> | undefined
+type Running = Promise<unknown> | undefined

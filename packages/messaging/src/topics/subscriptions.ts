@@ -4,6 +4,9 @@ import { MessagingError } from '../errors.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
 import type { TopicsHost } from './host.ts'
 import { InterestFeeds } from './interest-feeds.ts'
+import { ListenerContexts } from './listener-contexts.ts'
+import { BorrowedMessage } from './received-message.ts'
+import { StallWatch } from './stall-watch.ts'
 import { Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
 import { TimeSlice } from './time-slice.ts'
 import { Interest, TopicReader } from './wire.ts'
@@ -21,6 +24,7 @@ interface LocalTopic {
 
 export class Subscriptions {
   readonly feeds: InterestFeeds
+  readonly contexts = new ListenerContexts()
   readonly #host: TopicsHost
   readonly #shared: SubscriberHost
   readonly #topics = new Map<string, LocalTopic>()
@@ -32,8 +36,12 @@ export class Subscriptions {
     const { system, counters } = host
     this.#host = host
     this.#onChange = onChange
+    const busy = new Set<Subscriber>()
     this.#shared = {
-      ...{ system, counters, reports, slice: new TimeSlice(system), busy: new Set(), queuedBytes: 0 },
+      ...{ system, counters, reports, busy, queuedBytes: 0, drainByMs: undefined, hasDiscarded: false },
+      contexts: this.contexts,
+      slice: new TimeSlice(system),
+      stalls: new StallWatch(system, busy),
       pauseChanged: (subscriber) => this.#pauseChanged(subscriber),
     }
     this.feeds = new InterestFeeds(host, {
@@ -52,6 +60,11 @@ export class Subscriptions {
   /** The subscriptions with a running listener or queued messages. */
   get busy(): ReadonlySet<Subscriber> {
     return this.#shared.busy
+  }
+
+  /** Whether {@link drain} has discarded a backlog. */
+  get hasDiscarded(): boolean {
+    return this.#shared.hasDiscarded
   }
 
   has(topic: string): boolean {
@@ -102,7 +115,9 @@ export class Subscriptions {
 
   /** Delivers the messages of a frame. `content` is lent for the call. */
   receive(from: string, content: Uint8Array): void {
+    if (this.#shared.drainByMs !== undefined && from !== this.#host.name) return // mutant: unsubscribe-first
     const reader = new TopicReader(content)
+    const message = new BorrowedMessage(reader)
     let context: TopicContext | undefined
     let subscribers: readonly Subscriber[] = []
     while (reader.next()) {
@@ -113,7 +128,8 @@ export class Subscriptions {
         if (subscribers.length === 0 && from !== this.#host.name) this.feeds.unwanted(from)
       }
       if (context?.topic !== topic || context.headers !== headers) context = Object.freeze({ from, topic, headers })
-      for (const subscriber of subscribers) subscriber.receive(reader, context)
+      message.moved(context, subscribers.length)
+      for (const subscriber of subscribers) subscriber.receive(message)
     }
     if (!reader.isMalformed) return
     this.#host.counters.drop('topic-frame-malformed')
@@ -132,7 +148,17 @@ export class Subscriptions {
     for (const subscriber of Array.from(this.#topics.get(topic)?.subscribers ?? [])) subscriber.gap(member)
   }
 
+  /**
+   * Accepts no more messages from other members, and discards each backlog that its listener would not finish within `limitMs`. Publishers
+   * need no update, since they drop the topics of a member when it leaves.
+   */
+  drain(limitMs: number): void {
+    this.#shared.drainByMs = this.#host.system.now() + limitMs
+    for (const subscriber of this.#shared.busy) subscriber.resumePublishers()
+  }
+
   close(): void {
+    this.#shared.stalls.close()
     this.feeds.close()
     for (const { subscribers } of this.#topics.values()) for (const subscriber of subscribers) subscriber.end()
     this.#topics.clear()

@@ -1,6 +1,6 @@
 /** Publish/subscribe for one node: checks the calls of the application, and connects the parts to messaging and membership. */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
-import { droppable, shown, whenAborted } from '@hearsay/runtime'
+import { droppable, droppableIf, shown, whenAborted } from '@hearsay/runtime'
 import {
   abortSignal,
   assertOptions,
@@ -36,7 +36,7 @@ import { Routes } from './routes.ts'
 import type { TopicReports } from './subscriber.ts'
 import { Subscriptions } from './subscriptions.ts'
 import { PublishSpan } from './tracing.ts'
-import { decodeUpdate, Interest, UPDATE_FORMAT, UpdateFlag } from './wire.ts'
+import { decodeUpdate, encodeWaits, Interest, UPDATE_FORMAT, UpdateFlag } from './wire.ts'
 
 const publishChecks: Checks<PublishOptions> = {
   signal: abortSignal,
@@ -78,7 +78,8 @@ export class Topics implements TopicsPort {
     return {
       name,
       publish: (body, options) => this.#publish(name, schema, body, options),
-      subscribe: (listener, options) => this.#subscribe(name, schema, listener as TopicListener, options),
+      subscribe: (listener, options) =>
+        droppableIf(isInterruption, () => this.#subscribe(name, schema, listener as TopicListener, options)),
     }
   }
 
@@ -92,13 +93,31 @@ export class Topics implements TopicsPort {
     return this.#routes.owed()
   }
 
+  /**
+   * Ends all subscriptions, for a member that is leaving. Listeners still get what has arrived or was published here, unless that would
+   * take more than half of `flushTimeoutMs`.
+   */
+  drain(flushTimeoutMs: number): void {
+    this.#subscriptions.drain(flushTimeoutMs / 2)
+    if (this.#validating.size === 0) this.#publisher.skipLocal()
+    else void Promise.all(this.#validating.values()).then(() => this.#publisher.skipLocal())
+  }
+
   stalled(): string[] {
     const stalled = Array.from(this.#subscriptions.busy).filter(({ isStalled }) => isStalled)
     return Array.from(new Set(stalled.map(({ topic }) => topic)))
   }
 
   get isFlushed(): boolean {
-    return this.#publisher.isIdle && this.#routes.isIdle && this.#validating.size === 0
+    return this.#publisher.isIdle && this.#validating.size === 0 && this.awaited().length === 0
+  }
+
+  awaited(): string[] {
+    return this.#routes.awaited()
+  }
+
+  get hasDiscarded(): boolean {
+    return this.#subscriptions.hasDiscarded
   }
 
   get hasUnread(): boolean {
@@ -116,6 +135,7 @@ export class Topics implements TopicsPort {
   #answer(member: string, bytes: Uint8Array): Uint8Array {
     const update = decodeUpdate(bytes)
     if (update === undefined) throw invalidArgument(`${member} sent a malformed update of its subscriptions`)
+    if (update.flags & UpdateFlag.wantsWaits) return encodeWaits(this.#routes.waits.localWaits())
     if (update.flags & UpdateFlag.wantsSnapshot) {
       this.#messaging.noteSender(member)
       this.#subscriptions.feeds.restart(member)
@@ -234,7 +254,7 @@ function hostOf(memberlist: Memberlist, messaging: Messaging, system: MessagingS
       memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && isLive(status) ? [name] : [])),
     isLive: (member) => isLive(memberlist.member(member)?.status),
     ask: (member, bytes, timeoutMs, done) => {
-      const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0), failed: done }
+      const caller = { answered: (reply: Body): void => done(reply.bytes[0] ?? 0, reply.bytes), failed: done }
       messaging.ask(member, undefined, { format: UPDATE_FORMAT, bytes }, { timeoutMs }, caller)
     },
     send: (member, frame, call) => messaging.sendTopicFrame(member, frame, call),
@@ -249,6 +269,10 @@ function assertValid(topic: string, validation: Validation<unknown> | undefined)
     )
 }
 
+/** An abort or a close is no mistake of the caller, so it must not end the process if nobody awaits the call. */
+const isInterruption = (error: unknown): boolean =>
+  error instanceof MessagingError && (error.code === 'CLOSED' || error.code === 'ABORTED')
+
 /** A rejection that does not end the process if nobody awaits it. */
 function failure(error: MessagingError): Promise<never> {
   const failed = Promise.reject(error)
@@ -259,7 +283,7 @@ function failure(error: MessagingError): Promise<never> {
 /** Mirrors a promise. Of its rejections, only mistakes of the caller count as unhandled. */
 function follow(promise: Promise<void>): Promise<void> {
   const result: Promise<void> = promise.catch((error: unknown) => {
-    if (error instanceof MessagingError && (error.code === 'CLOSED' || error.code === 'ABORTED')) droppable(result)
+    if (isInterruption(error)) droppable(result)
     throw error
   })
   return result

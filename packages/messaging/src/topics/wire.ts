@@ -138,6 +138,8 @@ export const UpdateFlag = {
   last: 4,
   /** The subscriber has received the previous reply, which reported a loss. */
   sawLoss: 8,
+  /** From a publisher, alone: it asks what the listeners of paused topics wait for. */
+  wantsWaits: 16,
 } as const
 
 /** Flags in the reply to an update. */
@@ -176,6 +178,19 @@ export function encodeUpdate(
   }
   bytes[0] = next === topics.length ? flags | UpdateFlag.last : flags
   return { bytes: bytes.subarray(0, at), next }
+}
+
+/** A listener of the paused topic `origin` waits in `publish` until `topic` is resumed. */
+export type Wait = readonly [origin: string, topic: string]
+
+/** Encodes as many waits as fit into one reply, as an update in which the names alternate. */
+export const encodeWaits = (waits: readonly Wait[]): Uint8Array =>
+  encodeUpdate(0, waits.flat(), 0, () => Interest.paused).bytes
+
+/** A release that does not know the request replies with flags alone, which is an empty list. Never throws. */
+export function decodeWaits(bytes: Uint8Array): Wait[] {
+  const names = decodeUpdate(bytes)?.changes ?? []
+  return names.flatMap(([topic], index): Wait[] => (index % 2 === 1 ? [[names[index - 1]![0], topic]] : []))
 }
 
 /** Returns `undefined` for a malformed or oversized update. Never throws. */

@@ -1,0 +1,138 @@
+/**
+ * Bounds the wait of retained calls (broadcasts, topic frames and retained notifications) for a member that acknowledges nothing. Otherwise
+ * each would wait for a connection to time out, and a sender that awaits its calls would send nothing to the healthy members meanwhile.
+ * Only the wait ends: the frames stay in the session, which decides what becomes of them.
+ */
+import { Fifo } from '@hearsay/runtime'
+import type { MessagingError } from '../errors.ts'
+import type { RetainedCall } from '../sessions/call.ts'
+import type { MessagingSystem } from '../system.ts'
+
+/** Silence of a member after which retained calls no longer wait for it. */
+const UNRESPONSIVE_MS = 3000
+/** Minimum delay of a check. If this process was paused, the acknowledgements may still be in its sockets. */
+const READ_SOCKETS_MS = 100
+
+export interface RetainedCallsHost {
+  readonly system: MessagingSystem
+  /** How long the member's connection has awaited an acknowledgement; `undefined` without a connection. */
+  overdueMs(member: string): number | undefined
+  /** Resolves immediately, or after pending I/O if local calls have kept the event loop busy. */
+  yieldIfBusy(): Promise<void>
+}
+
+/** The calls that wait for one member, oldest first. */
+class Recipient {
+  readonly calls = new Fifo<WatchedCall>()
+  isUnresponsive = false
+  disarm: (() => void) | undefined
+
+  dropSettled(): void {
+    while (this.calls.first?.isSettled) this.calls.shift()
+  }
+}
+
+class WatchedCall implements RetainedCall {
+  readonly isMessage: boolean
+  readonly count: number
+  readonly startedAtMs: number
+  isSettled = false
+  readonly #call: RetainedCall
+  readonly #recipient: Recipient
+  readonly #host: RetainedCallsHost
+
+  constructor(call: RetainedCall, recipient: Recipient, host: RetainedCallsHost) {
+    this.isMessage = call.isMessage ?? false
+    this.count = call.count ?? 1
+    this.startedAtMs = host.system.now()
+    this.#call = call
+    this.#recipient = recipient
+    this.#host = host
+  }
+
+  resolve(): void {
+    this.#recipient.isUnresponsive = false
+    if (this.#settle()) this.#call.resolve()
+  }
+
+  reject(error: MessagingError): void {
+    // A Go program has answered the dial.
+    if (error.code === 'NOT_SUPPORTED') this.#recipient.isUnresponsive = false
+    if (this.#settle()) this.#call.reject(error)
+    else this.#call.failedLater?.(error)
+  }
+
+  /** This may need no I/O, and a loop of such calls must not block the event loop. */
+  retained(): void {
+    if (this.#settle()) void this.#host.yieldIfBusy().then(() => this.#call.retained())
+  }
+
+  /** Returns false if the caller has its result already. */
+  #settle(): boolean {
+    if (this.isSettled) return false
+    this.isSettled = true
+    this.#recipient.dropSettled()
+    return true
+  }
+}
+
+export class RetainedCalls {
+  readonly #host: RetainedCallsHost
+  /** Has an entry only while a member has recent calls or is unresponsive. */
+  readonly #recipients = new Map<string, Recipient>()
+
+  constructor(host: RetainedCallsHost) {
+    this.#host = host
+  }
+
+  /** Returns the call to queue in the place of `call`. */
+  watch(member: string, call: RetainedCall): RetainedCall {
+    let recipient = this.#recipients.get(member)
+    if (recipient === undefined) {
+      recipient = new Recipient()
+      this.#recipients.set(member, recipient)
+    }
+    const watched = new WatchedCall(call, recipient, this.#host)
+    recipient.calls.push(watched)
+    recipient.isUnresponsive &&= (this.#host.overdueMs(member) ?? UNRESPONSIVE_MS) >= UNRESPONSIVE_MS
+    // mutant: wait-once
+    if (recipient.isUnresponsive) watched.retained()
+    else if (recipient.disarm === undefined)
+      this.#checkAfter(member, recipient, UNRESPONSIVE_MS - (this.#host.overdueMs(member) ?? 0))
+    return watched
+  }
+
+  /** A member has connected, joined or gone, so its earlier silence says nothing about the next call. */
+  reset(member: string): void {
+    const recipient = this.#recipients.get(member)
+    if (recipient?.disarm) recipient.isUnresponsive = false
+    else this.#recipients.delete(member)
+  }
+
+  close(): void {
+    for (const { disarm } of this.#recipients.values()) disarm?.()
+    this.#recipients.clear()
+  }
+
+  #checkAfter(member: string, recipient: Recipient, remainingMs: number): void {
+    const { system } = this.#host
+    const delayMs = Math.max(remainingMs, READ_SOCKETS_MS)
+    const dueAtMs = system.now() + delayMs
+    recipient.disarm = system.arm(delayMs, () => {
+      recipient.disarm = undefined
+      const wasPaused = remainingMs > 0 && system.now() - dueAtMs > READ_SOCKETS_MS
+      if (wasPaused) this.#checkAfter(member, recipient, 0)
+      else this.#check(member, recipient)
+    })
+  }
+
+  #check(member: string, recipient: Recipient): void {
+    const { calls } = recipient
+    if (calls.first === undefined) return void this.#recipients.delete(member)
+    // A member that applies backpressure still acknowledges keepalives, so its connection is never overdue.
+    const silentMs = this.#host.overdueMs(member) ?? this.#host.system.now() - calls.first.startedAtMs
+    if (silentMs < UNRESPONSIVE_MS) return this.#checkAfter(member, recipient, UNRESPONSIVE_MS - silentMs)
+    recipient.isUnresponsive = true
+    while (calls.length > 0) calls.first!.retained() // mutant: skip-unresponsive
+  }
+}

@@ -1,0 +1,32 @@
+/**
+ * The asynchronous context of topic listeners. It inherits nothing from whoever triggered the delivery. It holds only the listener's topic, so
+ * that `publish` can tell which topic it would block by waiting.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { type Detached, detachedWith } from '@hearsay/runtime/internal'
+
+/** Contexts that are kept for reuse, because creating one costs more than delivering a message. */
+const CACHED_CONTEXTS = 4096
+
+/** One for all nodes of the process, since each storage slows every promise before Node.js 24. */
+const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly topic: string }>()
+
+export class ListenerContexts {
+  readonly #byTopic = new Map<string, Detached>()
+
+  /** The topic whose listener, on this node, has led to the current call. */
+  get currentTopic(): string | undefined {
+    const store = storage.getStore()
+    return store?.owner === this ? store.topic : undefined
+  }
+
+  of(topic: string): Detached {
+    let context = this.#byTopic.get(topic)
+    if (context === undefined) {
+      if (this.#byTopic.size >= CACHED_CONTEXTS) this.#byTopic.clear()
+      context = detachedWith(storage, { owner: this, topic })
+      this.#byTopic.set(topic, context)
+    }
+    return context
+  }
+}

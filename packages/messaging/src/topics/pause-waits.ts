@@ -1,0 +1,146 @@
+/**
+ * The calls of `publish` that wait for a paused topic. Two kinds of pause would never end, so the members that pause a topic are polled:
+ *
+ * - The member has become unreachable. Its pauses are ignored until it responds again.
+ * - The caller is a listener, and the pause lasts until that listener finishes, directly or through other listeners and members. Each member
+ *   names what its listeners wait for, and a wait that closes a cycle is released.
+ */
+import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
+import { type Deferred, deferred } from '../deferred.ts'
+import { TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import { decodeWaits, UpdateFlag, type Wait } from './wire.ts'
+
+/** The delay of the first poll after a listener has begun to wait. It doubles up to {@link SLOWEST_POLL_MS}. */
+const FASTEST_POLL_MS = 2
+const SLOWEST_POLL_MS = 500
+/** The origin of a call that no listener has made. No topic has this name. */
+const NO_LISTENER = ''
+
+export interface Pauses {
+  isPaused(topic: string): boolean
+  isPausedHere(topic: string): boolean
+  /** The responsive members that pause any topic. */
+  pausingMembers(): readonly string[]
+  unresponsive(member: string): void
+}
+
+interface Waiter extends Deferred {
+  readonly disarm: () => void
+}
+
+export class PauseWaits {
+  readonly #host: TopicsHost
+  readonly #pauses: Pauses
+  /** By the paused topic, then by the topic whose listener waits. */
+  readonly #waiters = new Map<string, Map<string, Waiter>>()
+  /** For each topic that is paused here, the topics for which its listeners must not wait. */
+  readonly #cycles = new Map<string, Set<string>>()
+  readonly #remoteWaits = new Map<string, readonly Wait[]>()
+  /** Members with a poll in flight. */
+  readonly #polled = new Set<string>()
+  #pollDelayMs = SLOWEST_POLL_MS
+  #disarmPoll: (() => void) | undefined
+
+  constructor(host: TopicsHost, pauses: Pauses) {
+    this.#host = host
+    this.#pauses = pauses
+  }
+
+  /**
+   * Resolves when no subscriber pauses the topic. The wait is bounded, since the update that resumes it may never arrive.
+   *
+   * @param origin The topic whose listener is publishing.
+   */
+  resumed(topic: string, origin: string = NO_LISTENER): Promise<void> | undefined {
+    if (this.#cycles.get(origin)?.has(topic)) return undefined
+    const waiters = this.#waiters.get(topic) ?? new Map<string, Waiter>()
+    let waiter = waiters.get(origin)
+    if (waiter) return waiter.promise
+    waiter = { ...deferred(), disarm: this.#host.system.arm(CONSUMER_STALL_MS, () => this.#release(topic, origin)) }
+    this.#waiters.set(topic, waiters.set(origin, waiter))
+    this.#pollWithin(origin === NO_LISTENER ? SLOWEST_POLL_MS : FASTEST_POLL_MS)
+    return waiter.promise
+  }
+
+  /** A local or remote subscriber has changed its interest in a topic. */
+  changed(topic: string): void {
+    if (this.#cycles.has(topic) && !this.#pauses.isPausedHere(topic)) this.#cycles.delete(topic)
+    if (this.#waiters.has(topic) && !this.#pauses.isPaused(topic)) this.#releaseAll(topic)
+  }
+
+  /** What the listeners of the topics that are paused here wait for. */
+  localWaits(): Wait[] {
+    const waits: Wait[] = []
+    for (const [topic, waiters] of this.#waiters)
+      for (const origin of waiters.keys()) if (this.#pauses.isPausedHere(origin)) waits.push([origin, topic])
+    return waits
+  }
+
+  close(): void {
+    for (const topic of Array.from(this.#waiters.keys())) this.#releaseAll(topic)
+  }
+
+  #pollWithin(delayMs: number): void {
+    if (this.#disarmPoll && this.#pollDelayMs <= delayMs) return
+    this.#disarmPoll?.()
+    this.#pollDelayMs = delayMs
+    this.#disarmPoll = this.#host.system.arm(delayMs, () => {
+      this.#disarmPoll = undefined
+      this.#pollWithin(Math.min(2 * delayMs, SLOWEST_POLL_MS))
+      this.#breakCycles()
+      if (this.#waiters.size > 0) for (const member of this.#pauses.pausingMembers()) this.#poll(member)
+    })
+  }
+
+  #poll(member: string): void {
+    if (this.#polled.has(member)) return
+    this.#polled.add(member)
+    this.#host.ask(member, Uint8Array.of(UpdateFlag.wantsWaits), TOPIC_SYNC_MS, (reply, bytes) => {
+      this.#polled.delete(member)
+      if (typeof reply !== 'number') return this.#pauses.unresponsive(member) // mutant: ignore-silent-pause
+      if (this.#waiters.size === 0) return
+      this.#remoteWaits.set(member, decodeWaits(bytes!))
+      this.#breakCycles()
+    })
+  }
+
+  #breakCycles(): void {
+    const local = this.localWaits()
+    if (local.length === 0) return
+    const remote = this.#pauses.pausingMembers().flatMap((member) => this.#remoteWaits.get(member) ?? [])
+    const awaited = new Map<string, Set<string>>()
+    for (const [origin, topic] of local.concat(remote)) addTo(awaited, origin, topic)
+    for (const [origin, topic] of local) {
+      if (!leadsTo(awaited, topic, origin)) continue // mutant: break-cycle
+      addTo(this.#cycles, origin, topic)
+      this.#release(topic, origin)
+    }
+  }
+
+  #releaseAll(topic: string): void {
+    for (const origin of Array.from(this.#waiters.get(topic)!.keys())) this.#release(topic, origin)
+  }
+
+  #release(topic: string, origin: string): void {
+    const waiters = this.#waiters.get(topic)!
+    const { disarm, resolve } = waiters.get(origin)!
+    disarm()
+    resolve()
+    waiters.delete(origin)
+    if (waiters.size === 0) this.#waiters.delete(topic)
+    if (this.#waiters.size > 0) return
+    this.#disarmPoll?.()
+    this.#disarmPoll = undefined
+    this.#remoteWaits.clear()
+  }
+}
+
+function addTo(sets: Map<string, Set<string>>, key: string, value: string): void {
+  sets.set(key, (sets.get(key) ?? new Set<string>()).add(value))
+}
+
+function leadsTo(edges: ReadonlyMap<string, ReadonlySet<string>>, from: string, to: string): boolean {
+  const reached = new Set([from])
+  for (const topic of reached) for (const next of edges.get(topic) ?? []) reached.add(next)
+  return reached.has(to)
+}

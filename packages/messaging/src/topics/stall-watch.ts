@@ -1,0 +1,48 @@
+/** Finds the listeners that have not finished a call for a long time, with one timer for all subscriptions. */
+import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
+import type { MessagingSystem } from '../system.ts'
+
+/** Minimum interval between checks, each of which visits every busy subscription. */
+const CHECK_INTERVAL_MS = 250
+
+export interface Watched {
+  /** When the unfinished call of the listener or schema began. */
+  readonly runningSinceMs: number | undefined
+  readonly isStalled: boolean
+  stall(): void
+}
+
+export class StallWatch {
+  readonly #system: MessagingSystem
+  readonly #busy: ReadonlySet<Watched>
+  #disarm: (() => void) | undefined
+
+  constructor(system: MessagingSystem, busy: ReadonlySet<Watched>) {
+    this.#system = system
+    this.#busy = busy
+  }
+
+  callBegan(): void {
+    this.#disarm ??= this.#system.arm(CONSUMER_STALL_MS, () => this.#check())
+  }
+
+  close(): void {
+    this.#disarm?.()
+  }
+
+  #check(): void {
+    const nowMs = this.#system.now()
+    const stalled: Watched[] = []
+    let nextMs = Number.POSITIVE_INFINITY
+    for (const each of this.#busy) {
+      if (each.runningSinceMs === undefined || each.isStalled) continue
+      const remainingMs = each.runningSinceMs + CONSUMER_STALL_MS - nowMs
+      if (remainingMs > 0) nextMs = Math.min(nextMs, remainingMs)
+      else stalled.push(each)
+    }
+    this.#disarm = Number.isFinite(nextMs)
+      ? this.#system.arm(Math.max(nextMs, CHECK_INTERVAL_MS), () => this.#check())
+      : undefined
+    for (const each of stalled) each.stall() // mutant: report-stall
+  }
+}

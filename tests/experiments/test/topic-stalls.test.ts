@@ -1,0 +1,191 @@
+// Goal: no call of topics waits longer than documented, and no wait ends with a silent loss. Method: whole nodes on virtual time.
+import { describe, expect, it } from 'vitest'
+import { type Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+
+const kilobytes = (count: number) => new Uint8Array(count * 1024)
+const now = ({ process }: Member) => process.options.system.now()
+const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))
+const codes = ({ node }: Member) => node.problems().map(({ code }) => code)
+
+/** Makes a call every 50 ms, each after the last has resolved. Returns the durations of those that took over 200 ms. */
+async function slowCalls(cluster: Cluster, caller: Member, count: number, call: (number: number) => Promise<unknown>) {
+  const durations: number[] = []
+  for (const number of upTo(count)) {
+    const startMs = now(caller)
+    await cluster.finish(call(number))
+    durations.push(now(caller) - startMs)
+    await cluster.wait(50)
+  }
+  return durations.filter((ms) => ms > 200)
+}
+
+describe.each(['paused', 'cut off'])('a member that is %s', (how) => {
+  function disconnect(cluster: Cluster, member: Member, others: Member[]) {
+    if (how === 'paused') return member.process.pause(25_000)
+    cluster.isolate(member, others)
+    cluster.world.schedule(25_000, () => cluster.network.heal())
+  }
+
+  it.each(['publish', 'broadcast', 'notify'] as const)('delays %s by 3 s, once, and catches up', async (kind) => {
+    const { cluster, a, b, c } = await trio()
+    const heard = [await cluster.listen(b, 'news'), await cluster.listen(c, 'news')]
+    for (const [index, { node }] of [b, c].entries()) {
+      node.on('message', ({ data }) => heard[index]!.push(data))
+      node.handle('news', (body) => void heard[index]!.push(body))
+    }
+    const call = {
+      publish: (body: number) => a.node.topic('news').publish(body),
+      broadcast: (body: number) => a.node.broadcast(body, { to: 'all' }),
+      notify: (body: number) => Promise.all(['b', 'c'].map((to) => a.node.notify(to, 'news', body, { retain: true }))),
+    }[kind]
+    await cluster.finish<unknown>(call(-1))
+    disconnect(cluster, c, [a, b])
+    const slow = await slowCalls(cluster, a, 200, call)
+    expect(slow.map((ms) => Math.round(ms / 1000))).toEqual([3])
+    expect(heard[0]).toEqual([-1, ...upTo(200)])
+    await cluster.wait(60_000)
+    expect(heard[1]).toEqual([-1, ...upTo(200)])
+    await cluster.finish<unknown>(call(200))
+    expect(heard[1]!.at(-1)).toBe(200)
+  })
+
+  it('after it has paused a topic delays publish by about 3 s, once', async () => {
+    const { cluster, a, b, c } = await trio()
+    await cluster.finish(c.node.topic('news').subscribe(() => new Promise(() => {})))
+    for (const _ of upTo(2)) await cluster.publish(a, 'news', kilobytes(600))
+    void a.node.topic('news').publish(kilobytes(600))
+    await cluster.wait(100)
+    cluster.world.schedule(100, () => disconnect(cluster, c, [a, b]))
+    const slow = await slowCalls(cluster, a, 50, (number) => a.node.topic('news').publish(number))
+    expect(slow.length).toBe(1)
+    expect(slow[0]).toBeLessThan(3700)
+  })
+})
+
+describe('a job that publishes its first message and leaves while a subscriber is paused', () => {
+  async function run(pauseAfterMs: number, pauseMs: number, timeoutMs?: number) {
+    const { cluster, a, b } = await trio()
+    await cluster.finish(Promise.all(upTo(10_000).map((id) => b.node.topic(`user/${id}`).subscribe(() => {}))))
+    const heard = await cluster.listen(b, 'news')
+    const job = await cluster.start('job', a)
+    await cluster.wait(2000)
+    cluster.world.schedule(pauseAfterMs, () => b.process.pause(pauseMs))
+    await cluster.publish(job, 'news', 'only', 3600)
+    await cluster.finish(job.node.leave(timeoutMs === undefined ? {} : { timeoutMs }))
+    const heardAtLeave = [...heard]
+    job.process.crash()
+    await cluster.wait(60_000)
+    return { heard, heardAtLeave, warnings: job.warnings }
+  }
+
+  it.each([0, 2, 4])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
+    expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], warnings: [] })
+  })
+
+  it.each([0, 2, 4])(
+    'causes a gap and a warning if it cannot wait for one that begins after %i ms',
+    async (afterMs) => {
+      const { heard, warnings } = await run(afterMs, 4500, 200)
+      expect([new Set(heard), warnings]).toEqual([new Set(['gap of job']), ['HEARSAY_LEAVE_CUT_SHORT']])
+    },
+  )
+})
+
+describe('listeners that await publish after a burst', () => {
+  /** Each stage is a member, the topic that it subscribes to, and the topic to which it publishes. */
+  it.each([
+    ['their own topic', ['a x x']],
+    ['their own topic, on two members', ['a x x', 'b x x']],
+    ['a cycle of two topics', ['a x y', 'a y x']],
+    ['a cycle of two members', ['a x y', 'b y x']],
+    ['a cycle of three members', ['a x y', 'b y z', 'c z x']],
+  ])('do not stall on %s', async (_, stages) => {
+    const { cluster, ...members } = await trio()
+    const parsed = stages.map((stage) => stage.split(' ') as ['a', string, string])
+    const counts = stages.map(() => 0)
+    for (const [index, [name, from, to]] of parsed.entries()) {
+      const { node } = members[name]
+      const listener = async ({ isEcho }: { isEcho: boolean }) => {
+        await sleep(cluster, 1)
+        if (isEcho) counts[index]!++
+        else await node.topic(to).publish({ isEcho: true, padding: kilobytes(20) })
+      }
+      await cluster.finish(node.topic<{ isEcho: boolean }>(from).subscribe(listener))
+    }
+    const topics = new Set(parsed.map(([, from]) => from))
+    for (const topic of topics)
+      for (const _ of upTo(150)) void members.c.node.topic(topic).publish({ isEcho: false, padding: kilobytes(20) })
+    await cluster.wait(3000)
+    expect(counts).toEqual(stages.map(() => (150 * stages.length) / topics.size))
+  })
+
+  it('still pass backpressure along a chain that is no cycle', async () => {
+    const { cluster, a, b, c } = await trio()
+    let open = () => {}
+    const gate = new Promise<void>((resolve) => (open = resolve))
+    let [published, received] = [0, 0]
+    await cluster.finish(a.node.topic('x').subscribe((body) => a.node.topic('y').publish(body)))
+    await cluster.finish(b.node.topic('y').subscribe((body) => b.node.topic('z').publish(body)))
+    await cluster.finish(c.node.topic('z').subscribe(() => gate.then(() => received++)))
+    const publishAll = async () => {
+      for (; published < 100; published++) await a.node.topic('x').publish(kilobytes(100))
+    }
+    const done = publishAll()
+    await cluster.wait(20_000)
+    expect(published).toBeLessThan(45)
+    open()
+    await cluster.finish(done, 2000)
+    await cluster.wait(1000)
+    expect(received).toBe(100)
+  })
+})
+
+describe('leave() with listeners that take 200 ms', () => {
+  async function leaveDuring(topicCount: number, messageCount: number) {
+    const { cluster, a, b } = await trio()
+    const calls = { started: 0, finished: 0, gaps: 0 }
+    const listener = async () => {
+      calls.started++
+      await sleep(cluster, 200)
+      calls.finished++
+    }
+    for (const id of upTo(topicCount))
+      await cluster.finish(b.node.topic(`t${id}`).subscribe(listener, { onGap: () => calls.gaps++ }))
+    for (const number of upTo(messageCount))
+      cluster.world.schedule(10 * number, () => void a.node.topic(`t${number % topicCount}`).publish(number))
+    await cluster.wait(1005)
+    const startMs = now(b)
+    await cluster.finish(b.node.leave())
+    return { ...calls, tookMs: now(b) - startMs, warnings: b.warnings }
+  }
+
+  it('takes under a second at 100 messages a second, and finishes those that have arrived', async () => {
+    const { tookMs, ...rest } = await leaveDuring(25, 1500)
+    expect(rest).toEqual({ started: 101, finished: 101, gaps: 0, warnings: [] })
+    expect(tookMs).toBeLessThan(1000)
+  })
+
+  it('finishes a short backlog', async () => {
+    expect(await leaveDuring(1, 15)).toMatchObject({ finished: 15, gaps: 0, warnings: [] })
+  })
+
+  it('takes under a second if the backlog is too long to finish, and reports the loss', async () => {
+    const { tookMs, started, ...rest } = await leaveDuring(1, 1500)
+    expect(rest).toEqual({ finished: started, gaps: 1, warnings: ['HEARSAY_LEAVE_CUT_SHORT'] })
+    expect(tookMs).toBeLessThan(1000)
+  })
+})
+
+it('a listener that hangs on a quiet topic is a problem from 30 s on, until it finishes', async () => {
+  const { cluster, a, b } = await trio()
+  await cluster.finish(b.node.topic<number>('news').subscribe((ms) => sleep(cluster, ms)))
+  await cluster.publish(a, 'news', 10_000)
+  await cluster.wait(20_000)
+  await cluster.publish(a, 'news', 40_000)
+  await cluster.wait(29_000)
+  expect([codes(b), b.warnings]).toEqual([[], []])
+  await cluster.wait(1500)
+  expect([codes(b), b.warnings]).toEqual([['HEARSAY_CONSUMER_STALLED'], ['HEARSAY_CONSUMER_STALLED']])
+  await cluster.wait(10_000)
+  expect(codes(b)).toEqual([])
+})
