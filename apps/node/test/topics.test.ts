@@ -1,6 +1,7 @@
 // Goal: the calls of topics, their limits and their errors. Delivery under faults is tested on virtual time, in tests/experiments.
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { setImmediate } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { assert, describe, expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { defineTopic, type HearsayNode, memoryNetwork, type TopicContext } from '../src/index.ts'
 import { cluster, soon, start } from './nodes.ts'
@@ -72,6 +73,51 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     await Promise.all(upTo(20_000).map((number) => a.topic(number % 2 ? 'odd' : 'even').publish(number)))
     await soon(() => expect([odd.length, echoes.length]).toEqual([10_000, 10_000]))
     expect([odd, echoes]).toEqual([upTo(10_000).map((n) => 2 * n + 1), upTo(10_000).map((n) => 2 * n)])
+  })
+
+  it.each(['synchronous', 'asynchronous'])('with 3,000 %s listeners gets 100 kB without a gap', async (kind) => {
+    const [a, b] = await nodes()
+    const text = 'x'.repeat(100_000)
+    const bodies: { text: string }[] = []
+    const listener = (body: { text: string }) => bodies.push(body) && (kind === 'asynchronous' ? setImmediate() : 0)
+    const news = b.topic<{ text: string }>('news')
+    await Promise.all(upTo(3000).map(() => news.subscribe(listener)))
+    // The second message waits in every queue of an asynchronous listener.
+    await Promise.all([text, text].map((text) => a.topic('news').publish({ text })))
+    await soon(() => expect(bodies.length).toBe(6000))
+    expect(b.metrics().messaging.topicGaps).toBe(0)
+    const { heapUsed, external } = process.memoryUsage()
+    expect(heapUsed + external).toBeLessThan(bodies.length * text.length * 0.75)
+  })
+
+  it('gets a large body that another listener has changed as it was published', async () => {
+    const [a, b] = await nodes()
+    const make = () => ({ text: 'x'.repeat(5000), list: [{ at: new Date(5) }], bytes: Uint8Array.of(1) })
+    await b.topic<ReturnType<typeof make>>('news').subscribe((body) => {
+      body.text = ''
+      body.list[0]!.at.setTime(0)
+      body.list.pop()
+      body.bytes.fill(7)
+    })
+    const heard = await listen(b, 'news')
+    await a.topic('news').publish(make())
+    await soon(() => expect(heard).toStrictEqual([make()]))
+  })
+
+  it("runs its schema and listener in nobody's context, also after a listener has entered one", async () => {
+    const [a, b] = await nodes()
+    const tenants = new AsyncLocalStorage<string>()
+    const seen: unknown[] = []
+    const note = () => seen.push(tenants.getStore()) > 0
+    const listener = (number: number) => {
+      note()
+      tenants.enterWith('listener')
+      return number % 2 ? setImmediate() : undefined
+    }
+    const news = b.topic(defineTopic('news', { body: z.number().refine(note) }))
+    await tenants.run('subscriber', () => news.subscribe(listener))
+    await Promise.all(upTo(50).map((number) => tenants.run(`tenant ${number}`, () => a.topic('news').publish(number))))
+    await soon(() => expect(seen).toEqual(upTo(100).map(() => undefined)))
   })
 
   it('gets nothing after unsubscribing, not even the rest of a batch', async () => {
@@ -206,6 +252,42 @@ describe('errors', () => {
     abort.abort()
     expect(await Promise.all([...during, ...calls()])).toEqual(upTo(4).map(() => code('ABORTED')))
     expect(a.metrics().messaging.subscriptions).toBe(0)
+  })
+
+  it('calls that nobody awaits cause no unhandled rejection through an abort, a close or a schema', async () => {
+    const { a } = await pair()
+    const unhandled: unknown[] = []
+    const note = (error: unknown) => unhandled.push(error)
+    process.on('unhandledRejection', note)
+    onTestFinished(() => void process.off('unhandledRejection', note))
+    const withSchema = (validate: (value: unknown) => Promise<never>) =>
+      a.topic(defineTopic('checked', { body: { '~standard': { version: 1, vendor: 'test', validate } } }))
+    const topics = [
+      a.topic('news'),
+      withSchema(() => Promise.reject(new Error('rejected'))),
+      withSchema(() => assert.fail('thrown')),
+      withSchema(() => new Promise(() => {})),
+    ]
+    const calls: Promise<unknown>[] = []
+    const callAll = (signal?: AbortSignal) =>
+      calls.push(...topics.flatMap((topic) => [topic.subscribe(() => {}, { signal }), topic.publish(1, { signal })]))
+    const abort = new AbortController()
+    callAll(abort.signal)
+    abort.abort()
+    callAll(abort.signal)
+    callAll()
+    await a.close()
+    callAll()
+    await setImmediate()
+    expect(unhandled).toEqual([])
+    const outcomes = await Promise.allSettled(calls)
+    expect(outcomes.filter(({ status }) => status === 'rejected').length).toBeGreaterThanOrEqual(27)
+  })
+
+  it('a topic in the place of the key of published state', async () => {
+    const [a] = await cluster('a')
+    for (const topic of [defineTopic('news'), a!.topic('news')])
+      await expect(a!.publish(topic as never, 1)).rejects.toThrow('node.topic(topic).publish(body)')
   })
 
   it('a node that closes during or before a call', async () => {

@@ -8,6 +8,7 @@ import { droppable, EventStream } from '@hearsay/runtime'
 import { type Clock, pause, watchClockJumps } from '@hearsay/runtime/internal'
 import { type KvClient, prefixed } from './clients.ts'
 import { storedKey } from './edits.ts'
+import { KvError } from './errors.ts'
 import type { KvChange } from './events.ts'
 import type { KvStore } from './kv-store.ts'
 import { PUBLISHED_PREFIX } from './replication/reserves.ts'
@@ -86,6 +87,11 @@ export class PublishedState {
   }
 
   async #publish(key: string, value: PlainValue): Promise<void> {
+    if (isTopic(key))
+      throw new KvError(
+        'KEY_EMPTY',
+        "publish() sets this member's state under a string key, and cannot send to a topic. Use node.topic(topic).publish(body).",
+      )
     const former = this.#own.get(key)
     const next = { value }
     this.#own.set(key, next)
@@ -261,3 +267,6 @@ export class PublishedState {
       .join('\n')
   }
 }
+
+/** Whether a key is the result of `defineTopic()` or `node.topic()`. */
+const isTopic = (key: unknown): boolean => Object(key).kind === 'topic' || typeof Object(key).subscribe === 'function'

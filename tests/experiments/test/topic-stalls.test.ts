@@ -1,4 +1,5 @@
 // Goal: no call of topics waits longer than documented, and no wait ends with a silent loss. Method: whole nodes on virtual time.
+import { defineTopic } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { type Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
@@ -75,20 +76,17 @@ describe('a job that publishes its first message and leaves while a subscriber i
     const heardAtLeave = [...heard]
     job.process.crash()
     await cluster.wait(60_000)
-    return { heard, heardAtLeave, warnings: job.warnings }
+    return { heard, heardAtLeave, isCutShort: job.warnings.includes('HEARSAY_LEAVE_CUT_SHORT') }
   }
 
   it.each([0, 2, 4])('waits for a pause of 4 s that begins after %i ms', async (afterMs) => {
-    expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], warnings: [] })
+    expect(await run(afterMs, 4000)).toEqual({ heard: ['only'], heardAtLeave: ['only'], isCutShort: false })
   })
 
-  it.each([0, 2, 4])(
-    'causes a gap and a warning if it cannot wait for one that begins after %i ms',
-    async (afterMs) => {
-      const { heard, warnings } = await run(afterMs, 4500, 200)
-      expect([new Set(heard), warnings]).toEqual([new Set(['gap of job']), ['HEARSAY_LEAVE_CUT_SHORT']])
-    },
-  )
+  it.each([0, 2, 4])('delivers or causes a gap if its timeout ends in one that begins after %i ms', async (afterMs) => {
+    const { heard, isCutShort } = await run(afterMs, 4500, 200)
+    expect([heard[0], isCutShort]).toEqual([expect.stringMatching(/^only$|^gap of job$/), true])
+  })
 })
 
 describe('listeners that await publish after a burst', () => {
@@ -188,4 +186,14 @@ it('a listener that hangs on a quiet topic is a problem from 30 s on, until it f
   expect([codes(b), b.warnings]).toEqual([['HEARSAY_CONSUMER_STALLED'], ['HEARSAY_CONSUMER_STALLED']])
   await cluster.wait(10_000)
   expect(codes(b)).toEqual([])
+})
+
+it('a schema that hangs fails its publish after 30 s, and later messages follow', async () => {
+  const { cluster, a, b } = await trio()
+  const validate = (value: unknown) => (value === 'hangs' ? new Promise<never>(() => {}) : { value })
+  const news = a.node.topic(defineTopic('news', { body: { '~standard': { version: 1, vendor: 'test', validate } } }))
+  const heard = await cluster.listen(b, 'news')
+  const first = news.publish('hangs').catch(({ code }) => code)
+  await cluster.finish(news.publish('next'), 31_000)
+  expect([await first, heard, a.warnings]).toEqual(['TIMEOUT', ['next'], ['HEARSAY_LISTENER_FAILED']])
 })

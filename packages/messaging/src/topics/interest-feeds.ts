@@ -42,6 +42,8 @@ class Feed {
   confirmed = 0
   failures = 0
   sawLoss = false
+  /** The member has asked for a snapshot, and holds its messages until it has all of it. */
+  isAwaited = false
   /** Cancels the retry, or the expiry of a dead member. */
   disarm: (() => void) | undefined
 
@@ -95,6 +97,18 @@ export class InterestFeeds {
     this.#schedule()
   }
 
+  /** A publisher has asked for a snapshot. */
+  requested(member: string): void {
+    this.restart(member)
+    this.#feeds.get(member)!.isAwaited = true
+  }
+
+  /** A member sent messages, so it has the snapshot, even if its reply has timed out here. */
+  delivered(member: string): void {
+    const feed = this.#feeds.get(member)
+    if (feed?.isAwaited) feed.isAwaited = false
+  }
+
   /** A member sent messages that nobody here subscribes to. It may still have the topics of an earlier process of this name. */
   unwanted(member: string): void {
     if (!this.#feeds.has(member)) this.restart(member)
@@ -118,8 +132,11 @@ export class InterestFeeds {
     if (feed === undefined) return
     feed.disarm?.()
     this.#feeds.delete(member)
+    // mutant: gap-for-held
+    if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
     // It can no longer say whether it published to the topics that it never confirmed.
-    if (feed.state === 'active' && feed.failures > 0) this.#topics.missed(member, feed.confirmed, this.#established)
+    else if (feed.state === 'active' && feed.failures > 0)
+      this.#topics.missed(member, feed.confirmed, this.#established)
     this.#settle()
   }
 
@@ -187,11 +204,13 @@ export class InterestFeeds {
     feed.failures = 0
     const isCurrent = feed.round === round
     if (reply & (ReplyFlag.notPublishing | ReplyFlag.needsSnapshot)) {
+      if (isCurrent && reply & ReplyFlag.notPublishing) feed.isAwaited = false
       if (isCurrent) this.#reset(feed, reply & ReplyFlag.notPublishing ? 'idle' : 'active')
       return
     }
     if (round.next < round.topics.length) return
     if (isCurrent) feed.round = undefined
+    if (isCurrent) feed.isAwaited = false
     const { member, confirmed } = feed
     feed.confirmed = round.version
     feed.sawLoss = (reply & ReplyFlag.hasLost) !== 0

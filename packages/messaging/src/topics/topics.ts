@@ -1,10 +1,11 @@
 /** Publish/subscribe for one node: checks the calls of the application, and connects the parts to messaging and membership. */
 import type { MemberEvent, Memberlist } from '@hearsay/membership'
-import { droppable, droppableIf, shown, whenAborted } from '@hearsay/runtime'
+import { droppable, shown, whenAborted } from '@hearsay/runtime'
 import {
   abortSignal,
   assertOptions,
   type Checks,
+  cancellable,
   isThenable,
   must,
   type StandardSchema,
@@ -31,6 +32,7 @@ import {
   type TopicListener,
 } from './definition.ts'
 import type { TopicsHost } from './host.ts'
+import { PendingValidations } from './pending-validations.ts'
 import { Publisher } from './publisher.ts'
 import { Routes } from './routes.ts'
 import type { TopicReports } from './subscriber.ts'
@@ -54,11 +56,15 @@ export class Topics implements TopicsPort {
   readonly #publisher: Publisher
   /** For each topic, the last message that waits for an asynchronous schema. Later ones queue behind it, to keep their order. */
   readonly #validating = new Map<string, Promise<unknown>>()
+  readonly #pendingValidations: PendingValidations
+  readonly #reports: TopicReports
   #closed: MessagingError | undefined
 
   constructor(memberlist: Memberlist, messaging: Messaging, system: MessagingSystem, reports: TopicReports) {
     const host = hostOf(memberlist, messaging, system, messaging.attachTopics(this))
     this.#messaging = messaging
+    this.#reports = reports
+    this.#pendingValidations = new PendingValidations(system)
     this.#subscriptions = new Subscriptions(host, reports, (topic) => this.#routes.changed(topic))
     this.#routes = new Routes(host, (topic) => this.#subscriptions.interestIn(topic) === Interest.paused)
     this.#publisher = new Publisher(host, this.#routes, this.#subscriptions)
@@ -79,7 +85,7 @@ export class Topics implements TopicsPort {
       name,
       publish: (body, options) => this.#publish(name, schema, body, options),
       subscribe: (listener, options) =>
-        droppableIf(isInterruption, () => this.#subscribe(name, schema, listener as TopicListener, options)),
+        cancellable(undefined, () => this.#subscribe(name, schema, listener as TopicListener, options)),
     }
   }
 
@@ -138,7 +144,7 @@ export class Topics implements TopicsPort {
     if (update.flags & UpdateFlag.wantsWaits) return encodeWaits(this.#routes.waits.localWaits())
     if (update.flags & UpdateFlag.wantsSnapshot) {
       this.#messaging.noteSender(member)
-      this.#subscriptions.feeds.restart(member)
+      this.#subscriptions.feeds.requested(member)
       return Uint8Array.of(0)
     }
     this.#publisher.flush()
@@ -147,6 +153,7 @@ export class Topics implements TopicsPort {
 
   close(error: MessagingError): void {
     this.#closed = error
+    this.#pendingValidations.close(error)
     this.#publisher.close(error)
     this.#routes.close()
     this.#subscriptions.close()
@@ -157,8 +164,9 @@ export class Topics implements TopicsPort {
       if (options !== undefined) assertOptions(options, publishChecks, invalidArgument)
       const signal = options?.signal
       if (signal?.aborted) return failure(abortedBy(signal))
+      if (schema && this.#closed) return failure(this.#closed)
       const headers = options?.headers && encodeHeaders(options.headers)
-      const validation = schema && validate(schema, body)
+      const validation = schema && this.#validate(topic, schema, body)
       const isAsync = isThenable(validation)
       // Encoding may throw before the validation is awaited.
       if (isAsync) droppable(validation)
@@ -175,10 +183,29 @@ export class Topics implements TopicsPort {
         ? this.#sendLater(topic, encoded, traced ?? headers, validation)
         : this.#send(topic, encoded, traced ?? headers)
       const result = signal ? abortable(sent, signal) : sent
-      return span ? span.endWith(result) : result
+      const returned = span ? span.endWith(result) : result
+      if (isAsync) validation.catch((error) => this.#schemaFailed(error, returned))
+      return returned
     } catch (mistake) {
       return Promise.reject(mistake)
     }
+  }
+
+  /** A schema that throws is treated as one that rejects. */
+  #validate(topic: string, schema: StandardSchema, body: unknown): Validation<unknown> | Promise<Validation<unknown>> {
+    try {
+      const validation = validate(schema, body)
+      if (!isThenable(validation)) return validation
+      return this.#pendingValidations.bounded(topic, validation)
+    } catch (error) {
+      return Promise.reject(error)
+    }
+  }
+
+  /** The failure of a schema, such as one whose database is down, is no mistake of the caller. It is logged, since nobody may await the call. */
+  #schemaFailed(error: unknown, call: Promise<void>): void {
+    droppable(call)
+    if (error !== this.#closed) this.#reports.listenerFailed(error)
   }
 
   #send(topic: string, body: Body, headers: Uint8Array | undefined): Promise<void> {
@@ -269,10 +296,6 @@ function assertValid(topic: string, validation: Validation<unknown> | undefined)
     )
 }
 
-/** An abort or a close is no mistake of the caller, so it must not end the process if nobody awaits the call. */
-const isInterruption = (error: unknown): boolean =>
-  error instanceof MessagingError && (error.code === 'CLOSED' || error.code === 'ABORTED')
-
 /** A rejection that does not end the process if nobody awaits it. */
 function failure(error: MessagingError): Promise<never> {
   const failed = Promise.reject(error)
@@ -280,14 +303,8 @@ function failure(error: MessagingError): Promise<never> {
   return failed
 }
 
-/** Mirrors a promise. Of its rejections, only mistakes of the caller count as unhandled. */
-function follow(promise: Promise<void>): Promise<void> {
-  const result: Promise<void> = promise.catch((error: unknown) => {
-    if (isInterruption(error)) droppable(result)
-    throw error
-  })
-  return result
-}
+/** Mirrors a promise. An abort or a close does not count as an unhandled rejection. */
+const follow = (promise: Promise<void>): Promise<void> => cancellable(undefined, () => promise)
 
 function abortable(promise: Promise<void>, signal: AbortSignal): Promise<void> {
   return follow(

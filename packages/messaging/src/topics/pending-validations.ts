@@ -1,0 +1,44 @@
+/** Bounds the wait for the asynchronous schema of a published message, behind which all later messages of its topic queue. */
+import { shown } from '@hearsay/runtime'
+import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
+import { MessagingError } from '../errors.ts'
+import type { MessagingSystem } from '../system.ts'
+
+export class PendingValidations {
+  readonly #system: MessagingSystem
+  readonly #rejects = new Set<(error: MessagingError) => void>()
+
+  constructor(system: MessagingSystem) {
+    this.#system = system
+  }
+
+  /** Mirrors a validation, or rejects with TIMEOUT or the error of {@link close}. */
+  bounded<T>(topic: string, validation: PromiseLike<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        disarm()
+        this.#rejects.delete(fail)
+      }
+      const fail = (error: unknown): void => {
+        end()
+        reject(error)
+      }
+      const disarm = this.#system.arm(CONSUMER_STALL_MS, () => fail(timeout(topic)))
+      this.#rejects.add(fail)
+      validation.then((result) => {
+        end()
+        resolve(result)
+      }, fail)
+    })
+  }
+
+  close(error: MessagingError): void {
+    for (const reject of this.#rejects) reject(error)
+  }
+}
+
+const timeout = (topic: string): MessagingError =>
+  new MessagingError(
+    'TIMEOUT',
+    `the schema of the topic ${shown(topic)} has not finished for 30 s, so the message was not published. Find what it is waiting for.`,
+  )
