@@ -10,6 +10,7 @@ import { IncarnationKeeper } from './incarnation.ts'
 import { CarriedPackets, type CarryingMember, type PacketCarrier, type PacketEndpoint } from './io/carried-packets.ts'
 import { type ConnectionHandler, Connections, type MemberConnection } from './io/connections.ts'
 import { MembershipDriver } from './io/driver.ts'
+import { LinkHints, type LinkMonitor } from './io/link-hints.ts'
 import { Network } from './io/network.ts'
 import { Counters, type MemberlistMetrics } from './metrics.ts'
 import { checkOptions, type MemberlistInit, type MemberlistSettings } from './options.ts'
@@ -360,6 +361,11 @@ export class Memberlist {
   /** Starts accepting persistent streams from other members. */
   acceptConnections(handler: ConnectionHandler): void {
     this.#connections.accept(handler)
+  }
+
+  /** Passes signs of broken links to `monitor`, and its findings to observers. Failure detection is not affected. */
+  monitorLinks(monitor: LinkMonitor): void {
+    this.#network.links = new LinkHints(monitor)
   }
 
   /**

@@ -208,6 +208,8 @@ export interface PushPull {
   readonly membersOnly?: boolean
   /** The sender's clock, in whole Unix seconds. Other implementations neither send nor read it. */
   readonly clock?: number
+  /** In a reply to an observer, the members that the sender cannot connect to directly. Other implementations ignore it. */
+  readonly brokenLinks?: readonly string[]
 }
 
 /** Stands in front of the entries of a push/pull. */
@@ -219,17 +221,21 @@ export interface PushPullHeader {
   readonly clock: number
   /** Our own field, not memberlist's: 1 for {@link PushPull.membersOnly}, otherwise 0. */
   readonly withoutUserState: number
+  /** Our own field, not memberlist's: {@link PushPull.brokenLinks}, one name a line. */
+  readonly brokenLinks: string
 }
 
 export const pushPullHeader = bodyCodec(
   [
+    { key: 'BrokenLinks', type: 'text', property: 'brokenLinks', omitEmpty: true },
     { key: 'Join', type: 'bool', property: 'join' },
     { key: 'Nodes', type: 'int', property: 'nodeCount' },
     { key: 'UserStateLen', type: 'int', property: 'userStateBytes' },
     { key: 'WallClock', type: 'uint32', property: 'clock', omitEmpty: true },
     { key: 'WithoutUserState', type: 'uint8', property: 'withoutUserState', omitEmpty: true },
   ],
-  (join, nodeCount, userStateBytes, clock, withoutUserState): PushPullHeader => ({
+  (brokenLinks, join, nodeCount, userStateBytes, clock, withoutUserState): PushPullHeader => ({
+    brokenLinks,
     join,
     nodeCount,
     userStateBytes,

@@ -116,10 +116,13 @@ function framed<Body extends object>(
   return writer.finish()
 }
 
-/** At least the bytes in front of the entries. */
+/** Broken links that are read from a push/pull. Further ones are ignored. */
+const MAX_BROKEN_LINKS = 64
+
+/** At least the bytes in front of the entries, without broken links. */
 const HEADER_BYTES = 96
 
-function encodePushPull({ join, nodes, userState, membersOnly, clock = 0 }: PushPull): Uint8Array {
+function encodePushPull({ join, nodes, userState, membersOnly, clock = 0, brokenLinks = [] }: PushPull): Uint8Array {
   const { bytes } = PackedStates.of(nodes)
   const writer = new ByteWriter(HEADER_BYTES + bytes.length + userState.length)
   writer.u8(MessageType.pushPull)
@@ -129,6 +132,7 @@ function encodePushPull({ join, nodes, userState, membersOnly, clock = 0 }: Push
     userStateBytes: userState.length,
     clock,
     withoutUserState: Number(membersOnly === true),
+    brokenLinks: brokenLinks.join('\n'),
   })
   writer.bytes(bytes)
   writer.bytes(userState)
@@ -272,6 +276,7 @@ class MessageReader {
       userState: reader.take(userStateBytes),
       ...(header.clock > 0 && { clock: header.clock }),
       ...(header.withoutUserState > 0 && { membersOnly: true }),
+      ...(header.brokenLinks !== '' && { brokenLinks: header.brokenLinks.split('\n', MAX_BROKEN_LINKS) }),
     }
     return { kind: 'message', message }
   }

@@ -149,6 +149,7 @@ export const messageItems = (): Item[] =>
       userStateBytes: 70_000,
       clock: 0,
       withoutUserState: 0,
+      brokenLinks: '',
     }),
     ...[0, 64, 512].map((metaBytes) =>
       streamPair(`node-state-${metaBytes}`, MessageType.pushPull, bodies.nodeState, state(metaBytes)),

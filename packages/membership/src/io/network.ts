@@ -25,6 +25,7 @@ import type { Input } from '../protocol/inputs-effects.ts'
 import { hostOf } from '../protocol/members.ts'
 import type { CarriedPackets } from './carried-packets.ts'
 import { LargePackets, PROMPT_LIMITS, type ReadPacket, type Refusal } from './large-packets.ts'
+import type { LinkHints } from './link-hints.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { type EffectOf, Streams } from './streams.ts'
 
@@ -64,6 +65,7 @@ export class Network implements TransportHandler {
   takeOver: ((opening: Opening) => StreamHandler | undefined) | undefined
   /** Is offered each packet before the transport. */
   carried: CarriedPackets | undefined
+  links: LinkHints | undefined
   /** Bytes that arrived since the start. Only changed here. */
   receivedBytes = 0
   readonly #promptLimits: PacketLimits
@@ -110,6 +112,7 @@ export class Network implements TransportHandler {
     this.counters.packetsOut++
     this.counters.packetBytesOut += packet.length
     for (const part of parts) this.counters.messagesOut.add(part.message.type)
+    if (parts[0]?.message.type === 'indirect-ping') this.links?.sent(parts[0].message)
     // A request to relay counts, too: the ack that it brings would be taken for proof of the relay's address.
     const asksForAck = parts[0] !== undefined && isPing(parts[0].message)
     if (!this.carried?.trySend(to, packet, lane, asksForAck)) transport.send(to, packet, lane)
@@ -130,9 +133,11 @@ export class Network implements TransportHandler {
   #take(from: Address, { messages, drops }: ReadPacket): void {
     for (const drop of drops) this.refused(drop, from)
     const taken = this.#withFewPings(from, messages)
-    for (const { type } of taken) {
-      this.counters.messagesIn.add(type)
-      if (type === 'ack') this.carried?.answered(from)
+    for (const message of taken) {
+      this.counters.messagesIn.add(message.type)
+      if (message.type !== 'ack') continue
+      this.carried?.answered(from)
+      this.links?.acked(message.seqNo, from)
     }
     if (taken.length > 0) this.input({ kind: 'packet', from, messages: taken })
   }

@@ -32,6 +32,8 @@ interface Incoming {
   /** Since when the peer is to send the rest of its request, or to read the answer. Undefined: it is our turn. */
   waitsSinceMs: number | undefined
   isPushPull: boolean
+  /** Whether the request is a push/pull that names no member, as those of observers do. */
+  isObserver?: boolean
   /** Memory that the unfinished request takes. */
   heldBytes: number
   disarm: () => void
@@ -79,7 +81,9 @@ export class Streams {
       incoming.disarm()
       incoming.disarm = this.#limit(incoming.stream)
       incoming.waitsSinceMs = this.#settings.system.now()
-      incoming.stream.write(this.#network.encodeStreamMessage(reply, incoming.stream.remote, incoming.label))
+      const brokenLinks = incoming.isObserver ? this.#network.links?.brokenLinks() : undefined
+      const message = brokenLinks && reply.type === 'push-pull' ? { ...reply, brokenLinks } : reply
+      incoming.stream.write(this.#network.encodeStreamMessage(message, incoming.stream.remote, incoming.label))
     }
     incoming.stream.end()
   }
@@ -185,6 +189,7 @@ export class Streams {
     }
     if (message.type === 'push-pull' && !this.#admitPushPull(incoming)) return
     incoming.waitsSinceMs = undefined
+    incoming.isObserver = message.type === 'push-pull' && message.nodes.length === 0
     this.#network.compareClocks(message, incoming.stream.remote)
     this.#network.input({ kind: 'stream-request', exchange, from: incoming.stream.remote, message })
   }

@@ -142,6 +142,7 @@ export class Messaging {
       onBatch: (connection, bytes, remote) => this.#read(connection, bytes, remote),
       onUnsupported: (member) => this.#packets?.unsupported(member),
       isConnected: (member) => this.isConnected(member),
+      hasSessions: (member) => this.hasSessions(member),
       onLinkChange: (link, isBroken) => this.#guard(() => options.onLinkChange?.(link, isBroken)),
     })
   }

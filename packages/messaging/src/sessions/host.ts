@@ -1,6 +1,12 @@
 /** What connections need of membership. */
 import { concatBytes } from '@hearsay/encoding'
-import type { ConnectionHandler, MemberConnection, PacketCarrier, PacketEndpoint } from '@hearsay/membership'
+import type {
+  ConnectionHandler,
+  LinkMonitor,
+  MemberConnection,
+  PacketCarrier,
+  PacketEndpoint,
+} from '@hearsay/membership'
 import type { Encryption } from '@hearsay/wire'
 import type { Sealing } from '../wire/batches.ts'
 
@@ -26,6 +32,8 @@ export interface MessagingHost {
   /** Looks up a member. Without this and {@link members}, the local member takes no part in relaying. */
   member?(name: string): KnownMember | undefined
   members?(): readonly KnownMember[]
+  /** Without it, a broken link is noticed only when something is sent over it. */
+  monitorLinks?(monitor: LinkMonitor): void
   /**
    * Offers packets to `carrier`, which returns false to leave a packet to the transport. Returns `undefined` if the transport sends packets without
    * connections.

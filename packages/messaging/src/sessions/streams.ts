@@ -39,6 +39,7 @@ export interface StreamsOptions {
   /** A member has answered, and speaks only memberlist's protocol. */
   onUnsupported(member: string): void
   isConnected(member: string): boolean
+  hasSessions(member: string): boolean
   onLinkChange(link: BrokenLink, isBroken: boolean): void
 }
 

@@ -82,6 +82,7 @@ export const pushPullHeaderOf = (fields: Fields): PushPullHeader => ({
   // Go does not know these.
   clock: 0,
   withoutUserState: 0,
+  brokenLinks: '',
 })
 const compressedOf = (fields: Fields): Compressed => ({
   algorithm: fields.algorithm,

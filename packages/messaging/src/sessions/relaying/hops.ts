@@ -5,7 +5,7 @@ import type { Counters } from '../../telemetry/metrics.ts'
 import { BatchReader, BatchSealer } from '../../wire/batches.ts'
 import { isHopHello, newHopHello } from '../../wire/handshake.ts'
 import { encodeRelayFrame, MAX_RELAY_DATA_BYTES, type RelayFrame, readRelayFrame } from '../../wire/relay-frames.ts'
-import { type MemberConnection, type MessagingHost, sealingOf } from '../host.ts'
+import { liveMember, type MemberConnection, type MessagingHost, sealingOf } from '../host.ts'
 
 /** Memory for the partially received batch of one hop. */
 export const MAX_UNFINISHED_HOP_BYTES = 2 * MAX_RELAY_DATA_BYTES + 1024
@@ -168,7 +168,7 @@ export class Hops {
     const { host, system } = this.#context
     const connection = await host.connect(request.member, newHopHello()).catch(() => null)
     const isOpen = connection ? isHopHello(connection.hello) : false
-    if (connection === undefined && host.member?.(request.member))
+    if (connection === undefined && liveMember(host, request.member))
       this.#declinedUntilMs.set(request.member, system.now() + DECLINED_MS)
     if (connection && isOpen && request.done && !this.#isClosed) request.done(this.add(connection, true))
     else {

@@ -14,6 +14,8 @@ export const MAX_OPENING_HOPS = 256
 const HOP_HANDSHAKE_MS = 5000
 /** Relays are tried when a direct dial has not completed after this time. */
 const DIRECT_HEAD_START_MS = 500
+/** A link is tested when a probe was answered only indirectly. It fails the test unless a dial completes within this time. */
+const LINK_TEST_MS = 1500
 /** An attempt whose direct dial has failed waits this long for a search, from the start of the search. */
 const SEARCH_WAIT_MS = 1500
 /** Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats. */
@@ -33,11 +35,14 @@ interface RouterOptions extends RelayContext {
   opened(connection: MemberConnection, route: Route): void
   /** Whether a connection to a member is open. */
   isConnected(member: string): boolean
+  /** Whether a member is known to be a hearsay process with sessions. */
+  hasSessions(member: string): boolean
   onLinkChange(link: BrokenLink, isBroken: boolean): void
 }
 
 interface Attempt {
-  readonly id: number
+  /** `undefined` if no session waits for it. */
+  readonly id: number | undefined
   resolve(isSupported: boolean): void
   /** Rejects with the error of the direct dial, once that has failed. */
   fail?: () => void
@@ -65,6 +70,8 @@ export class Router {
   readonly #targets = new Map<string, Target>()
   /** Cancels the timeout of each accepted hop whose handshake is not complete. */
   readonly #opening = new Map<Hop, () => void>()
+  /** Stops each test of a link, by member. */
+  readonly #tests = new Map<string, () => void>()
   #isClosed = false
 
   constructor(options: RouterOptions) {
@@ -74,6 +81,10 @@ export class Router {
     this.#relay = new Relay(options, this.#hops)
     const dialDirectly = (member: string): void => void this.#dialDirectly(member, undefined).catch(() => {})
     this.#links = new BrokenLinks({ system, dialDirectly, onChange: onLinkChange })
+    host.monitorLinks?.({
+      answeredIndirectly: (member) => this.#testLink(member),
+      brokenLinks: () => this.#links.reported().map(({ member }) => member),
+    })
     host.acceptConnections({
       answer: (_member, hello) => {
         if (this.#isClosed) return undefined
@@ -93,7 +104,7 @@ export class Router {
    * Resolves with true after a connection was passed to `opened`, and with false if the member speaks only memberlist's protocol. Rejects with
    * the error of the direct dial if no relay reaches the member either.
    */
-  connect(member: string, id: number): Promise<boolean> {
+  connect(member: string, id: number | undefined): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const attempt: Attempt = { id, resolve }
       const target = this.#targets.get(member) ?? { searchAtMs: -Infinity, failedSearches: 0, askedCount: 0 }
@@ -123,6 +134,7 @@ export class Router {
     this.#isClosed = true
     for (const member of this.#targets.keys()) this.#forget(member)
     for (const disarm of this.#opening.values()) disarm()
+    for (const stop of this.#tests.values()) stop()
     this.#links.close()
     this.#relay.close()
     this.#hops.close()
@@ -151,6 +163,33 @@ export class Router {
     this.#forget(member)
     this.#options.opened(connection, { isDialler, isRelayed: false, attempt: overtaken?.id ?? attempt })
     this.#links.healed(member)
+  }
+
+  /**
+   * Finds a broken link that carries no calls. The test is a hop, which no session notices, because the usual cause of a missed probe is a
+   * lost packet.
+   */
+  #testLink(member: string): void {
+    const { system, hasSessions } = this.#options
+    const isKnown = (): boolean =>
+      this.#isClosed ||
+      this.#hops.hasDeclined(member) ||
+      this.#targets.get(member)?.attempt !== undefined ||
+      this.#links.lastRelay(member) !== undefined
+    if (isKnown() || this.#tests.has(member) || !hasSessions(member)) return
+    const stop = (): void => {
+      this.#tests.delete(member)
+      disarm()
+      cancel()
+    }
+    const finish = (hop?: Hop): void => {
+      stop()
+      if (hop) hop.destroy()
+      else if (!isKnown()) this.connect(member, undefined).catch(() => {}) // mutant: test-link
+    }
+    const disarm = system.arm(LINK_TEST_MS, () => finish())
+    const cancel = this.#hops.dial(member, finish)
+    this.#tests.set(member, stop)
   }
 
   // Searching for a relay

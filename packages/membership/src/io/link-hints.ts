@@ -1,0 +1,39 @@
+/** Connects membership with whoever routes around broken links. It only observes probes, and never changes their outcome. */
+import type { Address } from '@hearsay/transport'
+import { formatAddress, type IndirectPing } from '@hearsay/wire'
+
+/** Keeps track of the members that cannot be reached directly. `@hearsay/messaging` provides an implementation. */
+export interface LinkMonitor {
+  /** Called when a member has answered a probe only through another one. */
+  answeredIndirectly(member: string): void
+  /** The members to which the direct link is known to be broken. Observers such as `hearsay doctor` receive them. */
+  brokenLinks(): readonly string[]
+}
+
+/** Broken links that a member names to an observer. */
+export const MAX_REPORTED_LINKS = 64
+
+export class LinkHints {
+  readonly #monitor: LinkMonitor
+  /** The latest indirect probe, until its first ack. */
+  #probe: { readonly seqNo: number; readonly member: string; readonly address: Address } | undefined
+
+  constructor(monitor: LinkMonitor) {
+    this.#monitor = monitor
+  }
+
+  brokenLinks(): readonly string[] {
+    return this.#monitor.brokenLinks().slice(0, MAX_REPORTED_LINKS)
+  }
+
+  sent({ seqNo, node, target, port }: IndirectPing): void {
+    if (target) this.#probe = { seqNo, member: node, address: formatAddress(target, port) }
+  }
+
+  acked(seqNo: number, from: Address): void {
+    const probe = this.#probe
+    if (probe?.seqNo !== seqNo) return
+    this.#probe = undefined
+    if (from !== probe.address) this.#monitor.answeredIndirectly(probe.member)
+  }
+}
