@@ -29,12 +29,13 @@ export function verdict(
   const lost = suspect.length + dead.length
   if (!node.joined) return notJoined(node, alive.length)
   const skews = node.problems?.filter(({ code }) => code === 'HEARSAY_CLOCK_SKEW') ?? []
-  // A wrong clock may be another member's, and must not hide a failure.
-  const problem = node.problems?.find((each) => !skews.includes(each))
-  const clocks = skews.slice(0, 3).map(({ message }) => sentence(message))
+  const links = node.problems?.filter(({ code }) => code === 'HEARSAY_LINK_BROKEN') ?? []
+  // A wrong clock may be another member's, and a broken link has a detour. Neither must hide a failure.
+  const problem = node.problems?.find((each) => !skews.includes(each) && !links.includes(each))
+  const warnings = [...links.slice(0, 3), ...skews.slice(0, 3)].map(({ message }) => sentence(message))
   if (problem) return { tone: 'bad', headline: 'This node needs attention', detail: sentence(problem.message) }
   const finding = node.findings?.[0]
-  const otherFaults = [...(finding ? [`${finding.summary}.`] : []), ...clocks].map((text) => ` ${text}`).join('')
+  const otherFaults = [...(finding ? [`${finding.summary}.`] : []), ...warnings].map((text) => ` ${text}`).join('')
   if (lost >= 2 && lost * 3 >= known)
     return {
       tone: 'bad',
@@ -48,8 +49,14 @@ export function verdict(
       detail: `${dead.length > 1 ? `${names(dead, 6)}. ` : reasonFor(events, 'fail', dead[0]!)}${others(alive.length)}${otherFaults}`,
     }
   if (finding?.severity === 'error')
-    return { tone: 'bad', headline: finding.summary, detail: [advice(node), ...clocks].join(' ') }
-  if (clocks.length > 0) return { tone: 'warn', headline: 'Clocks disagree', detail: clocks.join(' ') }
+    return { tone: 'bad', headline: finding.summary, detail: [advice(node), ...warnings].join(' ') }
+  if (links.length > 0)
+    return {
+      tone: 'warn',
+      headline: links.length === 1 ? 'A link is broken' : 'Several links are broken',
+      detail: warnings.join(' '),
+    }
+  if (skews.length > 0) return { tone: 'warn', headline: 'Clocks disagree', detail: warnings.join(' ') }
   if (suspect.length > 0)
     return {
       tone: 'warn',

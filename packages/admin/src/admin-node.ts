@@ -79,6 +79,10 @@ export interface MessagingCounters {
   readonly handledByName?: ReadonlyMap<string, RequestCounts>
   /** How far each clock that disagrees is ahead, in milliseconds by member. Nodes of earlier releases do not have it. */
   readonly clockSkewsMs?: ReadonlyMap<string, number>
+  /** The figures of relaying. Nodes of earlier releases do not have them. */
+  readonly brokenLinks?: readonly { readonly member: string }[]
+  readonly relayedConnections?: number
+  readonly bytesRelayed?: number
 }
 
 /** The durations of the finished requests of one name, and how many of them failed. */

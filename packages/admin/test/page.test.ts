@@ -38,6 +38,7 @@ describe('the verdict', () => {
     states.map((status, index) => memberJson(member(`n${index}`, { status })))
 
   const skew = { code: 'HEARSAY_CLOCK_SKEW', message: 'the clock of n1 is ahead' } as const
+  const link = { code: 'HEARSAY_LINK_BROKEN', message: 'the link between n0 and n1 is broken' } as const
   it.each([
     ['All 3 members are healthy', 'good', members('alive', 'alive', 'alive', 'left'), {}],
     ['Healthy, with no peers', 'calm', members('alive'), {}],
@@ -55,6 +56,8 @@ describe('the verdict', () => {
     ],
     ['Clocks disagree', 'warn', members('alive', 'alive'), { problems: [skew] }],
     ['n2 is dead', 'bad', members('alive', 'alive', 'dead'), { problems: [skew] }],
+    ['A link is broken', 'warn', members('alive', 'alive', 'alive'), { problems: [link] }],
+    ['n4 is dead', 'bad', members('alive', 'alive', 'alive', 'alive', 'dead'), { problems: [link] }],
     ['Joining …', 'warn', members('alive'), { joined: false, seeds: [{ seed: 'a', outcome: 'pending' }] }],
     [
       'Could not join any seed',

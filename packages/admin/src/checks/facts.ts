@@ -47,6 +47,8 @@ export interface MemberView {
   /** Whether it answered only a request without the cluster label. */
   readonly lacksLabel: boolean
   readonly members: readonly MemberFacts[]
+  /** The names of the members that it cannot connect to directly. */
+  readonly brokenLinks?: readonly string[] | undefined
   /** Entries by ring and id. `undefined` for a member that shares no store. */
   readonly rings: ReadonlyMap<string, ReadonlyMap<string, EntryFacts>> | undefined
 }

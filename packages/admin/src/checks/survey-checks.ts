@@ -2,6 +2,7 @@
 import { duration, names } from '../text.ts'
 import type { Survey } from './facts.ts'
 import { byUrgency, type Finding, limited } from './findings.ts'
+import { checkLinks } from './link-checks.ts'
 import { checkConnections, checkMembers, liveMembersOf } from './member-checks.ts'
 import { checkMerge } from './merge-checks.ts'
 import { checkPlacement } from './placement-checks.ts'
@@ -13,6 +14,7 @@ export const checkSurvey = (survey: Survey): readonly Finding[] =>
     withConsequences(survey, [
       ...checkRings(survey.rings, liveMembersOf(survey)),
       ...checkMembers(survey),
+      ...checkLinks(survey),
       ...checkMerge(survey),
       ...checkPlacement(survey),
       ...checkAssumedTimeouts(survey),

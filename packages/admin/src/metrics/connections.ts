@@ -43,6 +43,19 @@ export const connectionMetrics: readonly Definition[] = [
     'How far a clock is ahead of the majority, or without one, of this member; only for members that disagree',
     ({ messaging }) => messaging?.clockSkewsMs && eachOf('member', messaging.clockSkewsMs, (ms) => ms / 1000),
   ),
+  gauge('hearsay_link_broken', '1 for each live member that this one cannot connect to directly', ({ messaging }) =>
+    messaging?.brokenLinks?.map(({ member }) => [{ member }, 1] as const),
+  ),
+  gauge(
+    'hearsay_relayed_connections',
+    'Connections that this member relays between others',
+    ({ messaging }) => messaging?.relayedConnections,
+  ),
+  counter(
+    'hearsay_relayed_bytes_total',
+    'Bytes that this member relayed between others',
+    ({ messaging }) => messaging?.bytesRelayed,
+  ),
   counter(
     'hearsay_calls_failed_total',
     'Messages and requests from this member that failed, by error code',

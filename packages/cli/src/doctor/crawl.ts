@@ -176,6 +176,7 @@ class Crawler implements Crawl {
       isIdentified: here.length > 0,
       lacksLabel,
       members,
+      brokenLinks: state.brokenLinks,
       rings: rings && new Map(entries),
     })
   }
