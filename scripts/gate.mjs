@@ -145,6 +145,13 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'mutants of relaying',
+    run: 'npm run -s simulate -- mutants --of relays --seeds 16',
+    smoke: null,
+    shown: 15,
+    lane: 'computing',
+  },
+  {
     name: 'mutants of nodes',
     run: 'npm run -s simulate -- mutants --of nodes --seeds 12 --nodes 3',
     shown: 30,

@@ -11,6 +11,7 @@ import { runMembers } from './member-stage.ts'
 import { type Options, readOptions, type Stage, usage } from './options.ts'
 import { runPackets, type StageOptions } from './packet-stage.ts'
 import { runPlanted } from './planted.ts'
+import { runRelays } from './relay-stage.ts'
 import { replay } from './replay.ts'
 import { runStores } from './store-stage.ts'
 import { runStreams } from './stream-stage.ts'
@@ -91,6 +92,8 @@ async function linesOf(
       return runStreams({ ...common, count: chunks })
     case 'connections':
       return runConnections({ ...common, count: connections })
+    case 'relays':
+      return runRelays({ ...common, count: Math.ceil(connections / 10) })
     case 'values':
       return runValues({ ...common, count: values })
     case 'topics':

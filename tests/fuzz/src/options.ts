@@ -6,6 +6,7 @@ export const stages = [
   'packets',
   'streams',
   'connections',
+  'relays',
   'values',
   'topics',
   'stores',
@@ -39,7 +40,7 @@ export interface Options {
 export const usage = `npm run fuzz -- [options]
   --packets N    hostile packets to decode (300000)
   --chunks M     hostile pieces of streams to read (50000)
-  --connections C  hostile connections to a member (10000)
+  --connections C  hostile connections to a member, and a tenth as many hops to a relay (10000)
   --values V     values, and frames of topics, to encode, damage and decode (30000)
   --responses R  responses of etcd, and of Consul (2000)
   --deep SHARE   packets against whole members, for each that is decoded (0.03)

@@ -14,13 +14,14 @@ import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
+import { relayMutants } from '../relays/mutants.ts'
 import { tickMutants } from '../ticks/mutants.ts'
 import { type Mutant, type MutatedFile, markedFiles, mutate } from './mutant.ts'
 import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, dissemination, messaging, leases, ticks, nodes or clocks (machine)
+  --of WHAT     machine, store, dissemination, messaging, relays, leases, ticks, nodes or clocks (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -51,6 +52,7 @@ const targets = {
     sources: ['packages/messaging/src'],
     search: 'messaging/mutant-search.ts',
   },
+  relays: { mutants: relayMutants, sources: ['packages/messaging/src'], search: 'relays/mutant-search.ts' },
   leases: { mutants: leaseMutants, sources: ['packages/lease/src'], search: 'leases/mutant-search.ts' },
   ticks: { mutants: tickMutants, sources: ['packages/lease/src'], search: 'ticks/mutant-search.ts' },
   nodes: {

@@ -38,6 +38,12 @@ export const relayMutants: readonly Mutant[] = [
     at: 'relay-window',
     change: condition(false),
   },
+  {
+    name: 'idle link not tested',
+    wrong: 'a link that carries no calls is not reported',
+    at: 'test-link',
+    change: condition(false),
+  },
   { name: 'no credit', wrong: 'the receiver never reopens the window', at: 'relay-credit', change: drop },
   {
     name: 'half a connection kept',

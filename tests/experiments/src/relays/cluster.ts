@@ -1,0 +1,110 @@
+/** Whole nodes with default timing on virtual time, whose links can drop or reject traffic. */
+import assert from 'node:assert/strict'
+import { Memberlist } from '@hearsay/membership'
+import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
+import { Host, type HostProcess, World } from '@hearsay/simulator'
+import type { MemoryNetwork, Transport, TransportStream } from '@hearsay/transport'
+import { advance, finish } from '../nodes/time.ts'
+
+/** The documented time within which calls work again. */
+export const RECOVERY_MS = 5000
+
+export interface Member {
+  readonly node: HearsayNode
+  readonly process: HostProcess
+  readonly warnings: string[]
+  readonly received: unknown[]
+  /** The address of each dial. */
+  readonly dials: string[]
+  /** Addresses to which dials fail at once. */
+  readonly refused: Set<string>
+  readonly streams: { readonly to: string; readonly stream: TransportStream }[]
+}
+
+export class Cluster {
+  readonly world: World
+  readonly network: MemoryNetwork
+  readonly members: Member[] = []
+  /** Membership events other than joins. */
+  readonly doubts: string[] = []
+
+  constructor(seed: number) {
+    this.world = new World({ seed })
+    const random = this.world.random('delays')
+    this.network = this.world.network({ delayMs: () => 0.2 + random() })
+  }
+
+  static readonly address = (name: string): string => `10.0.0.${name.charCodeAt(0) - 96}:7946`
+
+  /** Starts a member for each letter. */
+  async start(names: string, options: NodeOptions = {}): Promise<Member[]> {
+    for (const name of names) {
+      const process = new Host(this.world, this.network, Cluster.address(name)).spawn()
+      const member = { process, warnings: [], received: [], dials: [], refused: new Set(), streams: [] } as Omit<
+        Member,
+        'node'
+      >
+      const { transport } = process.options
+      const dial: Transport['dial'] = transport.dial.bind(transport)
+      transport.dial = async (to, dialOptions) => {
+        member.dials.push(to)
+        if (member.refused.has(to)) throw new Error(`${to} refused the connection`)
+        const stream = await dial(to, dialOptions)
+        member.streams.push({ to, stream })
+        return stream
+      }
+      const warn = (_: string, fields?: Record<string, unknown>) => void member.warnings.push(String(fields?.code))
+      const logger = { debug() {}, info() {}, warn, error: warn }
+      const join = this.members.slice(-1).map(({ node }) => node.address)
+      const node = await this.finish(createNode({ name, join, logger, ...options, ...process.options }))
+      node.handle('echo', (body) => body)
+      node.on('message', ({ data }) => member.received.push(data))
+      node.on('gap', () => member.received.push('gap'))
+      node.on('member', ({ type }) => type === 'join' || this.doubts.push(type))
+      this.members.push({ ...member, node })
+    }
+    await this.wait(3000)
+    return this.members.slice(-names.length)
+  }
+
+  /** Starts a member for each letter that speaks only memberlist's protocol, as a Go program does. */
+  async startPlain(names: string): Promise<void> {
+    for (const name of names) {
+      const { options } = new Host(this.world, this.network, Cluster.address(name)).spawn()
+      const plain = new Memberlist({ name, ...options })
+      await this.finish(plain.start().then(() => plain.join([this.members[0]!.node.address])))
+    }
+  }
+
+  finish<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
+    return finish(this.world, 'a call', promise, limitMs)
+  }
+
+  wait(ms: number): Promise<void> {
+    return advance(this.world, ms)
+  }
+
+  drop(one: Member, other: Member, directions: 'one' | 'both' = 'both'): void {
+    this.network.cut(one.node.address, other.node.address, directions)
+  }
+
+  /** Resets the connections of a pair and refuses new ones. Packets still pass. */
+  reject(one: Member, other: Member): void {
+    for (const [from, { node }] of [
+      [one, other],
+      [other, one],
+    ] as const) {
+      from.refused.add(node.address)
+      for (const { to, stream } of from.streams) if (to === node.address) stream.destroy()
+    }
+  }
+
+  heal(): void {
+    this.network.heal()
+    for (const { refused } of this.members) refused.clear()
+  }
+
+  async echo(from: Member, to: Member, body: unknown = 'ping'): Promise<void> {
+    assert.deepEqual(await this.finish(from.node.request(to.node.name, 'echo', body), RECOVERY_MS), body)
+  }
+}
