@@ -461,8 +461,8 @@ export class Connections<Call> {
     peer.open.add(connection)
     if (!wasConnected) this.#effects.push({ kind: 'connected', member, isConnected: true })
     if (current === undefined) this.#setCurrent(peer, connection)
-    else if (current.isRelayed !== connection.isRelayed)
-      this.#changeRoute(peer, connection) // mutant: change-route
+    // mutant: change-route
+    else if (current.isRelayed !== connection.isRelayed) this.#changeRoute(peer, connection)
     else if (attempt !== undefined && attempt === peer.replacement?.attempt) this.#offerReplacement(peer, connection)
     peer.joinedAfter = undefined
     peer.hasFailedSinceJoin = false
