@@ -11,6 +11,7 @@ import { runMembers } from './member-stage.ts'
 import { type Options, readOptions, type Stage, usage } from './options.ts'
 import { runPackets, type StageOptions } from './packet-stage.ts'
 import { runPlanted } from './planted.ts'
+import { runPresence } from './presence-stage.ts'
 import { runRelays } from './relay-stage.ts'
 import { replay } from './replay.ts'
 import { runStores } from './store-stage.ts'
@@ -98,6 +99,8 @@ async function linesOf(
       return runValues({ ...common, count: values })
     case 'topics':
       return runTopics({ ...common, count: values })
+    case 'presence':
+      return runPresence({ ...common, count: Math.ceil(values / 3) })
     case 'stores':
       return runStores({ ...common, count: Math.ceil(packets * deep) })
     case 'members':

@@ -9,6 +9,7 @@ export const stages = [
   'relays',
   'values',
   'topics',
+  'presence',
   'stores',
   'members',
   'etcd',
@@ -41,7 +42,7 @@ export const usage = `npm run fuzz -- [options]
   --packets N    hostile packets to decode (300000)
   --chunks M     hostile pieces of streams to read (50000)
   --connections C  hostile connections to a member, and a tenth as many hops to a relay (10000)
-  --values V     values, and frames of topics, to encode, damage and decode (30000)
+  --values V     values and frames of topics to encode, damage and decode, and a third as many presence updates (30000)
   --responses R  responses of etcd, and of Consul (2000)
   --deep SHARE   packets against whole members, for each that is decoded (0.03)
   --seed S       of the first round (1)
