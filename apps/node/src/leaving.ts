@@ -64,7 +64,10 @@ export async function leaveCluster(
   const finish = (signal: AbortSignal): Promise<unknown> =>
     Promise.all([flushBeforeLeaving(store, others, limit.timers, signal), messaging.idle(signal)])
   await whileOthersListen(memberlist, limit, flushTimeoutMs || Number.POSITIVE_INFINITY, finish)
-  await whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
+  const handOver = (): Promise<void> =>
+    whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
+  await handOver()
+  await witness.handOverInHaste()
   const failure = failures.find((each) => each !== undefined)
   if (isNameInUse) return failure
   // To an agent, a member that leaves without announcing it has failed.
@@ -72,5 +75,7 @@ export async function leaveCluster(
   const timeoutMs = limit.atMost(goodbyeTimeoutMs)
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
+  // A partition may have healed just in time for the leave, which would pass for proof that nothing was lost.
+  if (witness.isHandoverUnconfirmed) await handOver()
   return failure
 }

@@ -126,6 +126,29 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     for (const { broadcasts, news } of [b, c, d]) expect([broadcasts, news]).toEqual([['gap of a'], ['gap of a']])
   })
 
+  it('a member gets a gap if the time limit of leave() ends while the sender waits for it', async () => {
+    const { cluster, a, b, c, d } = await quartet(seed)
+    cluster.isolate(a, [b, c, d])
+    await send(cluster, b, 'message')
+    await cluster.finish(b.node.leave({ timeoutMs: 500 }), 510)
+    b.process.crash()
+    cluster.network.heal()
+    await cluster.wait(20_000)
+    expect([a.broadcasts.includes('gap of b'), gapsOf(c, d)]).toEqual([true, []])
+  })
+
+  it('a member that started during a partition gets a gap for the broadcasts of the other side', async () => {
+    const { cluster, a, b, c, d } = await quartet(seed)
+    cluster.isolate(a, [b, c, d])
+    cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
+    await cluster.wait(15_000)
+    const e = await start(cluster, 'e', b)
+    await send(cluster, a, 'message')
+    cluster.network.heal()
+    await cluster.wait(70_000)
+    expectMessageOrGap(e, 'message')
+  })
+
   describe('no gap is raised', () => {
     it('on the others when a sender returns from a pause of 90 s', async () => {
       const { cluster, a, b, c, d } = await quartet(seed)

@@ -352,8 +352,8 @@ export class Messaging {
   }
 
   /** Reports that a member has returned after being declared dead. It receives a gap event if this member never included it in broadcasts. */
-  memberReturned(member: string): void {
-    this.#input({ kind: 'returned', member })
+  memberReturned(member: string, isListed = true): void {
+    this.#input({ kind: 'returned', member, isListed })
   }
 
   /** Counts a dropped message that the application could not decode. */

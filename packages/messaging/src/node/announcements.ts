@@ -12,7 +12,7 @@ import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
-import type { DepartureNotice } from './departures.ts'
+import { type DepartureNotice, REFUTATION_MS } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before it answers that it does not know it. */
 const GOSSIP_WAIT_MS = 1000
@@ -30,6 +30,8 @@ const MAX_NAMES = 65_536
 interface Announcement extends DepartureNotice {
   /** Of the names of the live members. Left out by a member that only says that it is back. */
   readonly digest?: number
+  /** From a member that is back: the age of its last broadcast before it learned of the receiver. */
+  readonly skippedAgoMs?: number
 }
 
 interface Reply {
@@ -49,14 +51,18 @@ export interface AnnouncementsHost {
   readonly system: MessagingSystem
   readonly presences: Pick<Presences, 'announced' | 'whenComplete'>
   /** A member that stopped while this one was away cannot say whether it had retained anything. */
-  senderGone(member: string): void
+  senderGone(member: string, run: string): void
+  /** Broadcasts of a running member have skipped this one. */
+  skipped(member: string): void
   receiveNotice(from: string, notice: DepartureNotice): void
 }
 
 export class Announcements {
   readonly #host: AnnouncementsHost
-  /** When each member was first seen, living or not. */
-  readonly #firstSeenMs = new Map<string, number>()
+  /** When each member was first seen, living or not, and the time of the last broadcast before that. */
+  readonly #firstSeen = new Map<string, { readonly atMs: number; skippedAtMs: number | undefined }>()
+  readonly #startedAtMs: number
+  #broadcastAtMs: number | undefined
   /** The live members as the listeners know them, which may be behind the member table. */
   readonly #notifiedLive = new Set<string>()
   #returnedAtMs = Number.NEGATIVE_INFINITY
@@ -65,17 +71,19 @@ export class Announcements {
 
   constructor(host: AnnouncementsHost) {
     this.#host = host
+    this.#startedAtMs = host.system.now()
     host.memberlist.on('member', (event) => this.#memberChanged(event))
     host.messaging.handleSystem((body, context) => this.#answer(body, context))
   }
 
   /** Whether a name has been that of a member. */
   wasMember(name: string): boolean {
-    return this.#firstSeenMs.has(name) || this.#firstSeenMs.size >= MAX_NAMES
+    return this.#firstSeen.has(name) || this.#firstSeen.size >= MAX_NAMES
   }
 
   /** The other members that a broadcast includes as alive. One whose death is not yet known to messaging is still among them. */
   recipients(): string[] {
+    this.#broadcastAtMs = this.#host.system.now()
     const isIncluded = (member: Member): boolean => isLive(member) || this.#notifiedLive.has(member.name)
     return this.#host.memberlist
       .members()
@@ -105,18 +113,25 @@ export class Announcements {
   }
 
   /** This member was declared dead. Finds the senders that cannot make up for what it has missed. */
-  returned(): void {
+  async returned(): Promise<void> {
     const { memberlist, messaging, system, senderGone } = this.#host
     this.#returnedAtMs = system.now()
     const sinceMs = this.#returnedAtMs - CATCH_UP_BEFORE_MS
+    const isNew = (name: string): boolean => (this.#firstSeen.get(name)?.atMs ?? sinceMs) >= sinceMs
     const names: string[] = []
+    const left = new Map<string, string>()
     for (const member of memberlist.members()) {
       const { name, status, statusSinceMs, isSelf } = member
-      const isNew = (this.#firstSeenMs.get(name) ?? sinceMs) >= sinceMs
-      if (!isSelf && isLive(member) && (isNew || messaging.hasSessions(name))) names.push(name)
-      else if (status === 'left' && statusSinceMs >= sinceMs && messaging.hasSessions(name)) senderGone(name)
+      const run = messaging.process(name)?.run
+      if (!isSelf && isLive(member) && (isNew(name) || run !== undefined)) names.push(name)
+      else if (status === 'left' && statusSinceMs >= sinceMs && run !== undefined) left.set(name, run)
     }
-    void forEach(names, (name) => this.#sayReturned(name))
+    let hasWitness = false
+    await forEach(names, async (name) => {
+      if ((await this.#sayReturned(name, left)) && !isNew(name)) hasWitness = true
+    })
+    // A member that has run all along says which of those that left had messages for this one.
+    if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
   }
 
   /**
@@ -127,12 +142,29 @@ export class Announcements {
     return this.#ask(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(() => true, isUnsupported)
   }
 
-  async #sayReturned(name: string): Promise<void> {
-    const { messaging, senderGone } = this.#host
-    const hadSessions = messaging.hasSessions(name)
-    await this.#ask(name, {}, undefined).catch(({ code }: MessagingError) => {
-      if (hadSessions && code !== 'CLOSED') senderGone(name)
-    })
+  /** Resolves with whether the same process as before has answered, and reports departures. One that has left is added to `left`. */
+  async #sayReturned(name: string, left?: Map<string, string>): Promise<boolean> {
+    const { memberlist, messaging, system, senderGone } = this.#host
+    const run = messaging.process(name)?.run
+    const ask = (): Promise<Reply> => {
+      const first = this.#firstSeen.get(name)
+      const skippedAtMs = first && first.atMs >= this.#returnedAtMs - CATCH_UP_BEFORE_MS ? first.skippedAtMs : undefined
+      return this.#ask(name, skippedAtMs === undefined ? {} : { skippedAgoMs: system.now() - skippedAtMs }, undefined)
+    }
+    const reply = await ask()
+      .catch(async (error: MessagingError) => {
+        if (error.code !== 'MEMBER_GONE' && error.code !== 'UNKNOWN_MEMBER') throw error
+        await new Promise<void>((resolve) => system.arm(REFUTATION_MS, resolve))
+        return ask()
+      })
+      .catch(() => undefined)
+    const first = this.#firstSeen.get(name)
+    if (reply && first) first.skippedAtMs = undefined
+    if (run === undefined || messaging.isClosed) return false
+    if (reply && messaging.process(name)?.run === run) return reply.hasPresence !== undefined
+    if (left && memberlist.member(name)?.status === 'left') left.set(name, run)
+    else senderGone(name, run)
+    return false
   }
 
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
@@ -141,7 +173,7 @@ export class Announcements {
     this.#notifiedLive.add(name)
     if (this.wasMember(name)) return
     const now = this.#host.system.now()
-    this.#firstSeenMs.set(name, now)
+    this.#firstSeen.set(name, { atMs: now, skippedAtMs: this.#broadcastAtMs })
     if (!isSelf && now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
   }
 
@@ -176,10 +208,13 @@ export class Announcements {
   }
 
   async #answer(body: Body, { from }: RequestContext): Promise<Body> {
-    const { digest, ...notice } = Object(decodeBody(body)) as Announcement
-    this.#host.receiveNotice(from, notice)
-    if (digest === undefined) this.#host.messaging.memberReturned(from)
-    else if (!this.#notifiedLive.has(from)) await this.#joinOf(from)
+    const { memberlist, messaging, system, receiveNotice, skipped } = this.#host
+    const { digest, skippedAgoMs, ...notice } = Object(decodeBody(body)) as Announcement
+    const sender = memberlist.member(from)
+    receiveNotice(from, notice)
+    if (typeof skippedAgoMs === 'number' && system.now() - skippedAgoMs >= this.#startedAtMs) skipped(from)
+    if (digest === undefined) messaging.memberReturned(from, sender !== undefined && isLive(sender))
+    else if (!this.#notifiedLive.has(from) && notice.owed === undefined) await this.#joinOf(from)
     const members = digest === undefined ? [] : this.#liveNames()
     const isSame = digest === undefined || digest === digestOf(members)
     const hasPresence = this.#host.presences.announced(from)

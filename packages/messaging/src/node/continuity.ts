@@ -6,7 +6,14 @@ import type { MemberEvent, Memberlist } from '@hearsay/membership'
 import type { Messaging } from '../calls/messaging.ts'
 import type { RemoteProcess } from '../sessions/peer.ts'
 import type { MessagingSystem } from '../system.ts'
-import { type Departure, type DepartureNotice, decodeDepartures, decodeNames, remember } from './departures.ts'
+import {
+  type Departure,
+  type DepartureNotice,
+  decodeDepartures,
+  decodeNames,
+  REFUTATION_MS,
+  remember,
+} from './departures.ts'
 import { Witness, type WitnessHost } from './witness.ts'
 
 /** A dead member whose connection was not closed may be paused or cut off. After this time it counts as stopped, which raises a gap. */
@@ -89,8 +96,8 @@ export class Continuity {
   }
 
   /** A member has stopped while this one was away. */
-  senderGone(member: string): void {
-    this.#raise(member, this.#host.messaging.process(member)?.run ?? '')
+  senderGone(member: string, run: string): void {
+    this.#raise(member, run)
   }
 
   /** Takes the notice of a witness, or the handover of a member that is leaving. */
@@ -135,7 +142,7 @@ export class Continuity {
     if (process === undefined || this.#silent.has(member) || this.#endings.get(keyOf(member, process.run))?.hasLeft)
       return
     const departure = this.#crashed(member, process)
-    if (departure.cause === 'closed') return this.witness.departed(departure, process.hasSent)
+    if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process.hasSent)
     // The entry stays: if this member is the one that is cut off, more can be lost until it returns.
     const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
       if (this.#silent.get(member)?.disarm !== disarm) return
@@ -143,6 +150,16 @@ export class Continuity {
       this.witness.departed(departure, process.hasSent)
     })
     remember(this.#silent, member, { ...departure, disarm })
+  }
+
+  /** A member that has declared this one dead closes its connection too, and may then be accused in turn. */
+  #reportUnlessRefuted(departure: Departure, isSender: boolean): void {
+    const { messaging, system } = this.#host
+    const { member, run } = departure
+    system.arm(REFUTATION_MS, () => {
+      if (this.#isLive(member) && messaging.process(member)?.run === run) this.#endings.delete(keyOf(member, run))
+      else this.witness.departed(departure, isSender)
+    })
   }
 
   #left(member: string): void {

@@ -4,6 +4,8 @@
 export const MAX_DEPARTURES_PER_NOTICE = 64
 /** Entries in each table of departed or absent members, and names in a handover. The oldest is evicted first. */
 export const MAX_REMEMBERED_DEPARTURES = 4096
+/** After a partition, stale accusations can get a running member declared dead. It has this long to refute them. */
+export const REFUTATION_MS = 2000
 
 /**
  * Why a member is told:

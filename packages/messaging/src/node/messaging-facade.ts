@@ -144,7 +144,8 @@ export class MessagingFacade {
     this.presences = new Presences({ memberlist, messaging, system, logger, run: bootId })
     this.#announcements = new Announcements({
       ...{ memberlist, messaging, system, presences: this.presences },
-      senderGone: (member) => this.continuity.senderGone(member),
+      senderGone: (member, run) => this.continuity.senderGone(member, run),
+      skipped: (member) => gap(member, false),
       receiveNotice: (from, notice) => this.continuity.receive(from, notice),
     })
     this.continuity = new Continuity({
@@ -250,7 +251,7 @@ export class MessagingFacade {
     if (incarnation <= this.#deadIncarnation || incarnation > self.incarnation || self.status === 'left') return
     this.#deadIncarnation = incarnation
     this.reports.rejoin(by)
-    this.#announcements.returned()
+    void this.#announcements.returned()
     this.continuity.returned()
   }
 

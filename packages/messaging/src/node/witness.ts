@@ -19,7 +19,7 @@ const RETRY_MS = 1000
 /** How long a leaving member waits for acknowledgements that are in flight, before it counts their messages as undelivered. */
 const LAST_ACKNOWLEDGEMENTS_MS = 300
 const POLL_MS = 10
-/** Maximum time that `leave()` spends on telling other members who lacks its messages. */
+/** Maximum time for an attempt of `leave()` to tell other members who lacks its messages. */
 export const HANDOVER_TIMEOUT_MS = 1500
 /** Members to which a leaving member hands over. */
 const HANDOVER_WITNESSES = 8
@@ -48,6 +48,7 @@ export class Witness {
   /** Members with a notice in flight, and how to cancel the timer of those that wait for a retry. */
   readonly #sending = new Map<string, (() => void) | undefined>()
   readonly #stop = new AbortController()
+  #handover: 'due' | 'sent' | 'done' = 'due'
 
   constructor(host: WitnessHost) {
     this.#host = host
@@ -100,9 +101,14 @@ export class Witness {
     void this.#send(member)
   }
 
+  /** Whether a handover has begun, and no witness has confirmed it. */
+  get isHandoverUnconfirmed(): boolean {
+    return this.#handover === 'sent'
+  }
+
   /** Tells other members who lacks messages of this one, which is about to leave. Sends nothing if everything was acknowledged. */
   async handOver(signal: AbortSignal): Promise<void> {
-    const { system, liveMembers, isLive, isConnected, tell } = this.#host
+    const { system, isConnected } = this.#host
     let lacking = this.#host.owed()
     const untilMs = system.now() + LAST_ACKNOWLEDGEMENTS_MS
     while (lacking.some(isConnected) && system.now() < untilMs && !signal.aborted) {
@@ -110,7 +116,30 @@ export class Witness {
       const still = new Set(this.#host.owed())
       lacking = lacking.filter((member) => still.has(member))
     }
-    const owed = new Set([...lacking, ...Array.from(this.#pending.keys()).filter(isLive)])
+    if (!signal.aborted) await this.#tellWitnesses(lacking, signal)
+  }
+
+  /** Writes the handover on the open connections without awaiting an answer, if there was no time for {@link handOver}. */
+  async handOverInHaste(): Promise<void> {
+    if (this.#handover !== 'due') return
+    const written = new AbortController()
+    void this.#tellWitnesses(this.#host.owed(), written.signal)
+    if (this.isHandoverUnconfirmed) await new Promise<void>((resolve) => this.#host.system.afterIo(resolve))
+    written.abort()
+  }
+
+  /** Stops sending notices, so that `leave()` does not wait for them. {@link handOver} passes them on. */
+  stop(): void {
+    this.#stop.abort()
+    for (const disarm of this.#sending.values()) disarm?.()
+  }
+
+  async #tellWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
+    const { liveMembers, isLive, isConnected, tell } = this.#host
+    const isLoss = ({ cause }: Departure): boolean => cause === 'missed' || cause === 'closed'
+    const untold = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
+    const owed = new Set([...lacking, ...untold.filter(isLive)])
+    this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
     // A member that lacks messages is asked last, since it is the least likely to answer.
     const rank = (member: string): number => (owed.has(member) ? 2 : isConnected(member) ? 0 : 1)
@@ -119,14 +148,12 @@ export class Witness {
       .slice(0, HANDOVER_WITNESSES)
     const notice = { owed: Array.from(owed).slice(0, MAX_REMEMBERED_DEPARTURES) }
     const answers = witnesses.map((member) => tell(member, notice, signal)) // mutant: hand-over-debts
+    const confirm = (isTold: boolean): void => {
+      if (isTold) this.#handover = 'done'
+    }
+    for (const answer of answers) void answer.then(confirm)
     const likely = answers.filter((_, index) => !owed.has(witnesses[index]!))
     await Promise.all(likely.length > 0 ? likely : answers)
-  }
-
-  /** Stops sending notices, so that `leave()` does not wait for them. {@link handOver} passes them on. */
-  stop(): void {
-    this.#stop.abort()
-    for (const disarm of this.#sending.values()) disarm?.()
   }
 
   async #send(member: string): Promise<void> {

@@ -112,7 +112,7 @@ export class Connections<Call> {
         this.#joined(input.member)
         break
       case 'returned':
-        this.#returned(input.member)
+        this.#returned(input)
         break
       case 'shut-down':
         for (const member of this.members()) this.#gone({ kind: 'gone', member, hasLeft: true })
@@ -660,9 +660,9 @@ export class Connections<Call> {
     this.#deliverPending(peer)
   }
 
-  #returned(member: string): void {
+  #returned({ member, isListed = true }: InputOf<Call, 'returned'>): void {
     const peer = this.#peers.get(member)
-    this.#retention.returned(peer)
+    this.#retention.returned(peer, isListed)
     this.#deliverPending(peer)
   }
 

@@ -46,8 +46,8 @@ export type ConnectionsInput<Call> =
     }
   /** Whether the application accepts messages of a member. */
   | { readonly kind: 'flow'; readonly member: string; readonly flow: Flow }
-  /** A member says that it is back after an absence that this member may not have seen. */
-  | { readonly kind: 'returned'; readonly member: string }
+  /** A member says that it is back after an absence that this member may not have seen. `isListed`: membership knows that it is alive. */
+  | { readonly kind: 'returned'; readonly member: string; readonly isListed?: boolean }
   /** A packet of membership, for which `packetFallback` has found no obstacle. With a `call` it is acknowledged. */
   | { readonly kind: 'packet'; readonly member: string; readonly packet: Uint8Array; readonly call: Call | undefined }
   /** A clock frame, which is written immediately, or dropped if no connection can take it. */

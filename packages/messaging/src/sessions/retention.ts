@@ -103,9 +103,11 @@ export class Retention<Call> {
   }
 
   /** A member says that it was away. If this one has started meanwhile, its broadcasts did not include that member. */
-  returned(peer: Peer<Call>): void {
+  returned(peer: Peer<Call>, isListed: boolean): void {
     if (this.#broadcasts > 0 && !peer.wasIncluded && peer.excludedAfter === undefined) this.discarded(peer)
     peer.wasIncluded = true
+    // Broadcasts go on skipping it until membership lists it.
+    if (!isListed && !peer.isAbsent) peer.excludedAfter ??= this.#broadcasts
   }
 
   /** Another process has the name of a member now. It is owed only the broadcasts since it has joined. */
