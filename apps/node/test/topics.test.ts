@@ -82,12 +82,12 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     const listener = (body: { text: string }) => bodies.push(body) && (kind === 'asynchronous' ? setImmediate() : 0)
     const news = b.topic<{ text: string }>('news')
     await Promise.all(upTo(3000).map(() => news.subscribe(listener)))
+    const heapBefore = process.memoryUsage().heapUsed
     // The second message waits in every queue of an asynchronous listener.
     await Promise.all([text, text].map((text) => a.topic('news').publish({ text })))
     await soon(() => expect(bodies.length).toBe(6000))
     expect(b.metrics().messaging.topicGaps).toBe(0)
-    const { heapUsed, external } = process.memoryUsage()
-    expect(heapUsed + external).toBeLessThan(bodies.length * text.length * 0.75)
+    expect(process.memoryUsage().heapUsed - heapBefore).toBeLessThan((bodies.length * text.length) / 3)
   })
 
   it('gets a large body that another listener has changed as it was published', async () => {

@@ -220,13 +220,13 @@ export class Subscriber implements Watched {
   }
 
   #drainInNextSlice(): void {
-    this.#becomeBusy()
+    this.#becomeBusy().runningSinceMs = undefined
     void this.#host.slice.next().then(() => this.#drain())
   }
 
   #drainAfterCall(running: Promise<unknown>): void {
     if (!this.#isEnded) {
-      this.#becomeBusy().runningSinceMs = this.#host.system.now()
+      this.#becomeBusy().runningSinceMs ??= this.#host.system.now()
       this.#host.stalls.callBegan()
     }
     running.then(
@@ -243,7 +243,6 @@ export class Subscriber implements Watched {
     this.isStalled = false
     if (backlog === undefined) return
     if (backlog.entries.length > 0) this.#discardIfTooSlow(backlog)
-    backlog.runningSinceMs = undefined
     this.#drain()
   }
 
@@ -253,6 +252,8 @@ export class Subscriber implements Watched {
     const nowMs = host.system.now()
     const lastMs = nowMs - backlog.runningSinceMs!
     backlog.totalMs += lastMs
+    // The next call begins now, which saves it a reading of the clock.
+    backlog.runningSinceMs = nowMs
     if (++backlog.finishedCalls < 2 || host.drainByMs === undefined) return
     // The lower estimate, so that one slow call does not cost a backlog of fast ones.
     const callMs = Math.min(lastMs, backlog.totalMs / backlog.finishedCalls)
