@@ -130,7 +130,8 @@ describe('watching a prefix', () => {
     const keys = new Set<string>()
     for (let i = 0; i < 1000; i++) keys.add((await watch.next()).value!.key)
     expect(keys.size).toBe(1000)
-  }, 2000)
+    // The limit only ends the wait for a missing key. The writes alone take seconds on a busy machine.
+  }, 30_000)
 
   it('returns one change for each key, in the order in which they changed first', async () => {
     const peer = new StorePeer()
