@@ -123,6 +123,29 @@ it('gives a coded error when a schema throws', async () => {
   })
 })
 
+describe('a Zod schema with functions', () => {
+  it('runs each once, and reports the messages of Zod', async () => {
+    const { a } = await pair()
+    const calls: string[] = []
+    const isFree = async (name: string) => calls.push(name) > 0 && name !== 'root'
+    const signUp = a.rpc(defineRequest('sign-up', { body: z.object({ name: z.string().refine(isFree, 'is taken') }) }))
+    signUp.handle(() => {})
+    await signUp.request('a', { name: 'ada' })
+    await expect(signUp.request('a', { name: 'root' })).rejects.toThrow('name: is taken')
+    expect(calls).toEqual(['ada', 'root'])
+  })
+
+  it('still throws synchronously in the parse calls of the application', async () => {
+    const { a } = await pair()
+    const body = z.string().refine((text) => JSON.parse(text))
+    const parse = a.rpc(defineRequest('parse', { body }))
+    parse.handle(() => {})
+    await expect(parse.request('a', '{')).rejects.toMatchObject({ code: 'HANDLER_FAILED' })
+    expect(() => body.parse('{')).toThrow(SyntaxError)
+    expect(body.parse('1')).toBe('1')
+  })
+})
+
 describe('an asynchronous schema', () => {
   /** Each validation waits until the test calls its entry in `verdicts`. */
   function gated(): { schema: StandardSchema<number>; verdicts: ((isValid: boolean) => void)[] } {

@@ -62,14 +62,14 @@ export class Answering implements RequestContext {
   readonly headers: MessageHeaders
   /** The encoded size of the headers. */
   readonly #headersBytes: number
-  readonly #session: object | undefined
+  readonly #sender: object | undefined
   readonly #isNotification: boolean
   #abort: AbortController | undefined
   #isAborted = false
 
-  constructor(from: string, headers?: RequestHeaders, session?: object, isNotification = false) {
+  constructor(from: string, headers?: RequestHeaders, sender?: object, isNotification = false) {
     this.from = from
-    this.#session = session
+    this.#sender = sender
     this.#isNotification = isNotification
     this.headers = headers?.values ?? noHeaders
     this.#headersBytes = headers?.bytes.length ?? 0
@@ -80,8 +80,8 @@ export class Answering implements RequestContext {
   }
 
   /** Identifies the calling process. `undefined` for the local member. */
-  get session(): object | undefined {
-    return this.#session
+  get sender(): object | undefined {
+    return this.#sender
   }
 
   get isNotification(): boolean {
@@ -142,7 +142,7 @@ export interface HandlersHost<Source> {
   readonly clock: BatchClock
 }
 
-export class Handlers<Source extends { readonly member: string }> {
+export class Handlers<Source extends { readonly member: string; readonly sender?: object }> {
   readonly #host: HandlersHost<Source>
   readonly #registered = new Map<string, Registered>()
   /** Those with unfinished calls, whether they are still registered or not. */
@@ -201,16 +201,16 @@ export class Handlers<Source extends { readonly member: string }> {
   }
 
   /** Calls the handler of a notification. Returns false, and does not call it, while it is busy with earlier ones. */
-  notify(from: string, { name, format, body, headers }: RequestFrame, session?: object): boolean {
+  notify(from: string, { name, format, body, headers }: RequestFrame, sender?: object): boolean {
     const registered = this.#registered.get(name)
     if (registered && (registered.sizeBytes >= MAX_NOTIFIED_BYTES || this.#isFull(registered, body))) return false
-    this.call(name, { format, bytes: body }, new Answering(from, headers, session, true))
+    this.call(name, { format, bytes: body }, new Answering(from, headers, sender, true))
     return true
   }
 
   /** Answers the request of another member. */
   answer(source: Source, { id, name, format, body, headers }: RequestFrame): void {
-    const context = new Answering(source.member, headers, source)
+    const context = new Answering(source.member, headers, source.sender)
     const outcome = this.call(name, { format, bytes: body }, context)
     if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
     const running = this.#answering.get(source) ?? new Map<number, Answering>()

@@ -2,7 +2,7 @@
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { Driver, whenAborted } from '@hearsay/runtime'
-import { guarded, isPartOfNode } from '@hearsay/runtime/internal'
+import { cancellable, guarded, isPartOfNode } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call, RetainedCall } from '../sessions/call.ts'
 import { Connections } from '../sessions/connections.ts'
@@ -28,6 +28,7 @@ import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-e
 import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
+import { MessageCall } from './message-call.ts'
 import type { Broadcast, ClocksPort, MessagingOptions, StalledConsumer, TopicsPort } from './options.ts'
 import { Receiver } from './receiver.ts'
 import { type Caller, type RequestOptions, Requests } from './requests.ts'
@@ -173,11 +174,13 @@ export class Messaging {
   }
 
   /** Calls a handler on a member, which may be the local one, without waiting for the answer. Ordered with {@link send}. */
-  async notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
-    assertValidRequestName(name)
-    const call = new MessageCall()
-    this.postNotification(member, name, body, call, signal)
-    return call.promise
+  notify(member: string, name: string, body: Body, signal?: AbortSignal): Promise<void> {
+    return cancellable(signal, async () => {
+      assertValidRequestName(name)
+      const call = new MessageCall()
+      this.postNotification(member, name, body, call, signal)
+      return call.promise
+    })
   }
 
   /** Like {@link notify}, but reports the result to `call`. With a {@link RetainedCall}, it has the delivery guarantees of a broadcast. */
@@ -279,10 +282,11 @@ export class Messaging {
 
   /** Calls a handler on a member, which may be the local one, and resolves with its answer. */
   request(member: string, name: string, body: Body, options?: RequestOptions): Promise<Body> {
-    return new Promise((answered, failed) => {
+    const ask = (answered: Caller['answered'], failed: Caller['failed']): void => {
       assertValidRequestName(name)
       this.ask(member, name, body, options, { answered, failed })
-    })
+    }
+    return cancellable(undefined, () => new Promise(ask))
   }
 
   /** Like {@link request}, but reports the result to `caller`. Without a name, it calls the {@link handleSystem} handler. Throws for invalid options. */
@@ -715,14 +719,3 @@ const MAX_ACK_DELAY_MS = 20
 const IDLE_CHECK_MS = 50
 
 const isRetained = (call: Call): call is RetainedCall => (call as Partial<RetainedCall>).retained !== undefined
-
-/** A message on its way, for a caller who awaits it. */
-class MessageCall implements Call {
-  readonly isMessage = true
-  resolve!: () => void
-  reject!: (error: MessagingError) => void
-  readonly promise = new Promise<void>((resolve, reject) => {
-    this.resolve = resolve
-    this.reject = reject
-  })
-}

@@ -13,6 +13,8 @@ export interface Source {
   readonly member: string
   /** The address of the other side of the last connection that brought something. */
   address: string
+  /** Identifies the process of another member. */
+  readonly sender?: object
 }
 
 export interface ReceiverHost<S extends Source> {
@@ -128,7 +130,7 @@ export class Receiver<S extends Source> {
       if (!this.#isClosed && guard(() => options.acceptsMessages?.()) === false) return false
       guard(() => options.onMessages?.(new ReceivedMessages(member, address, frame)))
     } else if (frame.kind === 'request') {
-      if (frame.id === 0) return handlers.notify(member, frame, source === this.#self ? undefined : source)
+      if (frame.id === 0) return handlers.notify(member, frame, source.sender)
       handlers.answer(source as S, frame)
     } else if (frame.kind === 'cancel') handlers.cancel(source as S, frame.id)
     else if (frame.kind === 'gap') guard(() => options.onGap?.(member))

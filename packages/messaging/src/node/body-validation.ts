@@ -13,6 +13,7 @@ export const MAX_SCHEMA_WAIT_MS = 30_000
 
 export interface ValidationHost {
   readonly system: Pick<MessagingSystem, 'arm'>
+  isClosed(): boolean
   /** A schema has exceeded {@link MAX_SCHEMA_DELAY_MS}. Returns a function to call when its wait has ended. */
   stalled(name: string): () => void
 }
@@ -36,7 +37,7 @@ interface Queue {
 
 export class BodyValidation {
   readonly #host: ValidationHost
-  /** By session, so that a restarted sender does not wait for its former process. `undefined` is the local member. */
+  /** By process, so that a restarted sender does not wait for its former process. `undefined` is the local member. */
   readonly #queues = new Map<object | undefined, Queue>()
 
   constructor(host: ValidationHost) {
@@ -45,8 +46,8 @@ export class BodyValidation {
 
   /** Calls the handler with the validated body. A call without a schema also waits for the earlier calls of its sender. */
   call({ name, handler, schema }: ValidatedHandler, body: unknown, context: Answering): unknown {
-    const { session } = context
-    const known = this.#queues.get(session)
+    const { sender } = context
+    const known = this.#queues.get(sender)
     if (!schema && !known) return handler(body, context)
     const result = schema ? validate(schema, body) : ({ ok: true, value: body } as const)
     if (!known && !(result instanceof Promise)) return handler(outputOf(result), context)
@@ -54,26 +55,29 @@ export class BodyValidation {
     const validation = result instanceof Promise ? this.#bounded(result, name, queue, context.signal) : result
     // The answer is wrapped, so that the next call waits only for this handler to start, not to finish.
     const start = Promise.all([validation, context.isNotification ? queue.last : turnOfRequest(queue)]).then(
-      ([validated]) => ({ answer: handler(outputOf(validated), context) }),
+      ([validated]) => ({ answer: this.#host.isClosed() ? undefined : handler(outputOf(validated), context) }),
     )
     const last = Promise.allSettled([queue.last, start]).then(() => {
-      if (queue.last === last) this.#queues.delete(session)
+      if (queue.last === last) this.#queues.delete(sender)
     })
     queue.last = last
-    this.#queues.set(session, queue)
+    this.#queues.set(sender, queue)
     return start.then(({ answer }) => answer)
   }
 
   /** Settles like the schema, unless that takes too long or its request is cancelled. */
   #bounded<T>(result: Promise<T>, name: string, queue: Queue, signal: AbortSignal): Promise<T> {
-    const { system, stalled } = this.#host
+    const { system, stalled, isClosed } = this.#host
     let stopListening: (() => void) | undefined
     let endStall: (() => void) | undefined
     let disarm: () => void
     return new Promise<T>((resolve, reject) => {
-      const timeOut = (): void =>
-        reject(new Error(`the schema of ${shown(name)} did not finish within ${MAX_SCHEMA_WAIT_MS / 1000} s`))
+      const timeOut = (): void => {
+        if (!isClosed())
+          reject(new Error(`the schema of ${shown(name)} did not finish within ${MAX_SCHEMA_WAIT_MS / 1000} s`))
+      }
       disarm = system.arm(MAX_SCHEMA_DELAY_MS, () => {
+        if (isClosed()) return
         disarm = system.arm(MAX_SCHEMA_WAIT_MS - MAX_SCHEMA_DELAY_MS, timeOut)
         endStall = stalled(name)
         queue.stalledCount++

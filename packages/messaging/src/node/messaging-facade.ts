@@ -4,7 +4,7 @@
  */
 
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
-import { droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
+import { droppable, droppableFailure, droppableIf, type ProblemLogger, shown } from '@hearsay/runtime'
 import {
   abortSignal,
   assertOptions,
@@ -108,7 +108,11 @@ export class MessagingFacade {
     this.#memberlist = memberlist
     this.#payloadError = payloadError
     this.reports = reports
-    this.#validation = new BodyValidation({ system, stalled: (name) => reports.schemaStalled(name) })
+    this.#validation = new BodyValidation({
+      system,
+      isClosed: () => messaging.isClosed,
+      stalled: (name) => reports.schemaStalled(name),
+    })
     this.readers = new MessageReaders({
       now: () => system.now(),
       resume: () => messaging.resume(),
@@ -177,7 +181,8 @@ export class MessagingFacade {
   sendToAll(body: unknown, options: Abortable = {}): Promise<BroadcastResult> {
     try {
       assertOptions(options, broadcastChecks, invalidArgument)
-      if (this.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
+      if (this.messaging.isClosed)
+        return droppable(Promise.reject(new MessagingError('CLOSED', 'this member was closed')))
       const encoded = this.#encodeMessage(body)
       const joined = options.signal ? undefined : this.messaging.joinBroadcast(encoded)
       return (joined as Promise<BroadcastResult> | undefined) ?? this.#broadcast(encoded, options.signal)

@@ -37,6 +37,8 @@ export class Session<Call> {
   hasSent = false
   /** The address of the other side of the last connection that brought something. */
   address = ''
+  /** Stands for the process at the other side, and is replaced when that restarts. */
+  sender: object = {}
   /** Requests of this member that have no answer yet, with the segments that carry them. */
   readonly asked = new IdTable<Segment<Call>>()
   /** Requests of the other member that are being answered. */
@@ -166,6 +168,7 @@ export class Session<Call> {
 
   /** Forgets the process at the other side. What is still queued goes to the next one. */
   restart(): void {
+    this.sender = {}
     this.#inFlight = new Fifo()
     this.received = 0
     this.hasSent = false

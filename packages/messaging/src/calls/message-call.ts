@@ -1,0 +1,19 @@
+import { droppable } from '@hearsay/runtime'
+import type { MessagingError } from '../errors.ts'
+import type { Call } from '../sessions/call.ts'
+
+/** A message on its way, with a promise for its caller. An abort or a close causes no unhandled rejection. */
+export class MessageCall implements Call {
+  readonly isMessage = true
+  resolve!: () => void
+  #reject!: (error: MessagingError) => void
+  readonly promise = new Promise<void>((resolve, reject) => {
+    this.resolve = resolve
+    this.#reject = reject
+  })
+
+  reject(error: MessagingError): void {
+    if (error.code === 'ABORTED' || error.code === 'CLOSED') droppable(this.promise)
+    this.#reject(error)
+  }
+}
