@@ -286,7 +286,7 @@ export class SeedJoiner {
     guarded(call, (error) =>
       this.#settings.logger?.error('a join callback threw an error', {
         error: stackOf(error),
-        code: 'HEARSAY_LISTENER_FAILED',
+        code: 'HEARSAY_JOIN_CALLBACK_FAILED',
       }),
     )
   }

@@ -119,7 +119,7 @@ export class Memberlist {
    * No listener is called before the promise resolves.
    */
   start(): Promise<void> {
-    if (this.#closing) return Promise.reject(closed())
+    if (this.#closing) return droppable(Promise.reject(closed()))
     if (this.#starting) return Promise.reject(new MemberlistError('ALREADY_STARTED', 'start() was already called'))
     this.#starting = this.#start()
     return this.#starting

@@ -70,7 +70,7 @@ let callbackWarnings: ProblemLogger | undefined
 /** Reports the failure of a callback as a process warning, where there is no logger. Each error is reported once. */
 export function warnOfCallback(callback: string, error: unknown): void {
   callbackWarnings ??= processWarnings()
-  callbackWarnings.warn(`${callback} threw an error`, { error: stackOf(error), code: 'HEARSAY_LISTENER_FAILED' })
+  callbackWarnings.warn(`${callback} threw an error`, { error: stackOf(error), code: 'HEARSAY_CALLBACK_FAILED' })
 }
 
 /** Where Node.js prints warnings, unless the application listens for them. Browsers have no such place. */

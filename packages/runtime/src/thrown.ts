@@ -23,6 +23,9 @@ export function textProperty(error: unknown, name: 'code' | 'name' | 'message' |
   return typeof value === 'string' ? value : undefined
 }
 
+/** The `cause` of an error. */
+export const causeOf = (error: Error): unknown => attempt(() => error.cause, undefined)
+
 /** `String(value)`. */
 export const stringOf = (value: unknown): string => attempt(() => String(value), UNREADABLE)
 

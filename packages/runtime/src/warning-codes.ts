@@ -24,6 +24,8 @@ export type WarningCode =
    * The store rejected a beacon used to measure propagation delay. Only the measurement is affected. Fix: see `error`.
    */
   | 'HEARSAY_BEACON_UNPUBLISHED'
+  /** A logger threw, or a callback of a component without a logger did. Fix: correct it; the stack trace is in the warning's detail. */
+  | 'HEARSAY_CALLBACK_FAILED'
   /**
    * This machine's clock is more than an hour ahead of most peers, which can reject its values. Fix: synchronize the
    * clock (NTP).
@@ -72,7 +74,7 @@ export type WarningCode =
   /**
    * A `messages()` reader or a notification handler has consumed nothing for 30 s while messages are queued for it.
    * Once the queue reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking the reader or handler,
-   * and close iterators that are no longer read.
+   * and close iterators that are no longer read. An asynchronous request schema is reported after 3 s.
    */
   | 'HEARSAY_CONSUMER_STALLED'
   /**
@@ -144,6 +146,8 @@ export type WarningCode =
    * full, or the directory read-only.
    */
   | 'HEARSAY_INCARNATION_UNSAVED'
+  /** `onJoinFailed`, or a callback of a `SeedJoiner`, threw. Joining continues. Fix: correct the callback; see `error`. */
+  | 'HEARSAY_JOIN_CALLBACK_FAILED'
   /**
    * No seed could be joined in `joinRetry.maxRetries` rounds. The node runs alone and keeps retrying. Fix: look up the
    * reason from `error` in docs/troubleshooting.md.
@@ -245,7 +249,7 @@ export type WarningCode =
   | 'HEARSAY_LEAVE_FAILED'
   /** A ring's `onLeaving` hook threw, so `onFlush` runs instead. Fix: correct the hook; see `error`. */
   | 'HEARSAY_LEAVING_HOOK_FAILED'
-  /** An application listener, delegate, logger or other callback threw. Fix: correct it; the stack trace is in the warning's detail. */
+  /** An application listener or delegate threw. Fix: correct it; the stack trace is in the warning's detail. */
   | 'HEARSAY_LISTENER_FAILED'
   /** An internal error occurred in membership. The member keeps running. Fix: report it as a bug, including `error`. */
   | 'HEARSAY_MEMBERSHIP_FAULT'
@@ -478,6 +482,8 @@ export type WarningCode =
    * and UDP between the two addresses in the warning, in both directions.
    */
   | 'HEARSAY_LINK_BROKEN'
+  /** The acknowledgement callback of a Socket.IO broadcast or of `serverSideEmit` threw. Fix: correct the callback; see `error`. */
+  | 'HEARSAY_SOCKET_IO_CALLBACK_FAILED'
   /**
    * An instance's tokens file was corrupt and has been renamed. The instance generates new tokens, and therefore owns
    * different keys. Fix: check the disk.

@@ -1,10 +1,13 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { detached } from '../src/async-context.ts'
 import { nodeClock } from '../src/driver.ts'
 
 const tenant = new AsyncLocalStorage<string>()
 const current = (): string | undefined => tenant.getStore()
+
+// Before Node.js 24, an enabled storage slows down every promise of the worker, which later files share.
+afterAll(() => tenant.disable())
 
 describe('detached', () => {
   it('hides the context of the caller, and restores it afterwards', () => {
@@ -18,7 +21,7 @@ describe('detached', () => {
   })
 
   it('hides the context in which the module was loaded', async () => {
-    const secondCopy = new URL('../src/async-context.ts?copy', import.meta.url).href
+    const secondCopy = new URL('../src/async-context.ts?copy.ts', import.meta.url).href
     const loaded: { detached: typeof detached } = await tenant.run('a', () => import(secondCopy))
     expect(loaded.detached).not.toBe(detached)
     expect(loaded.detached(current)).toBeUndefined()

@@ -109,7 +109,7 @@ export class ClusterServer {
   callbackFailed(error: unknown): void {
     this.#warnings.warn('callback', 'a Socket.IO acknowledgement callback threw an error', {
       error: stackOf(error),
-      code: 'HEARSAY_LISTENER_FAILED',
+      code: 'HEARSAY_SOCKET_IO_CALLBACK_FAILED',
     })
   }
 

@@ -1,7 +1,7 @@
 /** Runs lifecyclers: their edits go to a store, their deadlines to a timer. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { type DeadlineInput, Driver } from '@hearsay/runtime'
-import { detached, isInstance, textProperty } from '@hearsay/runtime/internal'
+import { causeOf, detached, isInstance, textProperty } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
 import type { RingStore } from '../ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
@@ -141,4 +141,4 @@ const finalCodes: readonly unknown[] = ['CODEC_MISMATCH', 'COPY_INCOMPATIBLE', '
 const isFinal = (error: unknown): boolean =>
   isInstance(error, RingError) ||
   finalCodes.includes(codeOf(error)) ||
-  (isInstance(error, Error) && error.cause !== undefined && isFinal(error.cause))
+  (isInstance(error, Error) && isFinal(causeOf(error)))

@@ -1,0 +1,67 @@
+/** Two whole nodes on virtual time, and whatever a row of the tables adds to them. */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { createNode, type HearsayNode, type NodeOptions } from '@hearsay/node'
+import { Host, World } from '@hearsay/simulator'
+import { finish } from '../../src/nodes/time.ts'
+
+/** The context of the application, as a web framework would set it for each request. */
+export const tenant = new AsyncLocalStorage<string>()
+
+export class Stage {
+  readonly world = new World({ seed: 1 })
+  readonly network = this.world.network({ delayMs: () => 1 })
+  a!: HearsayNode
+  b!: HearsayNode
+  /** Not a node's, for components that are used on their own. */
+  readonly system = this.process().system
+  readonly #owned: { close(): unknown }[] = []
+  #hostCount: number | undefined
+
+  static async start(): Promise<Stage> {
+    const stage = new Stage()
+    stage.a = await stage.finish(stage.node({ name: 'a' }))
+    stage.b = await stage.finish(stage.node({ name: 'b', join: [stage.a.address] }))
+    stage.#owned.length = 0
+    await stage.finish(stage.b.announce())
+    return stage
+  }
+
+  /** An address on the simulated network that nobody listens on yet. */
+  address(): string {
+    this.#hostCount = (this.#hostCount ?? 0) + 1
+    return `10.0.${this.#hostCount >> 8}.${this.#hostCount & 255}:7946`
+  }
+
+  process() {
+    return new Host(this.world, this.network, this.address()).spawn().options
+  }
+
+  async node(options: NodeOptions): Promise<HearsayNode> {
+    return this.own(await createNode({ name: this.address(), logger, ...this.process(), ...options }))
+  }
+
+  /** Closes a component with the next {@link closeOwned}. */
+  own<T extends { close(): unknown }>(component: T): T {
+    this.#owned.push(component)
+    return component
+  }
+
+  closeOwned(): Promise<unknown> {
+    return Promise.all(this.#owned.splice(0).map((component) => component.close()))
+  }
+
+  close(): Promise<unknown> {
+    return Promise.all([this.closeOwned(), this.a.close(), this.b.close()])
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.world.schedule(ms, resolve))
+  }
+
+  finish<T>(promise: Promise<T>): Promise<T> {
+    return finish(this.world, 'a row', promise, 120_000)
+  }
+}
+
+/** Not `false`, so that the code that formats errors runs. */
+export const logger = { debug() {}, info() {}, warn() {}, error() {} }
