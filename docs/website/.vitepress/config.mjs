@@ -20,6 +20,7 @@ const manual = [
   page('Topics', 'topics'),
   page('Typed contracts', 'contracts'),
   page('Presence', 'presence'),
+  page('Callbacks', 'callbacks'),
   page('Observability', 'observability'),
   page('Composing a member', 'composing'),
 ]
