@@ -54,9 +54,10 @@ const invariants = {
       if (arrivalMs < Infinity || !period || Math.min(listener.untilMs, listener.member.stopMs) < period.endMs) continue
       // A sender that crashes while connected loses what was not yet acknowledged.
       if (caller.hasCrashed && call.endMs === Infinity && !separates(period, caller, listener.member)) continue
-      // A member that was cut off may never learn the name of a job.
+      // One gap can stand for several senders that have stopped, or whose gaps waited for a busy listener.
+      const mayNameOther = caller.stopMs < period.endMs || isQueued(listener)
       const isGap = ({ from, atMs }: Listener['gaps'][number]): boolean =>
-        atMs >= startMs && atMs <= period.endMs && (from === caller.name || caller.isJob)
+        atMs >= startMs && atMs <= period.endMs && (from === caller.name || mayNameOther)
       if (!listener.gaps.some(isGap))
         yield [startMs, `${listenerText(listener)} got neither ${callText(call)} nor a gap`]
     }
@@ -67,7 +68,15 @@ const invariants = {
       for (const { from, atMs } of listener.gaps) {
         const period = periods.find(({ startMs, endMs }) => startMs <= atMs && atMs <= endMs)
         const senders = members.filter(({ name, isJob }) => name === from || isJob)
-        if (!period || !senders.some((sender) => mayLose(period, sender, listener.member)))
+        // A sender whose end was never seen may have been running until this member returns from a later fault.
+        const hasVanished = (sender: Member): boolean =>
+          periods.some(
+            (each) => sender.stopMs < atMs && each.changed.includes(sender) && separates(each, sender, listener.member),
+          )
+        const isPossible = (sender: Member): boolean =>
+          period !== undefined &&
+          (mayLose(period, sender, listener.member) || (isIsolating(period) && hasVanished(sender)))
+        if (!senders.some(isPossible))
           yield [atMs, `${listenerText(listener)} got a gap from ${from}, although nothing can have been lost`]
       }
   },
@@ -101,8 +110,7 @@ const invariants = {
 
   *'messages-flow'(history) {
     for (const { listener, call, arrivalMs } of owedMessages(history)) {
-      // These listeners make their own messages wait.
-      if (listener.channel === 'slow' || listener.channel === 're-entrant') continue
+      if (isQueued(listener)) continue
       const dueMs = deadline(history, call.caller, listener.member, call.startMs)
       if (arrivalMs > dueMs && listener.untilMs > dueMs)
         yield [call.startMs, `${listenerText(listener)} did not have ${callText(call)} by ${timeText(dueMs)}`]
@@ -187,6 +195,12 @@ function* owedMessages({
   }
 }
 
+/** Whether a listener makes its own messages wait. */
+const isQueued = ({ channel }: Listener): boolean => channel === 'slow' || channel === 're-entrant'
+
+/** Whether the fault can get a member declared dead. */
+const isIsolating = ({ episode: { fault } }: Period): boolean => fault.kind === 'partition' || fault.kind === 'pause'
+
 const isPaused = ({ episode, addresses }: Period, { address }: Member): boolean =>
   episode.fault.kind === 'pause' && addresses.includes(address)
 
@@ -200,7 +214,8 @@ function separates({ episode, addresses }: Period, a: Member, b: Member): boolea
 function mayLose(period: Period, sender: Member, receiver: Member): boolean {
   const { episode, changed } = period
   const { fault, change, durationMs } = episode
-  if (sender.hasCrashed && changed.includes(sender)) return true
+  // A member that returns can tell a successor that its predecessor is alive, and nothing proves otherwise until that is corrected.
+  if (isIsolating(period) && sender !== receiver && changed.includes(sender) && changed.includes(receiver)) return true
   if (!separates(period, sender, receiver)) return false
   // A broken link is bypassed, and a paused sender sends nothing that could expire.
   if (durationMs > RETENTION_MS && fault.kind !== 'link' && !isPaused(period, sender)) return true

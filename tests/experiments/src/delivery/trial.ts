@@ -181,7 +181,9 @@ class Trial {
   /** As a service registry would, it omits members that are paused or cut off. A start would otherwise wait for them. */
   readonly #seeds = (): string[] =>
     this.#replicas
-      .filter(({ host, application }) => application.process.state !== 'paused' && !this.#minority.includes(host.address))
+      .filter(
+        ({ host, application }) => application.process.state !== 'paused' && !this.#minority.includes(host.address),
+      )
       .map(({ host }) => host.address)
 
   #newHost(): Host {
