@@ -112,6 +112,13 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'simulated delivery',
+    run: 'npm run -s simulate -- delivery --seeds 1000',
+    smoke: 'npm run -s simulate -- delivery --seeds 20',
+    shown: 60,
+    lane: 'computing',
+  },
+  {
     name: 'simulated wrong clocks',
     run: 'npm run -s simulate -- clocks --seeds 1000',
     smoke: 'npm run -s simulate -- clocks --seeds 100',
@@ -154,6 +161,13 @@ const nightly = [
   {
     name: 'mutants of nodes',
     run: 'npm run -s simulate -- mutants --of nodes --seeds 12 --nodes 3',
+    shown: 30,
+    lane: 'computing',
+  },
+  {
+    name: 'mutants of delivery',
+    run: 'npm run -s simulate -- mutants --of delivery --seeds 200 --nodes 4',
+    smoke: null,
     shown: 30,
     lane: 'computing',
   },

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { clockMutants } from '../src/clocks/mutants.ts'
+import { deliveryMutants } from '../src/delivery/mutants.ts'
 import { disseminationMutants } from '../src/dissemination/mutants.ts'
 import { storeMutants } from '../src/kv/mutants.ts'
 import { leaseMutants } from '../src/leases/mutants.ts'
@@ -19,7 +20,7 @@ describe.each([
   ['store', 'kv', [...storeMutants, ...disseminationMutants, ...publishingMutants, ...clockMutants]],
   ['ring', 'ring', ringMutants],
   ['seed joiner', 'discovery', joiningMutants],
-  ['messaging', 'messaging', [...messagingMutants, ...relayMutants]],
+  ['messaging', 'messaging', [...messagingMutants, ...deliveryMutants, ...relayMutants]],
   ['leases', 'lease', [...leaseMutants, ...tickMutants]],
 ] as const)('the mutants of the %s', (_, name, list) => {
   const files = markedFiles(join(packages, name, 'src'))

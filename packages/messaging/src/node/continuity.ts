@@ -80,7 +80,7 @@ export class Continuity {
     const isSilent = this.#forgetSilent(member)
     if (!isSilent && this.#endings.has(keyOf(member, previous.run))) return
     const departure = this.#crashed(member, previous)
-    if (departure.cause === 'vanished') this.#raise(member, previous.run) // mutant: gap-on-replacement
+    if (departure.cause === 'vanished') this.#raise(member, previous.run)
     this.witness.departed(departure, previous.hasSent)
   }
 

@@ -138,6 +138,7 @@ export class Reports {
       ...stalled.map(stalledProblem),
       ...Array.from(new Set(Array.from(this.#stalledSchemas, ({ name }) => name)), stalledSchemaProblem),
       ...handlers.map(overloadedProblem),
+      // mutant: report-links
       ...messaging
         .brokenLinks()
         .slice(0, MAX_LOGGED_NAMES)

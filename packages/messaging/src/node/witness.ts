@@ -85,7 +85,7 @@ export class Witness {
     const sinceMs = this.#host.system.now() - ABSENCE_MARGIN_MS
     const isJustBack = (member: string): boolean => (this.#backSinceMs.get(member) ?? -Infinity) >= sinceMs
     for (const member of this.#host.liveMembers())
-      if (departure.cause !== 'left' || isJustBack(member)) this.report(member, [departure]) // mutant: report-crash
+      if (departure.cause !== 'left' || isJustBack(member)) this.report(member, [departure])
   }
 
   /** A process that was thought to have stopped is running. */

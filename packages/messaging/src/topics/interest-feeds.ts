@@ -132,7 +132,6 @@ export class InterestFeeds {
     if (feed === undefined) return
     feed.disarm?.()
     this.#feeds.delete(member)
-    // mutant: gap-for-held
     if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
     // It can no longer say whether it published to the topics that it never confirmed.
     else if (feed.state === 'active' && feed.failures > 0)

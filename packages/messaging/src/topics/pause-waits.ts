@@ -97,7 +97,7 @@ export class PauseWaits {
     this.#polled.add(member)
     this.#host.ask(member, Uint8Array.of(UpdateFlag.wantsWaits), TOPIC_SYNC_MS, (reply, bytes) => {
       this.#polled.delete(member)
-      if (typeof reply !== 'number') return this.#pauses.unresponsive(member) // mutant: ignore-silent-pause
+      if (typeof reply !== 'number') return this.#pauses.unresponsive(member)
       if (this.#waiters.size === 0) return
       this.#remoteWaits.set(member, decodeWaits(bytes!))
       this.#breakCycles()

@@ -41,7 +41,7 @@ export class BorrowedMessage implements Decodable {
 
   /** Returns the copy that all subscriptions share. */
   keep(): KeptMessage {
-    this.#kept ??= new KeptMessage(this.#reader, this.context, this.#decodesOnce) // mutant: share-queued
+    this.#kept ??= new KeptMessage(this.#reader, this.context, this.#decodesOnce)
     return this.#kept
   }
 }

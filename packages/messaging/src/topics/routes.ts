@@ -81,7 +81,6 @@ export class Routes {
 
   /** The members for which messages are held, and whose table may still arrive. `publish` may have stopped waiting for them. */
   awaited(): string[] {
-    // mutant: leave-waits-for-held
     return this.#membersWhere(
       (route) => route.held.length > 0 && !route.isUnreachable && this.#host.isLive(route.member),
     )

@@ -262,7 +262,7 @@ export class Subscriber implements Watched {
     while (backlog.entries.length > 0) this.#dequeue(backlog)
     host.hasDiscarded = true
     host.counters.drop('topic-messages-discarded')
-    this.gap('gapOf' in first ? first.gapOf : first.context.from) // mutant: gap-for-backlog
+    this.gap('gapOf' in first ? first.gapOf : first.context.from)
   }
 
   #drain(): void {

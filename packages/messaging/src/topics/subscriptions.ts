@@ -115,7 +115,7 @@ export class Subscriptions {
 
   /** Delivers the messages of a frame. `content` is lent for the call. */
   receive(from: string, content: Uint8Array): void {
-    if (this.#shared.drainByMs !== undefined && from !== this.#host.name) return // mutant: unsubscribe-first
+    if (this.#shared.drainByMs !== undefined && from !== this.#host.name) return
     this.feeds.delivered(from)
     const reader = new TopicReader(content)
     const message = new BorrowedMessage(reader)

@@ -85,6 +85,7 @@ export class Topics implements TopicsPort {
       name,
       publish: (body, options) => this.#publish(name, schema, body, options),
       subscribe: (listener, options) =>
+        // mutant: subscribe-unawaited
         cancellable(undefined, () => this.#subscribe(name, schema, listener as TopicListener, options)),
     }
   }

@@ -9,6 +9,7 @@ import { clockMutants } from '../clocks/mutants.ts'
 import { dismiss } from '../command-line/dismiss.ts'
 import { UsageError } from '../command-line/usage-error.ts'
 import { oneOf, wholeNumber } from '../command-line/values.ts'
+import { deliveryMutants } from '../delivery/mutants.ts'
 import { disseminationMutants } from '../dissemination/mutants.ts'
 import { storeMutants } from '../kv/mutants.ts'
 import { leaseMutants } from '../leases/mutants.ts'
@@ -21,7 +22,7 @@ import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, dissemination, messaging, relays, leases, ticks, nodes or clocks (machine)
+  --of WHAT     machine, store, dissemination, messaging, relays, leases, ticks, nodes, delivery or clocks (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -60,6 +61,7 @@ const targets = {
     sources: ['packages/kv/src', 'packages/ring/src', 'packages/discovery/src'],
     search: 'nodes/mutant-search.ts',
   },
+  delivery: { mutants: deliveryMutants, sources: ['packages/messaging/src'], search: 'delivery/mutant-search.ts' },
   clocks: { mutants: clockMutants, sources: ['packages/kv/src'], search: 'clocks/mutant-search.ts' },
 } as const satisfies Readonly<Record<string, Target>>
 
@@ -111,7 +113,7 @@ export async function run(args: readonly string[]): Promise<number> {
       const mutant = queue.shift()
       const row = {
         name: mutant?.name ?? `none (the ${values.of} as it is)`,
-        result: await searchFor(target, mutant && broken.get(mutant), request),
+        result: await searchFor(target, mutant && broken.get(mutant), { ...request, invariant: mutant?.invariant }),
       }
       rows.push(row)
       console.log(rowText(row))

@@ -13,6 +13,8 @@ export interface Mutant {
   /** The name in the comment that marks the line. */
   readonly at: string
   readonly change: Change
+  /** The invariant that must catch it. Default: any. */
+  readonly invariant?: string
 }
 
 /** Finds what to replace among the syntax that begins on the marked line, the outermost first. */

@@ -6,6 +6,8 @@ export interface SearchRequest {
   readonly from: number
   readonly seeds: number
   readonly maxNodes: number
+  /** Violations of other invariants do not count. */
+  readonly invariant?: string | undefined
 }
 
 /** After how many seeds the mutant was caught, and by which law. */
@@ -25,11 +27,11 @@ export function answerSearch(
 
 async function search(
   run: Parameters<typeof answerSearch>[0],
-  { from, seeds, maxNodes }: SearchRequest,
+  { from, seeds, maxNodes, invariant }: SearchRequest,
 ): Promise<SearchResult> {
   for (let tried = 0; tried < seeds; tried++) {
     const seed = from + tried
-    const [first] = await run(seed, maxNodes)
+    const first = (await run(seed, maxNodes)).find(({ checker }) => invariant === undefined || checker === invariant)
     if (first) return { seeds: tried + 1, caught: { seed, checker: first.checker, what: first.what } }
   }
   return { seeds, caught: undefined }
