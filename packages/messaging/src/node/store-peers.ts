@@ -18,7 +18,7 @@ interface StorePeersOptions {
 
 /** The connections of messaging, as the store uses them. The store itself selects its peers. */
 export function storePeers(
-  memberlist: Memberlist,
+  memberlist: Pick<Memberlist, 'address' | 'member' | 'members'>,
   messaging: Messaging,
   { logger, system }: StorePeersOptions,
 ): StorePeers {

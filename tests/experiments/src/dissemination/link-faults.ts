@@ -1,9 +1,10 @@
 /** Which connections of a case are faulty, how, and from when. It depends on the seed alone, so that both modes of a case meet the same faults. */
 import type { Cluster, SimNode } from '@hearsay/simulator'
-import type { DisseminationCase, LinkFault } from './case.ts'
+import type { StreamFault } from '../store-connections/streams.ts'
+import type { DisseminationCase } from './case.ts'
 
 interface DirectedFault {
-  readonly fault: Exclude<LinkFault, 'one-way'>
+  readonly fault: StreamFault
   /** After the first write; `undefined`: from the start of the cluster. */
   readonly afterMs: number | undefined
 }
@@ -32,7 +33,7 @@ export class LinkFaults {
   }
 
   /** The present fault of what goes from one member to another. */
-  now(from: SimNode, to: SimNode): DirectedFault['fault'] | undefined {
+  now(from: SimNode, to: SimNode): StreamFault | undefined {
     const { fault, afterMs } = this.#between(from, to) ?? {}
     return afterMs === undefined || this.#cluster.world.now >= this.#firstWriteAt + afterMs ? fault : undefined
   }
@@ -53,7 +54,7 @@ export class LinkFaults {
     if (random() >= share && !isIsolated(from) && !isIsolated(to)) return undefined
     const fault = faults[Math.floor(random() * faults.length)]!
     const afterMs = isSudden ? random() * changeCount * intervalMs : undefined
-    if (fault !== 'one-way') return { fault, afterMs }
+    if (fault !== 'one-way') return { fault: fault === 'missing' ? 'refused' : fault, afterMs }
     return random() < 0.5 === from < to ? { fault: 'stalled', afterMs } : undefined
   }
 }

@@ -6,8 +6,8 @@ import * as today from '@hearsay/kv'
 import { faithful } from '@hearsay/membership'
 import { Cluster, type FormOptions, type SimNode, type SimProcess } from '@hearsay/simulator'
 import { importReleased, RELEASES } from '../../../released/sources.ts'
+import { StoreConnections } from '../store-connections/connections.ts'
 import type { DisseminationCase, Program } from './case.ts'
-import { Connections, type Endpoint } from './connections.ts'
 import { LinkFaults } from './link-faults.ts'
 
 /** What the simulation uses of a version of `@hearsay/kv`. */
@@ -22,6 +22,10 @@ export const HORIZON_MS = 5000
 const FORMING_LIMIT_MS = 300_000
 /** From this size on a cluster is formed at once, since simulating its joins would take most of the run. */
 const FORMED_FROM = 100
+/** The first byte of a message with changes. */
+const PAIRS_KIND = 1
+/** The first bytes of the messages of anti-entropy. They are acknowledged and dropped, so that no comparison hides a loss. */
+const ANTI_ENTROPY_KINDS: ReadonlySet<number | undefined> = new Set([3, 4, 5, 6])
 
 export interface Measurement {
   /** For each change, the time until the last member had it. */
@@ -35,7 +39,8 @@ export interface Measurement {
   readonly mostConnections: number
 }
 
-interface Member extends Endpoint {
+interface Member extends SimProcess {
+  readonly hasConnections: boolean
   readonly program: Program
   readonly kv: KvModule
   readonly store: today.KvStore
@@ -59,30 +64,21 @@ class Run {
   readonly #hasConnections: boolean
   readonly #modules: Modules
   readonly #cluster: Cluster
-  readonly #connections: Connections
+  readonly #connections: StoreConnections
   readonly #members = new Map<string, Member>()
   readonly #faults: LinkFaults
   readonly #doomed = new Set<SimNode>()
   #gossipedCount = 0
+  /** Messages that stores have sent, without those of anti-entropy. */
+  #messageCount = 0
 
   constructor(each: DisseminationCase, mode: 'connections' | 'gossip', modules: Modules) {
     this.#case = each
     this.#hasConnections = mode === 'connections'
     this.#modules = modules
     this.#cluster = new Cluster({ seed: each.seed })
-    this.#cluster.observe({
-      afterInput: (node, _input, effects) => {
-        const member = effects.some(({ kind }) => kind === 'event') ? this.#members.get(node.name) : undefined
-        if (member?.hasConnections) member.system.afterIo(member.delegate.peersChanged)
-      },
-    })
     this.#faults = new LinkFaults(each, this.#cluster)
-    this.#connections = new Connections({
-      cluster: this.#cluster,
-      endpointOf: (name) => this.#members.get(name)!,
-      faultOf: (from, to) => this.#faults.now(from, to),
-      onRelay: (node) => this.#crashIfDoomed(node),
-    })
+    this.#connections = new StoreConnections(this.#cluster, (from, to) => this.#faults.now(from, to))
   }
 
   /** All start at once with one seed. */
@@ -105,7 +101,7 @@ class Run {
     const { world } = this.#cluster
     const random = world.random('workload')
     const founders = [...this.#members.values()]
-    const messagesBefore = this.#connections.messageCount
+    const messagesBefore = this.#messageCount
     this.#faults.begin()
     for (let count = 0; count < joinCount; count++)
       world.schedule(random() * changeCount * intervalMs, () => this.#join(founders, count))
@@ -132,7 +128,7 @@ class Run {
     return {
       lastMs: delays.map((own) => Math.max(...own)),
       arrivalMs: delays.flat(),
-      messageCount: this.#connections.messageCount - messagesBefore,
+      messageCount: this.#messageCount - messagesBefore,
       gossipedCount: this.#gossipedCount,
       mostConnections: this.#connections.mostOpen,
     }
@@ -155,7 +151,6 @@ class Run {
       program,
       kv,
       store,
-      delegate,
       hasConnections,
       arrivedAt: new Map(),
       joinedAt: 0,
@@ -166,17 +161,41 @@ class Run {
       ...delegate,
       localState: () => new Uint8Array(0),
       attach: (host) => {
-        // 46ded5b is given only members that have connections; later stores find that out by themselves.
-        const isOffered = (name: string): boolean => program !== '46ded5b' || this.#members.get(name)!.hasConnections
-        const peers: today.KvPeers = {
-          names: () => host.memberNames!().filter(isOffered),
-          send: (to, payload) => this.#connections.send(member, to, payload),
-        }
         const broadcast = (item: today.QueuedBroadcast): void => {
           this.#gossipedCount++
           host.broadcast(item)
         }
-        delegate.attach({ ...host, broadcast, ...(hasConnections && { peers }) })
+        delegate.attach({ ...host, broadcast, ...(hasConnections && { peers: this.#connect(member, delegate) }) })
+      },
+    }
+  }
+
+  #connect(member: Member, delegate: Required<today.KvDelegate>): today.KvPeers {
+    const { node, system, program } = member
+    let isReceiving = false
+    let isCrashing = false
+    const peers = this.#connections.open(member, {
+      peersChanged: delegate.peersChanged,
+      onPeerMessage: (payload, from) => {
+        isReceiving = true
+        if (!ANTI_ENTROPY_KINDS.has(payload[0])) delegate.onPeerMessage(payload, from)
+        isReceiving = false
+      },
+    })
+    // 46ded5b is given only members that have connections; later stores find that out by themselves.
+    const isOffered = (name: string): boolean => program !== '46ded5b' || this.#members.get(name)!.hasConnections
+    return {
+      ...peers,
+      names: () => peers.names().filter(isOffered),
+      send: (to, payload) => {
+        if (isReceiving && payload[0] === PAIRS_KIND && this.#doomed.delete(node)) {
+          isCrashing = true
+          // Messaging writes the acknowledgement first.
+          system.afterIo(() => node.crash())
+        }
+        if (isCrashing) return new Promise(() => {})
+        if (!ANTI_ENTROPY_KINDS.has(payload[0])) this.#messageCount++
+        return peers.send(to, payload)
       },
     }
   }
@@ -193,10 +212,6 @@ class Run {
   /** The member crashes right after it has acknowledged a batch that it has to relay, or after fifty more writes. */
   #doom(node: SimNode): void {
     this.#doomed.add(node)
-    this.#cluster.world.schedule(50 * this.#case.intervalMs, () => this.#crashIfDoomed(node))
-  }
-
-  #crashIfDoomed(node: SimNode): void {
-    if (this.#doomed.delete(node)) node.crash()
+    this.#cluster.world.schedule(50 * this.#case.intervalMs, () => node.crash())
   }
 }

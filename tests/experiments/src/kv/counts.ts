@@ -71,8 +71,10 @@ export class KvCounts {
   sum(stores: Stores): void {
     this.count('store lost with its process', stores.emptyCount)
     this.count('store restored from a snapshot', stores.restoredCount)
-    this.count('message taken over a connection', stores.connections.takenCount)
-    this.count('message lost with its connection', stores.connections.lostCount)
+    for (const { acknowledgedCount, failedCount } of stores.all) {
+      this.count('message taken over a connection', acknowledgedCount)
+      this.count('message lost with its connection', failedCount)
+    }
     for (const { store } of stores.all) {
       const metrics = store.metrics()
       this.count('key purged', metrics.keysPurged)

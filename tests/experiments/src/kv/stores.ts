@@ -2,16 +2,20 @@
 import { setMaxListeners } from 'node:events'
 import { asUnixMs, type KvPeers, KvStore, type KvSystem } from '@hearsay/kv'
 import { storedEntry } from '@hearsay/kv/internal'
-import type { Delegate } from '@hearsay/membership'
+import type { Delegate, DelegateHost } from '@hearsay/membership'
+import type { MessagingError } from '@hearsay/messaging'
 import { ringDesc } from '@hearsay/ring'
-import { isUp, type SimNode, type SimProcess } from '@hearsay/simulator'
-import { StoreConnections, type StoreConnectionsOptions } from './connections.ts'
+import { type Cluster, isUp, type SimNode, type SimProcess } from '@hearsay/simulator'
+import { StoreConnections } from '../store-connections/connections.ts'
 import { subjects } from './keys.ts'
 import type { Depths, KvObserver, StoreView } from './observer.ts'
 import { EntryReading, type Reading, readState } from './reading.ts'
 
 /** How the stores of a run are made. */
-export interface ShelfOptions extends Omit<StoreConnectionsOptions, 'storeOf'> {
+export interface ShelfOptions {
+  readonly cluster: Cluster
+  /** Whether a member has connections. Others behave as members of memberlist. */
+  readonly isConnected: (node: SimNode) => boolean
   readonly keptMs: number
   readonly inboxPairsPerKey: number
   readonly mergeSliceMs: number
@@ -34,9 +38,11 @@ export class SimStore implements StoreView {
   /** Time and chance of its process. */
   readonly system: SimProcess['system']
   readonly wallNow: () => number
-  /** Members that this store can reach by gossip only. */
+  /** Messages on connections that were acknowledged, and those that failed. */
+  acknowledgedCount = 0
+  failedCount = 0
+  /** Members that this store is known to reach by gossip only. */
   #gossipOnly: () => readonly string[] = () => []
-  #peers: KvPeers | undefined
 
   constructor({ node, life, system }: SimProcess, options: ShelfOptions) {
     this.system = system
@@ -99,16 +105,15 @@ export class SimStore implements StoreView {
   }
 
   /** The delegates of its process: the store, and one that sees what it gossips. */
-  delegate({ queued }: ShelfOptions['observer'], connections: StoreConnections): Delegate {
+  delegate({ observer: { queued }, isConnected }: ShelfOptions, connections: StoreConnections): Delegate {
     const own = this.store.delegate()
     return {
       ...own,
       attach: (host) => {
-        this.#gossipOnly = () => host.memberNames().filter((name) => !this.#peers || !connections.connects(name))
-        this.#peers = connections.of(this, host)
+        this.#gossipOnly = host.memberNames
         own.attach({
           ...host,
-          peers: this.#peers,
+          peers: isConnected(this.node) ? this.#connect(connections, host) : undefined,
           broadcast: (item) => {
             const { key, version, class: lane, names } = item
             queued({ store: this, key, version, class: lane, names })
@@ -118,6 +123,34 @@ export class SimStore implements StoreView {
       },
     }
   }
+
+  /** A store learns from a refused connection that a member only gossips, and may forget it when that member fails or leaves. */
+  #connect(connections: StoreConnections, { memberNames }: DelegateHost): KvPeers {
+    const { onPeerMessage, peersChanged } = this.store.delegate()
+    const links = new Map<string, { isRefused: boolean }>()
+    this.#gossipOnly = () => memberNames().filter((name) => links.get(name)?.isRefused)
+    const peers = connections.open(this, {
+      onPeerMessage,
+      peersChanged: () => {
+        for (const name of links.keys()) if (!memberNames().includes(name)) links.delete(name)
+        peersChanged()
+      },
+    })
+    const send: KvPeers['send'] = (member, payload) => {
+      const link = links.get(member) ?? { isRefused: false }
+      links.set(member, link)
+      const sent = peers.send(member, payload)
+      sent.then(
+        () => this.acknowledgedCount++,
+        ({ code }: MessagingError) => {
+          link.isRefused = code === 'NOT_SUPPORTED'
+          if (!link.isRefused) this.failedCount++
+        },
+      )
+      return sent
+    }
+    return { ...peers, send }
+  }
 }
 
 /** All stores that there ever were, and what of them is on disk. */
@@ -126,14 +159,17 @@ export class Stores {
   /** Processes that began with the last snapshot of the one before; and those that began with nothing. */
   restoredCount = 0
   emptyCount = 0
-  readonly connections: StoreConnections
+  readonly #connections: StoreConnections
   readonly #options: ShelfOptions
   readonly #current = new Map<string, SimStore>()
   readonly #snapshots = new Map<number, Uint8Array>()
 
   constructor(options: ShelfOptions) {
     this.#options = options
-    this.connections = new StoreConnections({ ...options, storeOf: (member) => this.of(member) })
+    const { cluster } = options
+    this.#connections = new StoreConnections(cluster, (from, to) =>
+      cluster.network.isCut(from, to) ? 'stalled' : undefined,
+    )
   }
 
   /** What rides on a new process. */
@@ -148,7 +184,7 @@ export class Stores {
     }
     this.all.push(store)
     this.#current.set(store.member, store)
-    return [store.delegate(this.#options.observer, this.connections)]
+    return [store.delegate(this.#options, this.#connections)]
   }
 
   /** The store of a member, or the one that its last process had. */

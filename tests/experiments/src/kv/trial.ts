@@ -117,8 +117,7 @@ function setUp(each: KvCase, all: readonly KvObserver[], history: RunHistory) {
   const stores = new Stores({
     ...each,
     skewMs: (node: SimNode) => Math.round(each.skewMs * (2 * world.random('skew', node.index)() - 1)),
-    world,
-    network: cluster.network,
+    cluster,
     isConnected: (node) => world.random('connected', node.index)() < each.connected,
     isRestored: ({ node, life }) => world.random('restored', node.index, life)() < each.restored,
     observer: observers,
