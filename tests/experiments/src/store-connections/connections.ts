@@ -54,8 +54,13 @@ export class StoreConnections {
     const { node } = process
     const endpoint: Endpoint = { process, listeners: [] }
     this.#endpoints.set(node, endpoint)
-    const host: MessagingHost = {
+    const host = {
       name: node.name,
+      get address() {
+        return node.endpoint
+      },
+      member: (name) => node.machine.member(name),
+      members: () => (endpoint.isStarted ? node.machine.members() : []),
       label: '',
       encryption,
       connect: (member, hello) => this.#dial(process, member, hello),
@@ -63,7 +68,7 @@ export class StoreConnections {
         endpoint.acceptor = acceptor
       },
       on: (_type, listener) => endpoint.listeners.push(listener),
-    }
+    } satisfies MessagingHost
     const system = this.#watched(process.system)
     const onFault = (error: unknown): never => {
       throw error
@@ -73,14 +78,7 @@ export class StoreConnections {
     endpoint.listeners.push(({ type }) => {
       if (type === 'join' || type === 'fail' || type === 'leave') store.peersChanged()
     })
-    const members = {
-      members: () => (endpoint.isStarted ? node.machine.members() : []),
-      member: (name: string) => node.machine.member(name),
-      get address() {
-        return node.endpoint
-      },
-    }
-    return storePeers(members, messaging, { logger, system })
+    return storePeers(host, messaging, { logger, system })
   }
 
   /** Advances virtual time. Unlike `World.advance`, it waits only for the promises of messaging, which is much faster. */
