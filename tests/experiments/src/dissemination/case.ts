@@ -28,6 +28,8 @@ export interface DisseminationCase {
     readonly isSudden: boolean
     /** Packets between the two members are lost, too. */
     readonly cutsPackets: boolean
+    /** Messaging relays connections around the faults. That hides most of them from the store, so most cases go without. */
+    readonly isRelayed: boolean
   }
   /** Relays that crash after they have acknowledged a batch, and before they have forwarded it. */
   readonly crashCount: number
@@ -61,6 +63,7 @@ export function drawCase(seed: number, maxNodes: number): DisseminationCase {
     isolatedCount: share === 0 ? pick([1, 2]) : 0,
     isSudden: random() < 0.5,
     cutsPackets: share === 0.02,
+    isRelayed: Math.floor(seed / scenarios.length) % 4 === 3,
   }
   return {
     seed,
@@ -77,6 +80,8 @@ export function drawCase(seed: number, maxNodes: number): DisseminationCase {
 export function describeCase({ seed, scenario, programs, intervalMs, links }: DisseminationCase): string {
   const counts = [...new Set(programs)].map((each) => `${programs.filter((other) => other === each).length} ${each}`)
   const which = links && (links.share > 0 ? `${100 * links.share} % of links` : `${links.isolatedCount} isolated`)
-  const faults = links ? `, ${which} ${links.isSudden ? 'suddenly ' : ''}${links.faults.join('/')}` : ''
+  const faults = links
+    ? `, ${which} ${links.isSudden ? 'suddenly ' : ''}${links.faults.join('/')}${links.isRelayed ? ', relayed' : ''}`
+    : ''
   return `seed ${seed}, ${scenario}: ${counts.join(', ')}, every ${intervalMs} ms${faults}`
 }

@@ -78,7 +78,11 @@ class Run {
     this.#modules = modules
     this.#cluster = new Cluster({ seed: each.seed })
     this.#faults = new LinkFaults(each, this.#cluster)
-    this.#connections = new StoreConnections(this.#cluster, (from, to) => this.#faults.now(from, to))
+    this.#connections = new StoreConnections({
+      cluster: this.#cluster,
+      faultOf: (from, to) => this.#faults.now(from, to),
+      hasRelays: each.links?.isRelayed ?? true,
+    })
   }
 
   /** All start at once with one seed. */

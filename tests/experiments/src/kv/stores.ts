@@ -167,9 +167,11 @@ export class Stores {
   constructor(options: ShelfOptions) {
     this.#options = options
     const { cluster } = options
-    this.#connections = new StoreConnections(cluster, (from, to) =>
-      cluster.network.isCut(from, to) ? 'stalled' : undefined,
-    )
+    this.#connections = new StoreConnections({
+      cluster,
+      faultOf: (from, to) => (cluster.network.isCut(from, to) ? 'stalled' : undefined),
+      hasRelays: true,
+    })
   }
 
   /** What rides on a new process. */

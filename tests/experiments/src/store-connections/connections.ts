@@ -10,6 +10,11 @@ import { SimStream, type StreamOptions } from './streams.ts'
 /** The part of a store's delegate that connections call. */
 export type ConnectedStore = Required<Pick<KvDelegate, 'onPeerMessage' | 'peersChanged'>>
 
+export interface StoreConnectionsOptions extends Omit<StreamOptions, 'onRead'> {
+  /** Whether members relay connections around a broken link. */
+  readonly hasRelays: boolean
+}
+
 /** A process with connections. */
 interface Endpoint {
   readonly process: SimProcess
@@ -25,12 +30,14 @@ const logger = { debug() {}, info() {}, warn() {}, error() {} }
 
 export class StoreConnections {
   readonly #cluster: Cluster
+  readonly #hasRelays: boolean
   readonly #streams: StreamOptions
   readonly #endpoints = new Map<SimNode, Endpoint>()
   /** Messaging may have settled a promise since {@link advance} last waited. */
   #hasRun = false
 
-  constructor(cluster: Cluster, faultOf: StreamOptions['faultOf']) {
+  constructor({ cluster, faultOf, hasRelays }: StoreConnectionsOptions) {
+    this.#hasRelays = hasRelays
     this.#cluster = cluster
     this.#streams = { cluster, faultOf, onRead: this.#ran }
     cluster.observe({
@@ -54,13 +61,16 @@ export class StoreConnections {
     const { node } = process
     const endpoint: Endpoint = { process, listeners: [] }
     this.#endpoints.set(node, endpoint)
-    const host = {
-      name: node.name,
+    const membership = {
       get address() {
         return node.endpoint
       },
-      member: (name) => node.machine.member(name),
+      member: (name: string) => node.machine.member(name),
       members: () => (endpoint.isStarted ? node.machine.members() : []),
+    }
+    const host: MessagingHost = {
+      ...(this.#hasRelays && { member: membership.member, members: membership.members }),
+      name: node.name,
       label: '',
       encryption,
       connect: (member, hello) => this.#dial(process, member, hello),
@@ -68,7 +78,7 @@ export class StoreConnections {
         endpoint.acceptor = acceptor
       },
       on: (_type, listener) => endpoint.listeners.push(listener),
-    } satisfies MessagingHost
+    }
     const system = this.#watched(process.system)
     const onFault = (error: unknown): never => {
       throw error
@@ -78,7 +88,7 @@ export class StoreConnections {
     endpoint.listeners.push(({ type }) => {
       if (type === 'join' || type === 'fail' || type === 'leave') store.peersChanged()
     })
-    return storePeers(host, messaging, { logger, system })
+    return storePeers(membership, messaging, { logger, system })
   }
 
   /** Advances virtual time. Unlike `World.advance`, it waits only for the promises of messaging, which is much faster. */
