@@ -23,6 +23,11 @@ export interface KvPeers {
    * if delivery is uncertain, or with the code `NOT_SUPPORTED` if the member supports only the memberlist protocol.
    */
   send(member: string, payload: Uint8Array): Promise<void>
+  /**
+   * Identifies the open connection to a member, if there is one. With it, the store does not mistake the wait for a new
+   * connection for a slow network.
+   */
+  connectionId?(member: string): number | undefined
   /** Called when a live member has been unreachable for 30 seconds, and again after each further attempt. */
   onUnreachable?(member: string, reason: string): void
 }

@@ -195,9 +195,15 @@ export class PeerLinks {
 
   #transmit(link: PeerLink, pending: Pending): void {
     const isCurrent = (): boolean => !this.#isClosed && this.find(link.member) === link
-    this.#options.transmit(link.member, pending.delivery.payload).then(
+    const { peers, transmit } = this.#options
+    const connectionId = peers.connectionId?.(link.member)
+    transmit(link.member, pending.delivery.payload).then(
       () => {
-        if (isCurrent()) this.#acknowledged(link, pending)
+        if (!isCurrent()) return
+        // Karn's algorithm: a delivery that waited for a new connection measures no round trip, and would slow the fallback of all links.
+        if (peers.connectionId?.(link.member) === connectionId)
+          this.#ackTimeout.sample(this.#system.now() - pending.sentAt, this.#overlay.peers.length)
+        this.#acknowledged(link, pending)
       },
       (error: unknown) => {
         if (isCurrent() && link.isInFlight(pending)) this.#failed(link, error)
@@ -208,7 +214,6 @@ export class PeerLinks {
   #acknowledged(link: PeerLink, pending: Pending): void {
     const { status, member } = link
     const now = this.#system.now()
-    this.#ackTimeout.sample(now - pending.sentAt, this.#overlay.peers.length)
     link.acknowledged(pending, now)
     this.#watch(link)
     if (status === 'up') return

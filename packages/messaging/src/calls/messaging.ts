@@ -374,6 +374,11 @@ export class Messaging {
     return this.#machine.isConnected(member)
   }
 
+  /** Identifies the open connection to a member. It changes when the connection is replaced. */
+  connectionId(member: string): number | undefined {
+    return this.#machine.connectionId(member)
+  }
+
   /** Whether a handshake has shown that the member supports hearsay's extensions to the memberlist protocol. */
   isHearsay(member: string): boolean {
     return member === this.#host.name || this.#machine.isKnown(member)

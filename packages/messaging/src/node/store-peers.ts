@@ -8,6 +8,7 @@ import type { MessagingSystem } from '../system.ts'
 interface StorePeers {
   names(): readonly string[]
   send(member: string, payload: Uint8Array): Promise<void>
+  connectionId(member: string): number | undefined
   onUnreachable(member: string, reason: string): void
 }
 
@@ -30,6 +31,7 @@ export function storePeers(
         .filter(({ isSelf, status }) => !isSelf && (status === 'alive' || status === 'suspect'))
         .map(({ name }) => name),
     send: (member, payload) => messaging.sendToStore(member, payload),
+    connectionId: (member) => messaging.connectionId(member),
     onUnreachable: (member, reason) =>
       log.warn(member, 'cannot connect to a live member, so store changes will reach it late', {
         code: 'HEARSAY_STREAMS_BLOCKED',

@@ -140,7 +140,11 @@ export class Connections<Call> {
   }
 
   isConnected(member: string): boolean {
-    return this.#peers.find(member)?.current !== undefined
+    return this.connectionId(member) !== undefined
+  }
+
+  connectionId(member: string): number | undefined {
+    return this.#peers.find(member)?.current?.id
   }
 
   /** How long an acknowledgement is overdue; `undefined` without a connection. A release without sessions withholds them as backpressure. */

@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest'
+import { check } from '../src/dissemination/laws.ts'
+
+// Batches that waited for a relayed connection are acknowledged seconds late. As round trips they would raise the timeout of every link.
+it('stays faster than gossip while one link after another stalls and is relayed', async () => {
+  const { violations } = await check({
+    seed: 1,
+    scenario: 'links',
+    programs: Array.from({ length: 12 }, () => 'today'),
+    changeCount: 100,
+    intervalMs: 150,
+    links: { faults: ['stalled'], share: 0.6, isolatedCount: 0, isSudden: true, cutsPackets: false, isRelayed: true },
+    crashCount: 0,
+    joinCount: 0,
+  })
+  expect(violations).toEqual([])
+})
