@@ -142,7 +142,7 @@ export class Announcements {
     return this.#ask(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(() => true, isUnsupported)
   }
 
-  /** Resolves with whether the same process as before has answered, and reports departures. One that has left is added to `left`. */
+  /** Resolves with whether the same process as before has answered, and reports departures. One that has left or was replaced is added to `left`. */
   async #sayReturned(name: string, left?: Map<string, string>): Promise<boolean> {
     const { memberlist, messaging, system, senderGone } = this.#host
     const run = messaging.process(name)?.run
@@ -162,7 +162,7 @@ export class Announcements {
     if (reply && first) first.skippedAtMs = undefined
     if (run === undefined || messaging.isClosed) return false
     if (reply && messaging.process(name)?.run === run) return reply.hasPresence !== undefined
-    if (left && memberlist.member(name)?.status === 'left') left.set(name, run)
+    if (left && (reply || memberlist.member(name)?.status === 'left')) left.set(name, run)
     else senderGone(name, run)
     return false
   }

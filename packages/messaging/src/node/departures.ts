@@ -9,7 +9,7 @@ export const REFUTATION_MS = 2000
 
 /**
  * Why a member is told:
- * - `missed`: the process had messages for it, or stopped while it was declared dead.
+ * - `missed`: the process had messages for it, or left while it was declared dead.
  * - `left`: the process left just after the member's return, perhaps without having learned of it.
  * - `closed`: the process crashed, and its connection to the witness was closed at that time.
  * - `vanished`: the process was replaced or stayed dead, and the witness did not see when it stopped.

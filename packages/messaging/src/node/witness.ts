@@ -65,7 +65,9 @@ export class Witness {
     this.#deadSinceMs.delete(member)
     remember(this.#backSinceMs, member, this.#host.system.now())
     const isMeanwhile = ({ atMs }: Departure): boolean => atMs >= deadSinceMs - ABSENCE_MARGIN_MS
-    const missed = this.#log.filter(isMeanwhile).map((departure) => ({ ...departure, cause: 'missed' as const }))
+    // The member judges a crash by itself: it may have been on the same side of a partition, and seen more.
+    const asMissed = (each: Departure): Departure => (each.cause === 'left' ? { ...each, cause: 'missed' } : each)
+    const missed = this.#log.filter(isMeanwhile).map(asMissed)
     this.report(member, [...silent.filter(isMeanwhile), ...missed]) // mutant: report-absence
   }
 
