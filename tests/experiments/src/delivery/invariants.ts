@@ -214,6 +214,8 @@ function separates({ episode, addresses }: Period, a: Member, b: Member): boolea
 function mayLose(period: Period, sender: Member, receiver: Member): boolean {
   const { episode, changed } = period
   const { fault, change, durationMs } = episode
+  // A witness that was cut off sees a crash at another time, and the receiver cannot tell which of them was disconnected.
+  if (sender.hasCrashed && changed.includes(sender) && fault.kind !== 'none') return true
   // A member that returns can tell a successor that its predecessor is alive, and nothing proves otherwise until that is corrected.
   if (isIsolating(period) && sender !== receiver && changed.includes(sender) && changed.includes(receiver)) return true
   if (!separates(period, sender, receiver)) return false
