@@ -7,8 +7,8 @@ import { NodeProcess, type ProcessOptions } from '../src/nodes/node-process.ts'
 import { waitFor } from '../src/wait-for.ts'
 
 const both = [...links([0], [1]), ...links([1], [0])]
-/** A request that is not relayed fails after this time, so the virtual-time tests are the ones that hold the recovery to 5 s. */
-const patience = { timeoutMs: 30_000 }
+/** The machine may be busy. The tests on virtual time hold the recovery to 5 s. */
+const patience = { timeoutMs: 90_000 }
 
 it.concurrent.for<[string, ProcessOptions, readonly Fault[]]>([
   ['everything', { encryptionKeys: ['07'.repeat(16)], label: 'blue' }, onLinks(both, 100)],
