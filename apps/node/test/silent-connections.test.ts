@@ -1,6 +1,7 @@
 // Goal: connections that say nothing, or next to nothing, keep no member out, and cost none its life.
 // Method: 1,100 of them are open to a member of two, which is more than it keeps, when a third one joins.
 import { once } from 'node:events'
+import { connect } from 'node:net'
 import { Worker } from 'node:worker_threads'
 import { tcpTransport, udpTcpTransport } from '@hearsay/transport'
 import { expect, it } from 'vitest'
@@ -39,8 +40,10 @@ async function crowd(address: string, beginning: Uint8Array, drop: Uint8Array): 
   const workerData = { count: CONNECTIONS, host, port: Number(port), beginning, drop }
   const worker = new Worker(crowdSource, { eval: true, workerData })
   await once(worker, 'message')
-  // The member still has to accept the last ones.
-  await new Promise((resolve) => setTimeout(resolve, 1000))
+  // Node.js accepts one connection per turn, in order, which takes long on a busy machine. The member closes this one after it has
+  // accepted all the others.
+  const last = connect(Number(port), host).on('error', () => {})
+  await new Promise((resolve) => last.end().resume().once('close', resolve))
   return worker
 }
 
