@@ -18,7 +18,7 @@ export type { MessagingMethods } from './node/messaging-methods.ts'
 export { NodeListeners } from './node/node-listeners.ts'
 export { bindRpc, type Rpc } from './node/rpc.ts'
 export { storePeers } from './node/store-peers.ts'
-export { HANDOVER_TIMEOUT_MS, type Witness } from './node/witness.ts'
+export { HANDOVER_TIMEOUT_MS, Witness } from './node/witness.ts'
 export { Presences } from './presence/presences.ts'
 export {
   defineTopic,
@@ -30,5 +30,5 @@ export {
   type TopicDefinition,
   type TopicListener,
 } from './topics/definition.ts'
-export type { Topics } from './topics/topics.ts'
+export { Topics } from './topics/topics.ts'
 export { isBytes } from './wire/bodies.ts'
