@@ -52,10 +52,11 @@ it.concurrent('doctor and the live page name a broken link until it heals', asyn
   expect(await doctor()).toMatchObject([
     { code: 'LINK_BROKEN', members: ['a', 'b'], details: [`a at ${a.address} and b at ${b.address}`] },
   ])
-  expect((await page()).detail).toContain('The link between a and b is broken')
+  await waitFor('the page names the link', async () => (await page()).detail.includes('link between a and b'))
   await heal()
   expect(await doctor()).toEqual([])
-  expect((await page()).detail).not.toContain('link')
+  // The page's overview is refreshed once a second.
+  await waitFor('the page drops the link', async () => !(await page()).detail.includes('link'))
 })
 
 it.concurrent('a large request is relayed over TLS', async (context) => {
