@@ -163,8 +163,8 @@ describe('leave() with listeners that take 200 ms', () => {
     expect(tookMs).toBeLessThan(1000)
   })
 
-  it('finishes a short backlog', async () => {
-    expect(await leaveDuring(1, 15)).toMatchObject({ finished: 15, gaps: 0, warnings: [] })
+  it.each([15, 45])('finishes a backlog of %d messages, which fits into flushTimeoutMs', async (count) => {
+    expect(await leaveDuring(1, count)).toMatchObject({ finished: count, gaps: 0, warnings: [] })
   })
 
   it('takes under a second if the backlog is too long to finish, and reports the loss', async () => {

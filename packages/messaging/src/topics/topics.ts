@@ -102,10 +102,10 @@ export class Topics implements TopicsPort {
 
   /**
    * Ends all subscriptions, for a member that is leaving. Listeners still get what has arrived or was published here, unless that would
-   * take more than half of `flushTimeoutMs`.
+   * take longer than `flushTimeoutMs`.
    */
   drain(flushTimeoutMs: number): void {
-    this.#subscriptions.drain(flushTimeoutMs / 2)
+    this.#subscriptions.drain(flushTimeoutMs)
     if (this.#validating.size === 0) this.#publisher.skipLocal()
     else void Promise.all(this.#validating.values()).then(() => this.#publisher.skipLocal())
   }
