@@ -188,18 +188,19 @@ it('the owner of a key is asked, and the next one when it is gone', async () => 
   const network = memoryNetwork()
   const nodes = [await start({ name: 'a', transport: network })]
   for (const name of ['b', 'c']) nodes.push(await start({ name, transport: network, join: [nodes[0]!.address] }))
-  const rings = nodes.map((node) => node.ring('jobs', { heartbeatPeriodMs: 200, heartbeatTimeoutMs: 2000 }))
+  const rings = nodes.map((node) => node.ring('jobs'))
   await Promise.all(rings.map((ring) => ring.join()))
   for (const node of nodes) node.handle('who', (key) => `${key} at ${node.name}`)
   await soon(() => expect(rings.map((ring) => ring.working().length)).toEqual([3, 3, 3]))
   const [ring] = rings
   // Tokens are random, so a fixed list of keys can miss a member.
-  const candidates = Array.from({ length: 10_000 }, (_, index) => `job ${index}`)
-  const keys = nodes.flatMap(({ name }) =>
-    candidates.filter((key) => ring!.owner(key)!.instance.id === name).slice(0, 7),
-  )
-  const owners = keys.map((key) => ring!.owner(key)!.instance.id)
-  expect(new Set(owners).size).toBe(3)
+  const keys: string[] = []
+  const owners: string[] = []
+  while (keys.length < 20 || new Set(owners).size < 3) {
+    expect(keys.length).toBeLessThan(1000)
+    keys.push(`job ${keys.length}`)
+    owners.push(ring!.owner(keys.at(-1)!)!.instance.id)
+  }
   const answers = await Promise.all(keys.map((key) => ring!.request(key, 'who', key)))
   expect(answers).toEqual(keys.map((key, index) => `${key} at ${owners[index]}`))
   await nodes[1]!.close()
