@@ -30,6 +30,7 @@ its \`type\` is \`urn:hearsay:problem:\` followed by a name from the last column
 ${routes().join('\n')}
 
 The HTML pages are \`/\` (the live page), \`/memberlist\` and \`/rings/{key}\`. The last two match dskit's, and with \`Accept: application/json\` they return dskit's JSON.
+As on dskit's page, a \`POST\` of \`forget=ID\` to \`/rings/{key}\` removes any instance. With \`force=false\`, which the page's own form sends, it refuses a running one with 409.
 `
 if (!process.argv.includes('--check')) writeFileSync(page, text)
 else if (readFileSync(page, 'utf8') !== text) {
