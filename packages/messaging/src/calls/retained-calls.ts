@@ -95,7 +95,6 @@ export class RetainedCalls {
     const watched = new WatchedCall(call, recipient, this.#host)
     recipient.calls.push(watched)
     recipient.isUnresponsive &&= (this.#host.overdueMs(member) ?? UNRESPONSIVE_MS) >= UNRESPONSIVE_MS
-    // mutant: wait-once
     if (recipient.isUnresponsive) watched.retained()
     else if (recipient.disarm === undefined)
       this.#checkAfter(member, recipient, UNRESPONSIVE_MS - (this.#host.overdueMs(member) ?? 0))

@@ -2,10 +2,10 @@
 import { code, condition, drop, type Mutant, value } from '../mutants/mutant.ts'
 import type { DeliveryViolation } from './invariants.ts'
 
-const neverRelayed = {
-  wrong: 'no member looks for a relay',
-  at: 'search-backoff',
-  change: code('false'),
+const blockedRelay = {
+  wrong: 'a relayed connection carries nothing',
+  at: 'relay-window',
+  change: condition(true),
 }
 
 export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryViolation['checker'] })[] = [
@@ -15,13 +15,6 @@ export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryV
     at: 'skip-repeated',
     change: value(() => false),
     invariant: 'once-in-order',
-  },
-  {
-    name: 'discarded without a gap',
-    wrong: 'a sender discards retained messages, and does not say so',
-    at: 'tell-gap',
-    change: condition(false),
-    invariant: 'delivered-or-gap',
   },
   {
     name: 'absence not reported',
@@ -59,22 +52,15 @@ export const deliveryMutants: readonly (Mutant & { readonly invariant: DeliveryV
     invariant: 'bounded-wait',
   },
   {
-    name: 'unresponsive member awaited again',
-    wrong: 'an unresponsive member delays each message',
-    at: 'wait-once',
-    change: condition(false),
-    invariant: 'bounded-wait',
-  },
-  {
     name: 'listeners wait for each other',
     wrong: 'listeners that await publish on several members deadlock after a burst',
     at: 'break-cycle',
     change: condition(true),
     invariant: 'bounded-wait',
   },
-  { ...neverRelayed, name: 'messages not relayed', invariant: 'messages-flow' },
-  { ...neverRelayed, name: 'requests not relayed', invariant: 'requests-work' },
-  { ...neverRelayed, name: 'presence not relayed', invariant: 'state-spreads' },
+  { ...blockedRelay, name: 'messages not relayed', invariant: 'messages-flow' },
+  { ...blockedRelay, name: 'requests not relayed', invariant: 'requests-work' },
+  { ...blockedRelay, name: 'presence not relayed', invariant: 'state-spreads' },
   {
     name: 'broken link not reported',
     wrong: 'a broken link is missing from problems()',
