@@ -149,7 +149,89 @@ describe.each(upTo(SEEDS))('seed %i', (seed) => {
     expectMessageOrGap(e, 'message')
   })
 
+  // Each channel is used alone, since a gap of a topic is also a gap event.
+  describe.each(['broadcasts', 'news'] as const)('with only %s, a member that is only suspected', (channel) => {
+    async function send(cluster: Cluster, { node }: Member, body: string): Promise<void> {
+      void (channel === 'news' ? node.topic('news').publish(body) : node.broadcast(body, { to: 'all' }))
+      await cluster.wait(100)
+    }
+
+    /** A member that joins now does not learn of `a`. */
+    async function suspect(cluster: Cluster, a: Member, witness: Member): Promise<void> {
+      a.node.on('rejoin', () => a.warnings.push('rejoin'))
+      while (witness.node.member(a.node.name)?.status !== 'suspect') await cluster.wait(50)
+    }
+
+    it.each(['leaves', 'stays'])('gets a gap for a sender that starts meanwhile and %s', async (how) => {
+      const { cluster, a, b, c, d } = await quartet(seed)
+      await cluster.wait(10_000)
+      cluster.isolate(a, [b, c, d])
+      cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
+      await suspect(cluster, a, b)
+      const job = await cluster.start('job', b)
+      await send(cluster, job, 'message')
+      if (how === 'leaves') await stop(cluster, job, how)
+      cluster.network.heal()
+      await cluster.wait(40_000)
+      expect(a.warnings).not.toContain('rejoin')
+      expect(a[channel].filter(isGap)).not.toEqual([])
+    })
+
+    it.each(['b', 'e'])('causes a gap for %s, which starts meanwhile, if it sends', async (name) => {
+      const { cluster, a, b, c, d } = await quartet(seed)
+      await send(cluster, a, 'before')
+      cluster.isolate(a, [b, c, d])
+      cluster.network.cut('10.0.0.5:7946', a.node.address, 'both')
+      await suspect(cluster, a, c)
+      await stop(cluster, b, 'crashes')
+      const successor = await start(cluster, name, c)
+      await cluster.finish(successor.node.announce())
+      await send(cluster, a, 'message')
+      cluster.network.heal()
+      await cluster.wait(40_000)
+      expect(a.warnings).not.toContain('rejoin')
+      expect(successor[channel].filter(isGap)).not.toEqual([])
+    })
+  })
+
+  it.each(['is paused', 'is cut off'])('a member that %s until just after a crash gets a gap', async (fault) => {
+    const { cluster, a, b, c, d } = await quartet(seed)
+    await send(cluster, b, 'before')
+    if (fault === 'is paused') a.process.pause(80_300)
+    else cluster.isolate(a, [b, c, d])
+    await cluster.wait(15_000)
+    await send(cluster, b, 'message')
+    await cluster.wait(fault === 'is paused' ? 65_000 : 0)
+    await stop(cluster, b, 'crashes')
+    await cluster.start('b', c)
+    cluster.network.heal()
+    await cluster.wait(40_000)
+    expectMessageOrGap(a, 'message')
+  })
+
   describe('no gap is raised', () => {
+    it('for a sender that leaves on the same side of a partition', async () => {
+      const { cluster, a, b, c, d } = await quartet(seed)
+      await send(cluster, b, 'before')
+      for (const member of [a, b]) cluster.isolate(member, [c, d])
+      await cluster.wait(20_000)
+      await send(cluster, b, 'message')
+      await stop(cluster, b, 'leaves')
+      cluster.network.heal()
+      await cluster.finish(a.node.join([c.node.address]))
+      await cluster.wait(40_000)
+      expect([a.broadcasts, a.news]).toEqual(upTo(2).map(() => ['before', 'message']))
+    })
+
+    it('for a member that starts as a sender crashes', async () => {
+      const { cluster, a, b } = await quartet(seed)
+      await send(cluster, b, 'message')
+      await stop(cluster, b, 'crashes')
+      const e = await start(cluster, 'e', a)
+      await cluster.wait(140_000)
+      expect(gapsOf(e)).toEqual([])
+    })
+
     it('on the others when a sender returns from a pause of 90 s', async () => {
       const { cluster, a, b, c, d } = await quartet(seed)
       await send(cluster, a, 'before')

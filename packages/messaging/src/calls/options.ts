@@ -2,7 +2,7 @@
 
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
-import type { RemoteProcess } from '../sessions/peer.ts'
+import type { ReplacedProcess } from '../sessions/peer.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { BrokenLink } from '../telemetry/metrics.ts'
 import type { ClockFrame } from '../wire/frames.ts'
@@ -25,7 +25,7 @@ export interface MessagingOptions {
   /** Called when broadcasts from a member were discarded before delivery. Ordered with that member's messages. */
   readonly onGap?: ((member: string) => void) | undefined
   /** Called when a connection leads to another process of a member than the one before. */
-  readonly onProcessReplaced?: ((member: string, previous: RemoteProcess) => void) | undefined
+  readonly onProcessReplaced?: ((member: string, previous: ReplacedProcess) => void) | undefined
   /** Called when a member reports that it had declared this one dead at `incarnation`. */
   readonly onDeclaredDead?: ((member: string, incarnation: number) => void) | undefined
   /** Called when a connection that acknowledged nothing for `silentMs` was replaced by a working one. */

@@ -24,13 +24,15 @@ const MAX_ANNOUNCEMENTS_AT_ONCE = 64
 const CATCH_UP_BEFORE_MS = 10_000
 /** How long after learning of its own death a member may still learn of changes that it missed. Push/pull may be their only source. */
 const CATCH_UP_AFTER_MS = 60_000
+/** How long after it has joined a member that does not call `announce()` expects to be known everywhere. */
+const SETTLING_MS = 10_000
 /** Former member names that are remembered. Once the limit is reached, every name is treated as a former member. */
 const MAX_NAMES = 65_536
 
 interface Announcement extends DepartureNotice {
   /** Of the names of the live members. Left out by a member that only says that it is back. */
   readonly digest?: number
-  /** From a member that is back: the age of its last broadcast before it learned of the receiver. */
+  /** The age of the sender's last broadcast before it learned of the receiver's process. */
   readonly skippedAgoMs?: number
 }
 
@@ -57,11 +59,21 @@ export interface AnnouncementsHost {
   receiveNotice(from: string, notice: DepartureNotice): void
 }
 
+/** When a member was first seen, living or not. */
+interface Sighting {
+  readonly atMs: number
+  /** The time of the last broadcast before that, until the member has been told. */
+  skippedAtMs: number | undefined
+  /** The time of the last broadcast before its latest return, perhaps as another process. */
+  beforeReturnMs?: number | undefined
+}
+
 export class Announcements {
   readonly #host: AnnouncementsHost
-  /** When each member was first seen, living or not, and the time of the last broadcast before that. */
-  readonly #firstSeen = new Map<string, { readonly atMs: number; skippedAtMs: number | undefined }>()
+  readonly #firstSeen = new Map<string, Sighting>()
   readonly #startedAtMs: number
+  /** From this time on, a broadcast that skips this member is a loss. Earlier ones just preceded its join. */
+  #settledAtMs = Number.POSITIVE_INFINITY
   #broadcastAtMs: number | undefined
   /** The live members as the listeners know them, which may be behind the member table. */
   readonly #notifiedLive = new Set<string>()
@@ -99,7 +111,10 @@ export class Announcements {
       if (signal?.aborted) throw abortedBy(signal)
       if (this.#host.messaging.isClosed) throw new MessagingError('CLOSED', 'this member was closed')
       const names = this.#liveNames().filter((name) => !asked.has(name))
-      if (names.length + owners.size === 0) return result
+      if (names.length + owners.size === 0) {
+        if (result.reached.length > 0) this.#settleBy(this.#host.system.now())
+        return result
+      }
       if (names.length === 0) {
         await this.#host.presences.whenComplete(new Map(owners), signal)
         owners.clear()
@@ -132,6 +147,13 @@ export class Announcements {
     })
     // A member that has run all along says which of those that left had messages for this one.
     if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
+  }
+
+  /** A connection has led to another process of a member. `hasLost`: broadcasts for its predecessor were discarded. */
+  replaced(name: string, hasLost: boolean): void {
+    const first = this.#firstSeen.get(name)
+    this.#tellSkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#broadcastAtMs : first?.beforeReturnMs)
+    if (first) first.beforeReturnMs = undefined
   }
 
   /**
@@ -171,10 +193,39 @@ export class Announcements {
     if (type === 'fail' || type === 'leave') this.#notifiedLive.delete(name)
     if (type !== 'join') return
     this.#notifiedLive.add(name)
-    if (this.wasMember(name)) return
     const now = this.#host.system.now()
+    if (!isSelf) this.#settleBy(now + SETTLING_MS)
+    if (this.wasMember(name)) return this.#rejoined(name)
     this.#firstSeen.set(name, { atMs: now, skippedAtMs: this.#broadcastAtMs })
-    if (!isSelf && now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
+    if (isSelf) return
+    if (now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
+    else this.#tellSkipped(name, this.#broadcastAtMs)
+  }
+
+  #rejoined(name: string): void {
+    const { messaging } = this.#host
+    const first = this.#firstSeen.get(name)
+    if (first === undefined || messaging.isConnected(name) || !this.#isRecent(this.#broadcastAtMs)) return
+    first.beforeReturnMs = this.#broadcastAtMs
+    // The handshake shows whether it is another process.
+    if (messaging.process(name)) messaging.open(name)
+    else this.#tellSkipped(name, this.#broadcastAtMs)
+  }
+
+  /** A member that joins does not learn of suspects, and they do not learn of it, so each side's broadcasts skip the other for a while. */
+  #tellSkipped(name: string, atMs: number | undefined): void {
+    if (!this.#isRecent(atMs)) return
+    const announcement = { digest: digestOf(this.#liveNames()), skippedAgoMs: this.#host.system.now() - atMs }
+    this.#ask(name, announcement, undefined).catch(() => {})
+  }
+
+  /** A member that stays unknown for longer has been declared dead, and asks on its return. */
+  #isRecent(atMs: number | undefined): atMs is number {
+    return atMs !== undefined && this.#host.system.now() - atMs <= CATCH_UP_AFTER_MS
+  }
+
+  #settleBy(atMs: number): void {
+    this.#settledAtMs = Math.min(this.#settledAtMs, atMs)
   }
 
   /** Adds the member to `owners` unless it has no presence entries. */
@@ -212,7 +263,8 @@ export class Announcements {
     const { digest, skippedAgoMs, ...notice } = Object(decodeBody(body)) as Announcement
     const sender = memberlist.member(from)
     receiveNotice(from, notice)
-    if (typeof skippedAgoMs === 'number' && system.now() - skippedAgoMs >= this.#startedAtMs) skipped(from)
+    const expectedSinceMs = digest === undefined ? this.#startedAtMs : this.#settledAtMs
+    if (typeof skippedAgoMs === 'number' && system.now() - skippedAgoMs >= expectedSinceMs) skipped(from)
     if (digest === undefined) messaging.memberReturned(from, sender !== undefined && isLive(sender))
     else if (!this.#notifiedLive.has(from) && notice.owed === undefined) await this.#joinOf(from)
     const members = digest === undefined ? [] : this.#liveNames()

@@ -35,6 +35,8 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
 /** What this member knows about the end of a process. */
 interface Ending {
   hasLeft?: boolean
+  /** Before it left, it confirmed that this member had all of its messages. */
+  isComplete?: boolean
   closedAtMs?: number | undefined
   /** A gap was raised for it. Several witnesses may report the same process. */
   isRaised?: boolean
@@ -97,15 +99,16 @@ export class Continuity {
 
   /** A member has stopped while this one was away. */
   senderGone(member: string, run: string): void {
-    this.#raise(member, run)
+    if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run)
   }
 
   /** Takes the notice of a witness, or the handover of a member that is leaving. */
-  receive(from: string, { departures, owed }: DepartureNotice): void {
+  receive(from: string, { departures, owed, isComplete }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#judge(departure)
     const run = messaging.process(from)?.run
     if (run === undefined) return
+    if (isComplete === true) this.#ending(from, run).isComplete = true
     // A member that is told directly gets the messages on the same connection, unless it has paused them.
     for (const member of decodeNames(owed))
       if (member === memberlist.name) this.#raise(from, run)
@@ -121,6 +124,8 @@ export class Continuity {
   #memberChanged({ type, member: { name, isSelf } }: MemberEvent): void {
     if (isSelf || this.#closed.signal.aborted) return
     if (type === 'join') this.#joined(name)
+    else if (type === 'suspect') this.witness.suspected(name)
+    else if (type === 'alive') this.witness.joined(name, [])
     else if (type === 'fail') this.#died(name)
     else if (type === 'leave') this.#left(name)
   }
@@ -183,6 +188,9 @@ export class Continuity {
     const { memberlist, messaging, tell } = this.#host
     if (atMs < this.#startedAtMs || member === memberlist.name) return
     if (cause === 'missed') return this.#raise(member, run)
+    if (cause === 'absent') return this.senderGone(member, run)
+    // The witness saw the crash with a delay, so the process may have stopped before this one started.
+    if (cause === 'closed' && atMs < this.#startedAtMs + CLOSE_TOLERANCE_MS) return
     const current = (): RemoteProcess | undefined => {
       const process = messaging.process(member)
       return process?.run === run ? process : undefined

@@ -9,13 +9,14 @@ export const REFUTATION_MS = 2000
 
 /**
  * Why a member is told:
- * - `missed`: the process had messages for it, or left while it was declared dead.
- * - `left`: the process left just after the member's return, perhaps without having learned of it.
+ * - `missed`: the process had messages for it.
+ * - `absent`: the process left while the member was declared dead, or crashed while it was dead or suspect.
+ * - `left`: the process left while the member was suspect or just after its return, perhaps without knowing of it.
  * - `closed`: the process crashed, and its connection to the witness was closed at that time.
  * - `vanished`: the process was replaced or stayed dead, and the witness did not see when it stopped.
  */
 export type DepartureCause = (typeof causes)[number]
-const causes = ['missed', 'left', 'closed', 'vanished'] as const
+const causes = ['missed', 'absent', 'left', 'closed', 'vanished'] as const
 
 export interface Departure {
   readonly member: string
@@ -65,4 +66,6 @@ export interface DepartureNotice {
   readonly departures?: readonly EncodedDeparture[]
   /** From a member that is leaving: those that lack some of its messages. */
   readonly owed?: readonly string[]
+  /** From a member that is leaving: the receiver has all of its messages. */
+  readonly isComplete?: true
 }

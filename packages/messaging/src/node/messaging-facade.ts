@@ -135,7 +135,11 @@ export class MessagingFacade {
         this.continuity.connected(member)
         this.presences.connected(member)
       },
-      onProcessReplaced: (member, previous) => this.continuity.replaced(member, previous),
+      onProcessReplaced: (member, previous) => {
+        this.continuity.replaced(member, previous)
+        this.#announcements.replaced(member, previous.lacksBroadcasts)
+        this.topics.replaced(member)
+      },
       onReconnected: (member, silentMs) => reports.reconnected(member, silentMs),
       onLinkChange: (link, isBroken) => reports.linkChanged(link, isBroken),
       onStalled: (consumer) => reports.stalled(consumer),

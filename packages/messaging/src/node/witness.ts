@@ -36,14 +36,19 @@ export interface WitnessHost {
   tell(member: string, notice: DepartureNotice, signal: AbortSignal): Promise<boolean>
 }
 
+/** The latest time during which a member was suspect or dead here. */
+interface Absence {
+  readonly sinceMs: number
+  /** `Infinity` while it lasts. */
+  untilMs: number
+  wasDead: boolean
+}
+
 export class Witness {
   readonly #host: WitnessHost
   /** The latest departures, oldest first. */
   readonly #log: Departure[] = []
-  /** When each member that is not back yet was declared dead. */
-  readonly #deadSinceMs = new Map<string, number>()
-  /** When each member came back after that. */
-  readonly #backSinceMs = new Map<string, number>()
+  readonly #absences = new Map<string, Absence>()
   readonly #pending = new Map<string, readonly Departure[]>()
   /** Members with a notice in flight, and how to cancel the timer of those that wait for a retry. */
   readonly #sending = new Map<string, (() => void) | undefined>()
@@ -54,21 +59,25 @@ export class Witness {
     this.#host = host
   }
 
-  died(member: string): void {
-    remember(this.#deadSinceMs, member, this.#host.system.now())
+  suspected(member: string): void {
+    this.#beginAbsence(member)
   }
 
-  /** `silent`: the processes that were declared dead here, and may or may not have stopped. */
+  died(member: string): void {
+    this.#beginAbsence(member).wasDead = true
+  }
+
+  /** A member is alive, perhaps again. `silent`: the processes that were declared dead here, and may or may not have stopped. */
   joined(member: string, silent: readonly Departure[]): void {
-    const deadSinceMs = this.#deadSinceMs.get(member)
-    if (deadSinceMs === undefined) return void this.#send(member)
-    this.#deadSinceMs.delete(member)
-    remember(this.#backSinceMs, member, this.#host.system.now())
-    const isMeanwhile = ({ atMs }: Departure): boolean => atMs >= deadSinceMs - ABSENCE_MARGIN_MS
-    // The member judges a crash by itself: it may have been on the same side of a partition, and seen more.
-    const asMissed = (each: Departure): Departure => (each.cause === 'left' ? { ...each, cause: 'missed' } : each)
-    const missed = this.#log.filter(isMeanwhile).map(asMissed)
-    this.report(member, [...silent.filter(isMeanwhile), ...missed]) // mutant: report-absence
+    const absence = this.#absences.get(member)
+    if (absence?.untilMs !== Infinity) return void this.#send(member)
+    absence.untilMs = this.#host.system.now()
+    if (!absence.wasDead) return
+    const isMeanwhile = ({ atMs }: Departure): boolean => atMs >= absence.sinceMs - ABSENCE_MARGIN_MS
+    const missed = [...silent, ...this.#log].filter(isMeanwhile).map((each) => {
+      return each.cause === 'left' ? { ...each, cause: 'absent' as const } : this.#asSeenBy(member, each)
+    })
+    this.report(member, missed) // mutant: report-absence
   }
 
   left(member: string): void {
@@ -77,7 +86,7 @@ export class Witness {
 
   /** Another process has the name of a member. It was never absent. */
   replaced(member: string): void {
-    this.#backSinceMs.delete(member)
+    if (this.#absences.get(member)?.untilMs !== Infinity) this.#absences.delete(member)
   }
 
   /** A process has stopped. `isSender`: it is known to have sent messages. */
@@ -85,9 +94,9 @@ export class Witness {
     if (departure.cause !== 'vanished' && this.#log.push(departure) > MAX_DEPARTURES_PER_NOTICE) this.#log.shift()
     if (!isSender) return
     const sinceMs = this.#host.system.now() - ABSENCE_MARGIN_MS
-    const isJustBack = (member: string): boolean => (this.#backSinceMs.get(member) ?? -Infinity) >= sinceMs
+    const wasAbsent = (member: string): boolean => (this.#absences.get(member)?.untilMs ?? -Infinity) >= sinceMs
     for (const member of this.#host.liveMembers())
-      if (departure.cause !== 'left' || isJustBack(member)) this.report(member, [departure])
+      if (departure.cause !== 'left' || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
   }
 
   /** A process that was thought to have stopped is running. */
@@ -108,7 +117,7 @@ export class Witness {
     return this.#handover === 'sent'
   }
 
-  /** Tells other members who lacks messages of this one, which is about to leave. Sends nothing if everything was acknowledged. */
+  /** Tells other members who lacks messages of this one, which is about to leave. Awaits no answer if everything was acknowledged. */
   async handOver(signal: AbortSignal): Promise<void> {
     const { system, isConnected } = this.#host
     let lacking = this.#host.owed()
@@ -118,7 +127,9 @@ export class Witness {
       const still = new Set(this.#host.owed())
       lacking = lacking.filter((member) => still.has(member))
     }
-    if (!signal.aborted) await this.#tellWitnesses(lacking, signal)
+    if (signal.aborted) return
+    if (this.#handover === 'due') await this.#confirmDelivery(signal)
+    await this.#tellWitnesses(lacking, signal)
   }
 
   /** Writes the handover on the open connections without awaiting an answer, if there was no time for {@link handOver}. */
@@ -136,9 +147,31 @@ export class Witness {
     for (const disarm of this.#sending.values()) disarm?.()
   }
 
+  #beginAbsence(member: string): Absence {
+    const absence = this.#absences.get(member)
+    if (absence?.untilMs === Infinity) return absence
+    return remember(this.#absences, member, { sinceMs: this.#host.system.now(), untilMs: Infinity, wasDead: false })
+  }
+
+  /** A member that returns just after a crash sees the connection close at about the right time, and would take that for continuity. */
+  #asSeenBy(member: string, departure: Departure): Departure {
+    const absence = this.#absences.get(member)
+    const wasAbsent = absence !== undefined && absence.sinceMs <= departure.atMs && departure.atMs <= absence.untilMs
+    return departure.cause === 'closed' && wasAbsent ? { ...departure, cause: 'absent' } : departure
+  }
+
+  /** Gives the connected members proof of continuity, in case the other side of a partition has declared them dead. */
+  async #confirmDelivery(signal: AbortSignal): Promise<void> {
+    const { system, liveMembers, isConnected, tell } = this.#host
+    const owed = new Set(this.#host.owed())
+    const complete = liveMembers().filter((member) => isConnected(member) && !owed.has(member))
+    for (const member of complete) void tell(member, { isComplete: true }, signal)
+    if (complete.length > 0) await new Promise<void>((resolve) => system.afterIo(resolve))
+  }
+
   async #tellWitnesses(lacking: readonly string[], signal: AbortSignal): Promise<void> {
     const { liveMembers, isLive, isConnected, tell } = this.#host
-    const isLoss = ({ cause }: Departure): boolean => cause === 'missed' || cause === 'closed'
+    const isLoss = ({ cause }: Departure): boolean => cause !== 'left' && cause !== 'vanished'
     const untold = Array.from(this.#pending).flatMap(([member, notices]) => (notices.some(isLoss) ? [member] : []))
     const owed = new Set([...lacking, ...untold.filter(isLive)])
     this.#handover = owed.size === 0 ? 'done' : 'sent'

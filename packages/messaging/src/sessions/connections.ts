@@ -22,7 +22,15 @@ import { failCallsWithHeaders } from './header-support.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, SendProblem } from './inputs-effects.ts'
 import { isOverdue, judge, overdueMs, REPLACE_AFTER_MS, STALL_MS } from './liveness.ts'
 import { MAX_GATHERED_BYTES, type Segment } from './outbox.ts'
-import { endRequests, type Failure, failQueuedMessages, failSession, type Peer, restartSession } from './peer.ts'
+import {
+  endRequests,
+  type Failure,
+  failQueuedMessages,
+  failSession,
+  type Peer,
+  replacedProcess,
+  restartSession,
+} from './peer.ts'
 import { Peers } from './peers.ts'
 import { Retention } from './retention.ts'
 import { Session } from './session.ts'
@@ -149,8 +157,9 @@ export class Connections<Call> {
 
   /** How long an acknowledgement is overdue; `undefined` without a connection. A release without sessions withholds them as backpressure. */
   overdueMs(member: string, now: number): number | undefined {
-    const connection = this.#peers.find(member)?.current
-    return connection && (connection.session.isResumable ? overdueMs(connection, now) : 0)
+    const { current, hasStalled } = this.#peers.find(member) ?? {}
+    // The silence goes on when a second, equally silent connection takes over.
+    return current && (!current.session.isResumable ? 0 : hasStalled ? STALL_MS : overdueMs(current, now))
   }
 
   /** Whether a connection has shown that the member is a hearsay process. */
@@ -451,6 +460,7 @@ export class Connections<Call> {
     if (attempt === peer.attempt) peer.attempt = undefined
     if (peer.run !== run) this.#meet(peer, run)
     peer.closedAtMs = undefined
+    peer.hasStalled = false
     const { current } = peer
     const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
     session.isResumable = hasSessions
@@ -479,7 +489,8 @@ export class Connections<Call> {
   /** The member is a process that this one has not been connected to. What was meant for its predecessor is discarded. */
   #meet(peer: Peer<Call>, run: string): void {
     const hadRun = peer.run !== ''
-    if (peer.process) this.#effects.push({ kind: 'process-replaced', member: peer.name, previous: peer.process })
+    const previous = replacedProcess(peer)
+    if (previous) this.#effects.push({ kind: 'process-replaced', member: peer.name, previous })
     peer.run = run
     peer.epoch = 0
     if (!hadRun) return
@@ -600,6 +611,7 @@ export class Connections<Call> {
     const wasCurrent = peer.current === connection
     const problem = reason === 'gone' ? 'gone' : 'connection-lost'
     peer.open.delete(connection)
+    peer.hasStalled ||= wasCurrent && reason === 'stalled'
     if (wasCurrent) this.#changeCurrent(peer)
     for (const call of connection.lost()) this.#notTaken(member, call, problem)
     if (!session.isResumable) this.#effects.push(...failSession(session, { problem, retains: false }))

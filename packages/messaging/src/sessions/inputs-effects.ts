@@ -1,6 +1,6 @@
 /** Everything that can happen to the connections of a member, and everything that they ask for. */
 import type { ClockFrame, Flow, Frame, ReceivedFrame } from '../wire/frames.ts'
-import type { RemoteProcess } from './peer.ts'
+import type { ReplacedProcess } from './peer.ts'
 import type { Session } from './session.ts'
 
 /** Why a frame was not taken by the other side. */
@@ -144,7 +144,7 @@ export type ConnectionsEffect<Call> =
   /** A connection that acknowledged nothing for `silentMs` was replaced by one that works. */
   | { readonly kind: 'reconnected'; readonly member: string; readonly silentMs: number }
   /** A connection has led to another process of a member than the one before. */
-  | { readonly kind: 'process-replaced'; readonly member: string; readonly previous: RemoteProcess }
+  | { readonly kind: 'process-replaced'; readonly member: string; readonly previous: ReplacedProcess }
   /** A member had taken this one for dead. */
   | { readonly kind: 'declared-dead'; readonly member: string; readonly incarnation: number }
   | {

@@ -25,6 +25,11 @@ export interface RemoteProcess {
   readonly hasSent: boolean
 }
 
+export interface ReplacedProcess extends RemoteProcess {
+  /** Whether broadcasts or topic messages for it are discarded with its session. */
+  readonly lacksBroadcasts: boolean
+}
+
 interface Replacement<Call> {
   readonly attempt: number
   readonly dialledAtMs: number
@@ -57,6 +62,8 @@ export class Peer<Call> {
   /** Connections that broke, and that were replaced for their silence, since the last acknowledgement. */
   losses = 0
   replacements = 0
+  /** A connection has stalled, and none has opened or acknowledged anything since. */
+  hasStalled = false
   /** Its connection broke. Calls fail unless another one is open by then. */
   resumeByMs: number | undefined
   /** The next attempt to deliver what is retained. */
@@ -161,13 +168,21 @@ export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEff
   return failed.effects(session.member)
 }
 
+/** What {@link restartSession} will leave behind; `undefined` as for {@link Peer.process}. */
+export function replacedProcess<Call>({ process, session }: Peer<Call>): ReplacedProcess | undefined {
+  const isLost = (segment: Segment<Call>): boolean => segment.traffic === 'retained' && !suitsSuccessor(segment)
+  return process && { ...process, lacksBroadcasts: session.has(isLost) }
+}
+
+const suitsSuccessor = ({ traffic, sequence, offset, isStale }: Segment<unknown>): boolean =>
+  sequence + offset === 0 && traffic !== 'reply' && !isStale
+
 /** Another process has the name of the member. It gets only what is still queued and was not meant for its predecessor alone. */
 export function restartSession<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
   const failed = new FailedCalls<Call>()
   const kept = new Set<Segment<Call>>()
   session.filter((segment) => {
-    const { traffic, sequence, offset, isStale } = segment
-    const keeps = sequence + offset === 0 && traffic !== 'reply' && !isStale
+    const keeps = suitsSuccessor(segment)
     if (keeps) kept.add(segment)
     else failed.add(problemOf(segment, 'connection-lost'), segment)
     return keeps

@@ -70,6 +70,7 @@ export class Retention<Call> {
   acknowledged(peer: Peer<Call>): void {
     peer.losses = 0
     peer.replacements = 0
+    peer.hasStalled = false
     peer.retries = 0
     if (!peer.isAbsent) peer.retainUntilMs = undefined
   }

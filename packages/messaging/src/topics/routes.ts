@@ -172,6 +172,12 @@ export class Routes {
     if (this.#isPublishing) this.#resync(route)
   }
 
+  /** Whatever was published so far has skipped the new process of a member, and the table is that of its predecessor. */
+  replaced(member: string): void {
+    const route = this.#routes.get(member)
+    if (route && this.#isPublishing) this.#lose(route)
+  }
+
   /** The table is kept for as long as messages are retained, since the member may only be paused. */
   died(member: string): void {
     const route = this.#routes.get(member)
@@ -334,6 +340,10 @@ export class Routes {
     // A full send queue puts a gap in the place of the frame by itself.
     if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
+    this.#lose(route)
+  }
+
+  #lose(route: Route): void {
     route.loss = 'unreported'
     if (route.table === 'complete') this.#resync(route)
   }

@@ -95,6 +95,12 @@ export class Topics implements TopicsPort {
     this.#subscriptions.gap(member)
   }
 
+  /** A connection has led to another process of a member. */
+  replaced(member: string): void {
+    this.#publisher.flush()
+    this.#routes.replaced(member)
+  }
+
   /** Members that may lack messages which never reached their send queue. */
   owed(): string[] {
     return this.#routes.owed()
