@@ -16,21 +16,28 @@ const version = register<number>()
 
 type Body = { readonly call: number; readonly isReply?: boolean; readonly padding?: Uint8Array }
 
+interface Role {
+  readonly isJob: boolean
+  readonly publishes: boolean
+}
+
 export class Application {
   readonly member: Member
   readonly process: HostProcess
   readonly #history: History
+  readonly #publishes: boolean
   #node: HearsayNode | undefined
   #subscriptions = new AbortController()
   #entry: PresenceHandle | undefined
   #stopTicking: (() => void) | undefined
 
-  constructor(history: History, host: Host, name: string, isJob: boolean) {
+  constructor(history: History, host: Host, name: string, { isJob, publishes }: Role) {
     const label = `${name}#${history.members.length}`
     const times = { readyMs: Infinity, stopMs: Infinity, versionsMs: [] }
     this.member = { label, name, address: host.address, isJob, hasCrashed: false, ...times }
     this.process = host.spawn()
     this.#history = history
+    this.#publishes = publishes
     history.members.push(this.member)
   }
 
@@ -67,7 +74,8 @@ export class Application {
   async runJob(seeds: () => string[]): Promise<void> {
     await this.#create(seeds)
     await this.#joined()
-    await Promise.all([this.#send('plain'), this.#random() < 0.5 && this.#send('broadcast')])
+    if (this.#publishes) await Promise.all([this.#send('plain'), this.#random() < 0.5 && this.#send('broadcast')])
+    else await this.#send('broadcast')
     await this.leave()
   }
 
@@ -88,7 +96,7 @@ export class Application {
   work(): void {
     this.#stopTicking = this.process.options.system.arm(TICK_MS * (0.5 + this.#random()), () => {
       this.work()
-      void this.#send(this.#oneOf(topics))
+      void this.#send(this.#publishes ? this.#oneOf(topics) : 'broadcast')
       this.#oneOf([() => this.#send('broadcast'), () => this.#request(), () => this.#write()])()
       this.#read()
     })

@@ -40,6 +40,8 @@ export interface DeliveryCase {
   readonly seed: number
   readonly size: number
   readonly maxDelayMs: number
+  /** Otherwise the steady traffic has no topics, whose gaps are also `gap` events and can hide a lost broadcast. */
+  readonly publishes: boolean
   readonly episodes: readonly Episode[]
 }
 
@@ -99,7 +101,8 @@ export function drawDeliveryCase(seed: number, maxNodes = MAX_NODES): DeliveryCa
     return { fault, durationMs, change, changeAfterMs: below(durationMs) }
   }
 
-  return { seed, size, maxDelayMs: 1 + below(10), episodes: Array.from({ length: EPISODES }, drawEpisode) }
+  const maxDelayMs = 1 + below(10)
+  return { seed, size, maxDelayMs, publishes: seed % 3 !== 0, episodes: Array.from({ length: EPISODES }, drawEpisode) }
 }
 
 function faultText(fault: Fault): string {

@@ -147,7 +147,10 @@ class Trial {
     }
     if (change.kind === 'none') return
     if (change.kind === 'job') {
-      const job = new Application(this.#history, this.#newHost(), `job${this.#hosts.length}`, true)
+      const job = new Application(this.#history, this.#newHost(), `job${this.#hosts.length}`, {
+        ...this.#case,
+        isJob: true,
+      })
       note(job)
       return job.runJob(this.#seeds)
     }
@@ -169,7 +172,7 @@ class Trial {
   }
 
   #start(replica: number, host = this.#newHost(), name = `m${this.#hosts.length - 1}`): Promise<void> {
-    const application = new Application(this.#history, host, name, false)
+    const application = new Application(this.#history, host, name, { ...this.#case, isJob: false })
     this.#replicas[replica] = { host, application }
     return application.serve(this.#seeds)
   }
