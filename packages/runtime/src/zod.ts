@@ -3,7 +3,8 @@
  *
  * - `~standard.validate` runs a schema synchronously first, and drops the promises of that run when it starts again.
  * - The checks of one schema start together, but are awaited one by one, and only until the first rejects.
- * - A function that throws abandons the promises of the checks that have already started.
+ * - A function that throws abandons the promises of the checks and parts that have already started.
+ * - A union drops the promises of its earlier options when a later one matches synchronously.
  *
  * The wrappers that this module installs on a schema do not change the results of the application's own `parse` calls.
  */
@@ -12,7 +13,7 @@ import { isInstance } from './thrown.ts'
 
 interface Payload {
   readonly value: unknown
-  readonly issues: readonly unknown[]
+  readonly issues: unknown[]
 }
 
 /** The `_zod` property of a schema or a check. */
@@ -20,8 +21,17 @@ interface Internals {
   readonly def: Record<string, unknown>
   /** Of a lazy schema. */
   readonly innerType?: unknown
-  run?: (payload: Payload, context: object) => Payload | Promise<Payload>
+  run?: (
+    payload: Payload,
+    context: { readonly [OWN_RUN]?: Run; readonly async?: boolean },
+  ) => Payload | Promise<Payload>
   check?: (payload: Payload) => unknown
+}
+
+/** One of our own validations. */
+interface Run {
+  /** What functions of the application have thrown. */
+  readonly errors: unknown[]
 }
 
 /** Bounds the search, because a lazy schema can generate parts for ever. */
@@ -32,7 +42,8 @@ const PART_NAMES =
 
 /** Without `async`, Zod returns a promise only if a function does, so a synchronous schema stays synchronous. */
 const OWN_RUN = Symbol('hearsay')
-const ownPayloads = new WeakSet<Payload>()
+/** Checks get only the payload, not the context. */
+const runsByPayload = new WeakMap<Payload, Run>()
 const wrapped = new WeakSet<Internals>()
 const hasFunctions = new WeakMap<Internals, boolean>()
 
@@ -54,7 +65,9 @@ export function runZod<Result>(
 ): Result | Promise<Result> {
   const internals = internalsOf(schema)!
   const run = internals.run!
+  const ownRun: Run = { errors: [] }
   const toResult = (payload: Payload): Result => {
+    if (ownRun.errors.length > 0) throw ownRun.errors[0]
     internals.run = () => payload
     try {
       return standardValidate()
@@ -62,34 +75,35 @@ export function runZod<Result>(
       internals.run = run
     }
   }
-  const outcome = internals.run!({ value, issues: [] }, { [OWN_RUN]: true })
+  const outcome = internals.run!({ value, issues: [] }, { [OWN_RUN]: ownRun })
   return outcome instanceof Promise ? outcome.then(toResult) : toResult(outcome)
 }
 
-/** Wraps each part that calls the application. Returns whether there may be any. */
+/** Returns whether a part may call the application. If so, wraps every part, since any of them may hold a promise that Zod drops. */
 function prepare(root: Internals): boolean {
   const parts = new Set([root])
   let isFound = false
   for (const part of parts) {
-    if (parts.size > INSPECTED_PARTS) return true
+    if (parts.size > INSPECTED_PARTS) break
     const { def } = part
-    if (isCustomCheck(part) || typeof def.transform === 'function' || checksOf(part).some(isCustomCheck)) {
-      isFound = true
-      wrap(part)
-    }
+    isFound ||= def.check === 'custom' || typeof def.transform === 'function'
     const children = [part.innerType, Object.values(def.shape ?? {}), ...PART_NAMES.map((name) => def[name])]
     for (const child of children.flat().map(internalsOf)) if (child) parts.add(child)
   }
-  return isFound
+  if (!isFound && parts.size <= INSPECTED_PARTS) return false
+  for (const part of parts) wrap(part)
+  return true
 }
-
-const isCustomCheck = (part: Internals | undefined): boolean => part?.def.check === 'custom'
-
-const checksOf = ({ def }: Internals): (Internals | undefined)[] => ((def.checks ?? []) as unknown[]).map(internalsOf)
 
 const handled = <T>(result: T): T => (result instanceof Promise ? (droppable(result) as T) : result)
 
-/** In our own runs an exception becomes a rejection, so that Zod goes on to combine the promises that it has. */
+/** Turns an exception into an issue until the run ends, so that Zod goes on to combine the promises that it has. */
+function postpone(error: unknown, ownRun: Run, payload: Payload): Payload {
+  ownRun.errors.push(error)
+  payload.issues.push({ code: 'custom', message: 'threw an exception', input: payload.value, path: [] })
+  return payload
+}
+
 function wrap(part: Internals): void {
   if (wrapped.has(part)) return
   wrapped.add(part)
@@ -101,20 +115,22 @@ function wrap(part: Internals): void {
       try {
         return handled(check.call(part, payload))
       } catch (error) {
-        if (!ownPayloads.has(payload)) throw error
-        return handled(Promise.reject(error))
+        const ownRun = runsByPayload.get(payload)
+        if (ownRun === undefined) throw error
+        return void postpone(error, ownRun, payload)
       }
     }
   if (run)
     part.run = (payload, context) => {
-      if (!(OWN_RUN in context)) return run.call(part, payload, context)
-      ownPayloads.add(payload)
+      const ownRun = context?.[OWN_RUN]
+      if (ownRun === undefined) return run.call(part, payload, context)
+      runsByPayload.set(payload, ownRun)
       try {
-        return run.call(part, payload, context)
+        return handled(run.call(part, payload, context))
       } catch (error) {
         // Zod Mini accepts a promise from a transform only in an asynchronous run.
-        if (!isAsyncError(error)) return Promise.reject(error)
-        return (async () => run.call(part, payload, { ...context, async: true }))()
+        if (!isAsyncError(error)) return postpone(error, ownRun, payload)
+        return handled((async () => run.call(part, payload, { ...context, async: true }))())
       }
     }
 }
