@@ -56,11 +56,11 @@ if (usesTwice) {
 
   const misuses = []
   const logger = { warn: ({ code }) => misuses.push(code), error: ({ code }) => misuses.push(code) }
-  const store = await clusterStore(node, 'second', windowMs)
+  const store = await clusterStore(node, 'main/second', windowMs)
   const secondLimiter = rateLimit({ windowMs, limit: 1, store, keyGenerator, logger })
   app.get('/second/limited/:user', limiter, secondLimiter, (_, response) => response.json(misuses))
 
-  const secondRooms = clusterRooms(node, 'second')
+  const secondRooms = clusterRooms(node, 'main/second')
   app.get('/second/rooms/:room/:user', ({ params }, response) => secondRooms.stream(params.room, params.user, response))
   app.post('/second/rooms/:room', express.text(), async ({ params, body }, response) =>
     response.send(await secondRooms.say(params.room, body)),

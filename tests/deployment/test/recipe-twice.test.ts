@@ -31,6 +31,19 @@ it('two limiters count the same user separately, also on one route', async () =>
   expect((await call(replica, '/limited/ann')).status).toBe(200)
 })
 
+it('a slash in the name of a limiter or of rooms does not reach into the keys of another', async ({
+  onTestFinished,
+}) => {
+  await call(replica, '/limited/second%2Fcid')
+  expect((await call(replica, '/second/limited/cid')).status).toBe(200)
+  const dan = await RoomClient.connect(`${replica.url}/rooms/second%2Fhall/dan`)
+  const eve = await RoomClient.connect(`${replica.url}/second/rooms/hall/eve`)
+  onTestFinished(() => {
+    for (const client of [dan, eve]) client.close()
+  })
+  await soon(() => expect([dan.online, eve.online]).toEqual([['dan'], ['eve']]))
+})
+
 it('two sets of rooms keep the messages and users of the same room apart', async ({ onTestFinished }) => {
   const ann = await RoomClient.connect(`${replica.url}/rooms/lobby/ann`)
   const bob = await RoomClient.connect(`${replica.url}/second/rooms/lobby/bob`)
