@@ -17,7 +17,7 @@ function publisher() {
       ask() {},
       send: (_, frame) => sent.push(frame),
     },
-    () => false,
+    { pausesLocalPublishers: () => false, pausesRemotePublishers: () => false, waitExpired() {} },
   )
   return { routes, sent, route: routes.recipients('news')[0]! }
 }

@@ -26,8 +26,10 @@ function subscribed() {
       invalidTopicMessage: ignore,
       topicMessagesLost: ignore,
       topicStalled: ignore,
+      topicWaitExpired: ignore,
     },
     ignore,
+    () => undefined,
   )
   const listener = (body: unknown) => heard.push((body as Uint8Array)[0])
   subscriptions.add('news', listener, undefined, () => heard.push('gap'))

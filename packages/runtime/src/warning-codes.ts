@@ -72,8 +72,8 @@ export type WarningCode =
    */
   | 'HEARSAY_CONNECTION_REPLACED'
   /**
-   * A `messages()` reader or a notification handler has consumed nothing for 30 s while messages are queued for it.
-   * Once the queue reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking the reader or handler,
+   * A reader, handler or topic listener has consumed nothing for 30 s, or has delayed a `publish` for that long.
+   * Once the queue of a reader or handler reaches 4 MiB, senders fail with `MEMBER_SLOW`. Fix: find what is blocking it,
    * and close iterators that are no longer read. An asynchronous request schema is reported after 3 s.
    */
   | 'HEARSAY_CONSUMER_STALLED'

@@ -1,5 +1,7 @@
 // Goal: no call of topics waits longer than documented, and no wait ends with a silent loss. Method: whole nodes on virtual time.
-import { defineTopic } from '@hearsay/node'
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { PassThrough } from 'node:stream'
+import { defineTopic, type HearsayNode } from '@hearsay/node'
 import { describe, expect, it } from 'vitest'
 import { type Cluster, type Member, trio, upTo } from './topic-cluster.ts'
 
@@ -89,7 +91,27 @@ describe('a job that publishes its first message and leaves while a subscriber i
   })
 })
 
-describe('listeners that await publish after a burst', () => {
+/** Ways in which a listener on `node` can reach `publish`. All but the first lose the listener's asynchronous context. */
+type Publish = (body: unknown) => Promise<unknown>
+const detours: Record<string, (node: HearsayNode, topic: string, other: HearsayNode) => Publish> = {
+  directly: (node, topic) => (body) => node.topic(topic).publish(body),
+  'in a bound context': (node, topic) => AsyncLocalStorage.bind((body: unknown) => node.topic(topic).publish(body)),
+  'through a work queue': (node, topic) => {
+    const jobs = new PassThrough({ objectMode: true })
+    const work = async () => {
+      for await (const { body, done } of jobs) done(await node.topic(topic).publish(body))
+    }
+    void work()
+    return (body) => new Promise((done) => jobs.write({ body, done }))
+  },
+  'through a request': (node, topic, other) => {
+    const name = `${node.name}-${topic}`
+    other.handle(name, (body) => other.topic(topic).publish(body))
+    return (body) => node.request(other.name, name, body, { timeoutMs: 60_000 })
+  },
+}
+
+describe.each(Object.entries(detours))('listeners that await publish %s after a burst', (_, detour) => {
   /** Each stage is a member, the topic that it subscribes to, and the topic to which it publishes. */
   it.each([
     ['their own topic', ['a x x']],
@@ -103,10 +125,11 @@ describe('listeners that await publish after a burst', () => {
     const counts = stages.map(() => 0)
     for (const [index, [name, from, to]] of parsed.entries()) {
       const { node } = members[name]
+      const publish = detour(node, to, members.c.node)
       const listener = async ({ isEcho }: { isEcho: boolean }) => {
         await sleep(cluster, 1)
         if (isEcho) counts[index]!++
-        else await node.topic(to).publish({ isEcho: true, padding: kilobytes(20) })
+        else await publish({ isEcho: true, padding: kilobytes(20) })
       }
       await cluster.finish(node.topic<{ isEcho: boolean }>(from).subscribe(listener))
     }
@@ -117,6 +140,100 @@ describe('listeners that await publish after a burst', () => {
     expect(counts).toEqual(stages.map(() => (150 * stages.length) / topics.size))
   })
 
+  it.each([1, 5])('answer 1,000 messages with %i times their size in about a second', async (factor) => {
+    const { cluster, a, b } = await trio()
+    const publish = detour(b.node, 'x', b.node)
+    let echoes = 0
+    const listener = ({ length }: Uint8Array) =>
+      length === 1024 ? publish(new Uint8Array(factor * 1024 + 1)) : echoes++
+    await cluster.finish(b.node.topic<Uint8Array>('x').subscribe(listener))
+    for (const _ of upTo(1000)) void a.node.topic('x').publish(kilobytes(1))
+    await cluster.wait(1000)
+    expect([echoes, b.warnings]).toEqual([1000, []])
+  })
+})
+
+it('a bound listener may publish 400 kB to its own topic in its first call after a burst', async () => {
+  const { cluster, a, b } = await trio()
+  let echoes = 0
+  const listener = async (body: unknown) => {
+    if (body !== 'first') return echoes++
+    await sleep(cluster, 20)
+    for (const _ of upTo(4)) await b.node.topic('x').publish(kilobytes(100))
+  }
+  await cluster.finish(b.node.topic('x').subscribe(AsyncLocalStorage.bind(listener)))
+  for (const body of ['first', kilobytes(1100)]) void a.node.topic('x').publish(body)
+  await cluster.wait(1000)
+  expect(echoes).toBe(5)
+})
+
+/** Publishes 20 kB at a time and awaits each call. */
+function flood({ node }: Member, topic: string, count = 2000): { published: number } {
+  const counts = { published: 0 }
+  const run = async () => {
+    for (; counts.published < count; counts.published++) await node.topic(topic).publish(kilobytes(20))
+  }
+  void run()
+  return counts
+}
+
+describe('an independent publisher', () => {
+  it.each([
+    ['another member', 200, 55],
+    ['another member', 5000, 57],
+    ['the same member', 200, 100],
+    ['the same member', 5000, 100],
+  ])('on %s stays close to a listener that takes %i ms', async (where, ms, maxAhead) => {
+    const { cluster, a, b } = await trio()
+    let received = 0
+    await cluster.finish(b.node.topic('x').subscribe(() => sleep(cluster, ms).then(() => received++)))
+    const counts = flood(where === 'the same member' ? b : a, 'x')
+    for (const _ of upTo(20)) {
+      await cluster.wait(2000)
+      expect(counts.published - received).toBeLessThan(maxAhead)
+    }
+  })
+
+  it('on another member stays close to a bound listener that publishes to its own topic', async () => {
+    const { cluster, a, b } = await trio()
+    let received = 0
+    const listener = AsyncLocalStorage.bind(async (body: unknown) => {
+      if (body === 'echo') return
+      await sleep(cluster, 5)
+      await b.node.topic('x').publish('echo')
+      received++
+    })
+    await cluster.finish(b.node.topic('x').subscribe(listener))
+    const counts = flood(a, 'x')
+    await cluster.wait(3000)
+    expect(received).toBeGreaterThan(400)
+    expect(counts.published - received).toBeLessThan(60)
+  })
+
+  it('on the same member finishes a burst, and so does a bound listener that publishes to its own topic', async () => {
+    const { cluster, b } = await trio()
+    const topic = b.node.topic('x')
+    let echoes = 0
+    const listener = async (body: unknown) =>
+      body === 'echo' ? echoes++ : sleep(cluster, 20).then(() => topic.publish('echo'))
+    await cluster.finish(topic.subscribe(AsyncLocalStorage.bind(listener)))
+    flood(b, 'x', 150)
+    await cluster.wait(4000)
+    expect(echoes).toBe(150)
+  })
+
+  it('logs a warning when it stops waiting after 30 s', async () => {
+    const { cluster, a, b } = await trio()
+    await cluster.finish(b.node.topic('x').subscribe(() => sleep(cluster, 5000)))
+    flood(a, 'x')
+    await cluster.wait(29_000)
+    expect(a.warnings).toEqual([])
+    await cluster.wait(2000)
+    expect(a.warnings).toEqual(['HEARSAY_CONSUMER_STALLED'])
+  })
+})
+
+describe('listeners that await publish', () => {
   it('still pass backpressure along a chain that is no cycle', async () => {
     const { cluster, a, b, c } = await trio()
     let open = () => {}

@@ -430,6 +430,11 @@ export class Messaging {
     return this.#topics?.stalled() ?? []
   }
 
+  /** Whether a request of the application is unanswered. */
+  get awaitsAnswers(): boolean {
+    return this.#requests.namedCount > 0
+  }
+
   /** Returns the work that closing now would interrupt. */
   unfinished(): Unfinished {
     const members = this.#machine.awaited(({ name }) => name !== SYSTEM_REQUEST)

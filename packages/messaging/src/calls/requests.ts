@@ -86,6 +86,7 @@ export class Requests {
   readonly #asked = new IdTable<Asked>()
   readonly #counts = new Map<string, number>()
   readonly #slots = new RequestSlots()
+  #unnamedCount = 0
   #lastId = 0
   #disarm: (() => void) | undefined
 
@@ -95,6 +96,11 @@ export class Requests {
 
   get count(): number {
     return this.#asked.size
+  }
+
+  /** The unanswered requests of the application. The others have no name. */
+  get namedCount(): number {
+    return this.#asked.size - this.#unnamedCount
   }
 
   /** Asks a member, which may be the local one. Throws for invalid options. */
@@ -110,6 +116,7 @@ export class Requests {
     this.#counts.set(member, count + 1)
     const asked = new Asked(this, this.#nextId(), member, name, caller, host.system.now())
     this.#asked.add(asked.id, asked)
+    if (name === '') this.#unnamedCount++
     if (timeoutMs === DEFAULT_TIMEOUT_MS) {
       asked.deadlineMs = asked.startMs + timeoutMs
       if (this.#disarm === undefined) this.#wakeIn(timeoutMs)
@@ -165,6 +172,7 @@ export class Requests {
     const { id, member } = asked
     if (this.#asked.get(id) !== asked) return
     this.#asked.delete(id)
+    if (asked.name === '') this.#unnamedCount--
     const count = this.#counts.get(member)! - 1
     if (count > 0) this.#counts.set(member, count)
     else this.#counts.delete(member)

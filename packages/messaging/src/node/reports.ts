@@ -132,6 +132,14 @@ export class Reports {
     this.#warn(stalledTopicProblem(topic), 'stalled topic')
   }
 
+  topicWaitExpired(topic: string): void {
+    this.#log.warn(
+      'expired topic wait',
+      'publish() has waited 30 s for the queue of a subscriber, and continues; speed up the listeners of the topic, or find what they are waiting for',
+      { topic, code: 'HEARSAY_CONSUMER_STALLED' },
+    )
+  }
+
   problems(messaging: Messaging): MemberProblem[] {
     const { stalled, handlers } = messaging.overload()
     return [

@@ -3,11 +3,13 @@
  *
  * - The member has become unreachable. Its pauses are ignored until it responds again.
  * - The caller is a listener, and the pause lasts until that listener finishes, directly or through other listeners and members. Each member
- *   names what its listeners wait for, and a wait that closes a cycle is released.
+ *   names what its listeners wait for, and a wait that closes a cycle is released. This needs the listener's asynchronous context;
+ *   `PauseLimit` covers the calls that have lost it.
  */
 import { CONSUMER_STALL_MS } from '../calls/inbox.ts'
 import { type Deferred, deferred } from '../deferred.ts'
 import { TOPIC_SYNC_MS, type TopicsHost } from './host.ts'
+import type { Blockers } from './pause-limits.ts'
 import { decodeWaits, UpdateFlag, type Wait } from './wire.ts'
 
 /** The delay of the first poll after a listener has begun to wait. It doubles up to {@link SLOWEST_POLL_MS}. */
@@ -22,10 +24,13 @@ export interface Pauses {
   /** The responsive members that pause any topic. */
   pausingMembers(): readonly string[]
   unresponsive(member: string): void
+  expired(topic: string): void
 }
 
 interface Waiter extends Deferred {
   readonly disarm: () => void
+  /** The calls that share this wait. */
+  calls: number
 }
 
 export class PauseWaits {
@@ -55,8 +60,15 @@ export class PauseWaits {
     if (this.#cycles.get(origin)?.has(topic)) return undefined
     const waiters = this.#waiters.get(topic) ?? new Map<string, Waiter>()
     let waiter = waiters.get(origin)
-    if (waiter) return waiter.promise
-    waiter = { ...deferred(), disarm: this.#host.system.arm(CONSUMER_STALL_MS, () => this.#release(topic, origin)) }
+    if (waiter) {
+      waiter.calls++
+      return waiter.promise
+    }
+    const disarm = this.#host.system.arm(CONSUMER_STALL_MS, () => {
+      this.#release(topic, origin)
+      this.#pauses.expired(topic)
+    })
+    waiter = { ...deferred(), disarm, calls: 1 }
     this.#waiters.set(topic, waiters.set(origin, waiter))
     this.#pollWithin(origin === NO_LISTENER ? SLOWEST_POLL_MS : FASTEST_POLL_MS)
     return waiter.promise
@@ -74,6 +86,14 @@ export class PauseWaits {
     for (const [topic, waiters] of this.#waiters)
       for (const origin of waiters.keys()) if (this.#pauses.isPausedHere(origin)) waits.push([origin, topic])
     return waits
+  }
+
+  /** The waiting calls that a listener of the topic may depend on without a sign of it in the asynchronous context. */
+  hiddenBlockersOf(topic: string): Blockers | undefined {
+    for (const waiters of this.#waiters.values()) if (waiters.has(topic)) return undefined
+    let ownPublishes = 0
+    for (const { calls } of this.#waiters.get(topic)?.values() ?? []) ownPublishes += calls
+    return this.#waiters.size > 0 ? { ownPublishes } : undefined
   }
 
   close(): void {

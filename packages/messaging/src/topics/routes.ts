@@ -59,21 +59,29 @@ export class Route {
   }
 }
 
+/** What routes need of the rest of the local member. */
+export interface LocalPauses {
+  pausesLocalPublishers(topic: string): boolean
+  pausesRemotePublishers(topic: string): boolean
+  waitExpired(topic: string): void
+}
+
 export class Routes {
   readonly waits: PauseWaits
   readonly #host: TopicsHost
   readonly #routes = new Map<string, Route>()
-  readonly #isPausedHere: (topic: string) => boolean
+  readonly #local: LocalPauses
   #isPublishing = false
   /** Changes whenever {@link recipients} or {@link isPaused} may give another result. */
   revision = 0
 
-  constructor(host: TopicsHost, isPausedHere: (topic: string) => boolean) {
+  constructor(host: TopicsHost, local: LocalPauses) {
     this.#host = host
-    this.#isPausedHere = isPausedHere
+    this.#local = local
     this.waits = new PauseWaits(host, {
       isPaused: (topic) => this.isPaused(topic),
-      isPausedHere,
+      isPausedHere: local.pausesRemotePublishers,
+      expired: local.waitExpired,
       pausingMembers: () => this.#membersWhere(({ paused, arePausesIgnored }) => paused.size > 0 && !arePausesIgnored),
       unresponsive: (member) => this.#ignorePauses(this.#routes.get(member), true),
     })
@@ -112,7 +120,7 @@ export class Routes {
   isPaused(topic: string): boolean {
     for (const { paused, arePausesIgnored } of this.#routes.values())
       if (paused.size > 0 && !arePausesIgnored && paused.has(topic)) return true
-    return this.#isPausedHere(topic)
+    return this.#local.pausesLocalPublishers(topic)
   }
 
   /** A local or remote subscriber has changed its interest in a topic. */

@@ -13,19 +13,20 @@ import type { Counters } from '../telemetry/metrics.ts'
 import { registeredSdk } from '../telemetry/opentelemetry.ts'
 import type { SubscribeOptions, TopicContext, TopicListener } from './definition.ts'
 import type { ListenerContexts } from './listener-contexts.ts'
+import { type Blockers, PauseLimit, type PauseWatch, type PausingQueue, TOPIC_PAUSE_BYTES } from './pause-limits.ts'
 import type { BorrowedMessage, Decodable, KeptMessage } from './received-message.ts'
 import type { StallWatch, Watched } from './stall-watch.ts'
 import type { TimeSlice } from './time-slice.ts'
 import { callInSpan } from './tracing.ts'
 
-/** Publishers of a topic are paused while the queue of one of its subscriptions takes more memory than this. */
-export const TOPIC_PAUSE_BYTES = 1024 * 1024
 /** Memory of the queue of one subscription, when publishers do not await or its listener is stuck. Further messages become a gap. */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
 /** Memory of the queues of all subscriptions, in which each message counts once. A queue may take as much as remains free, so that stuck listeners leave room for the others. */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
 /** Estimated memory of a place in a queue. */
 const SLOT_BYTES = 16
+/** Publishers are resumed this far below the limit, which saves an update for each message. */
+const RESUME_MARGIN_BYTES = TOPIC_PAUSE_BYTES / 2
 
 /** Where subscriptions report what the application or its operator has to know. */
 export interface TopicReports {
@@ -35,16 +36,21 @@ export interface TopicReports {
   /** A subscription without `onGap` may have lost messages. */
   topicMessagesLost(topic: string, from: string): void
   topicStalled(topic: string): void
+  /** A `publish` has stopped waiting for a topic that is still paused. */
+  topicWaitExpired(topic: string): void
 }
 
 /** What all subscriptions of a member share. */
 export interface SubscriberHost {
+  /** The local member. */
+  readonly name: string
   readonly system: MessagingSystem
   readonly counters: Counters
   readonly reports: TopicReports
   readonly contexts: ListenerContexts
   readonly slice: TimeSlice
   readonly stalls: StallWatch
+  readonly pauses: PauseWatch
   /** Subscriptions with a running listener or queued messages. */
   readonly busy: Set<Subscriber>
   queuedBytes: number
@@ -52,8 +58,12 @@ export interface SubscriberHost {
   drainByMs: number | undefined
   /** Whether a backlog was discarded because of {@link drainByMs}. */
   hasDiscarded: boolean
-  pauseChanged(subscriber: Subscriber): void
+  blockersOf(topic: string): Blockers | undefined
+  pauseChanged(topic: string, publishers: Publishers, isPausing: boolean): void
 }
+
+/** The publishers on this member, or those on the others. */
+export type Publishers = 'local' | 'remote'
 
 type Entry = KeptMessage | { readonly gapOf: string }
 
@@ -67,12 +77,12 @@ class Backlog {
   finishedCalls = 0
   /** The duration of all finished calls. */
   totalMs = 0
+  ownBytes = 0
+  limit: PauseLimit | undefined
 }
 
-export class Subscriber implements Watched {
+export class Subscriber implements Watched, PausingQueue {
   readonly topic: string
-  /** Whether it asks publishers to wait. */
-  isPausing = false
   /** Its listener has finished nothing for a long time, so publishers no longer wait for it. */
   isStalled = false
   readonly #host: SubscriberHost
@@ -80,6 +90,9 @@ export class Subscriber implements Watched {
   readonly #schema: StandardSchema | undefined
   readonly #onGap: SubscribeOptions['onGap']
   #backlog: Backlog | undefined
+  #pausesLocal = false
+  /** Always true if {@link #pausesLocal} is. */
+  #pausesRemote = false
   #isEnded = false
 
   constructor(
@@ -129,7 +142,17 @@ export class Subscriber implements Watched {
   }
 
   resumePublishers(): void {
-    this.#setPausing(false)
+    this.#setPausing(false, false)
+  }
+
+  raiseLimitIfBlocked(nowMs: number): void {
+    const backlog = this.#backlog!
+    const { limit, runningSinceMs } = backlog
+    if (runningSinceMs === undefined || !limit?.isDue(runningSinceMs, nowMs)) return
+    const blockers = this.#host.blockersOf(this.topic)
+    if (blockers === undefined || limit.isFutile(blockers, backlog)) return
+    limit.raise(blockers, backlog, nowMs)
+    this.#setPausing(false, limit.remoteBytes < limit.localBytes)
   }
 
   end(): void {
@@ -147,10 +170,30 @@ export class Subscriber implements Watched {
       backlog.entries.push(message)
       backlog.endsWithGap = false
       backlog.sizeBytes += SLOT_BYTES + message.sizeBytes
+      if (message.context.from === host.name) backlog.ownBytes += message.sizeBytes
       host.queuedBytes += SLOT_BYTES + (message.holders++ === 0 ? message.sizeBytes : 0)
     }
-    const mayPause = !this.isStalled && host.drainByMs === undefined
-    if (mayPause && backlog.sizeBytes > Math.min(TOPIC_PAUSE_BYTES, limitBytes / 4)) this.#setPausing(true)
+    if (backlog.sizeBytes > Math.min(TOPIC_PAUSE_BYTES, limitBytes / 4)) this.#pauseIfFull(backlog, limitBytes)
+  }
+
+  #pauseIfFull(backlog: Backlog, capacityBytes: number): void {
+    if (this.isStalled || this.#host.drainByMs !== undefined) return
+    backlog.limit ??= new PauseLimit()
+    const { sizeBytes, limit } = backlog
+    const isNearCapacity = !limit.isRaised || sizeBytes > 0.75 * capacityBytes
+    this.#setPausing(
+      this.#pausesLocal || isNearCapacity || sizeBytes > limit.localBytes,
+      this.#pausesRemote || isNearCapacity || sizeBytes > limit.remoteBytes,
+    )
+  }
+
+  #resumeIfDrained(backlog: Backlog, limit: PauseLimit): void {
+    const neededBytes = backlog.sizeBytes + RESUME_MARGIN_BYTES
+    if (neededBytes <= TOPIC_PAUSE_BYTES) backlog.limit = undefined
+    this.#setPausing(
+      this.#pausesLocal && neededBytes > limit.localBytes,
+      this.#pausesRemote && neededBytes > limit.remoteBytes,
+    )
   }
 
   #dequeue(backlog: Backlog): Entry {
@@ -191,12 +234,11 @@ export class Subscriber implements Watched {
   }
 
   #call(body: unknown, context: TopicContext): Running {
-    const listener = this.#listener
     this.#host.counters.topicMessagesDelivered++
     try {
       const sdk = registeredSdk()
       const inContext = this.#host.contexts.of(this.topic)
-      const result = inContext(sdk ? () => callInSpan(sdk, listener, body, context) : listener, body, context)
+      const result = inContext(sdk ? traced(sdk, this.#listener) : this.#listener, body, context)
       return isThenable(result) ? Promise.resolve(result) : undefined
     } catch (error) {
       return void this.#host.reports.listenerFailed(error)
@@ -273,8 +315,7 @@ export class Subscriber implements Watched {
         this.#callOnGap(entry.gapOf)
         continue
       }
-      // Resuming at half the limit saves an update for each message.
-      if (backlog.sizeBytes <= TOPIC_PAUSE_BYTES / 2) this.#setPausing(false)
+      if (backlog.limit) this.#resumeIfDrained(backlog, backlog.limit)
       const running = this.#deliver(entry)
       if (running) return this.#drainAfterCall(running)
     }
@@ -286,14 +327,26 @@ export class Subscriber implements Watched {
     while (backlog && backlog.entries.length > 0) this.#dequeue(backlog)
     this.#backlog = undefined
     this.#host.busy.delete(this)
-    this.#setPausing(false)
+    this.resumePublishers()
   }
 
-  #setPausing(isPausing: boolean): void {
-    if (this.isPausing === isPausing) return
-    this.isPausing = isPausing
-    this.#host.pauseChanged(this)
+  #setPausing(pausesLocal: boolean, pausesRemote: boolean): void {
+    const host = this.#host
+    if (this.#pausesLocal !== pausesLocal) {
+      this.#pausesLocal = pausesLocal
+      host.pauseChanged(this.topic, 'local', pausesLocal)
+    }
+    if (this.#pausesRemote === pausesRemote) return
+    this.#pausesRemote = pausesRemote
+    if (pausesRemote) host.pauses.add(this)
+    else host.pauses.delete(this)
+    host.pauseChanged(this.topic, 'remote', pausesRemote)
   }
+}
+
+/** Outside its caller, where a closure would cost an allocation for each message even without tracing. */
+function traced(sdk: Parameters<typeof callInSpan>[0], listener: TopicListener): TopicListener {
+  return (body, context) => callInSpan(sdk, listener, body, context)
 }
 
 type Running = Promise<unknown> | undefined

@@ -5,9 +5,10 @@ import type { SubscribeOptions, TopicContext, TopicListener } from './definition
 import type { TopicsHost } from './host.ts'
 import { InterestFeeds } from './interest-feeds.ts'
 import { ListenerContexts } from './listener-contexts.ts'
+import { type Blockers, PauseWatch } from './pause-limits.ts'
 import { BorrowedMessage } from './received-message.ts'
 import { StallWatch } from './stall-watch.ts'
-import { Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
+import { type Publishers, Subscriber, type SubscriberHost, type TopicReports } from './subscriber.ts'
 import { TimeSlice } from './time-slice.ts'
 import { Interest, TopicReader } from './wire.ts'
 
@@ -18,8 +19,10 @@ interface LocalTopic {
   readonly subscribers: Set<Subscriber>
   readonly version: number
   readonly established: Promise<void>
-  /** Subscribers that ask publishers to wait. */
-  pausing: number
+  /** Subscribers that ask the publishers on this member to wait. */
+  pausingLocal: number
+  /** Subscribers that ask the publishers on other members to wait. */
+  pausingRemote: number
 }
 
 export class Subscriptions {
@@ -31,18 +34,26 @@ export class Subscriptions {
   readonly #onChange: (topic: string) => void
   #count = 0
 
-  /** @param onChange Called when the interest of this member in a topic has changed. */
-  constructor(host: TopicsHost, reports: TopicReports, onChange: (topic: string) => void) {
+  /** @param onChange Called when the interest of this member in a topic has changed, or whether it pauses local publishers. */
+  constructor(
+    host: TopicsHost,
+    reports: TopicReports,
+    onChange: (topic: string) => void,
+    blockersOf: (topic: string) => Blockers | undefined,
+  ) {
     const { system, counters } = host
     this.#host = host
     this.#onChange = onChange
     const busy = new Set<Subscriber>()
     this.#shared = {
       ...{ system, counters, reports, busy, queuedBytes: 0, drainByMs: undefined, hasDiscarded: false },
+      name: host.name,
       contexts: this.contexts,
       slice: new TimeSlice(system),
       stalls: new StallWatch(system, busy),
-      pauseChanged: (subscriber) => this.#pauseChanged(subscriber),
+      pauses: new PauseWatch(system),
+      blockersOf,
+      pauseChanged: (topic, publishers, isPausing) => this.#pauseChanged(topic, publishers, isPausing),
     }
     this.feeds = new InterestFeeds(host, {
       names: () => Array.from(this.#topics.keys()),
@@ -74,7 +85,11 @@ export class Subscriptions {
   interestIn(name: string): Interest {
     const topic = this.#topics.get(name)
     if (topic === undefined) return Interest.none
-    return topic.pausing > 0 ? Interest.paused : Interest.subscribed
+    return topic.pausingRemote > 0 ? Interest.paused : Interest.subscribed
+  }
+
+  pausesLocalPublishers(name: string): boolean {
+    return (this.#topics.get(name)?.pausingLocal ?? 0) > 0
   }
 
   /** Throws TOO_MANY_SUBSCRIPTIONS. */
@@ -92,7 +107,7 @@ export class Subscriptions {
     let topic = this.#topics.get(name)
     if (topic === undefined) {
       const { version, established } = this.feeds.added(name)
-      topic = { subscribers: new Set(), version, established, pausing: 0 }
+      topic = { subscribers: new Set(), version, established, pausingLocal: 0, pausingRemote: 0 }
       this.#topics.set(name, topic)
       this.#onChange(name)
     }
@@ -166,10 +181,13 @@ export class Subscriptions {
     this.#count = 0
   }
 
-  #pauseChanged({ topic: name, isPausing }: Subscriber): void {
+  #pauseChanged(name: string, publishers: Publishers, isPausing: boolean): void {
     const topic = this.#topics.get(name)!
-    topic.pausing += isPausing ? 1 : -1
-    if (topic.pausing === (isPausing ? 1 : 0)) this.#changed(name)
+    const count = publishers === 'local' ? 'pausingLocal' : 'pausingRemote'
+    topic[count] += isPausing ? 1 : -1
+    if (topic[count] !== (isPausing ? 1 : 0)) return
+    if (publishers === 'local') this.#onChange(name)
+    else this.#changed(name)
   }
 
   #changed(name: string): void {

@@ -65,8 +65,18 @@ export class Topics implements TopicsPort {
     this.#messaging = messaging
     this.#reports = reports
     this.#pendingValidations = new PendingValidations(system)
-    this.#subscriptions = new Subscriptions(host, reports, (topic) => this.#routes.changed(topic))
-    this.#routes = new Routes(host, (topic) => this.#subscriptions.interestIn(topic) === Interest.paused)
+    this.#subscriptions = new Subscriptions(
+      host,
+      reports,
+      (topic) => this.#routes.changed(topic),
+      (topic) =>
+        this.#routes.waits.hiddenBlockersOf(topic) ?? (messaging.awaitsAnswers ? { ownPublishes: 0 } : undefined),
+    )
+    this.#routes = new Routes(host, {
+      pausesLocalPublishers: (topic) => this.#subscriptions.pausesLocalPublishers(topic),
+      pausesRemotePublishers: (topic) => this.#subscriptions.interestIn(topic) === Interest.paused,
+      waitExpired: (topic) => reports.topicWaitExpired(topic),
+    })
     this.#publisher = new Publisher(host, this.#routes, this.#subscriptions)
     messaging.handleSystem(
       ({ bytes }, { from }) => ({ format: Format.bytes, bytes: this.#answer(from, bytes) }),
