@@ -342,8 +342,8 @@ export class Messaging {
     how: { readonly hasLeft?: boolean; readonly incarnation?: number | undefined } = {},
   ): void {
     this.#packets?.forget(member)
-    this.#retained.reset(member)
     this.#input({ kind: 'gone', member, ...how })
+    this.#retained.reset(member)
     this.#streams.router.gone(member)
   }
 

@@ -10,6 +10,8 @@ import type { MessagingSystem } from '../system.ts'
 
 /** Silence of a member after which retained calls no longer wait for it. */
 const UNRESPONSIVE_MS = 3000
+/** A member whose dial fails only after this time counts as unresponsive too. Otherwise each call would wait for the next dial. */
+const SLOW_FAILURE_MS = 1000
 /** Minimum delay of a check. If this process was paused, the acknowledgements may still be in its sockets. */
 const READ_SOCKETS_MS = 100
 
@@ -64,7 +66,9 @@ class WatchedCall implements RetainedCall {
 
   /** This may need no I/O, and a loop of such calls must not block the event loop. */
   retained(): void {
-    if (this.#settle()) void this.#host.yieldIfBusy().then(() => this.#call.retained())
+    if (!this.#settle()) return
+    this.#recipient.isUnresponsive ||= this.#host.system.now() - this.startedAtMs >= SLOW_FAILURE_MS
+    void this.#host.yieldIfBusy().then(() => this.#call.retained())
   }
 
   /** Returns false if the caller has its result already. */
@@ -127,7 +131,7 @@ export class RetainedCalls {
 
   #check(member: string, recipient: Recipient): void {
     const { calls } = recipient
-    if (calls.first === undefined) return void this.#recipients.delete(member)
+    if (calls.first === undefined) return void (recipient.isUnresponsive || this.#recipients.delete(member))
     // A member that applies backpressure still acknowledges keepalives, so its connection is never overdue.
     const silentMs = this.#host.overdueMs(member) ?? this.#host.system.now() - calls.first.startedAtMs
     if (silentMs < UNRESPONSIVE_MS) return this.#checkAfter(member, recipient, UNRESPONSIVE_MS - silentMs)

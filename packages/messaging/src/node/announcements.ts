@@ -171,7 +171,9 @@ export class Announcements {
     const ask = (): Promise<Reply> => {
       const first = this.#firstSeen.get(name)
       const skippedAtMs = first && first.atMs >= this.#returnedAtMs - CATCH_UP_BEFORE_MS ? first.skippedAtMs : undefined
-      return this.#ask(name, skippedAtMs === undefined ? {} : { skippedAgoMs: system.now() - skippedAtMs }, undefined)
+      if (skippedAtMs === undefined) return this.#ask(name, {}, undefined)
+      // For a process that started after the return, this is an ordinary join.
+      return this.#ask(name, { skippedAgoMs: system.now() - Math.min(skippedAtMs, this.#returnedAtMs) }, undefined)
     }
     const reply = await ask()
       .catch(async (error: MessagingError) => {
@@ -199,7 +201,8 @@ export class Announcements {
     this.#firstSeen.set(name, { atMs: now, skippedAtMs: this.#broadcastAtMs })
     if (isSelf) return
     if (now - this.#returnedAtMs <= CATCH_UP_AFTER_MS) void this.#sayReturned(name)
-    else this.#tellSkipped(name, this.#broadcastAtMs)
+    if ((this.#broadcastAtMs ?? Number.NEGATIVE_INFINITY) > this.#returnedAtMs)
+      this.#tellSkipped(name, this.#broadcastAtMs)
   }
 
   #rejoined(name: string): void {

@@ -45,6 +45,8 @@ interface Ending {
 /** A process that was declared dead without a sign that it has stopped. */
 interface Silent extends Departure {
   disarm: () => void
+  /** Its gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
+  isPresumedStopped?: boolean
 }
 
 export class Continuity {
@@ -53,6 +55,8 @@ export class Continuity {
   readonly #startedAtMs: number
   readonly #endings = new Map<string, Ending>()
   readonly #silent = new Map<string, Silent>()
+  /** The last other member was declared dead, as happens on the small side of a partition. */
+  #isIsolated = false
   readonly #closed = new AbortController()
 
   constructor(host: ContinuityHost) {
@@ -87,8 +91,8 @@ export class Continuity {
   }
 
   /** This member was disconnected, and is back. Those that it had declared dead either come back too, or have stopped. */
-  returned(): void {
-    for (const silent of this.#silent.values()) {
+  returned(candidates: Iterable<Silent> = this.#silent.values()): void {
+    for (const silent of candidates) {
       silent.disarm()
       silent.disarm = this.#host.system.arm(REUNION_MS, () => {
         this.#forgetSilent(silent.member)
@@ -137,12 +141,15 @@ export class Continuity {
     else if (this.#silent.has(member)) messaging.open(member)
     this.witness.joined(member, Array.from(this.#silent.values()))
     // Nobody may be left who had declared this member dead, and could tell it so.
-    if (this.#silent.size > 0 && this.#liveMembers().length === 1) this.returned()
+    if (this.#silent.size > 0 && this.#liveMembers().length === 1)
+      this.returned(Array.from(this.#silent.values()).filter((each) => this.#isIsolated || each.isPresumedStopped))
+    this.#isIsolated = false
   }
 
   #died(member: string): void {
     const { messaging, system } = this.#host
     this.witness.died(member)
+    this.#isIsolated = this.#liveMembers().length === 0
     const process = messaging.process(member)
     if (process === undefined || this.#silent.has(member) || this.#endings.get(keyOf(member, process.run))?.hasLeft)
       return
@@ -150,7 +157,9 @@ export class Continuity {
     if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process.hasSent)
     // The entry stays: if this member is the one that is cut off, more can be lost until it returns.
     const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
-      if (this.#silent.get(member)?.disarm !== disarm) return
+      const silent = this.#silent.get(member)
+      if (silent?.disarm !== disarm) return
+      silent.isPresumedStopped = true
       this.#host.gap(member) // mutant: presume-stopped
       this.witness.departed(departure, process.hasSent)
     })
