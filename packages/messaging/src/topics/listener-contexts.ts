@@ -3,7 +3,7 @@
  * that `publish` can tell which topic it would block by waiting.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { type Detached, detachedWith } from '@hearsay/runtime/internal'
+import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal'
 
 /** Contexts that are kept for reuse, because creating one costs more than delivering a message. */
 const CACHED_CONTEXTS = 4096
@@ -13,6 +13,8 @@ const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readon
 
 export class ListenerContexts {
   readonly #byTopic = new Map<string, Detached>()
+  /** Until the node publishes, its listeners get an empty context, which spares a pure subscriber the cost of the storage. */
+  isPublishing = false
 
   /** The topic whose listener, on this node, has led to the current call. */
   get currentTopic(): string | undefined {
@@ -21,6 +23,7 @@ export class ListenerContexts {
   }
 
   of(topic: string): Detached {
+    if (!this.isPublishing) return detached
     let context = this.#byTopic.get(topic)
     if (context === undefined) {
       if (this.#byTopic.size >= CACHED_CONTEXTS) this.#byTopic.clear()

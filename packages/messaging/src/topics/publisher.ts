@@ -67,6 +67,7 @@ export class Publisher {
     this.#host.counters.topicMessagesPublished++
     const audience = this.#audienceOf(topic)
     if (audience.routes.length === 0 && !audience.isLocal) return undefined
+    this.#subscriptions.contexts.isPublishing = true
     this.#writer ??= new TopicWriter(FRAME_BYTES)
     let batch = this.#open
     if (batch && isSameAudience(batch.audience, audience) && this.#writer.write(topic, format, headers, bytes))
