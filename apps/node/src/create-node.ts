@@ -431,7 +431,7 @@ class ClusterNode implements HearsayNode {
   async leave(options: LeaveOptions = {}): Promise<void> {
     checkLeaveOptions(options)
     this.#leaving ??= this.#leave(options)
-    return this.#leaving
+    return this.#messages.messaging.drain.follow(this.#leaving)
   }
 
   close(): Promise<void> {

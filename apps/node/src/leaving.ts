@@ -8,7 +8,7 @@ import { HANDOVER_TIMEOUT_MS, type Presences, type Topics, type Witness } from '
 import type { Ring, RingError } from '@hearsay/ring'
 import { leaveRing } from '@hearsay/ring/internal'
 import { OptionProblems } from '@hearsay/runtime'
-import { abortSignal, type Checks, checkOptions, must, type TimeLimit } from '@hearsay/runtime/internal'
+import { abortSignal, type Checks, checkOptions, must, TimeLimit } from '@hearsay/runtime/internal'
 import type { SerfMember } from '@hearsay/serf/internal'
 import { throwIfInvalid } from './errors.ts'
 import type { LeaveOptions } from './node.ts'
@@ -16,6 +16,8 @@ import type { Settings } from './options.ts'
 
 /** How long to broadcast Serf's leave intent before leaving the memberlist. */
 const SERF_LEAVE_TIMEOUT_MS = 5000
+/** How long the application may go on making one call after another, once the work that had started is finished. */
+const LAST_CALLS_MS = 500
 
 const leaveChecks: Checks<LeaveOptions> = {
   timeoutMs: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
@@ -49,21 +51,18 @@ export interface LeavingParts {
  * a ring does not stop the other steps; its error is returned.
  */
 export async function leaveCluster(
-  { rings, published, presences, witness, topics, store, memberlist, messaging, isNameInUse, serf }: LeavingParts,
+  parts: LeavingParts,
   { flushTimeoutMs, goodbyeTimeoutMs }: Settings,
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
+  const { rings, published, presences, witness, memberlist, messaging, isNameInUse, serf } = parts
   // Rings first: leaving one changes the store, and the change has to be sent before the cluster is left.
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
   presences.stop()
   witness.stop()
-  topics.drain(flushTimeoutMs || Number.POSITIVE_INFINITY)
-  const others = (): string[] =>
-    memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
-  const finish = (signal: AbortSignal): Promise<unknown> =>
-    Promise.all([flushBeforeLeaving(store, others, limit.timers, signal), messaging.idle(signal)])
-  await whileOthersListen(memberlist, limit, flushTimeoutMs || Number.POSITIVE_INFINITY, finish)
+  const flushLimit = new TimeLimit(limit.timers, limit.atMost(flushTimeoutMs || Number.POSITIVE_INFINITY), limit.signal)
+  await flush(parts, flushLimit)
   const handOver = (): Promise<void> =>
     whileOthersListen(memberlist, limit, HANDOVER_TIMEOUT_MS, (signal) => witness.handOver(signal))
   await handOver()
@@ -77,5 +76,49 @@ export async function leaveCluster(
   await (timeoutMs === 0 ? left : limit.allows(left))
   // A partition may have healed just in time for the leave, which would pass for proof that nothing was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
+  await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   return failure
+}
+
+/** Finishes the work of this member, whether or not there are others, and admits less new work with each step. */
+async function flush({ topics, store, memberlist, messaging }: LeavingParts, limit: TimeLimit): Promise<void> {
+  const { drain } = messaging
+  const others = (): string[] =>
+    memberlist.members().flatMap(({ name, isSelf, status }) => (!isSelf && status === 'alive' ? [name] : []))
+  const flushStore = (): Promise<void> =>
+    whileOthersListen(memberlist, limit, Number.POSITIVE_INFINITY, (signal) =>
+      flushBeforeLeaving(store, others, limit.timers, signal),
+    )
+  const finishStarted = (signal: AbortSignal): Promise<void> => drain.finishStarted(signal)
+  const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY)
+  topics.drain(timeoutMs)
+  const stored = flushStore()
+  // Half of the time is kept for the requests that are admitted meanwhile.
+  await within(new TimeLimit(limit.timers, timeoutMs / 2, limit.signal), async (signal) => {
+    // Until the store is flushed, other members may still find this one in a ring.
+    const admitCallbacks = (): void => {
+      if (!signal.aborted) drain.admits = 'callbacks'
+    }
+    await Promise.all([stored.then(admitCallbacks), finishStarted(signal)])
+  })
+  drain.admits = 'none'
+  await within(limit, finishStarted)
+  const lastCalls = new TimeLimit(limit.timers, limit.atMost(LAST_CALLS_MS), limit.signal)
+  await within(lastCalls, (signal) => messaging.idle(signal))
+  drain.stopSending()
+  await within(limit, async (signal) => {
+    await drain.finishPublishing(signal)
+    await finishStarted(signal)
+  })
+  await Promise.all([
+    // Handlers and listeners may have changed the store.
+    drain.hasAwaitedCallbacks ? stored.then(flushStore) : stored,
+    whileOthersListen(memberlist, limit, Number.POSITIVE_INFINITY, (signal) => drain.finishSending(signal)),
+  ])
+}
+
+/** Runs a step, and aborts its signal when it ends or the time is over. */
+async function within(limit: TimeLimit, step: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
+  const stop = new AbortController()
+  await limit.allows(step(stop.signal)).finally(() => stop.abort())
 }

@@ -129,8 +129,8 @@ export interface HearsayNode extends MessagingMethods {
   /** Returns a snapshot of the node's counters and gauges. */
   metrics(): NodeMetrics
   /**
-   * Shuts down gracefully: leaves the rings, flushes pending store changes and messages (for up to `flushTimeoutMs`), announces the leave to the cluster (for
-   * up to `goodbyeTimeoutMs`), and closes the node.
+   * Shuts down gracefully: leaves the rings, finishes running handlers and flushes pending store changes and messages (for up to `flushTimeoutMs`),
+   * announces the leave to the cluster (for up to `goodbyeTimeoutMs`), and closes the node.
    *
    * Once `timeoutMs` elapses or `signal` aborts, the remaining steps run without waiting. There is no overall timeout by default. If leaving a ring fails,
    * the other steps still run and the call then rejects with the `RingError`. Invalid options reject with `CONFIG_INVALID` and have no effect.

@@ -188,7 +188,7 @@ export interface NodeOptions
    * otherwise 300 000.
    */
   readonly obsoleteEntriesTimeoutMs?: number | undefined
-  /** How long `leave` waits for pending store changes, messages and requests to finish, in milliseconds; 0 means no limit. Default 10 000. */
+  /** How long `leave` waits for pending store changes, messages, requests and handlers to finish, in milliseconds; 0 means no limit. Default 10 000. */
   readonly flushTimeoutMs?: number | undefined
   /** How long `leave` waits for the leave announcement to propagate, in milliseconds. Default 20 000. */
   readonly goodbyeTimeoutMs?: number | undefined

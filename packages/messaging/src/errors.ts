@@ -2,7 +2,7 @@ import { brandError } from '@hearsay/runtime/internal'
 
 /** Stable codes of {@link MessagingError}. */
 export type MessagingErrorCode =
-  /** No live member has this name. Nothing was sent. Fix: use a name from `members()`. */
+  /** No live member has this name, or it is leaving. The call was not handled. Fix: use a name from `members()`. */
   | 'UNKNOWN_MEMBER'
   /** No connection to the member could be opened. Nothing was sent. Fix: if it persists, allow TCP traffic to the member's port. */
   | 'UNREACHABLE'
@@ -42,7 +42,7 @@ export type MessagingErrorCode =
   | 'TOO_LARGE'
   /** The call was aborted. The member may have processed it. Fix: no action is needed. */
   | 'ABORTED'
-  /** This node is closed. Fix: no action is needed. */
+  /** This node is closed, or `leave()` has stopped sending. Fix: no action is needed. */
   | 'CLOSED'
   /** An argument is invalid or is not plain data. Fix: correct the argument named in the message. */
   | 'INVALID_ARGUMENT'

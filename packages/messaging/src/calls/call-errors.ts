@@ -17,7 +17,15 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
   MEMBER_SLOW: 'MEMBER_SLOW',
 }
 
+/** The answer of a member that is leaving. Older releases ignore the cause, and NO_HANDLER is the only answer after which their rings retry. */
+export const leavingRefusal: HandlerError = { code: 'NO_HANDLER', cause: 'LEAVING', message: 'the member is leaving' }
+
 export function failureError(member: string, name: string, { code, cause, message }: HandlerError): MessagingError {
+  if (code === leavingRefusal.code && cause === leavingRefusal.cause)
+    return new MessagingError(
+      'UNKNOWN_MEMBER',
+      `${member} is leaving, and did not handle ${shown(name)}. Retry on another member.`,
+    )
   const known = Object.hasOwn(remoteCodes, code) ? remoteCodes[code]! : 'HANDLER_FAILED'
   if (known === 'NO_HANDLER')
     return new MessagingError(known, `${member} has no handler for ${shown(name)}. Register one there with handle().`)

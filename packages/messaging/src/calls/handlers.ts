@@ -11,7 +11,7 @@ import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame 
 import { type MessageHeaders, noHeaders } from '../wire/headers.ts'
 import type { RequestHeaders } from '../wire/request-headers.ts'
 import type { BatchClock } from './batch-clock.ts'
-import { type HandlerError, InvalidBody, tooLong } from './call-errors.ts'
+import { type HandlerError, InvalidBody, leavingRefusal, tooLong } from './call-errors.ts'
 
 /** The body of a request or notification, with its headers. */
 export interface RequestBody extends Body {
@@ -138,6 +138,8 @@ export interface HandlersHost<Source> {
   overloaded(calls: UnfinishedCalls): void
   /** A call has finished after its handler returned, so there may be room for a notification. */
   finished(): void
+  /** Whether the member is leaving, and handles no more requests of other members. */
+  refusesRequests(): boolean
   readonly counters: Pick<Counters, 'drop' | 'handled'>
   readonly clock: BatchClock
 }
@@ -149,6 +151,11 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   readonly #busy = new Set<Registered>()
   readonly #answering = new Map<Source, Map<number, Answering>>()
   #sizeBytes = 0
+  #runningCount = 0
+  /** Counts the calls of {@link markRunning}. */
+  #mark = 0
+  /** The unfinished calls that began before the last mark. */
+  #markedCount = 0
 
   constructor(host: HandlersHost<Source>) {
     this.#host = host
@@ -157,6 +164,18 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   /** Whether no other member waits for an answer. */
   get isIdle(): boolean {
     return this.#answering.size === 0
+  }
+
+  /** The unfinished calls of all handlers, including notifications and aborted requests. */
+  get runningCount(): number {
+    return this.#runningCount
+  }
+
+  /** Returns a function that counts how many of the calls that are running now have yet to finish. It is valid until the next mark. */
+  markRunning(): () => number {
+    this.#mark++
+    this.#markedCount = this.#runningCount
+    return () => this.#markedCount
   }
 
   unfinished(): UnfinishedCalls[] {
@@ -210,6 +229,10 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
 
   /** Answers the request of another member. */
   answer(source: Source, { id, name, format, body, headers }: RequestFrame): void {
+    if (name !== '' && this.#host.refusesRequests()) {
+      this.#host.counters.drop('leaving')
+      return this.#host.answer(source, { kind: 'failure', id, ...leavingRefusal })
+    }
     const context = new Answering(source.member, headers, source.sender)
     const outcome = this.call(name, { format, bytes: body }, context)
     if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
@@ -260,7 +283,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
       const answer = detached(registered.handler, body, context)
       if (!isThenable(answer)) return this.#checked(call, answer)
       clock.invalidate()
-      return this.#await(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
+      return this.awaitHearsayHandler(call, registered, answer, CALL_BYTES + body.bytes.length + context.headersBytes)
     } catch (error) {
       return this.#threw(call, error)
     }
@@ -270,7 +293,15 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     return count > 0 && sizeBytes + CALL_BYTES + length > MAX_HANDLED_BYTES - this.#sizeBytes
   }
 
-  async #await(call: Call, registered: Registered, answer: PromiseLike<Body>, sizeBytes: number): Promise<Outcome> {
+  /** `awaitingCallback` looks for this name in stack traces. */
+  private async awaitHearsayHandler(
+    call: Call,
+    registered: Registered,
+    answer: PromiseLike<Body>,
+    sizeBytes: number,
+  ): Promise<Outcome> {
+    const mark = this.#mark
+    this.#runningCount++
     if (registered.count++ === 0) this.#busy.add(registered)
     registered.sizeBytes += sizeBytes
     this.#sizeBytes += sizeBytes
@@ -279,6 +310,8 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     } catch (error) {
       return this.#threw(call, error)
     } finally {
+      this.#runningCount--
+      if (mark !== this.#mark) this.#markedCount--
       if (--registered.count === 0) this.#busy.delete(registered)
       registered.sizeBytes -= sizeBytes
       registered.finishedCount++

@@ -39,6 +39,8 @@ interface Entry<Source> {
   readonly source: Source
   readonly frame: ReceivedFrame
   readonly sizeBytes: number
+  /** Its place in the order of arrival. */
+  readonly number: number
 }
 
 interface Backlog<Source> {
@@ -53,6 +55,7 @@ export class Inbox<Source extends { readonly member: string }> {
   readonly #host: InboxHost<Source>
   readonly #backlogs = new Map<string, Backlog<Source>>()
   #sizeBytes = 0
+  #lastNumber = 0
   #isDraining = false
   #disarm: (() => void) | undefined
 
@@ -66,6 +69,12 @@ export class Inbox<Source extends { readonly member: string }> {
 
   get sizeBytes(): number {
     return this.#sizeBytes
+  }
+
+  /** Returns a function that tells whether any frame that waits now still does. */
+  markWaiting(): () => boolean {
+    const last = this.#lastNumber
+    return () => Array.from(this.#backlogs.values()).some(({ entries }) => entries.first!.number <= last)
   }
 
   flowOf(member: string): Flow {
@@ -95,7 +104,12 @@ export class Inbox<Source extends { readonly member: string }> {
     this.#backlogs.set(member, backlog)
     // A small view would keep the whole buffer of the socket in memory.
     const isSmallView = 'body' in frame && 2 * frame.body.length < frame.body.buffer.byteLength
-    backlog.entries.push({ source, frame: isSmallView ? withOwnBody(frame) : frame, sizeBytes })
+    backlog.entries.push({
+      source,
+      frame: isSmallView ? withOwnBody(frame) : frame,
+      sizeBytes,
+      number: ++this.#lastNumber,
+    })
     this.#sizeBytes += sizeBytes
     if (backlog.flow === Flow.open) this.#updateFlow(member, backlog) // mutant: pause-sender
     return true

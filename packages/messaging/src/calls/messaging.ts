@@ -25,6 +25,7 @@ import {
 } from '../wire/frames.ts'
 import { BatchClock } from './batch-clock.ts'
 import { abortedBy, assertValidRequestName, sendError, tooLarge } from './call-errors.ts'
+import { Drain } from './drain.ts'
 import { GatheredMessages, type GroupKind } from './gathered-messages.ts'
 import { Handlers, type RequestBody, type RequestHandler, type UnfinishedCalls } from './handlers.ts'
 import { LocalTurns } from './local-turns.ts'
@@ -52,6 +53,8 @@ const SYSTEM_REQUEST = ''
 
 /** Ordered, acknowledged messages and requests between cluster members, over one persistent connection per pair. */
 export class Messaging {
+  /** The steps with which a node's `leave()` finishes its work. */
+  readonly drain: Drain
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem
@@ -112,6 +115,7 @@ export class Messaging {
       failed: (failure) => this.#guard(() => options.onHandlerFailed?.(failure)),
       overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
       finished: () => this.#receiver.resume(),
+      refusesRequests: () => this.drain.refusesRequests,
     })
     this.#handlers = handlers
     this.#receiver = new Receiver({
@@ -126,6 +130,12 @@ export class Messaging {
       cancel: (member, id) => this.#input({ kind: 'cancel', member, id }),
       hasSessions: (member) => this.#machine.hasSessions(member),
       sharedError: (key, make) => this.#sharedError(key, make),
+    })
+    this.drain = new Drain({
+      ...{ name, system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
+      topics: () => this.#topics,
+      endBatch: () => this.#gathered.send(),
+      isClosed: () => this.isClosed,
     })
     this.#packets = this.#carryPackets()
     host.on?.('member', ({ type, member }) => {
@@ -297,7 +307,8 @@ export class Messaging {
     options: RequestOptions | undefined,
     caller: Caller,
   ): void {
-    const problem = this.#closed ?? tooLarge(body.bytes)
+    const refusal = name === undefined ? undefined : this.drain.refusalOf(member)
+    const problem = this.#closed ?? refusal ?? tooLarge(body.bytes)
     if (problem) return this.#requests.refuse(name ?? SYSTEM_REQUEST, caller, problem)
     if (name !== undefined) this.#counters.requestsSent++
     this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
@@ -544,7 +555,8 @@ export class Messaging {
     call: Call,
     signal?: AbortSignal,
   ): void {
-    const problem = this.#closed ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
+    const refusal = this.#closed ?? (kind === 'retained' ? this.drain.sendError : this.drain.refusalOf(member))
+    const problem = refusal ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
     if (problem) return this.#fail(call, problem)
     const { format, bytes, headers } = body
     const frame: Frame =

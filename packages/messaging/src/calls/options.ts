@@ -54,6 +54,8 @@ export interface TopicsPort {
   readonly isFlushed: boolean
   /** Whether a listener is running, or messages wait for one. */
   readonly hasUnread: boolean
+  /** Like {@link hasUnread}, but overlooks `count` running listeners and the messages that wait for them. */
+  hasListenersBeyond(count: number): boolean
   /** Whether leaving has discarded messages that waited for a listener. */
   readonly hasDiscarded: boolean
   /** Members for which messages are held until they have sent their subscriptions. */

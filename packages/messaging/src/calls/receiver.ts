@@ -59,6 +59,11 @@ export class Receiver<S extends Source> {
     return this.#inbox.isEmpty
   }
 
+  /** Returns a function that tells whether anything that waits for the application now still does. */
+  markWaiting(): () => boolean {
+    return this.#inbox.markWaiting()
+  }
+
   /** The readers and handlers that have consumed nothing for a long time. */
   stalled(): StalledConsumer[] {
     const names = new Set(this.#inbox.stalled().map(handlerOf))

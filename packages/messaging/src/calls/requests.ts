@@ -103,6 +103,16 @@ export class Requests {
     return this.#asked.size - this.#unnamedCount
   }
 
+  /** Returns a function that counts how many of the requests that are in flight now have yet to settle. */
+  markInFlight(): () => { readonly local: number; readonly remote: number } {
+    let marked = Array.from(this.#asked, ([, asked]) => asked)
+    return () => {
+      marked = marked.filter((asked) => this.#asked.get(asked.id) === asked)
+      const local = marked.filter(({ member }) => member === this.#host.name).length
+      return { local, remote: marked.length - local }
+    }
+  }
+
   /** Asks a member, which may be the local one. Throws for invalid options. */
   ask(member: string, name: string, body: RequestBody, options: RequestOptions | undefined, caller: Caller): void {
     const host = this.#host

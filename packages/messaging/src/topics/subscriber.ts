@@ -53,6 +53,7 @@ export interface SubscriberHost {
   readonly pauses: PauseWatch
   /** Subscriptions with a running listener or queued messages. */
   readonly busy: Set<Subscriber>
+  runningCalls: number
   queuedBytes: number
   /** Set once the member is leaving: the time by which a backlog has to be finished. */
   drainByMs: number | undefined
@@ -271,13 +272,19 @@ export class Subscriber implements Watched, PausingQueue {
       this.#becomeBusy().runningSinceMs ??= this.#host.system.now()
       this.#host.stalls.callBegan()
     }
-    running.then(
-      () => this.#callFinished(),
-      (error) => {
-        this.#host.reports.listenerFailed(error)
-        this.#callFinished()
-      },
-    )
+    void this.awaitHearsayListener(running)
+  }
+
+  /** `awaitingCallback` looks for this name in stack traces. */
+  private async awaitHearsayListener(running: Promise<unknown>): Promise<void> {
+    this.#host.runningCalls++
+    try {
+      await running
+    } catch (error) {
+      this.#host.reports.listenerFailed(error)
+    }
+    this.#host.runningCalls--
+    this.#callFinished()
   }
 
   #callFinished(): void {

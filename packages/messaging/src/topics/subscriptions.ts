@@ -48,6 +48,7 @@ export class Subscriptions {
     this.#shared = {
       ...{ system, counters, reports, busy, queuedBytes: 0, drainByMs: undefined, hasDiscarded: false },
       name: host.name,
+      runningCalls: 0,
       contexts: this.contexts,
       slice: new TimeSlice(system),
       stalls: new StallWatch(system, busy),
@@ -71,6 +72,11 @@ export class Subscriptions {
   /** The subscriptions with a running listener or queued messages. */
   get busy(): ReadonlySet<Subscriber> {
     return this.#shared.busy
+  }
+
+  /** The unfinished calls of listeners, including those whose subscription has ended. */
+  get runningCalls(): number {
+    return this.#shared.runningCalls
   }
 
   /** Whether {@link drain} has discarded a backlog. */

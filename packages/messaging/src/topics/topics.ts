@@ -144,7 +144,12 @@ export class Topics implements TopicsPort {
   }
 
   get hasUnread(): boolean {
-    return this.#subscriptions.busy.size > 0
+    return this.hasListenersBeyond(0)
+  }
+
+  hasListenersBeyond(count: number): boolean {
+    const { runningCalls, busy } = this.#subscriptions
+    return runningCalls > count || Array.from(busy).some(({ runningSinceMs }) => runningSinceMs === undefined)
   }
 
   gauges(): ReturnType<TopicsPort['gauges']> {
@@ -182,6 +187,9 @@ export class Topics implements TopicsPort {
       const signal = options?.signal
       if (signal?.aborted) return failure(abortedBy(signal))
       if (schema && this.#closed) return failure(this.#closed)
+      const { sendError } = this.#messaging.drain
+      // A loop that ignores the error must not block the leave.
+      if (sendError) return follow(this.#messaging.yieldIfBusy().then(() => Promise.reject(sendError)))
       const headers = options?.headers && encodeHeaders(options.headers)
       const validation = schema && this.#validate(topic, schema, body)
       const isAsync = isThenable(validation)

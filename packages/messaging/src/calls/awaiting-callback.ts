@@ -1,0 +1,23 @@
+/**
+ * Finds out whether a handler or a topic listener awaits the current async function, from V8's async stack trace. An `AsyncLocalStorage` would
+ * slow every promise before Node.js 24, and could not tell a callback that awaits a call from one that has only started it.
+ */
+
+export type CallbackKind = 'handler' | 'listener'
+
+/** Deeper chains of `await` are not followed. */
+const MAX_FRAMES = 200
+
+/** Must be called after an `await`. V8 follows only promises that have a single consumer, so `undefined` is no proof. */
+export function awaitingCallback(): CallbackKind | undefined {
+  const { stackTraceLimit, prepareStackTrace } = Error
+  // `Reflect.set` does not throw if `Error` is frozen.
+  Reflect.set(Error, 'stackTraceLimit', MAX_FRAMES)
+  Reflect.set(Error, 'prepareStackTrace', undefined)
+  const stack = String(new Error().stack)
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
+  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace)
+  // The methods of `Handlers` and `Subscriber` that await the application. Minifiers keep the names of methods, unless they begin with `#`.
+  if (stack.includes('awaitHearsayHandler')) return 'handler'
+  return stack.includes('awaitHearsayListener') ? 'listener' : undefined
+}

@@ -1,0 +1,131 @@
+/**
+ * How a leaving member winds down its messaging. Each wait covers only the work that exists when it begins, so that steady traffic cannot
+ * prolong it, and each stage admits less new work than the one before.
+ */
+import { pause } from '@hearsay/runtime/internal'
+import { MessagingError } from '../errors.ts'
+import type { Call } from '../sessions/call.ts'
+import type { Connections } from '../sessions/connections.ts'
+import type { Segment } from '../sessions/outbox.ts'
+import type { MessagingSystem } from '../system.ts'
+import { awaitingCallback, type CallbackKind } from './awaiting-callback.ts'
+import type { Handlers } from './handlers.ts'
+import type { TopicsPort } from './options.ts'
+import type { Requests } from './requests.ts'
+
+/** Interval at which a wait checks its work. */
+const POLL_MS = 10
+
+export interface DrainHost {
+  readonly name: string
+  readonly system: MessagingSystem
+  readonly handlers: Pick<Handlers<never>, 'runningCount' | 'markRunning'>
+  readonly requests: Pick<Requests, 'namedCount' | 'markInFlight'>
+  readonly receiver: { readonly isEmpty: boolean; markWaiting(): () => boolean }
+  readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'peer'>
+  topics(): TopicsPort | undefined
+  /** Queues the open batch of messages, so that no later call joins it. */
+  endBatch(): void
+  isClosed(): boolean
+}
+
+export class Drain {
+  readonly #host: DrainHost
+  /** The requests of other members that are handled. `callbacks`: only while a request of this member, which may depend on them, is in flight. */
+  admits: 'all' | 'callbacks' | 'none' = 'all'
+  /** The error of new calls, once {@link stopSending} was called. */
+  sendError: MessagingError | undefined
+  /** Whether a handler or listener was waited for. */
+  hasAwaitedCallbacks = false
+  /** The callbacks that await the leave. Waiting for them would be a deadlock. */
+  readonly #blocked: Record<CallbackKind, number> = { handler: 0, listener: 0 }
+
+  constructor(host: DrainHost) {
+    this.#host = host
+  }
+
+  get refusesRequests(): boolean {
+    return this.admits !== 'all' && (this.admits === 'none' || this.#host.requests.namedCount === 0)
+  }
+
+  /** Why a new call to a member is not sent. Notifications cannot be refused, so their handlers may still call other members. */
+  refusalOf(member: string): MessagingError | undefined {
+    if (this.sendError === undefined) return undefined
+    return member !== this.#host.name && this.#hasHandlers ? undefined : this.sendError
+  }
+
+  /** Rejects new calls from now on. A message that was lost after the handover could no longer be reported as a gap. */
+  stopSending(): void {
+    this.admits = 'none'
+    this.#host.endBatch()
+    this.sendError ??= new MessagingError(
+      'CLOSED',
+      'this member is leaving, so the call was not sent. Await your calls before leave().',
+    )
+  }
+
+  /** Mirrors the leave. If a handler or listener awaits the result, directly or not, the drain does not wait for that one. */
+  async follow(leaving: Promise<void>): Promise<void> {
+    const ended = new AbortController()
+    const end = (): void => ended.abort()
+    leaving.then(end, end)
+    let kind: CallbackKind | undefined
+    // Repeated, since a callback may await the result later than it calls.
+    while (kind === undefined && !ended.signal.aborted) {
+      await pause(this.#host.system, POLL_MS, ended.signal, false)
+      kind = awaitingCallback()
+    }
+    if (kind) this.#blocked[kind]++
+    return leaving
+  }
+
+  /** Waits for the messages that have arrived, then for the running handlers and listeners, then for the requests of this member. */
+  async finishStarted(signal: AbortSignal): Promise<void> {
+    const { receiver, handlers, requests, topics } = this.#host
+    const blocked = this.#blocked
+    const hasListeners = (): boolean => topics()?.hasListenersBeyond(blocked.listener) === true
+    this.hasAwaitedCallbacks ||= !receiver.isEmpty || this.#hasHandlers || hasListeners()
+    await this.#while(receiver.markWaiting(), signal)
+    // A step that has timed out must not disturb the marks of the next one.
+    if (signal.aborted) return
+    const running = handlers.markRunning()
+    await this.#while(() => running() > blocked.handler || hasListeners(), signal)
+    const inFlight = requests.markInFlight()
+    await this.#while(() => inFlight().remote > 0 || inFlight().local > blocked.handler, signal)
+  }
+
+  /** Waits until what was published is queued for its subscribers. It follows {@link stopSending}. */
+  finishPublishing(signal: AbortSignal): Promise<void> {
+    return this.#while(() => this.#host.topics()?.isFlushed === false, signal)
+  }
+
+  /** Waits until other members have acknowledged what is queued for them. */
+  finishSending(signal: AbortSignal): Promise<void> {
+    const { connections, endBatch } = this.#host
+    endBatch()
+    const queued = new Set<Segment<Call>>()
+    const add = (segment: Segment<Call>): boolean => !queued.add(segment)
+    const members = new Set(connections.unacknowledged())
+    for (const member of members) connections.peer(member)?.session.has(add)
+    const isAwaited = (member: string): boolean => {
+      const session = connections.peer(member)?.session
+      // Without pending data, it is on an older connection to a release that has no sessions.
+      return members.has(member) && (!session?.hasPendingData || session.has((segment) => queued.has(segment)))
+    }
+    return this.#while(() => connections.unacknowledged().some(isAwaited), signal)
+  }
+
+  /** Waits for the notifications that members send until they learn of the leave. */
+  finishLateArrivals(signal: AbortSignal): Promise<void> {
+    return this.#while(() => this.#hasHandlers || !this.#host.receiver.isEmpty, signal)
+  }
+
+  get #hasHandlers(): boolean {
+    return this.#host.handlers.runningCount > this.#blocked.handler
+  }
+
+  async #while(isPending: () => boolean, signal: AbortSignal): Promise<void> {
+    const { system, isClosed } = this.#host
+    while (!signal.aborted && !isClosed() && isPending()) await pause(system, POLL_MS, signal)
+  }
+}

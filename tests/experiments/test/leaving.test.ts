@@ -1,0 +1,235 @@
+// Goal: leave() finishes the work that has started, takes no longer than that work, and loses nothing silently. Method: whole nodes on virtual time.
+import { register } from '@hearsay/kv'
+import { describe, expect, it } from 'vitest'
+import { Cluster, type Member, trio, upTo } from './topic-cluster.ts'
+
+const sleep = ({ world }: Cluster, ms: number) => new Promise<void>((resolve) => world.schedule(ms, resolve))
+const outcomeOf = (call: Promise<unknown>): Promise<string> =>
+  call.then(
+    () => 'ok',
+    ({ code }) => code,
+  )
+
+/** `b` will leave. `a` is another member, or `b` itself if that is alone. */
+async function members(company: string) {
+  if (company === 'with peers') return trio()
+  const cluster = new Cluster()
+  const b = await cluster.start('b')
+  return { cluster, a: b, b }
+}
+
+/** Resolves with the duration. */
+async function leave(cluster: Cluster, { node, process }: Member): Promise<number> {
+  const startMs = process.options.system.now()
+  await cluster.finish(node.leave())
+  return process.options.system.now() - startMs
+}
+
+/** Makes `callback` the handler and the listener of `work`. */
+async function serve(cluster: Cluster, { node }: Member, callback: () => unknown) {
+  node.handle('work', callback)
+  return cluster.finish(node.topic('work').subscribe(callback))
+}
+
+function work(cluster: Cluster, durationMs: number) {
+  const calls = { started: 0, finished: 0 }
+  const run = async () => {
+    calls.started++
+    await sleep(cluster, durationMs)
+    calls.finished++
+  }
+  return { calls, run }
+}
+
+/** Makes a call every 20 ms. Returns a function that stops, and resolves with the outcomes. */
+function steadily(cluster: Cluster, call: (number: number) => Promise<unknown>) {
+  const outcomes: Promise<string>[] = []
+  let isStopped = false
+  void (async () => {
+    for (; !isStopped; await sleep(cluster, 20)) outcomes.push(outcomeOf(call(outcomes.length)))
+  })()
+  return () => {
+    isStopped = true
+    return cluster.finish(Promise.all(outcomes))
+  }
+}
+
+const countOk = (outcomes: string[]) => outcomes.filter((outcome) => outcome === 'ok').length
+const triggers = {
+  request: ({ node }: Member) => node.request('b', 'work'),
+  notification: ({ node }: Member) => node.notify('b', 'work'),
+  'topic message': ({ node }: Member) => node.topic('work').publish(1),
+}
+const kinds = Object.keys(triggers) as (keyof typeof triggers)[]
+
+describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
+  it.each(kinds)('finishes a running %s', async (kind) => {
+    const { cluster, a, b } = await members(company)
+    const { calls, run } = work(cluster, 7000)
+    await serve(cluster, b, run)
+    const outcome = outcomeOf(triggers[kind](a))
+    await cluster.wait(100)
+    expect(await leave(cluster, b)).toBeLessThan(8500)
+    expect([calls.finished, await outcome, b.warnings]).toEqual([1, 'ok', []])
+  })
+
+  it.each(kinds)('waits for the other work, but not for a %s that awaits the leave', async (kind) => {
+    const { cluster, a, b } = await members(company)
+    const { calls, run } = work(cluster, 1500)
+    let finishedAtLeave: number | undefined
+    b.node.handle('other', run)
+    await serve(cluster, b, async () => {
+      await sleep(cluster, 5)
+      const leaving = b.node.leave()
+      await sleep(cluster, 50)
+      await Promise.all([leaving, sleep(cluster, 5)])
+      finishedAtLeave = calls.finished
+    })
+    void a.node.notify('b', 'other')
+    void outcomeOf(triggers[kind](a))
+    await cluster.wait(3500)
+    expect(finishedAtLeave).toBe(1)
+  })
+
+  it('finishes a handler that starts the leave without awaiting it', async () => {
+    const { cluster, a, b } = await members(company)
+    b.node.handle('work', async () => {
+      void b.node.leave()
+      await sleep(cluster, 3000)
+    })
+    expect(await cluster.finish(outcomeOf(triggers.request(a)))).toBe('ok')
+  })
+
+  it('finishes a listener whose subscription has ended', async () => {
+    const { cluster, a, b } = await members(company)
+    const { calls, run } = work(cluster, 3000)
+    const subscription = await serve(cluster, b, run)
+    await cluster.publish(a, 'work', 1)
+    subscription.unsubscribe()
+    await leave(cluster, b)
+    expect(calls.finished).toBe(1)
+  })
+
+  it('lets a running handler be called back', async () => {
+    const { cluster, a, b } = await members(company)
+    b.node.handle('inner', () => 'answer')
+    a.node.handle('outer', () => a.node.request('b', 'inner'))
+    b.node.handle('work', () => sleep(cluster, 2000).then(() => b.node.request(a.node.name, 'outer')))
+    const answer = triggers.request(a)
+    await cluster.wait(100)
+    await leave(cluster, b)
+    expect(await answer).toBe('answer')
+  })
+
+  it.each([
+    ['request', 100],
+    ['notification', 100],
+    ['notification', 1500],
+  ] as const)('cuts off no handler in a steady stream of %ss that take %i ms', async (kind, durationMs) => {
+    const { cluster, a, b } = await members(company)
+    const { calls, run } = work(cluster, durationMs)
+    b.node.handle('work', run)
+    const stop = steadily(cluster, () => triggers[kind](a))
+    await cluster.wait(300)
+    expect(await leave(cluster, b)).toBeLessThan(1500 + 4 * durationMs)
+    expect([calls.finished, b.warnings]).toEqual([calls.started, []])
+    expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
+  })
+})
+
+describe('leave() under load', () => {
+  it.each([100, 7000])('refuses new requests that take %i ms with a code that is safe to retry', async (durationMs) => {
+    const { cluster, a, b } = await trio()
+    const { calls, run } = work(cluster, durationMs)
+    b.node.handle('work', run)
+    const stop = steadily(cluster, () => triggers.request(a))
+    await cluster.wait(300)
+    await leave(cluster, b)
+    const outcomes = await stop()
+    expect(new Set(outcomes)).toEqual(new Set(['ok', 'UNKNOWN_MEMBER']))
+    expect([countOk(outcomes), b.warnings]).toEqual([calls.started, []])
+  })
+
+  it('fails no ring request of another member, and rejects its own before they are sent', async () => {
+    const { cluster, a, b, c } = await trio()
+    const { calls, run } = work(cluster, 100)
+    for (const { node } of [a, b, c]) {
+      node.handle('work', run)
+      await cluster.finish(node.ring('workers').join())
+    }
+    await cluster.wait(2000)
+    const stops = [a, b].map(({ node }) => {
+      const ring = node.ring('workers')
+      return steadily(cluster, (number) => ring.request(`key ${number}`, 'work'))
+    })
+    await cluster.wait(300)
+    expect(await leave(cluster, b)).toBeLessThan(3000)
+    const own = await stops[1]!()
+    const others = await stops[0]!()
+    expect([new Set(others), new Set(own)]).toEqual([new Set(['ok']), new Set(['ok', 'CLOSED'])])
+    expect([countOk([...own, ...others]), b.warnings]).toEqual([calls.started, []])
+  })
+
+  it('sends what a handler writes to the store meanwhile', async () => {
+    const { cluster, a, b } = await trio()
+    const text = register<string>()
+    const keys = upTo(300).map((number) => `result ${number}`)
+    const write = (key: string) => b.node.kv.update(key, text, (state) => state.set('x'.repeat(500)))
+    b.node.handle('work', () => sleep(cluster, 2000).then(() => Promise.all(keys.map(write))))
+    await cluster.finish(triggers.notification(a))
+    await leave(cluster, b)
+    expect(keys.filter((key) => a.node.kv.get(key, text) === undefined)).toEqual([])
+  })
+
+  it('lets a short sequence of calls finish', async () => {
+    const { cluster, b, a } = await trio()
+    a.node.handle('step', () => sleep(cluster, 20))
+    const sequence = async () => {
+      for (const _ of upTo(10)) await b.node.request('a', 'step')
+    }
+    const outcome = outcomeOf(sequence())
+    await leave(cluster, b)
+    expect(await outcome).toBe('ok')
+  })
+})
+
+describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during leave()', (kind) => {
+  async function scene() {
+    const { cluster, a, b, c } = await trio()
+    const heard = await cluster.listen(c, 'news')
+    c.node.on('message', ({ data }) => heard.push(data))
+    c.node.handle('news', (body) => void heard.push(body))
+    const send = {
+      publish: (body: number) => b.node.topic('news').publish(body),
+      broadcast: (body: number) => b.node.broadcast(body, { to: 'all' }),
+      'retained notify': (body: number) => b.node.notify('c', 'news', body, { retain: true }),
+    }[kind] as (body: number) => Promise<unknown>
+    return { cluster, a, b, c, heard, send }
+  }
+
+  it('in a loop is delivered until it rejects, and causes no gap', async () => {
+    const { cluster, b, heard, send } = await scene()
+    let sent = 0
+    const loop = async () => {
+      for (; ; sent++) await send(sent)
+    }
+    const outcome = outcomeOf(loop())
+    await cluster.wait(50)
+    expect(await leave(cluster, b)).toBeLessThan(2000)
+    await cluster.wait(5000)
+    expect([await outcome, heard, b.warnings]).toEqual(['CLOSED', upTo(sent), []])
+  })
+
+  it('rejects after the flush, when a loss could no longer be reported', async () => {
+    const { cluster, a, b, c, send } = await scene()
+    await cluster.finish(send(0))
+    cluster.isolate(c, [a, b])
+    const leaving = b.node.leave()
+    await cluster.wait(100)
+    expect(await cluster.finish(send(1).catch((error) => error))).toMatchObject({
+      code: 'CLOSED',
+      message: expect.stringContaining('was not sent'),
+    })
+    await cluster.finish(leaving)
+  })
+})
