@@ -5,14 +5,14 @@
 
 export type CallbackKind = 'handler' | 'listener'
 
-/** Deeper chains of `await` are not followed. */
-const MAX_FRAMES = 200
+/** Depth of the chain of `await` in which `leave()` looks for a handler or listener that awaits it. */
+const MAX_AWAIT_DEPTH = 200
 
 /** Must be called after an `await`. V8 follows only promises that have a single consumer, so `undefined` is no proof. */
 export function awaitingCallback(): CallbackKind | undefined {
   const { stackTraceLimit, prepareStackTrace } = Error
   // `Reflect.set` does not throw if `Error` is frozen.
-  Reflect.set(Error, 'stackTraceLimit', MAX_FRAMES)
+  Reflect.set(Error, 'stackTraceLimit', MAX_AWAIT_DEPTH)
   Reflect.set(Error, 'prepareStackTrace', undefined)
   const stack = String(new Error().stack)
   Reflect.set(Error, 'stackTraceLimit', stackTraceLimit)
