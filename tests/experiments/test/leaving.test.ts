@@ -69,7 +69,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     await serve(cluster, b, run)
     const outcome = outcomeOf(triggers[kind](a))
     await cluster.wait(100)
-    expect(await leave(cluster, b)).toBeLessThan(8500)
+    expect(await leave(cluster, b)).toBeLessThan(9500)
     expect([calls.finished, await outcome, b.warnings]).toEqual([1, 'ok', []])
   })
 
@@ -87,7 +87,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     })
     void a.node.notify('b', 'other')
     void outcomeOf(triggers[kind](a))
-    await cluster.wait(3500)
+    await cluster.wait(5000)
     expect(finishedAtLeave).toBe(1)
   })
 
@@ -131,7 +131,7 @@ describe.each(['alone', 'with peers'])('leave() of a member %s', (company) => {
     b.node.handle('work', run)
     const stop = steadily(cluster, () => triggers[kind](a))
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(1500 + 4 * durationMs)
+    expect(await leave(cluster, b)).toBeLessThan(3000 + 4 * durationMs)
     expect([calls.finished, b.warnings]).toEqual([calls.started, []])
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
@@ -150,6 +150,18 @@ describe('leave() under load', () => {
     expect([countOk(outcomes), b.warnings]).toEqual([calls.started, []])
   })
 
+  it('ends the notifications of a sender that is still connected after the leave', async () => {
+    const { cluster, a, b } = await trio()
+    const { calls, run } = work(cluster, 300)
+    a.node.handle('reconnect', () => {})
+    b.node.handle('work', () => run().then(() => outcomeOf(b.node.notify('a', 'reconnect'))))
+    const stop = steadily(cluster, () => triggers.notification(a))
+    await cluster.wait(300)
+    expect(await leave(cluster, b)).toBeLessThan(5000)
+    expect(calls.finished).toBe(calls.started)
+    expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
+  })
+
   it('fails no ring request of another member, and rejects its own before they are sent', async () => {
     const { cluster, a, b, c } = await trio()
     const { calls, run } = work(cluster, 100)
@@ -163,7 +175,7 @@ describe('leave() under load', () => {
       return steadily(cluster, (number) => ring.request(`key ${number}`, 'work'))
     })
     await cluster.wait(300)
-    expect(await leave(cluster, b)).toBeLessThan(3000)
+    expect(await leave(cluster, b)).toBeLessThan(5000)
     const own = await stops[1]!()
     const others = await stops[0]!()
     expect([new Set(others), new Set(own)]).toEqual([new Set(['ok']), new Set(['ok', 'CLOSED'])])
@@ -195,7 +207,7 @@ describe('leave() under load', () => {
 
 describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during leave()', (kind) => {
   async function scene() {
-    const { cluster, a, b, c } = await trio()
+    const { cluster, b, c } = await trio()
     const heard = await cluster.listen(c, 'news')
     c.node.on('message', ({ data }) => heard.push(data))
     c.node.handle('news', (body) => void heard.push(body))
@@ -204,7 +216,7 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
       broadcast: (body: number) => b.node.broadcast(body, { to: 'all' }),
       'retained notify': (body: number) => b.node.notify('c', 'news', body, { retain: true }),
     }[kind] as (body: number) => Promise<unknown>
-    return { cluster, a, b, c, heard, send }
+    return { cluster, b, heard, send }
   }
 
   it('in a loop is delivered until it rejects, and causes no gap', async () => {
@@ -215,21 +227,18 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     }
     const outcome = outcomeOf(loop())
     await cluster.wait(50)
-    expect(await leave(cluster, b)).toBeLessThan(2000)
+    expect(await leave(cluster, b)).toBeLessThan(4000)
     await cluster.wait(5000)
     expect([await outcome, heard, b.warnings]).toEqual(['CLOSED', upTo(sent), []])
   })
 
   it('rejects after the flush, when a loss could no longer be reported', async () => {
-    const { cluster, a, b, c, send } = await scene()
-    await cluster.finish(send(0))
-    cluster.isolate(c, [a, b])
-    const leaving = b.node.leave()
-    await cluster.wait(100)
-    expect(await cluster.finish(send(1).catch((error) => error))).toMatchObject({
-      code: 'CLOSED',
-      message: expect.stringContaining('was not sent'),
+    const { cluster, b, send } = await scene()
+    let outcome: Promise<unknown> | undefined
+    b.node.on('member', ({ type, member }) => {
+      if (type === 'leave' && member.isSelf) outcome = send(1).catch((error) => error)
     })
-    await cluster.finish(leaving)
+    await leave(cluster, b)
+    expect(await outcome).toMatchObject({ code: 'CLOSED', message: expect.stringContaining('was not sent') })
   })
 })

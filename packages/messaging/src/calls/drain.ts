@@ -22,10 +22,12 @@ export interface DrainHost {
   readonly handlers: Pick<Handlers<never>, 'runningCount' | 'markRunning'>
   readonly requests: Pick<Requests, 'namedCount' | 'markInFlight'>
   readonly receiver: { readonly isEmpty: boolean; markWaiting(): () => boolean }
-  readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'peer'>
+  readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'peer' | 'connected'>
   topics(): TopicsPort | undefined
   /** Queues the open batch of messages, so that no later call joins it. */
   endBatch(): void
+  /** Makes a member hold back its messages and notifications. */
+  pauseSender(member: string): void
   isClosed(): boolean
 }
 
@@ -117,7 +119,13 @@ export class Drain {
 
   /** Waits for the notifications that members send until they learn of the leave. */
   finishLateArrivals(signal: AbortSignal): Promise<void> {
-    return this.#while(() => this.#hasHandlers || !this.#host.receiver.isEmpty, signal)
+    const { receiver, connections, pauseSender } = this.#host
+    return this.#while(() => {
+      if (!this.#hasHandlers && receiver.isEmpty) return false
+      // A member can send to one that has left for as long as they are connected.
+      for (const member of connections.connected()) pauseSender(member)
+      return true
+    }, signal)
   }
 
   get #hasHandlers(): boolean {

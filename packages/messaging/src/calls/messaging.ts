@@ -18,6 +18,7 @@ import type { Body } from '../wire/bodies.ts'
 import {
   type ClockFrame,
   encodeFrame,
+  Flow,
   type Frame,
   type MessagesFrame,
   type ReceivedFrame,
@@ -135,6 +136,7 @@ export class Messaging {
       ...{ name, system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
       topics: () => this.#topics,
       endBatch: () => this.#gathered.send(),
+      pauseSender: (member) => this.#input({ kind: 'flow', member, flow: Flow.paused }),
       isClosed: () => this.isClosed,
     })
     this.#packets = this.#carryPackets()
