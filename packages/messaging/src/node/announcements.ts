@@ -12,7 +12,7 @@ import type { Presences } from '../presence/presences.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
-import { type DepartureNotice, REFUTATION_MS } from './departures.ts'
+import { type DepartureNotice, REFUTATION_MS, remember } from './departures.ts'
 
 /** How long a member waits for gossip about an announced member before it answers that it does not know it. */
 const GOSSIP_WAIT_MS = 1000
@@ -75,6 +75,8 @@ export class Announcements {
   /** From this time on, a broadcast that skips this member is a loss. Earlier ones just preceded its join. */
   #settledAtMs = Number.POSITIVE_INFINITY
   #broadcastAtMs: number | undefined
+  /** The time of the latest gap from each member. */
+  readonly #gapsAtMs = new Map<string, number>()
   /** The live members as the listeners know them, which may be behind the member table. */
   readonly #notifiedLive = new Set<string>()
   #returnedAtMs = Number.NEGATIVE_INFINITY
@@ -147,6 +149,10 @@ export class Announcements {
     })
     // A member that has run all along says which of those that left had messages for this one.
     if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
+  }
+
+  gapRaised(name: string): void {
+    remember(this.#gapsAtMs, name, this.#host.system.now())
   }
 
   /** A connection has led to another process of a member. `hasLost`: broadcasts for its predecessor were discarded. */
@@ -227,6 +233,15 @@ export class Announcements {
     return atMs !== undefined && this.#host.system.now() - atMs <= CATCH_UP_AFTER_MS
   }
 
+  /** If this member was declared dead, the sender reports the same loss in its session. */
+  #skippedUnlessRaised(name: string, atMs: number): void {
+    const { messaging, system, skipped } = this.#host
+    system.arm(GOSSIP_WAIT_MS, () => {
+      const isRaised = (this.#gapsAtMs.get(name) ?? Number.NEGATIVE_INFINITY) > atMs
+      if (!isRaised && !messaging.isClosed) skipped(name)
+    })
+  }
+
   #settleBy(atMs: number): void {
     this.#settledAtMs = Math.min(this.#settledAtMs, atMs)
   }
@@ -266,8 +281,9 @@ export class Announcements {
     const { digest, skippedAgoMs, ...notice } = Object(decodeBody(body)) as Announcement
     const sender = memberlist.member(from)
     receiveNotice(from, notice)
-    const expectedSinceMs = digest === undefined ? this.#startedAtMs : this.#settledAtMs
-    if (typeof skippedAgoMs === 'number' && system.now() - skippedAgoMs >= expectedSinceMs) skipped(from)
+    const skippedAtMs = typeof skippedAgoMs === 'number' ? system.now() - skippedAgoMs : Number.NEGATIVE_INFINITY
+    if (digest === undefined && skippedAtMs >= this.#startedAtMs) skipped(from)
+    else if (skippedAtMs >= this.#settledAtMs) this.#skippedUnlessRaised(from, skippedAtMs)
     if (digest === undefined) messaging.memberReturned(from, sender !== undefined && isLive(sender))
     else if (!this.#notifiedLive.has(from) && notice.owed === undefined) await this.#joinOf(from)
     const members = digest === undefined ? [] : this.#liveNames()

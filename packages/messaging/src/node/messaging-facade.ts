@@ -102,6 +102,7 @@ export class MessagingFacade {
     const reports = new Reports(memberlist, system, logger)
     const declaredDead = (by: string, incarnation: number): void => this.#declaredDead(by, incarnation)
     const gap = (member: string, isCertain: boolean): void => {
+      this.#announcements.gapRaised(member)
       this.topics.gap(member)
       reports.gap(member, isCertain)
     }
