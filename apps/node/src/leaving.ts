@@ -16,8 +16,6 @@ import type { Settings } from './options.ts'
 
 /** How long to broadcast Serf's leave intent before leaving the memberlist. */
 const SERF_LEAVE_TIMEOUT_MS = 5000
-/** How long the application may go on making one call after another, once the work that had started is finished. */
-const LAST_CALLS_MS = 500
 
 const leaveChecks: Checks<LeaveOptions> = {
   timeoutMs: must('a number of at least 0', (value) => typeof value === 'number' && value >= 0),
@@ -102,19 +100,11 @@ async function flush({ topics, store, memberlist, messaging }: LeavingParts, lim
     await Promise.all([stored.then(admitCallbacks), finishStarted(signal)])
   })
   drain.admits = 'none'
+  if (others().length === 0) drain.endLocalCalls()
   await within(limit, finishStarted)
-  const lastCalls = new TimeLimit(limit.timers, limit.atMost(LAST_CALLS_MS), limit.signal)
-  await within(lastCalls, (signal) => messaging.idle(signal))
-  drain.stopSending()
-  await within(limit, async (signal) => {
-    await drain.finishPublishing(signal)
-    await finishStarted(signal)
-  })
-  await Promise.all([
-    // Handlers and listeners may have changed the store.
-    drain.hasAwaitedCallbacks ? stored.then(flushStore) : stored,
-    whileOthersListen(memberlist, limit, Number.POSITIVE_INFINITY, (signal) => drain.finishSending(signal)),
-  ])
+  await within(limit, (signal) => drain.finishCalls(signal))
+  // Handlers and listeners may have changed the store.
+  await (drain.hasAwaitedCallbacks ? stored.then(flushStore) : stored)
 }
 
 /** Runs a step, and aborts its signal when it ends or the time is over. */

@@ -42,7 +42,7 @@ export type MessagingErrorCode =
   | 'TOO_LARGE'
   /** The call was aborted. The member may have processed it. Fix: no action is needed. */
   | 'ABORTED'
-  /** This node is closed, or `leave()` has stopped sending. Fix: no action is needed. */
+  /** This node is closed. Fix: no action is needed. */
   | 'CLOSED'
   /** An argument is invalid or is not plain data. Fix: correct the argument named in the message. */
   | 'INVALID_ARGUMENT'

@@ -162,7 +162,7 @@ describe('leave() under load', () => {
     expect(countOk(await stop())).toBeLessThanOrEqual(calls.finished)
   })
 
-  it('fails no ring request of another member, and rejects its own before they are sent', async () => {
+  it('fails no ring request of another member', async () => {
     const { cluster, a, b, c } = await trio()
     const { calls, run } = work(cluster, 100)
     for (const { node } of [a, b, c]) {
@@ -170,16 +170,11 @@ describe('leave() under load', () => {
       await cluster.finish(node.ring('workers').join())
     }
     await cluster.wait(2000)
-    const stops = [a, b].map(({ node }) => {
-      const ring = node.ring('workers')
-      return steadily(cluster, (number) => ring.request(`key ${number}`, 'work'))
-    })
+    const stop = steadily(cluster, (number) => a.node.ring('workers').request(`key ${number}`, 'work'))
     await cluster.wait(300)
     expect(await leave(cluster, b)).toBeLessThan(5000)
-    const own = await stops[1]!()
-    const others = await stops[0]!()
-    expect([new Set(others), new Set(own)]).toEqual([new Set(['ok']), new Set(['ok', 'CLOSED'])])
-    expect([countOk([...own, ...others]), b.warnings]).toEqual([calls.started, []])
+    const outcomes = await stop()
+    expect([new Set(outcomes), countOk(outcomes), b.warnings]).toEqual([new Set(['ok']), calls.started, []])
   })
 
   it('sends what a handler writes to the store meanwhile', async () => {
@@ -193,11 +188,11 @@ describe('leave() under load', () => {
     expect(keys.filter((key) => a.node.kv.get(key, text) === undefined)).toEqual([])
   })
 
-  it('lets a short sequence of calls finish', async () => {
+  it('lets a sequence of calls finish', async () => {
     const { cluster, b, a } = await trio()
     a.node.handle('step', () => sleep(cluster, 20))
     const sequence = async () => {
-      for (const _ of upTo(10)) await b.node.request('a', 'step')
+      for (const _ of upTo(200)) await b.node.request('a', 'step')
     }
     const outcome = outcomeOf(sequence())
     await leave(cluster, b)
@@ -219,26 +214,26 @@ describe.each(['publish', 'broadcast', 'retained notify'] as const)('%s during l
     return { cluster, b, heard, send }
   }
 
-  it('in a loop is delivered until it rejects, and causes no gap', async () => {
+  it('in a long sequence is delivered, and causes no gap', async () => {
     const { cluster, b, heard, send } = await scene()
-    let sent = 0
-    const loop = async () => {
-      for (; ; sent++) await send(sent)
+    const sequence = async () => {
+      for (const number of upTo(1000)) await send(number)
     }
-    const outcome = outcomeOf(loop())
+    const outcome = outcomeOf(sequence())
     await cluster.wait(50)
-    expect(await leave(cluster, b)).toBeLessThan(4000)
+    await leave(cluster, b)
     await cluster.wait(5000)
-    expect([await outcome, heard, b.warnings]).toEqual(['CLOSED', upTo(sent), []])
+    expect([await outcome, heard, b.warnings]).toEqual(['ok', upTo(1000), []])
   })
 
-  it('rejects after the flush, when a loss could no longer be reported', async () => {
-    const { cluster, b, send } = await scene()
-    let outcome: Promise<unknown> | undefined
-    b.node.on('member', ({ type, member }) => {
-      if (type === 'leave' && member.isSelf) outcome = send(1).catch((error) => error)
-    })
-    await leave(cluster, b)
-    expect(await outcome).toMatchObject({ code: 'CLOSED', message: expect.stringContaining('was not sent') })
+  it('at an interval does not delay the leave, and causes no gap', async () => {
+    const { cluster, b, heard, send } = await scene()
+    const stop = steadily(cluster, send)
+    await cluster.wait(300)
+    expect(await leave(cluster, b)).toBeLessThan(2000)
+    await stop()
+    await cluster.wait(5000)
+    expect(heard).toEqual(upTo(heard.length))
+    expect(heard.length).toBeGreaterThan(15)
   })
 })

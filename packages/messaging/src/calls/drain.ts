@@ -1,12 +1,11 @@
 /**
- * How a leaving member winds down its messaging. Each wait covers only the work that exists when it begins, so that steady traffic cannot
- * prolong it, and each stage admits less new work than the one before.
+ * How a leaving member winds down its messaging. Each wait for handlers covers only the work that exists when it begins, so that steady traffic
+ * from other members cannot prolong it, and each stage admits less new work than the one before.
  */
 import { pause } from '@hearsay/runtime/internal'
 import { MessagingError } from '../errors.ts'
 import type { Call } from '../sessions/call.ts'
 import type { Connections } from '../sessions/connections.ts'
-import type { Segment } from '../sessions/outbox.ts'
 import type { MessagingSystem } from '../system.ts'
 import { awaitingCallback, type CallbackKind } from './awaiting-callback.ts'
 import type { Handlers } from './handlers.ts'
@@ -17,12 +16,11 @@ import type { Requests } from './requests.ts'
 const POLL_MS = 10
 
 export interface DrainHost {
-  readonly name: string
   readonly system: MessagingSystem
   readonly handlers: Pick<Handlers<never>, 'runningCount' | 'markRunning'>
   readonly requests: Pick<Requests, 'namedCount' | 'markInFlight'>
   readonly receiver: { readonly isEmpty: boolean; markWaiting(): () => boolean }
-  readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'peer' | 'connected'>
+  readonly connections: Pick<Connections<Call>, 'unacknowledged' | 'connected'>
   topics(): TopicsPort | undefined
   /** Queues the open batch of messages, so that no later call joins it. */
   endBatch(): void
@@ -35,8 +33,8 @@ export class Drain {
   readonly #host: DrainHost
   /** The requests of other members that are handled. `callbacks`: only while a request of this member, which may depend on them, is in flight. */
   admits: 'all' | 'callbacks' | 'none' = 'all'
-  /** The error of new calls, once {@link stopSending} was called. */
-  sendError: MessagingError | undefined
+  /** Set by {@link endLocalCalls}. */
+  localError: MessagingError | undefined
   /** Whether a handler or listener was waited for. */
   hasAwaitedCallbacks = false
   /** The callbacks that await the leave. Waiting for them would be a deadlock. */
@@ -50,20 +48,9 @@ export class Drain {
     return this.admits !== 'all' && (this.admits === 'none' || this.#host.requests.namedCount === 0)
   }
 
-  /** Why a new call to a member is not sent. Notifications cannot be refused, so their handlers may still call other members. */
-  refusalOf(member: string): MessagingError | undefined {
-    if (this.sendError === undefined) return undefined
-    return member !== this.#host.name && this.#hasHandlers ? undefined : this.sendError
-  }
-
-  /** Rejects new calls from now on. A message that was lost after the handover could no longer be reported as a gap. */
-  stopSending(): void {
-    this.admits = 'none'
-    this.#host.endBatch()
-    this.sendError ??= new MessagingError(
-      'CLOSED',
-      'this member is leaving, so the call was not sent. Await your calls before leave().',
-    )
+  /** Rejects this member's calls to itself from now on. Their handlers would be cut off, or keep the leave from ending. */
+  endLocalCalls(): void {
+    this.localError ??= new MessagingError('CLOSED', 'this member is leaving. Await your calls before leave().')
   }
 
   /** Mirrors the leave. If a handler or listener awaits the result, directly or not, the drain does not wait for that one. */
@@ -96,30 +83,21 @@ export class Drain {
     await this.#while(() => inFlight().remote > 0 || inFlight().local > blocked.handler, signal)
   }
 
-  /** Waits until what was published is queued for its subscribers. It follows {@link stopSending}. */
-  finishPublishing(signal: AbortSignal): Promise<void> {
-    return this.#while(() => this.#host.topics()?.isFlushed === false, signal)
-  }
-
-  /** Waits until other members have acknowledged what is queued for them. */
-  finishSending(signal: AbortSignal): Promise<void> {
-    const { connections, endBatch } = this.#host
-    endBatch()
-    const queued = new Set<Segment<Call>>()
-    const add = (segment: Segment<Call>): boolean => !queued.add(segment)
-    const members = new Set(connections.unacknowledged())
-    for (const member of members) connections.peer(member)?.session.has(add)
-    const isAwaited = (member: string): boolean => {
-      const session = connections.peer(member)?.session
-      // Without pending data, it is on an older connection to a release that has no sessions.
-      return members.has(member) && (!session?.hasPendingData || session.has((segment) => queued.has(segment)))
-    }
-    return this.#while(() => connections.unacknowledged().some(isAwaited), signal)
+  /** Waits until this member has no call in flight, so that a sequence of calls can finish. */
+  finishCalls(signal: AbortSignal): Promise<void> {
+    const { requests, topics, connections, endBatch } = this.#host
+    return this.#while(() => {
+      endBatch()
+      const { local, remote } = requests.markInFlight()()
+      const isAnswered = remote === 0 && local <= this.#blocked.handler
+      return !isAnswered || topics()?.isFlushed === false || connections.unacknowledged().length > 0
+    }, signal)
   }
 
   /** Waits for the notifications that members send until they learn of the leave. */
   finishLateArrivals(signal: AbortSignal): Promise<void> {
     const { receiver, connections, pauseSender } = this.#host
+    this.endLocalCalls()
     return this.#while(() => {
       if (!this.#hasHandlers && receiver.isEmpty) return false
       // A member can send to one that has left for as long as they are connected.

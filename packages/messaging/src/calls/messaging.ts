@@ -133,7 +133,7 @@ export class Messaging {
       sharedError: (key, make) => this.#sharedError(key, make),
     })
     this.drain = new Drain({
-      ...{ name, system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
+      ...{ system, handlers, requests: this.#requests, receiver: this.#receiver, connections: this.#machine },
       topics: () => this.#topics,
       endBatch: () => this.#gathered.send(),
       pauseSender: (member) => this.#input({ kind: 'flow', member, flow: Flow.paused }),
@@ -309,8 +309,7 @@ export class Messaging {
     options: RequestOptions | undefined,
     caller: Caller,
   ): void {
-    const refusal = name === undefined ? undefined : this.drain.refusalOf(member)
-    const problem = this.#closed ?? refusal ?? tooLarge(body.bytes)
+    const problem = this.#refusalFor(member) ?? tooLarge(body.bytes)
     if (problem) return this.#requests.refuse(name ?? SYSTEM_REQUEST, caller, problem)
     if (name !== undefined) this.#counters.requestsSent++
     this.#requests.ask(member, name ?? SYSTEM_REQUEST, body, options, caller)
@@ -522,6 +521,11 @@ export class Messaging {
     return new PacketCarrier(connections, endpoint)
   }
 
+  #refusalFor(member: string): MessagingError | undefined {
+    const { localError } = this.drain
+    return this.#closed ?? (localError && member === this.#host.name ? localError : undefined)
+  }
+
   #input(input: ConnectionsInput<Call>): void {
     if (this.#closed) return
     if (!this.#gathered.isEmpty) this.#gathered.send() // mutant: gathered-first
@@ -557,8 +561,8 @@ export class Messaging {
     call: Call,
     signal?: AbortSignal,
   ): void {
-    const refusal = this.#closed ?? (kind === 'retained' ? this.drain.sendError : this.drain.refusalOf(member))
-    const problem = refusal ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
+    const problem =
+      this.#refusalFor(member) ?? tooLarge(body.bytes) ?? (signal?.aborted ? abortedBy(signal) : undefined)
     if (problem) return this.#fail(call, problem)
     const { format, bytes, headers } = body
     const frame: Frame =

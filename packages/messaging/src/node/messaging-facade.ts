@@ -188,8 +188,6 @@ export class MessagingFacade {
       assertOptions(options, broadcastChecks, invalidArgument)
       if (this.messaging.isClosed)
         return droppable(Promise.reject(new MessagingError('CLOSED', 'this member was closed')))
-      const { sendError } = this.messaging.drain
-      if (sendError) return droppable(this.messaging.yieldIfBusy().then(() => Promise.reject(sendError)))
       const encoded = this.#encodeMessage(body)
       const joined = options.signal ? undefined : this.messaging.joinBroadcast(encoded)
       return (joined as Promise<BroadcastResult> | undefined) ?? this.#broadcast(encoded, options.signal)

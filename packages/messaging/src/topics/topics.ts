@@ -187,9 +187,6 @@ export class Topics implements TopicsPort {
       const signal = options?.signal
       if (signal?.aborted) return failure(abortedBy(signal))
       if (schema && this.#closed) return failure(this.#closed)
-      const { sendError } = this.#messaging.drain
-      // A loop that ignores the error must not block the leave.
-      if (sendError) return follow(this.#messaging.yieldIfBusy().then(() => Promise.reject(sendError)))
       const headers = options?.headers && encodeHeaders(options.headers)
       const validation = schema && this.#validate(topic, schema, body)
       const isAsync = isThenable(validation)
