@@ -264,3 +264,16 @@ it('a member that spoke only memberlist is asked again after some seconds', () =
   each.now = 10_000
   expect(send()).toEqual(['connect'])
 })
+
+it.each([
+  { silentMs: 100, closedAtMs: 100 },
+  { silentMs: 4000, closedAtMs: undefined },
+])('the end of a connection dates a crash only if it was working: $silentMs ms of silence', (row) => {
+  const each = new Alone()
+  each.do({ kind: 'opened', connection: 1, member: 'b', run: 'run', attempt: undefined, hasSessions: true })
+  each.do({ kind: 'send', member: 'b', frame: message('x'), call: 'x' })
+  each.do({ kind: 'flush' })
+  each.now = row.silentMs
+  each.do({ kind: 'closed', connection: 1 })
+  expect(each.machine.peer('b')!.process).toMatchObject({ run: 'run', closedAtMs: row.closedAtMs })
+})

@@ -493,6 +493,7 @@ export class Connections<Call> {
     if (previous) this.#effects.push({ kind: 'process-replaced', member: peer.name, previous })
     peer.run = run
     peer.epoch = 0
+    peer.wasSilent = false
     if (!hadRun) return
     for (const connection of Array.from(peer.open)) this.#close(connection, 'restarted')
     this.#effects.push(...restartSession(peer.session))
@@ -586,6 +587,7 @@ export class Connections<Call> {
   #setCurrent(peer: Peer<Call>, connection: Connection<Call> | undefined, isReplacement = false): void {
     const { current: previous, session } = peer
     if (previous && session.isResumable) previous.isWriting = false
+    peer.wasSilent ||= previous !== undefined && overdueMs(previous, this.#now) >= REPLACE_AFTER_MS
     peer.current = connection
     peer.session = connection?.session ?? (session.isResumable ? session : new Session(peer.name))
     if (previous && previous.peerFlow !== Flow.open) this.#effects.push({ kind: 'flow-changed' })
@@ -620,7 +622,8 @@ export class Connections<Call> {
     if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
     if (reason === 'gone') return
     const isCrash = reason === 'broken' && !connection.isClosing && !connection.isRelayed
-    if (isCrash && peer.open.size === 0) peer.closedAtMs = this.#now
+    // The end of a silent connection does not show that everything before it has arrived.
+    if (isCrash && peer.open.size === 0 && !peer.wasSilent) peer.closedAtMs = this.#now
     if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
     if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
     this.#checkBy(peer.nextDeadlineMs)

@@ -64,6 +64,8 @@ export class Peer<Call> {
   replacements = 0
   /** A connection has stalled, and none has opened or acknowledged anything since. */
   hasStalled = false
+  /** A connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged nothing since. */
+  wasSilent = false
   /** Its connection broke. Calls fail unless another one is open by then. */
   resumeByMs: number | undefined
   /** The next attempt to deliver what is retained. */

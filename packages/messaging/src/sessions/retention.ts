@@ -71,6 +71,7 @@ export class Retention<Call> {
     peer.losses = 0
     peer.replacements = 0
     peer.hasStalled = false
+    peer.wasSilent = false
     peer.retries = 0
     if (!peer.isAbsent) peer.retainUntilMs = undefined
   }
