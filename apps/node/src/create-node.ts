@@ -192,7 +192,7 @@ class ClusterNode implements HearsayNode {
       withTags: (event) => this.#members.event(event),
       unknownEvent: (message) => new NodeError('EVENT_UNKNOWN', message),
     })
-    this.#rings = new Rings(this, this.#memberlist, this.#transport, settings, this.#dataDir)
+    this.#rings = new Rings(this, this.#memberlist, this.#messages, this.#transport, settings, this.#dataDir)
     this.#published = new PublishedState(this, system)
     this.#messages.clocks.onSetBack = () => this.#published.clockJumped()
     this.#memberlist.on('member', (event) => {

@@ -1,6 +1,7 @@
 /** The hash rings of a node. */
 import type { Memberlist } from '@hearsay/membership'
 import { MessagingError } from '@hearsay/messaging'
+import type { MessagingFacade } from '@hearsay/messaging/internal'
 import type { DataDir } from '@hearsay/persistence'
 import { TokensFile } from '@hearsay/persistence/internal'
 import {
@@ -11,7 +12,7 @@ import {
   type RingStore,
   watchDeaths,
 } from '@hearsay/ring'
-import { guardDefaultId, RingCache, withOrigin } from '@hearsay/ring/internal'
+import { guardDefaultId, OwnedKeys, RingCache, ringIdOf, withOrigin } from '@hearsay/ring/internal'
 import { given } from '@hearsay/runtime'
 import { hasDefaultId, isClockIncarnation, partOfNode } from '@hearsay/runtime/internal'
 import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
@@ -21,11 +22,13 @@ import type { Settings } from './options.ts'
 /** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
 const FORGET_AFTER_TIMEOUTS = 10
 
-type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'members' | 'request'>
+type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'members' | 'rings'>
 
 export class Rings {
   readonly store: RingStore
   readonly #node: RingNode
+  readonly #messages: MessagingFacade
+  readonly #ownedKeys: OwnedKeys
   readonly #settings: Settings
   readonly #deaths: MemberDeathWatch
   readonly #dataDir: DataDir | undefined
@@ -37,12 +40,14 @@ export class Rings {
   constructor(
     node: RingNode,
     memberlist: Memberlist,
+    messages: MessagingFacade,
     transport: Transport,
     settings: Settings,
     dataDir: DataDir | undefined,
   ) {
     this.#dataDir = dataDir
     this.#node = node
+    this.#messages = messages
     this.#settings = settings
     const { ringStore = node.kv } = settings
     this.store = typeof ringStore === 'function' ? ringStore(node.kv) : ringStore
@@ -56,10 +61,18 @@ export class Rings {
       logger: settings.logger,
       system: settings.system,
     })
+    const reading = { store: this.store, deaths: this.#deaths, system: settings.system }
+    this.#ownedKeys = new OwnedKeys({
+      address: () => node.address,
+      receivesFor: (instance) => this.#deaths.memberOf(instance) === node.name,
+      storedKeys: () => node.rings(),
+      createReader: (key) => new Ring({ ...reading, key, instance: { id: node.name, address: node.address } }),
+    })
+    messages.messaging.ownsKey = ({ ring, token }) => this.#ownedKeys.owns(ring, token)
   }
 
   get(key: string, options: RingOptions): Ring {
-    return this.#rings.get(key, options, () => new Ring(this.#fullOptions(key, options)))
+    return this.#rings.get(key, options, () => this.#ownedKeys.add(new Ring(this.#fullOptions(key, options))))
   }
 
   partitionRing(key: string): PartitionRing {
@@ -78,12 +91,15 @@ export class Rings {
     for (const ring of this.all()) await ring.close()
   }
 
-  readonly #ask: AskInstance = (instance, name, body, time) => {
-    const member = this.#deaths.memberOf(instance)
-    if (this.#node.member(member)?.status !== 'suspect') return this.#node.request(member, name, body, time)
-    // The connection to a host that has vanished stays open. A request that is written to it could not go to the next owner.
-    const message = `${member} is suspected of having failed, so the request was not sent`
-    return Promise.reject(new MessagingError('UNREACHABLE', message))
+  #askIn(ring: number): AskInstance {
+    return (instance, name, body, time, token) => {
+      const member = this.#deaths.memberOf(instance)
+      if (this.#node.member(member)?.status !== 'suspect')
+        return this.#messages.request(member, name, body, time, undefined, { ring, token: token! })
+      // The connection to a host that has vanished stays open. A request that is written to it could not go to the next owner.
+      const message = `${member} is suspected of having failed, so the request was not sent`
+      return Promise.reject(new MessagingError('UNREACHABLE', message))
+    }
   }
 
   /** Only members write to a gossiped ring, so without Go members all its entries are hearsay's. */
@@ -124,7 +140,7 @@ export class Rings {
       key,
       store: this.store,
       deaths: this.#deaths,
-      ask: this.#ask,
+      ask: this.#askIn(ringIdOf(String(key))),
       instance: { ...own, ...origin, id: instanceId, address, zone },
       ...(tokenStore && { tokenStore }),
       system,

@@ -22,6 +22,11 @@ export type MessagingErrorCode =
   | 'CONNECTION_LOST'
   /** The member has no handler for this request name. Fix: check the name, and whether the member runs an older version of your program. */
   | 'NO_HANDLER'
+  /**
+   * Until `ring.request` timed out, the member that the caller sees as the key's owner did not own it in its own view. The handler did not run.
+   * Fix: retry. If it persists, give all members the same ring options, and check their clocks and their access to the ring's store.
+   */
+  | 'NOT_OWNER'
   /** The handler threw. `cause` has the name, code and message of its error. Fix: see `cause` and the member's log. */
   | 'HANDLER_FAILED'
   /**

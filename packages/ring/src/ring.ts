@@ -28,6 +28,7 @@ import {
   type InstanceView,
   RingView,
   type RingViewOptions,
+  tokenOf,
   type ViewOptions,
 } from './lookup/ring-view.ts'
 import { askOwner, type OwnerRequestOptions } from './requests/owner-request.ts'
@@ -81,11 +82,19 @@ export interface RingRpc<Definition extends RequestDefinition> {
   ): Promise<RequestTypes<Definition>['answer']>
 }
 
+/** Returns the owner of a token that another member has sent. Internal, so it is not a method. */
+export const ownerOfToken = (ring: Ring, token: number): InstanceView | undefined => findOwner(ring, token)
+let findOwner: typeof ownerOfToken
+
 /**
  * A consistent hash ring kept in a store. Lookups need no registration; {@link join} registers this instance. String
  * keys are always hashed with 32-bit FNV-1a over UTF-8.
  */
 export class Ring {
+  static {
+    findOwner = (ring, token) => ring.#alive().preferred(token, 1)[0]
+  }
+
   /** The ring's key in the store. */
   readonly key: string
   /** This instance. */
@@ -311,10 +320,10 @@ export class Ring {
   }
 
   /**
-   * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. If
-   * the request was not delivered, the owner is looked up again and the request is retried. With `repeatable`, it is
-   * also retried when delivery is uncertain. Rejects with the last attempt's error, or with {@link RingError}
-   * EMPTY_RING.
+   * Sends a request to the named handler on a key's {@link owner}, local or remote, and resolves with the response. On
+   * a node, the handler starts only if its member owns the key in its own view. If it does not, or if the request was not
+   * delivered, the owner is looked up again and the request is retried. With `repeatable`, it is also retried when
+   * delivery is uncertain. Rejects with the last attempt's error, such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
    */
   request<Answer = unknown>(
     key: string | number,
@@ -353,7 +362,7 @@ export class Ring {
     return askOwner(
       owner,
       (instance, time) => {
-        const answer = ask(instance, name, body, time)
+        const answer = ask(instance, name, body, time, tokenOf(key))
         return definition ? answer.then((value) => definition.parseAnswer(value, instance.id)) : answer
       },
       options,

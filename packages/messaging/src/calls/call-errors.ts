@@ -20,11 +20,23 @@ const remoteCodes: Readonly<Record<string, MessagingErrorCode>> = {
 /** The answer of a member that is leaving. Older releases ignore the cause, and NO_HANDLER is the only answer after which their rings retry. */
 export const leavingRefusal: HandlerError = { code: 'NO_HANDLER', cause: 'LEAVING', message: 'the member is leaving' }
 
+/** The answer of a member that does not own the request's ring key. Only callers that know this code send such keys. */
+export const notOwnerRefusal: HandlerError = {
+  code: 'NOT_OWNER',
+  cause: '',
+  message: 'the member does not own the key',
+}
+
 export function failureError(member: string, name: string, { code, cause, message }: HandlerError): MessagingError {
   if (code === leavingRefusal.code && cause === leavingRefusal.cause)
     return new MessagingError(
       'UNKNOWN_MEMBER',
       `${member} is leaving, and did not handle ${shown(name)}. Retry on another member.`,
+    )
+  if (code === notOwnerRefusal.code)
+    return new MessagingError(
+      'NOT_OWNER',
+      `${member} does not own the key in its own view of the ring, so the handler of ${shown(name)} did not run. Retry. If this persists, give all members the same ring options, and check their clocks and their access to the ring's store.`,
     )
   const known = Object.hasOwn(remoteCodes, code) ? remoteCodes[code]! : 'HANDLER_FAILED'
   if (known === 'NO_HANDLER')
@@ -97,6 +109,11 @@ export function assertValidRequestName(name: unknown): void {
     throw invalidArgument(
       `the name of a request must be a string of 1 to ${MAX_REQUEST_NAME_BYTES} bytes, not ${shown(name)}`,
     )
+}
+
+/** The key of a request moved away while the request waited for its handler to start. A handler's own NOT_OWNER is a `MessagingError`. */
+export class KeyMoved extends Error {
+  readonly code = 'NOT_OWNER'
 }
 
 /**

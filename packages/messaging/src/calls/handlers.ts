@@ -7,15 +7,16 @@ import { invalidArgument, MessagingError, type MessagingErrorCode } from '../err
 import type { Counters } from '../telemetry/metrics.ts'
 import { OTHER_REQUESTS, type RequestHistogram } from '../telemetry/request-metrics.ts'
 import type { Body } from '../wire/bodies.ts'
-import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame } from '../wire/frames.ts'
+import { type AnswerFrame, type FailureFrame, MAX_BODY_BYTES, type RequestFrame, type RingKey } from '../wire/frames.ts'
 import { type MessageHeaders, noHeaders } from '../wire/headers.ts'
 import type { RequestHeaders } from '../wire/request-headers.ts'
 import type { BatchClock } from './batch-clock.ts'
-import { type HandlerError, InvalidBody, leavingRefusal, tooLong } from './call-errors.ts'
+import { type HandlerError, InvalidBody, KeyMoved, leavingRefusal, notOwnerRefusal, tooLong } from './call-errors.ts'
 
 /** The body of a request or notification, with its headers. */
 export interface RequestBody extends Body {
   readonly headers?: RequestHeaders | undefined
+  readonly ringKey?: RingKey | undefined
 }
 
 /** The second argument of a request handler. */
@@ -64,10 +65,12 @@ export class Answering implements RequestContext {
   readonly #headersBytes: number
   readonly #sender: object | undefined
   readonly #isNotification: boolean
+  readonly #ringKey: RingKey | undefined
   #abort: AbortController | undefined
   #isAborted = false
 
-  constructor(from: string, headers?: RequestHeaders, sender?: object, isNotification = false) {
+  constructor(from: string, headers?: RequestHeaders, sender?: object, isNotification = false, ringKey?: RingKey) {
+    this.#ringKey = ringKey
     this.from = from
     this.#sender = sender
     this.#isNotification = isNotification
@@ -86,6 +89,11 @@ export class Answering implements RequestContext {
 
   get isNotification(): boolean {
     return this.#isNotification
+  }
+
+  /** The key that this member must own when the handler starts. */
+  get ringKey(): RingKey | undefined {
+    return this.#ringKey
   }
 
   /** Made when it is first read: most handlers do not look at it. */
@@ -140,6 +148,7 @@ export interface HandlersHost<Source> {
   finished(): void
   /** Whether the member is leaving, and handles no more requests of other members. */
   refusesRequests(): boolean
+  ownsKey(key: RingKey): boolean
   readonly counters: Pick<Counters, 'drop' | 'handled'>
   readonly clock: BatchClock
 }
@@ -228,12 +237,12 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   }
 
   /** Answers the request of another member. */
-  answer(source: Source, { id, name, format, body, headers }: RequestFrame): void {
+  answer(source: Source, { id, name, format, body, headers, ringKey }: RequestFrame): void {
     if (name !== '' && this.#host.refusesRequests()) {
       this.#host.counters.drop('leaving')
       return this.#host.answer(source, { kind: 'failure', id, ...leavingRefusal })
     }
-    const context = new Answering(source.member, headers, source.sender)
+    const context = new Answering(source.member, headers, source.sender, false, ringKey)
     const outcome = this.call(name, { format, bytes: body }, context)
     if (!(outcome instanceof Promise)) return this.#send(source, id, outcome)
     const running = this.#answering.get(source) ?? new Map<number, Answering>()
@@ -265,6 +274,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
 
   /** Never throws or rejects. `name` is as it arrives from another member. */
   call(name: string, body: Body, context: Answering): Outcome | Promise<Outcome> {
+    if (context.ringKey && !this.#host.ownsKey(context.ringKey)) return this.#notOwner()
     const registered = this.#registered.get(name)
     const { counters, clock } = this.#host
     if (registered) registered.histogram ??= counters.handled.of(name)
@@ -334,6 +344,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
   }
 
   #threw(call: Call, error: unknown): Refusal {
+    if (isInstance(error, KeyMoved)) return this.#notOwner()
     if (isInstance(error, InvalidBody)) return this.#refuse(call, 'BODY_INVALID', error.message)
     const [code, name, message] = (['code', 'name', 'message'] as const).map((key) => textProperty(error, key))
     // It has stopped as its signal told it to.
@@ -347,6 +358,13 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     const fault =
       call.context.isNotification || code === undefined ? error || new Error(`the handler threw ${text}`) : undefined
     return this.#refuse(call, 'HANDLER_FAILED', text, cause, fault)
+  }
+
+  /** Not measured as a call of the handler, because the caller retries it on the owner. */
+  #notOwner(): Refusal {
+    const { code, cause, message } = notOwnerRefusal
+    this.#host.counters.drop('not-owner')
+    return new Refusal(code, cause, message)
   }
 
   #refuse(call: Call, code: MessagingErrorCode, message: string, cause = '', fault?: unknown): Refusal {

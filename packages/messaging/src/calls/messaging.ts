@@ -22,6 +22,7 @@ import {
   type Frame,
   type MessagesFrame,
   type ReceivedFrame,
+  type RingKey,
   withOwnBody,
 } from '../wire/frames.ts'
 import { BatchClock } from './batch-clock.ts'
@@ -56,6 +57,8 @@ const SYSTEM_REQUEST = ''
 export class Messaging {
   /** The steps with which a node's `leave()` finishes its work. */
   readonly drain: Drain
+  /** Whether this member owns the key of a ring's request. A node sets it; without rings, every request is handled. */
+  ownsKey: (key: RingKey) => boolean = () => true
   readonly #host: MessagingHost
   readonly #options: MessagingOptions
   readonly #system: MessagingSystem
@@ -117,6 +120,7 @@ export class Messaging {
       overloaded: (calls) => this.#guard(() => options.onOverloaded?.(calls)),
       finished: () => this.#receiver.resume(),
       refusesRequests: () => this.drain.refusesRequests,
+      ownsKey: (key) => this.#guard(() => this.ownsKey(key)) === true,
     })
     this.#handlers = handlers
     this.#receiver = new Receiver({

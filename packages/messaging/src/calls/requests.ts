@@ -134,8 +134,8 @@ export class Requests {
       asked.disarm = host.system.arm(timeoutMs, () => this.#timeOut(asked, timeoutMs))
     if (signal) asked.stopListening = whenAborted(signal, () => this.#giveUp(asked, abortedBy(signal)))
     if (member === host.name) return this.#askHere(asked, body)
-    const { format, bytes, headers } = body
-    const frame = { kind: 'request', id: asked.id, name, format, body: bytes, headers } as const
+    const { format, bytes, headers, ringKey } = body
+    const frame = { kind: 'request', id: asked.id, name, format, body: bytes, headers, ringKey } as const
     if (this.#slots.isNeeded(member, count) && !host.hasSessions(member)) {
       if (!this.#slots.wait(member, frame)) this.settle(asked, this.#tooMany(member))
     } else host.send(member, frame, asked)
@@ -197,10 +197,10 @@ export class Requests {
     asked.context?.abort()
   }
 
-  #askHere(asked: Asked, { format, bytes, headers }: RequestBody): void {
+  #askHere(asked: Asked, { format, bytes, headers, ringKey }: RequestBody): void {
     const { member, name } = asked
     const { handlers, localTurns } = this.#host
-    asked.context = new Answering(member, headers)
+    asked.context = new Answering(member, headers, undefined, false, ringKey)
     // Caller and handler may both write into their bytes later.
     const outcome = handlers.call(asReceived(name), { format, bytes: new Uint8Array(bytes) }, asked.context)
     const finish = (answer: Body | Refusal): void => {

@@ -19,7 +19,7 @@ import {
   type RequestDefinition,
   type StandardSchema,
 } from '@hearsay/runtime/internal'
-import { assertValidRequestName, tooLarge } from '../calls/call-errors.ts'
+import { assertValidRequestName, KeyMoved, tooLarge } from '../calls/call-errors.ts'
 import type {
   Abortable,
   BroadcastResult,
@@ -40,7 +40,7 @@ import { nodeSystem, type SystemWithWallClock } from '../system.ts'
 import type { OpenSpan } from '../telemetry/opentelemetry.ts'
 import { Topics } from '../topics/topics.ts'
 import { type Body, decodeBody, encodePooledBody } from '../wire/bodies.ts'
-import { Format } from '../wire/frames.ts'
+import { Format, type RingKey } from '../wire/frames.ts'
 import type { ReceivedMessages } from '../wire/received-messages.ts'
 import { Announcements } from './announcements.ts'
 import { BodyValidation } from './body-validation.ts'
@@ -202,6 +202,7 @@ export class MessagingFacade {
     body: unknown,
     options?: RequestOptions,
     definition?: RequestDefinition,
+    ringKey?: RingKey,
   ): Promise<Answer> {
     try {
       assertValidCall(to, options, requestChecks)
@@ -210,7 +211,9 @@ export class MessagingFacade {
       const asking = new Asking<Answer>(to, this.#failed, definition)
       const outgoing = OutgoingCall.start(to, name, encoded, options?.headers, this.messaging)
       asking.span = outgoing?.span
-      this.messaging.ask(to, name, outgoing?.body ?? encoded, options, asking)
+      const { format, bytes } = encoded
+      const sent = ringKey ? { format, bytes, headers: outgoing?.body.headers, ringKey } : (outgoing?.body ?? encoded)
+      this.messaging.ask(to, name, sent, options, asking)
       return asking.promise
     } catch (mistake) {
       return Promise.reject(mistake)
@@ -236,7 +239,13 @@ export class MessagingFacade {
   }
 
   handle<Asked>(name: string, handler: RequestHandler<Asked>, schema?: StandardSchema): () => void {
-    const validated = { name, handler: handler as RequestHandler, schema }
+    // The key was checked on arrival, but may have moved while the request waited for its turn or its schema.
+    const runIfOwner: RequestHandler = (body, context) => {
+      const { ringKey } = context as Answering
+      if (ringKey && !this.messaging.ownsKey(ringKey)) throw new KeyMoved('the key has moved to another member')
+      return handler(body as Asked, context)
+    }
+    const validated = { name, handler: runIfOwner, schema }
     const run = tracedHandler(name, (body, context) => {
       const answer = this.#validation.call(validated, decodeBody(body), context as Answering)
       return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)

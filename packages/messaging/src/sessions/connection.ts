@@ -2,7 +2,7 @@
 import { Fifo } from '@hearsay/runtime'
 import type { PacketFallback } from '../telemetry/metrics.ts'
 import { BatchWriter, Flow } from '../wire/frames.ts'
-import { withoutHeaderFrames } from './header-support.ts'
+import { supportedFrames } from './header-support.ts'
 import { MAX_GATHERED_BYTES } from './outbox.ts'
 import type { Batch, Session } from './session.ts'
 
@@ -237,8 +237,8 @@ export class Connection<Call> {
     this.#epoch = undefined
     for (const { bytes, chunk } of parts)
       if (chunk) writer.write({ kind: 'chunk', ...chunk, body: bytes })
-      else if (this.session.hasHeaders) writer.append(bytes)
-      else for (const frames of withoutHeaderFrames(bytes)) writer.append(frames)
+      else if (this.session.hasRingKeys) writer.append(bytes)
+      else for (const frames of supportedFrames(bytes, this.session.hasHeaders)) writer.append(frames)
     this.#writeStatus(writer)
     this.#written = sequence
     this.usedAtMs = now

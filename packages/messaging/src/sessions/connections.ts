@@ -465,6 +465,7 @@ export class Connections<Call> {
     const session = hasSessions || current === undefined ? peer.session : new Session<Call>(member)
     session.isResumable = hasSessions
     session.hasHeaders = hasHeaders
+    session.hasRingKeys = input.hasRingKeys ?? false
     session.lacksStore = input.lacksStore ?? false
     if (!hasHeaders) this.#effects.push(...failCallsWithHeaders(session))
     const connection = new Connection<Call>(id, session, this.#now, packetAddress)

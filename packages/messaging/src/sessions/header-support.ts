@@ -1,4 +1,4 @@
-/** What happens to queued requests when their member turns out not to support headers. */
+/** What happens to queued requests when their member turns out not to support headers or ring keys. */
 import { FRAME_HEADER_BYTES, FrameKind, uint32 } from '../wire/frames.ts'
 import type { ConnectionsEffect } from './inputs-effects.ts'
 import type { Segment } from './outbox.ts'
@@ -20,13 +20,13 @@ export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsE
     : []
 }
 
-/** Splits encoded frames into the runs between their headers frames. */
-export function withoutHeaderFrames(frames: Uint8Array): Uint8Array[] {
+/** Splits encoded frames into the runs that an older release understands: without ring keys, and without headers unless it has them. */
+export function supportedFrames(frames: Uint8Array, hasHeaders: boolean): Uint8Array[] {
   const runs: Uint8Array[] = []
   let start = 0
   for (let at = 0; at < frames.length; ) {
     const end = at + FRAME_HEADER_BYTES + uint32(frames, at + 1)
-    if (frames[at] === FrameKind.headers) {
+    if (frames[at] === FrameKind.ringKey || (frames[at] === FrameKind.headers && !hasHeaders)) {
       runs.push(frames.subarray(start, at))
       start = end
     }

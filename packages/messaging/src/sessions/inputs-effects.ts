@@ -73,6 +73,8 @@ export type ConnectionsInput<Call> =
       readonly hasSessions?: boolean | undefined
       /** Whether the other side accepts headers on requests. */
       readonly hasHeaders?: boolean | undefined
+      /** Both sides accept ring keys on requests. */
+      readonly hasRingKeys?: boolean | undefined
       /** Whether the other side discards store frames. */
       readonly lacksStore?: boolean | undefined
       /** Whether both sides have agreed to exchange clock frames. */

@@ -31,6 +31,8 @@ export class Session<Call> {
   isResumable = false
   /** Whether the other side accepts headers on requests. */
   hasHeaders = false
+  /** Whether the member accepts ring keys on requests. */
+  hasRingKeys = false
   /** Whether the other side discards store frames. */
   lacksStore = false
   /** Whether the process at the other side is known to send messages. */

@@ -4,7 +4,16 @@ import type { TransportStream } from '@hearsay/transport'
 import type { MessagingSystem } from '../system.ts'
 import type { BrokenLink, Counters } from '../telemetry/metrics.ts'
 import { BatchReader, BatchSealer } from '../wire/batches.ts'
-import { carriesPackets, Handshake, hasClocks, hasHeaders, hasSessions, lacksStore, runOf } from '../wire/handshake.ts'
+import {
+  carriesPackets,
+  Handshake,
+  hasClocks,
+  hasHeaders,
+  hasRingKeys,
+  hasSessions,
+  lacksStore,
+  runOf,
+} from '../wire/handshake.ts'
 import { type MemberConnection, type MessagingHost, sealingOf } from './host.ts'
 import type { CloseReason, ConnectionsEffect, ConnectionsInput, NotOpened } from './inputs-effects.ts'
 import { type Route, Router } from './relaying/router.ts'
@@ -142,6 +151,7 @@ export class Streams {
       packetAddress: !isRelayed && this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
       hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
+      hasRingKeys: hasRingKeys(hello) && hasRingKeys(ownHello),
       lacksStore: lacksStore(hello),
       hasClocks: hasClocks(hello) && hasClocks(ownHello),
     })

@@ -38,6 +38,8 @@ export const FrameKind = {
   headers: 16,
   /** A reading of the sender's clocks. Only sent when both sides have offered clocks. */
   clock: 17,
+  /** The ring key of the request that follows, before its headers. Only sent when both sides have offered ring keys. */
+  ringKey: 18,
   /** Messages of topics. Only sent to a member that has subscribed. */
   topic: 20,
 } as const
@@ -67,6 +69,8 @@ const IS_RESET = 1
 const WAS_DECLARED_DEAD = 2
 /** A clock frame has a count and three 64-bit floats. */
 const CLOCK_BYTES = 25
+/** A ring key frame has two 32-bit numbers. */
+const RING_KEY_BYTES = 8
 /** Frames that may follow the first one of a clock exchange. */
 const MAX_CLOCK_REPLIES = 2
 
@@ -84,6 +88,13 @@ export interface MessagesFrame {
   readonly body: Uint8Array
 }
 
+/** A position in a hash ring. A request that has one is handled only by the member that owns it. */
+export interface RingKey {
+  /** The 32-bit hash of the ring's name. */
+  readonly ring: number
+  readonly token: number
+}
+
 export interface RequestFrame {
   readonly kind: 'request'
   /** Identifies its answer. 0: no answer is wanted. */
@@ -93,6 +104,7 @@ export interface RequestFrame {
   /** Decoded bodies are views of their batch. */
   readonly body: Uint8Array
   readonly headers?: RequestHeaders | undefined
+  readonly ringKey?: RingKey | undefined
 }
 
 export interface AnswerFrame {
@@ -247,6 +259,11 @@ export class BatchWriter {
       case 'messages':
         return this.append(frame.body)
       case 'request':
+        if (frame.ringKey) {
+          const at = this.#begin(FrameKind.ringKey, RING_KEY_BYTES)
+          this.#uint32(at, frame.ringKey.ring)
+          this.#uint32(at + 4, frame.ringKey.token)
+        }
         if (frame.headers) {
           const at = this.#begin(FrameKind.headers, frame.headers.bytes.length)
           this.#bytes.set(frame.headers.bytes, at)
@@ -451,7 +468,8 @@ export function frameRoom(frame: Frame): number {
     return FRAME_HEADER_BYTES + 16 + textRoom(frame.code) + textRoom(frame.cause) + textRoom(frame.message)
   const room = FRAME_HEADER_BYTES + 6 + frame.body.length
   if (frame.kind !== 'request') return room
-  return room + 3 * frame.name.length + (frame.headers ? FRAME_HEADER_BYTES + frame.headers.bytes.length : 0)
+  const headersRoom = frame.headers ? FRAME_HEADER_BYTES + frame.headers.bytes.length : 0
+  return room + 3 * frame.name.length + headersRoom + (frame.ringKey ? FRAME_HEADER_BYTES + RING_KEY_BYTES : 0)
 }
 
 const textRoom = (text: string): number => Math.min(3 * text.length, MAX_ERROR_TEXT_BYTES)
@@ -504,17 +522,20 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
   let messages = 0
   let messagesAt = 0
   let headers: RequestHeaders | undefined
+  let ringKey: RingKey | undefined
   for (let at = 0; at < bytes.length; ) {
     if (at + FRAME_HEADER_BYTES > bytes.length || ++count > MAX_FRAMES_PER_BATCH) return undefined
     const kind = bytes[at]!
     const start = at + FRAME_HEADER_BYTES
     const end = start + uint32(bytes, at + 1)
     if (end > bytes.length) return undefined
-    if (headers) {
+    if (headers || (ringKey && kind !== FrameKind.headers)) {
       const request = kind === FrameKind.request ? readFrame(kind, bytes, start, end) : undefined
       if (request?.kind !== 'request') return undefined
-      frames.push({ ...request, headers })
+      const { id, name, format, body } = request
+      frames.push({ kind: 'request', id, name, format, body, headers, ringKey })
       headers = undefined
+      ringKey = undefined
     } else if (kind === FrameKind.message) {
       if (end === start) return undefined
       if (messages++ === 0) messagesAt = at
@@ -525,6 +546,9 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
       else if (kind === FrameKind.clock && hasClocks) {
         read.clock = readClock(bytes.subarray(start, end))
         if (read.clock === undefined) return undefined
+      } else if (kind === FrameKind.ringKey && hasSessions) {
+        if (end - start !== RING_KEY_BYTES || end === bytes.length) return undefined
+        ringKey = { ring: uint32(bytes, start), token: uint32(bytes, start + 4) }
       } else if (kind === 0 || kind > lastKind) read.unknown++
       else if (kind === FrameKind.headers) {
         headers = readRequestHeaders(bytes.subarray(start, end))

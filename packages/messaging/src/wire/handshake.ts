@@ -16,6 +16,7 @@ const HAS_HEADERS = 4
 /** Negative, because releases without this flag do have a store. */
 const LACKS_STORE = 8
 const HAS_CLOCKS = 16
+const HAS_RING_KEYS = 32
 
 /** The side of this process. */
 export class Handshake {
@@ -24,7 +25,11 @@ export class Handshake {
 
   constructor({ carriesPackets, lacksStore }: { readonly carriesPackets: boolean; readonly lacksStore: boolean }) {
     this.#features = Uint8Array.of(
-      HAS_SESSIONS | HAS_HEADERS | (carriesPackets ? CARRIES_PACKETS : 0) | (lacksStore ? LACKS_STORE : 0),
+      HAS_SESSIONS |
+        HAS_HEADERS |
+        HAS_RING_KEYS |
+        (carriesPackets ? CARRIES_PACKETS : 0) |
+        (lacksStore ? LACKS_STORE : 0),
     )
   }
 
@@ -53,6 +58,10 @@ export const hasSessions = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] 
 /** Whether the sender of a hello accepts headers on requests. They require sessions. */
 export const hasHeaders = (hello: Uint8Array): boolean =>
   hasSessions(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_HEADERS) !== 0
+
+/** Whether the sender of a hello accepts ring keys on requests. They require headers. */
+export const hasRingKeys = (hello: Uint8Array): boolean =>
+  hasHeaders(hello) && ((hello[HELLO_BYTES] ?? 0) & HAS_RING_KEYS) !== 0
 
 /** Whether the sender of a hello discards store frames. */
 export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & LACKS_STORE) !== 0

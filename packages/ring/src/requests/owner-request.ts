@@ -15,8 +15,18 @@ export interface RequestTime {
   readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
-/** Sends a request to an instance's process. Rejects with an error whose `code` gives the reason. */
-export type AskInstance = (instance: InstanceView, name: string, body: unknown, time: RequestTime) => Promise<unknown>
+/**
+ * Sends a request to an instance's process. Rejects with an error whose `code` gives the reason. `token` is the key's
+ * position in the ring, and is always passed. A receiver for which `ring.owns(token)` is false should not handle the
+ * request: reject with the code NOT_OWNER, and it is retried.
+ */
+export type AskInstance = (
+  instance: InstanceView,
+  name: string,
+  body: unknown,
+  time: RequestTime,
+  token?: number,
+) => Promise<unknown>
 
 export interface OwnerRequestOptions extends RequestTime {
   /**
@@ -33,8 +43,8 @@ const RETRY_MS = 50
 /** How long an instance may take to add its handler, from its first NO_HANDLER. A restarted process gives up its keys sooner, if it does not join. */
 const HANDLER_WAIT_MS = 1000
 
-/** With these the request did not reach the instance. */
-const notSent = ['UNKNOWN_MEMBER', 'UNREACHABLE']
+/** With these the request did not reach the handler. */
+const notHandled = ['UNKNOWN_MEMBER', 'UNREACHABLE', 'NOT_OWNER']
 /** With these it may have reached it. */
 const uncertain = ['MEMBER_GONE', 'CONNECTION_LOST']
 /** For these the caller alone can do something. */
@@ -76,10 +86,7 @@ async function askUntilAnswered(
   for (;;) {
     const instance = owner()
     const leftMs = until - system.now()
-    let failure: unknown = new RingError(
-      'EMPTY_RING',
-      'no instance is available for requests: none has joined the ring, or all have left or failed',
-    )
+    let failure: unknown
     if (instance) {
       try {
         return await ask(instance, {
@@ -92,12 +99,18 @@ async function askUntilAnswered(
         if (code !== 'NO_HANDLER') unhandled = undefined
         else if (unhandled?.id !== instance.id) unhandled = { id: instance.id, since: system.now() }
         const isEarly = unhandled !== undefined && system.now() - unhandled.since < HANDLER_WAIT_MS
-        const mayRepeat = isEarly || notSent.includes(code) || (repeatable && uncertain.includes(code))
+        const mayRepeat = isEarly || notHandled.includes(code) || (repeatable && uncertain.includes(code))
         if (!mayRepeat) throw error
         failure = error
       }
-    }
-    if (signal?.aborted || until - system.now() < RETRY_MS) throw failure
+    } else
+      failure = new RingError(
+        'EMPTY_RING',
+        'no instance is available for requests: none has joined the ring, or all have left or failed',
+      )
+    // An attempt without time for its answer would turn a refusal into a TIMEOUT, whose outcome is unknown.
+    const neededMs = codeOf(failure) === 'NOT_OWNER' ? 2 * RETRY_MS : RETRY_MS
+    if (signal?.aborted || until - system.now() < neededMs) throw failure
     await new Promise<void>((resolve) => {
       const end = (): void => {
         disarm()

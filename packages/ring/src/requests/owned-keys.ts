@@ -1,0 +1,66 @@
+/** Decides whether a member owns the key of a request that it has received. */
+import { fnv1a32, type InstanceView } from '../lookup/ring-view.ts'
+import { ownerOfToken, type Ring } from '../ring.ts'
+
+/** Identifies a ring in a request, in a fixed size however long its key is. */
+export const ringIdOf = (key: string): number => fnv1a32(key)
+
+export interface OwnedKeysHost {
+  /** The member's own `host:port`. */
+  address(): string
+  /** Whether callers send the requests for an instance to this member. */
+  receivesFor(instance: InstanceView): boolean
+  /** The keys of the rings in the member's store. */
+  storedKeys(): readonly string[]
+  /** Creates a ring that is only used for lookups. */
+  createReader(key: string): Ring
+}
+
+export class OwnedKeys {
+  readonly #host: OwnedKeysHost
+  /** The rings that the application has opened, by id. One key may have several, with different options. */
+  readonly #opened = new Map<number, readonly Ring[]>()
+  /** For stored rings that the application has not opened: at most one for each. */
+  readonly #readers = new Map<number, readonly Ring[]>()
+
+  constructor(host: OwnedKeysHost) {
+    this.#host = host
+  }
+
+  add(ring: Ring): Ring {
+    const id = ringIdOf(ring.key)
+    this.#opened.set(id, [...(this.#opened.get(id) ?? []), ring])
+    this.#readers.delete(id)
+    return ring
+  }
+
+  /** Rings that have joined decide, because a mere reader may have other options. */
+  owns(ringId: number, token: number): boolean {
+    const rings = this.#opened.get(ringId) ?? this.#readerOf(ringId)
+    // The application keeps this ring in a store of its own, so the member has no view that could disagree.
+    if (rings === undefined) return true
+    const hasJoined = rings.some(isJoined)
+    for (const ring of rings) {
+      const owner = hasJoined && !ring.isJoined ? undefined : ownerOfToken(ring, token)
+      if (owner && this.#isLocal(owner, rings, hasJoined)) return true
+    }
+    return false
+  }
+
+  #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
+    for (const { instance } of rings) if (instance.id === owner.id) return true
+    // It may belong to a `Ring` that the application has constructed. Without a mark, its member is a guess, which may be any on its host.
+    const isCertain = owner.memberMark !== undefined || owner.address === this.#host.address()
+    return (isCertain || !hasJoined) && this.#host.receivesFor(owner)
+  }
+
+  #readerOf(ringId: number): readonly Ring[] | undefined {
+    if (!this.#readers.has(ringId)) {
+      const key = this.#host.storedKeys().find((each) => ringIdOf(each) === ringId)
+      if (key !== undefined) this.#readers.set(ringId, [this.#host.createReader(key)])
+    }
+    return this.#readers.get(ringId)
+  }
+}
+
+const isJoined = (ring: Ring): boolean => ring.isJoined
