@@ -111,7 +111,7 @@ export class RingChange {
     return this.moveOf(key)?.from === this.#self
   }
 
-  /** Returns the range in {@link moved} that contains a key, or `undefined` if the key has not moved. */
+  /** Returns the range in {@link moved} that contains a key, or `undefined` if the key has not moved. A numeric key is not hashed. */
   moveOf(key: string | number): MovedRange | undefined {
     const token = tokenOf(key)
     const { moved } = this

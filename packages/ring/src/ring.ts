@@ -22,6 +22,7 @@ import {
   Registration,
   type ShutdownStep,
 } from './lifecycler/registration.ts'
+import { NumericKeys } from './lookup/numeric-keys.ts'
 import { type Operation, type OperationName, operations, type ReplicationSet, takesWork } from './lookup/replicas.ts'
 import {
   DEFAULT_HEARTBEAT_TIMEOUT_MS,
@@ -88,11 +89,15 @@ let findOwner: typeof ownerOfToken
 
 /**
  * A consistent hash ring kept in a store. Lookups need no registration; {@link join} registers this instance. String
- * keys are always hashed with 32-bit FNV-1a over UTF-8.
+ * keys are always hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a position in the ring,
+ * so pass ids as strings.
  */
 export class Ring {
   static {
-    findOwner = (ring, token) => ring.#alive().preferred(token, 1)[0]
+    findOwner = (ring, token) => {
+      ring.#numericKeys.skip(token)
+      return ring.#alive().preferred(token, 1)[0]
+    }
   }
 
   /** The ring's key in the store. */
@@ -105,6 +110,7 @@ export class Ring {
   readonly #system: RingSystem
   readonly #closing = new AbortController()
   readonly #dead: DeadInstances
+  readonly #numericKeys: NumericKeys
   #last: Registration | undefined
   /** Calls of {@link leave}. */
   #leaves = 0
@@ -115,7 +121,8 @@ export class Ring {
     const settings = options as RingOptions
     checkRingOptions(settings)
     this.#options = settings
-    this.#viewOptions = { ...settings, deaths: undefined }
+    this.#numericKeys = new NumericKeys(settings.key, ringLoggerOf(settings))
+    this.#viewOptions = { ...settings, deaths: undefined, onNumericKey: this.#numericKeys.note }
     this.key = settings.key
     this.instance = settings.instance
     this.#dead = new DeadInstances(settings.deaths)
@@ -252,7 +259,9 @@ export class Ring {
     if (reading === undefined) return view
     const { followsMembership, ...rules } = reading
     const deaths = followsMembership ? this.#options.deaths : undefined
-    return new RingView(ring, wallNow, { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks }, view)
+    // Tools that read with other options probe the ring by token.
+    const options = { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks, onNumericKey: undefined }
+    return new RingView(ring, wallNow, options, view)
   }
 
   /**
@@ -305,7 +314,7 @@ export class Ring {
 
   /**
    * Returns a key's owner, or `undefined` if there is none. Instances that are not ACTIVE or have no recent heartbeat
-   * are skipped.
+   * are skipped. A number is not hashed: it is a position in the ring, so pass ids as strings.
    */
   owner(key: string | number, options: { readonly replicationFactor?: number | undefined } = {}): KeyOwner | undefined {
     return keyOwner(this.#alive(), this.instance.id, key, options.replicationFactor)
@@ -313,7 +322,7 @@ export class Ring {
 
   /**
    * Whether this instance is the {@link owner} of a key. Ownership is eventually consistent: during a network
-   * partition, two instances may both own a key.
+   * partition, two instances may both own a key. A numeric key is not hashed; see {@link owner}.
    */
   owns(key: string | number): boolean {
     return this.#alive().preferred(key, 1)[0]?.id === this.instance.id
@@ -324,6 +333,7 @@ export class Ring {
    * a node, the handler starts only if its member owns the key in its own view. If it does not, or if the request was not
    * delivered, the owner is looked up again and the request is retried. With `repeatable`, it is also retried when
    * delivery is uncertain. Rejects with the last attempt's error, such as NOT_OWNER, or with {@link RingError} EMPTY_RING.
+   * A number is not hashed: it is a position in the ring, so pass ids as strings.
    */
   request<Answer = unknown>(
     key: string | number,
@@ -372,7 +382,7 @@ export class Ring {
 
   /**
    * Returns a key's replicas and quorum, exactly as dskit computes them. Throws {@link RingError} EMPTY_RING,
-   * NOT_ENOUGH_REPLICAS or REPLICATION_FACTOR_UNSUPPORTED.
+   * NOT_ENOUGH_REPLICAS or REPLICATION_FACTOR_UNSUPPORTED. A numeric key is not hashed; see {@link owner}.
    */
   replicas(key: string | number, options: ReplicaOptions = {}): ReplicationSet {
     const { op = 'write', replicationFactor, reading } = options
@@ -520,12 +530,12 @@ export class TenantShard {
     return this.view.instance(this.#self) !== undefined
   }
 
-  /** Returns a key's owner within the shard; see `Ring.owner`. */
+  /** Returns a key's owner within the shard; see `Ring.owner`. A numeric key is not hashed. */
   owner(key: string | number): KeyOwner | undefined {
     return keyOwner(this.#alive, this.#self, key)
   }
 
-  /** Whether this instance owns a key within the shard. */
+  /** Whether this instance owns a key within the shard. A numeric key is not hashed. */
   owns(key: string | number): boolean {
     return this.#alive.preferred(key, 1)[0]?.id === this.#self
   }

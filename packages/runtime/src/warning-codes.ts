@@ -397,6 +397,11 @@ export type WarningCode =
    */
   | 'HEARSAY_RING_TIMEOUT_SHORT'
   /**
+   * The numeric keys of a ring look like ids. A number is used as a position in the ring without hashing, so they all go
+   * to one owner. Fix: pass `String(id)`, on all members at once, because it changes the owners.
+   */
+  | 'HEARSAY_RING_KEYS_NOT_HASHED'
+  /**
    * Two instances chose the same tokens. This one lost the conflict and is generating new tokens. Fix: if it recurs,
    * look for two instances that share a tokens file.
    */

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import type { UnixMs } from '@hearsay/kv/contract'
-import type { Given } from '@hearsay/runtime'
+import { type Given, shown } from '@hearsay/runtime'
 import { assertOptions, count, must } from '@hearsay/runtime/internal'
 import { demandCompatible, invalidOptions, RingError } from '../errors.ts'
 import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
@@ -49,8 +49,8 @@ interface Contents {
 
 /**
  * An immutable snapshot of a ring for lookups. It has no tombstones, each token has one owner, and heartbeats are
- * evaluated as of `wallNow`. Keys are 32-bit numbers, or strings hashed with 32-bit FNV-1a over UTF-8. Indexes are
- * built lazily.
+ * evaluated as of `wallNow`. String keys are hashed with 32-bit FNV-1a over UTF-8. A number is not hashed: it is a
+ * position in the ring, so pass ids as strings. Indexes are built lazily.
  */
 export class RingView {
   /** The time at which heartbeats were evaluated. */
@@ -120,7 +120,7 @@ export class RingView {
   owner(key: number | string): { readonly token: number; readonly instance: InstanceView } | undefined {
     const { tokens, owners, index } = this.#topology
     if (tokens.length === 0) return undefined
-    const at = index.after(tokenOf(key))
+    const at = index.after(tokenOf(key, this.#rules.onNumericKey))
     return { token: tokens[at]!, instance: this.#roster.at(owners[at]!) }
   }
 
@@ -129,7 +129,8 @@ export class RingView {
    * REPLICATION_FACTOR_UNSUPPORTED if the strategy cannot provide the requested number of replicas.
    */
   get(key: number | string, operation: Operation = operations.write, options?: GetOptions): ReplicationSet {
-    return this.#lookup.replicas(tokenOf(key), operation, options?.replicationFactor ?? 0)
+    const token = tokenOf(key, this.#rules.onNumericKey)
+    return this.#lookup.replicas(token, operation, options?.replicationFactor ?? 0)
   }
 
   /**
@@ -140,7 +141,7 @@ export class RingView {
   preferred(key: number | string, replicationFactor: number = this.#rules.replicationFactor): readonly InstanceView[] {
     if (!(Number.isInteger(replicationFactor) && replicationFactor > 0))
       throw new RingError('OPTION_INVALID', `replicationFactor: must be a positive integer, not ${replicationFactor}`)
-    return this.#lookup.preferred(tokenOf(key), replicationFactor)
+    return this.#lookup.preferred(tokenOf(key, this.#rules.onNumericKey), replicationFactor)
   }
 
   /** Every instance that serves an operation, in byte order of the ids. Throws {@link RingError} EMPTY_RING for a ring without instances. */
@@ -242,12 +243,18 @@ export class RingView {
   }
 }
 
-/** The place of a key in the ring: numbers as they are, strings by their hash. Throws OPTION_INVALID for other numbers. */
-export function tokenOf(key: number | string): number {
+/** The place of a key in the ring: numbers as they are, strings by their hash. Throws OPTION_INVALID for anything else. */
+export function tokenOf(key: number | string, onNumericKey?: (key: number) => void): number {
   if (typeof key === 'string') return fnv1a32(key)
-  if (key >>> 0 !== key)
-    throw new RingError('OPTION_INVALID', `key: must be a string or an unsigned 32-bit integer, not ${key}`)
+  if (typeof key !== 'number' || key >>> 0 !== key) throw invalidKey(key)
+  onNumericKey?.(key)
   return key
+}
+
+function invalidKey(key: unknown): RingError {
+  const given = typeof key === 'bigint' ? `the bigint ${key}` : shown(key)
+  const remedy = typeof key === 'bigint' || typeof key === 'number' ? '. Pass an id as String(id).' : ''
+  return new RingError('OPTION_INVALID', `key: must be a string or an unsigned 32-bit integer, not ${given}${remedy}`)
 }
 
 /** Some instances of a ring, by their places in the topology. */
@@ -286,10 +293,12 @@ export interface ViewOptions extends RingViewOptions {
    * Reports members that are alive, whose instances stay healthy despite clock skew. Default: only heartbeats are used.
    */
   readonly marks?: Pick<MemberMarks, 'isAlive'> | undefined
+  /** Called with the key of each lookup by number. A `Ring` uses it to warn of ids that are not hashed. Default: none. */
+  readonly onNumericKey?: ((key: number) => void) | undefined
 }
 
 /** The view options with defaults applied. */
-export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'deaths' | 'marks'>
+export type ViewRules = Required<Given<RingViewOptions>> & Pick<ViewOptions, 'deaths' | 'marks' | 'onNumericKey'>
 
 /** Fills in defaults. Throws {@link RingError} OPTION_INVALID with every problem in its message. */
 export function viewRules(options: ViewOptions): ViewRules {
@@ -303,6 +312,7 @@ export function viewRules(options: ViewOptions): ViewRules {
     strategy: options.strategy ?? quorumReplication,
     deaths: options.deaths,
     marks: options.marks,
+    onNumericKey: options.onNumericKey,
   }
 }
 

@@ -39,8 +39,8 @@ export interface PartitionShardOptions {
 }
 
 /**
- * An immutable snapshot of a partition ring for lookups, without tombstones. Keys are 32-bit numbers, or strings hashed
- * with 32-bit FNV-1a over UTF-8. Indexes are built lazily.
+ * An immutable snapshot of a partition ring for lookups, without tombstones. String keys are hashed with 32-bit FNV-1a
+ * over UTF-8. A number is not hashed: it is a position in the ring, so pass ids as strings. Indexes are built lazily.
  */
 export class PartitionRingView {
   /** The partitions, sorted by id. */
@@ -49,14 +49,20 @@ export class PartitionRingView {
   readonly activeCount: number
   /** With owners of missing partitions; `undefined` in a shard, which has none of these. */
   readonly #owners: ReadonlyMap<number, readonly string[]> | undefined
+  readonly #onNumericKey: ((key: number) => void) | undefined
   #tokens: PartitionTokens | undefined
   #activeTokens: PartitionTokens | undefined
   /** When partitions changed their state, ascending. */
   #changeTimes: Float64Array | undefined
   #shards: RecentMap<string, PartitionRingView> | undefined
 
-  /** Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged. */
-  constructor(ring: PartitionRingDesc | readonly PartitionView[], previous?: PartitionRingView) {
+  /** Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged. `onNumericKey` is called for each lookup by number. */
+  constructor(
+    ring: PartitionRingDesc | readonly PartitionView[],
+    previous?: PartitionRingView,
+    onNumericKey?: (key: number) => void,
+  ) {
+    this.#onNumericKey = onNumericKey
     const isDesc = ring instanceof PartitionRingDesc
     if (!isDesc) demandCompatible(ring, PartitionRingDesc.empty)
     this.#owners = isDesc ? ownersByPartition(ring) : undefined
@@ -82,7 +88,7 @@ export class PartitionRingView {
   /** Returns the id of the Active partition for a key. Throws {@link RingError} NO_ACTIVE_PARTITION. */
   activePartition(key: number | string): number {
     const { owners, index } = this.#active
-    return this.partitions[owners[index.after(tokenOf(key))]!]!.id
+    return this.partitions[owners[index.after(tokenOf(key, this.#onNumericKey))]!]!.id
   }
 
   /**
@@ -91,7 +97,8 @@ export class PartitionRingView {
    */
   groupByActivePartition(keys: Uint32Array | readonly (number | string)[]): PartitionKeys[] {
     const { owners, index } = this.#active
-    const tokens = keys instanceof Uint32Array ? keys : Uint32Array.from(keys, tokenOf)
+    const tokens =
+      keys instanceof Uint32Array ? keys : Uint32Array.from(keys, (key) => tokenOf(key, this.#onNumericKey))
     const partitionOf = new Uint32Array(keys.length)
     const ends = new Uint32Array(this.partitions.length + 1)
     for (let at = 0; at < keys.length; at++) {
@@ -128,7 +135,11 @@ export class PartitionRingView {
     this.#shards ??= new RecentMap(MAX_PARTITION_SHARDS)
     return this.#shards.get(`${wanted} ${changed} ${identifier}`, () => {
       const taken = drawShard(this.partitions, this.#allTokens, { identifier, size: wanted, changedSinceMs })
-      return new PartitionRingView(taken.map((position) => this.partitions[position]!))
+      return new PartitionRingView(
+        taken.map((position) => this.partitions[position]!),
+        undefined,
+        this.#onNumericKey,
+      )
     })
   }
 

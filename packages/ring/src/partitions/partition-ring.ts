@@ -5,6 +5,7 @@ import { cancellable, stringOf, type WithPlainClock } from '@hearsay/runtime/int
 import { RingError } from '../errors.ts'
 import { driveLifecycler, joinAdvice } from '../lifecycler/driver.ts'
 import { deferred } from '../lifecycler/registration.ts'
+import { NumericKeys } from '../lookup/numeric-keys.ts'
 import { changeStream } from '../ring-changes.ts'
 import { demandStore, type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
@@ -56,6 +57,7 @@ export class PartitionRing {
   readonly #logger: RingLogger | false | undefined
   readonly #system: RingSystem | undefined
   readonly #owners: PartitionOwner[] = []
+  readonly #numericKeys: NumericKeys
   #viewed: { readonly ring: PartitionRingDesc; readonly view: PartitionRingView } | undefined
 
   constructor(options: WithPlainClock<ClockedPartitionRingOptions>) {
@@ -66,6 +68,7 @@ export class PartitionRing {
     this.#store = store
     this.#logger = logger
     this.#system = system
+    this.#numericKeys = new NumericKeys(key, ringLoggerOf(settings))
     this.editor = new PartitionRingEditor({ key, store, system })
   }
 
@@ -85,7 +88,8 @@ export class PartitionRing {
   /** Returns a snapshot of the ring, for a series of lookups that must be consistent. */
   view(): PartitionRingView {
     const ring = this.#store.get(this.key, partitionRingDesc) ?? PartitionRingDesc.empty
-    if (this.#viewed?.ring !== ring) this.#viewed = { ring, view: new PartitionRingView(ring, this.#viewed?.view) }
+    if (this.#viewed?.ring !== ring)
+      this.#viewed = { ring, view: new PartitionRingView(ring, this.#viewed?.view, this.#numericKeys.note) }
     return this.#viewed.view
   }
 

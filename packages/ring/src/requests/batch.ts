@@ -16,7 +16,7 @@ export interface BatchRing<Instance> {
 export interface BatchOptions<Instance> {
   /** Finds the replicas of the keys. */
   readonly ring: BatchRing<Instance>
-  /** The keys: 32-bit numbers, or strings that the ring hashes. */
+  /** The keys: strings, which the ring hashes, or 32-bit hashes. Numbers are not hashed, so pass ids as strings. */
   readonly keys: Uint32Array | readonly (number | string)[]
   /**
    * Sends an instance its keys, given as ascending indexes into `keys`. Called once per address. An error counts as a

@@ -1,0 +1,55 @@
+/** Notices numeric keys that are ids rather than hashes. A number is a position in the ring, so similar numbers have one owner. */
+import type { ProblemLogger } from '@hearsay/runtime'
+
+/** Different numbers in a row that count as evidence. Fewer may be probes. */
+const SAMPLE_SIZE = 32
+/** One hash in 256 is below this. */
+const SMALL = 2 ** 24
+/** Numbers this close are neighbours. Sorted hashes are as close only if there are many millions of them. */
+const NEAR = 256
+
+export class NumericKeys {
+  readonly #ring: string
+  readonly #logger: Pick<ProblemLogger, 'warn'>
+  /** The latest numbers, each of them small or near its predecessor. */
+  readonly #run = new Set<number>()
+  #last = -1
+  #hasWarned = false
+
+  constructor(ring: string, logger: Pick<ProblemLogger, 'warn'>) {
+    this.#ring = ring
+    this.#logger = logger
+  }
+
+  /** Exempts the next lookup of this token, which the local application has not chosen. */
+  skip(token: number): void {
+    this.#last = token
+  }
+
+  /** Records a lookup, and warns at most once. */
+  readonly note = (key: number): void => {
+    const last = this.#last
+    if (key === last || this.#hasWarned) return
+    this.#last = key
+    const run = this.#run
+    if (key >= SMALL && Math.abs(key - last) > NEAR) {
+      if (run.size > 0) run.clear()
+      return
+    }
+    if (run.add(key).size === SAMPLE_SIZE) this.#judge()
+  }
+
+  #judge(): void {
+    const keys = [...this.#run]
+    const [lowest, highest] = [Math.min(...keys), Math.max(...keys)]
+    const isSorted = new Set(keys.slice(1).map((key, at) => key > keys[at]!)).size === 1
+    this.#run.clear()
+    // A scan of sorted hashes or tokens also has a run of small numbers.
+    if (isSorted && highest - lowest > SAMPLE_SIZE * NEAR) return
+    this.#hasWarned = true
+    this.#logger.warn(
+      'the numeric keys of this ring look like ids. A number is used as a position in the ring without hashing, so they all go to one owner. Pass String(id)',
+      { ring: this.#ring, lowest, highest, code: 'HEARSAY_RING_KEYS_NOT_HASHED' },
+    )
+  }
+}
