@@ -68,7 +68,10 @@ it('opens on the ring with an unhealthy instance, names it, and shows no share f
     await headline(looking.page, 'gone is unhealthy in ingesters')
     expect(await looking.page.locator('#ring-choice').inputValue()).toBe('ingesters')
     const shares = await looking.page.locator('#ring-instances td:last-child > span:first-child').allTextContents()
-    expect(shares).toEqual([expect.stringContaining('%'), expect.stringContaining('%'), 'none'])
+    // The tokens are 3000, 6000 and 9000 of 16,384, and lookups give the keys of `gone` to `a`.
+    expect(shares.map((text) => Math.round(Number.parseFloat(text)))).toEqual([82, 18, Number.NaN])
+    expect(shares[2]).toBe('none')
+    expect(await drawnPercents(looking.page)).toEqual([82, 18])
   } finally {
     await looking.close()
     await all.close()

@@ -21,7 +21,10 @@ interface Band {
 export interface Segment {
   readonly id: string
   readonly zone: string
+  /** The share of keys that lookups give it. */
   readonly ownership: number
+  /** The share that its tokens cover. */
+  readonly covered: number
   /** Classes of its colour: by zone; where there are none, each has its own. Neighbours differ in tone. */
   readonly colour: string
   /** Its state in the ring, or why that does not count. */
@@ -33,7 +36,7 @@ export interface Segment {
 export function segments({ instances }: RingPictureJson, members: ReadonlyMap<string, MemberJson>): readonly Segment[] {
   const zones = [...new Set(instances.map(({ zone }) => zone))]
   const places = new Map<string, number>()
-  return instances.map(({ id, zone, state, healthy, ownership }, index) => {
+  return instances.map(({ id, zone, state, healthy, ownership, effectiveOwnership }, index) => {
     const place = places.get(zone) ?? 0
     places.set(zone, place + 1)
     const colour = zones.length > 1 ? `hue${zones.indexOf(zone) % HUES} tone${place % 3}` : `hue${index % HUES} tone0`
@@ -41,7 +44,8 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
     return {
       id,
       zone,
-      ownership,
+      ownership: effectiveOwnership,
+      covered: ownership,
       colour,
       condition: isDead ? 'dead' : healthy ? state.toLowerCase() : 'unhealthy',
       tone: isDead || !healthy ? 'dead' : state === 'ACTIVE' ? 'alive' : 'suspect',

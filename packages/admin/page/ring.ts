@@ -33,11 +33,11 @@ export function ringView(state: State): () => void {
     offer(choice, rings, ring)
     if (!ring) return
     const all = segments(ring, state.rows.members)
-    const looks = JSON.stringify([ring.key, ring.arcs, all])
+    const looks = JSON.stringify([ring.key, ring.effectiveArcs, all])
     if (looks === drawn) return
     drawn = looks
     largest = Math.max(1e-9, ...all.map(({ ownership }) => ownership))
-    drawing.replaceChildren(...ringDrawing(all, ring.arcs))
+    drawing.replaceChildren(...ringDrawing(all, ring.effectiveArcs))
     summarize(ring.key, all)
     show(all)
   }
@@ -87,7 +87,11 @@ function instanceRow(id: string, highlight: (id: string | undefined) => void): H
   return row
 }
 
-function updateRow(row: HTMLElement, { zone, ownership, colour, condition, tone }: Segment, largest: number): void {
+function updateRow(
+  row: HTMLElement,
+  { zone, ownership, covered, colour, condition, tone }: Segment,
+  largest: number,
+): void {
   const [name, where, how, share] = row.children
   mark(name!.firstElementChild!, 'class', colour)
   say(where!, zone)
@@ -96,7 +100,7 @@ function updateRow(row: HTMLElement, { zone, ownership, colour, condition, tone 
   // A dead instance keeps its tokens, but serves none of their keys.
   const isServing = tone !== 'dead'
   say(share!.firstElementChild!, isServing ? percent(ownership) : 'none')
-  mark(share!, 'title', isServing ? '' : `Its tokens cover ${percent(ownership)} until it is forgotten`)
+  mark(share!, 'title', isServing ? '' : `Its tokens cover ${percent(covered)} until it is forgotten`)
   const bar = share!.lastElementChild!.firstElementChild as HTMLElement
   bar.style.width = `${isServing ? (100 * ownership) / largest : 0}%`
 }

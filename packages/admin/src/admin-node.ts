@@ -30,7 +30,7 @@ export interface AdminRing
     readonly zoneAwareness?: boolean | undefined
     readonly replicationFactor?: number | undefined
     readonly heartbeatTimeoutMs?: number | undefined
-  }): AdminRingView & Partial<Pick<RingView, 'shard'>>
+  }): AdminRingView & Partial<Pick<RingView, 'shard' | 'without'>>
 }
 
 export interface AdminPartitionRing {

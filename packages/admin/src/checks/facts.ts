@@ -9,7 +9,9 @@ export type MemberFacts = Pick<Member, 'name' | 'address' | 'status' | 'incarnat
 export interface RingFacts {
   readonly key: string
   /** Quorum is judged only if the view can look replicas up. */
-  readonly view: AdminRingView & Partial<Pick<RingView, 'get' | 'replicationSet'>>
+  readonly view: AdminRingView & Partial<Pick<RingView, 'get' | 'replicationSet' | 'without'>>
+  /** Whether lookups are known to need only one owner for each key. */
+  readonly isOwnerOnly?: boolean | undefined
   /** As the configuration says. `undefined`: the view assumes one. */
   readonly replicationFactor?: number | undefined
   /** As the configuration says. `undefined`: the view assumes it if there are zones. */

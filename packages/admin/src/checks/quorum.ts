@@ -12,7 +12,7 @@ const write = operationMasks['write-no-extend']
 export function quorumOf(ring: RingFacts): Quorum | undefined {
   const { key, view, replicationFactor } = ring
   if (!needsQuorum(key) || usesPartitions(ring) || replicationFactor === 1 || view.tokenCount === 0) return undefined
-  if (!view.get || !view.replicationSet) return undefined
+  if (ring.isOwnerOnly || !view.get || !view.replicationSet) return undefined
   // If any key lacks a quorum, so does the key just before a token of one of its failing replicas. Key 0 covers a ring that is too small.
   const failing = view.instances.filter((instance) => !instance.serves(write))
   const keys = [0, ...failing.flatMap(({ tokens }) => Array.from(tokens, (token) => (token - 1) >>> 0))]

@@ -195,11 +195,26 @@ const overview: Readonly<Record<string, Schema>> = {
       object({
         key: text,
         instances: listOf(
-          object({ id: text, zone: text, state: text, healthy: flag, tokens: count, ownership: share }),
+          object({
+            id: text,
+            zone: text,
+            state: text,
+            healthy: flag,
+            tokens: count,
+            ownership: meaning(share, 'Share that its tokens cover, within its zone if the ring has zones'),
+            effectiveOwnership: meaning(
+              share,
+              'Like `ownership`, when unhealthy and inactive instances are skipped, as lookups do',
+            ),
+          }),
         ),
         arcs: meaning(
           listOf({ type: 'array', items: count, minItems: 2, maxItems: 2 }),
           'The key space in 720 segments, starting at 0: pairs of an index into `instances` and a segment count',
+        ),
+        effectiveArcs: meaning(
+          listOf({ type: 'array', items: count, minItems: 2, maxItems: 2 }),
+          'Like `arcs`, when unhealthy and inactive instances are skipped, as lookups do',
         ),
       }),
     ),

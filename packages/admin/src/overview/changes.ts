@@ -66,7 +66,8 @@ export class Changes {
   /** Adds a change. Returns `undefined` when no field is different. */
   add(kv: AdminKv, { key, codecId, change, origin, deleted }: KvChange, at: number): ChangeJson | undefined {
     const type = kv.type(codecId)
-    const fields = type ? this.#memory.learn(key, type.toJson(change)) : []
+    const changed = type ? this.#memory.learn(key, type.toJson(change)) : []
+    const fields = codecId === 'ringDesc' ? changed.filter(({ path }) => !isVersion(path)) : changed
     if (kv.get(key) === undefined) this.#memory.delete(key)
     if (fields.length === 0 && !deleted) return undefined
     const added: ChangeJson = {
@@ -84,6 +85,9 @@ export class Changes {
     return added
   }
 }
+
+/** The `versions` of a ring's entry hold opaque numbers, such as the mark of its member. */
+const isVersion = (path: string): boolean => /\.versions\.\d+$/.test(path)
 
 const isTimestamp = (path: string): boolean => /(^|\.)(timestamp|timestampMs|published_at)$/.test(path)
 

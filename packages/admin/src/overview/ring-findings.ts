@@ -1,8 +1,9 @@
 /** The ring checks of `hearsay doctor`, applied to this node's own view. */
 import type { AdminNode } from '../admin-node.ts'
+import { isComponentRing } from '../checks/components.ts'
 import type { RingFacts } from '../checks/facts.ts'
 import { type Finding, isFault } from '../checks/findings.ts'
-import { assumedTimeoutMs, partitionRingsOf } from '../checks/node-evidence.ts'
+import { areAllOfHearsay, assumedTimeoutMs, partitionRingsOf } from '../checks/node-evidence.ts'
 import { partitionRingOf } from '../checks/partition-checks.ts'
 import { checkRings } from '../checks/ring-checks.ts'
 
@@ -20,13 +21,17 @@ export function ringFacts(node: AdminNode): readonly RingFacts[] {
   const partitionRings = partitionRingsOf(node, keys)
   return keys.map((key) => {
     const ring = node.ring(key)
-    const { zoneAwareness, heartbeatTimeoutMs } = ring.reading ?? {}
+    const { replicationFactor, zoneAwareness, heartbeatTimeoutMs } = ring.reading ?? {}
     const view = ring.view({
       followsMembership: true,
       zoneAwareness: zoneAwareness ?? ring.view().zones.some((zone) => zone !== ''),
       heartbeatTimeoutMs: heartbeatTimeoutMs ?? assumedTimeoutMs(node, key),
     })
-    return { key, view, zoneAwareness, heartbeatTimeoutMs, partitionRing: partitionRingOf(key, partitionRings, keys) }
+    // `owner` and `request` need one healthy instance. An application that needs a quorum sets the replication factor.
+    const isOwnerOnly =
+      replicationFactor === undefined && !isComponentRing(key) && areAllOfHearsay(node, view.instances)
+    const partitionRing = partitionRingOf(key, partitionRings, keys)
+    return { key, view, zoneAwareness, heartbeatTimeoutMs, isOwnerOnly, partitionRing }
   })
 }
 

@@ -1,5 +1,5 @@
 /** Hash rings for the live page, as they can be drawn. */
-import type { AdminRingView } from '../admin-node.ts'
+import type { InstanceView } from '@hearsay/ring'
 import type { InstanceJson } from '../api/rings.ts'
 import { isIngesterRing } from '../checks/components.ts'
 import type { RingFacts } from '../checks/facts.ts'
@@ -12,8 +12,10 @@ const MAX_SHOWN_RINGS = 16
 /** An instance in the ring diagram. */
 export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state' | 'healthy'> {
   readonly tokens: number
-  /** Share of the ring, or of the instance's zone if the ring has zones, from 0 to 1. */
+  /** The share that its tokens cover: of the ring, or of the instance's zone if the ring has zones, from 0 to 1. */
   readonly ownership: number
+  /** Like `ownership`, for the keys that lookups give it. They skip instances that are unhealthy or not ACTIVE. */
+  readonly effectiveOwnership: number
 }
 
 /** Data for the diagram of one ring. */
@@ -23,6 +25,8 @@ export interface RingPictureJson {
   readonly instances: readonly RingShareJson[]
   /** Owners of the 720 segments of the key space, starting at 0: pairs of an index into `instances` and a count of consecutive segments. */
   readonly arcs: readonly (readonly [instance: number, pieces: number])[]
+  /** Like `arcs`, for the owners that lookups find. Empty if no instance is healthy and ACTIVE. */
+  readonly effectiveArcs: RingPictureJson['arcs']
 }
 
 /** Pictures in order of their keys. If there are too many rings, those in `sickKeys` and those of ingesters are kept. */
@@ -38,11 +42,16 @@ export function ringPictures(
     .map(({ key, view }) => ringPicture(key, view))
 }
 
-function ringPicture(key: string, view: AdminRingView): RingPictureJson {
+const takesKeys = ({ isHeartbeatHealthy, state }: InstanceView): boolean => isHeartbeatHealthy && state === 'ACTIVE'
+
+function ringPicture(key: string, view: RingFacts['view']): RingPictureJson {
   const shares = view.ownership()
+  const skipped = new Set(view.instances.filter((instance) => !takesKeys(instance)).map(({ id }) => id))
+  const effectiveShares = view.without?.(skipped).ownership() ?? shares
   // Tokens of several zones may lie side by side, so that one zone has nearly all of the whole ring.
   const of = view.zones.some((zone) => zone !== '') ? 'zone' : 'ring'
   const instances = [...view.instances].sort((a, b) => compare(a.zone, b.zone) || compare(a.id, b.id))
+  const tokenArcs = arcs(instances.map(({ tokens }) => tokens))
   return {
     key,
     instances: instances.map(({ id, zone, state, isHeartbeatHealthy, tokens }) => ({
@@ -52,8 +61,13 @@ function ringPicture(key: string, view: AdminRingView): RingPictureJson {
       healthy: isHeartbeatHealthy,
       tokens: tokens.length,
       ownership: Number((shares.get(id)?.[of] ?? 0).toFixed(5)),
+      effectiveOwnership: skipped.has(id) ? 0 : Number((effectiveShares.get(id)?.[of] ?? 0).toFixed(5)),
     })),
-    arcs: arcs(instances.map(({ tokens }) => tokens)),
+    arcs: tokenArcs,
+    effectiveArcs:
+      skipped.size === 0
+        ? tokenArcs
+        : arcs(instances.map(({ id, tokens }) => (skipped.has(id) ? new Uint32Array(0) : tokens))),
   }
 }
 

@@ -1,0 +1,63 @@
+// Goal: the overview shows rings as their lookups work. Method: a real node, whose `ring.owner` is the judge.
+import { register } from '@hearsay/kv'
+import { createNode, memoryNetwork, type RingOptions, ringDesc } from '@hearsay/node'
+import { expect, it, onTestFinished } from 'vitest'
+import { Changes } from '../src/overview/changes.ts'
+import { ringFacts, ringFindings } from '../src/overview/ring-findings.ts'
+import { PIECES, ringPictures } from '../src/overview/ring-picture.ts'
+
+/** The `versions` of an entry whose member is unknown. */
+const mark = { 1751474546: 7 }
+
+/** A node that has joined a ring with two instances that stopped an hour ago. */
+async function survivor(key: string, options: RingOptions = {}, versions: object = mark) {
+  const node = await createNode({ name: 'a', transport: memoryNetwork(), logger: false })
+  onTestFinished(() => node.close())
+  const ring = node.ring(key, { autoForgetAfterMs: Number.POSITIVE_INFINITY, ...options })
+  const timestamp = Math.floor(Date.now() / 1000) - 3600
+  const entry = (at: number) => ({
+    addr: `10.9.0.${at}:1`,
+    state: 'ACTIVE',
+    tokens: [at * 2 ** 30],
+    timestamp,
+    versions,
+  })
+  await node.kv.mergeIn(key, ringDesc, ringDesc.fromJson({ ingesters: { b: entry(1), c: entry(2) } }))
+  await ring.join({ tokens: 1 })
+  return { node, ring }
+}
+
+it('gives a survivor every key, and keeps the share of each token', async () => {
+  const { node, ring } = await survivor('workers')
+  expect([0, 1, 2, 3].every((quarter) => ring.owns(quarter * 2 ** 30))).toBe(true)
+  const { instances, effectiveArcs } = ringPictures(ringFacts(node), [])[0]!
+  expect(instances.map(({ effectiveOwnership }) => effectiveOwnership)).toEqual([1, 0, 0])
+  expect(effectiveArcs).toEqual([[0, PIECES]])
+  expect(instances[0]!.ownership).toBeLessThanOrEqual(0.75)
+})
+
+it.each([
+  ['an application that looks up owners', 'workers', {}, mark, false],
+  ['an application that sets a replication factor', 'workers', { replicationFactor: 3 }, mark, true],
+  ['another program', 'workers', {}, {}, true],
+  ['ingesters', 'collectors/ring', {}, mark, true],
+])('judges quorum as needed by %s', async (_, key, options, versions, isLost) => {
+  const { node } = await survivor(key, options, versions)
+  const codes = ringFindings(node, ringFacts(node)).map(({ code }) => code)
+  expect(codes).toEqual([...(isLost ? ['QUORUM_LOST'] : []), 'INSTANCES_UNHEALTHY'])
+})
+
+it("hides the versions of a ring's entries in recent changes, but not a field of the application", async () => {
+  const node = await createNode({ name: 'a', transport: memoryNetwork(), logger: false })
+  onTestFinished(() => node.close())
+  node.kv.declare(register)
+  const changes = new Changes()
+  node.kv.on('change', (change) => void changes.add(node.kv, change, 0))
+  await node.ring('workers').join({ tokens: 1 })
+  await node.kv.update('app', register, (value) => value.set({ versions: { 1: 'x' } }))
+  const paths = () => changes.latest.flatMap(({ key, fields }) => fields.map(({ path }) => `${key} ${path}`))
+  await expect
+    .poll(() => paths().filter((path) => path.includes('versions')), { timeout: 20_000 })
+    .toEqual([expect.stringMatching(/^app /)])
+  expect(paths()).toContain('workers ingesters.a.state')
+})
