@@ -44,7 +44,7 @@ export function segments({ instances }: RingPictureJson, members: ReadonlyMap<st
     return {
       id,
       zone,
-      ownership: effectiveOwnership,
+      ownership: effectiveOwnership ?? ownership,
       covered: ownership,
       colour,
       condition: isDead ? 'dead' : healthy ? state.toLowerCase() : 'unhealthy',

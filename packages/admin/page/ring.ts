@@ -33,11 +33,12 @@ export function ringView(state: State): () => void {
     offer(choice, rings, ring)
     if (!ring) return
     const all = segments(ring, state.rows.members)
-    const looks = JSON.stringify([ring.key, ring.effectiveArcs, all])
+    const arcs = ring.effectiveArcs ?? ring.arcs
+    const looks = JSON.stringify([ring.key, arcs, all])
     if (looks === drawn) return
     drawn = looks
     largest = Math.max(1e-9, ...all.map(({ ownership }) => ownership))
-    drawing.replaceChildren(...ringDrawing(all, ring.effectiveArcs))
+    drawing.replaceChildren(...ringDrawing(all, arcs))
     summarize(ring.key, all)
     show(all)
   }

@@ -14,8 +14,8 @@ export interface RingShareJson extends Pick<InstanceJson, 'id' | 'zone' | 'state
   readonly tokens: number
   /** The share that its tokens cover: of the ring, or of the instance's zone if the ring has zones, from 0 to 1. */
   readonly ownership: number
-  /** Like `ownership`, for the keys that lookups give it. They skip instances that are unhealthy or not ACTIVE. */
-  readonly effectiveOwnership: number
+  /** Like `ownership`, for the keys that lookups give it. They skip instances that are unhealthy or not ACTIVE. Absent in earlier releases. */
+  readonly effectiveOwnership?: number
 }
 
 /** Data for the diagram of one ring. */
@@ -25,8 +25,8 @@ export interface RingPictureJson {
   readonly instances: readonly RingShareJson[]
   /** Owners of the 720 segments of the key space, starting at 0: pairs of an index into `instances` and a count of consecutive segments. */
   readonly arcs: readonly (readonly [instance: number, pieces: number])[]
-  /** Like `arcs`, for the owners that lookups find. Empty if no instance is healthy and ACTIVE. */
-  readonly effectiveArcs: RingPictureJson['arcs']
+  /** Like `arcs`, for the owners that lookups find. Empty if no instance is healthy and ACTIVE. Absent in earlier releases. */
+  readonly effectiveArcs?: RingPictureJson['arcs']
 }
 
 /** Pictures in order of their keys. If there are too many rings, those in `sickKeys` and those of ingesters are kept. */
