@@ -1,5 +1,6 @@
 /** `Memberlist`, the membership of one process: runs the machine, and connects it with the network and the application. */
 import { droppable } from '@hearsay/runtime'
+import { memberChecks } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
 import { type Encryption, type Keyring, MAX_STREAM_USER_BYTES, mappedIp, parseAddress } from '@hearsay/wire'
 import { bytes, Calls, demandDelegate, memberName, payloadWithin, type SpreadResult, seedList } from './calls.ts'
@@ -94,6 +95,7 @@ export class Memberlist {
       timeoutMs: tuning.streamTimeoutMs,
       answer: (ask, accept) => this.#input({ kind: 'merge-answer', ask, accept }),
     })
+    memberChecks().set(this, (names) => this.#input({ kind: 'check-members', names }))
     this.#resolver = new SharedLookups(system.resolver)
     this.#seeds = new SeedMemory(settings, counters, {
       isLive: (address) => this.#rangeJoiner?.isLive(address) ?? this.#isLive(address),

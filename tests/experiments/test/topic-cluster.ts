@@ -38,6 +38,10 @@ export class Cluster {
     return this.finish(this.spawn(name, seed))
   }
 
+  hostOf({ node }: Member): Host {
+    return this.#hosts.get(node.name)!
+  }
+
   finish<T>(promise: Promise<T>, limitMs?: number): Promise<T> {
     return finish(this.world, 'a call', promise, limitMs)
   }

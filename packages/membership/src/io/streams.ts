@@ -1,7 +1,7 @@
 /**
  * The streams of a member: one request, at most one reply, then closed. Our streams have positive numbers, those of peers negative ones.
  */
-import { messageOf } from '@hearsay/runtime/internal'
+import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import {
   type Drop,
@@ -67,7 +67,8 @@ export class Streams {
     if (effect.message.type === 'push-pull') this.#counters.pushPullsInitiated++
     this.#settings.transport.dial(effect.to, { timeoutMs: effect.timeoutMs, signal: abort.signal }).then(
       (stream) => this.#converse(effect, stream, abort.signal),
-      (error: unknown) => this.#fail(effect, false, messageOf(error)),
+      (error: unknown) =>
+        this.#fail(effect, false, messageOf(error), { isRefused: textProperty(error, 'code') === 'DIAL_REFUSED' }),
     )
   }
 
@@ -314,7 +315,7 @@ export class Streams {
       return finish(() => {
         stream.destroy()
         const reason = `the message is too large: ${request.length} bytes after encryption, which no member accepts`
-        this.#fail(effect, true, reason, true)
+        this.#fail(effect, true, reason, { isTooLarge: true })
       })
     if (header.length > 0) stream.write(header)
     stream.write(request)
@@ -333,10 +334,15 @@ export class Streams {
     this.#network.input(input)
   }
 
-  #fail(effect: EffectOf<'open-stream'>, contacted: boolean, reason: string, isTooLarge = false): void {
+  #fail(
+    effect: EffectOf<'open-stream'>,
+    contacted: boolean,
+    reason: string,
+    { isTooLarge = false, isRefused = false } = {},
+  ): void {
     if (!this.#outgoing.delete(effect.exchange) || this.#stopped) return
     if (effect.message.type === 'push-pull') this.#counters.pushPullsFailed++
-    this.#network.input({ kind: 'stream-failed', exchange: effect.exchange, contacted, reason, isTooLarge })
+    this.#network.input({ kind: 'stream-failed', exchange: effect.exchange, contacted, reason, isTooLarge, isRefused })
   }
 }
 

@@ -20,6 +20,7 @@ export const deadlineOrder = {
   'missing-seed': 15,
   'clusters-meet': 16,
   'leave-notice': 17,
+  'probe-sweep': 18,
 } as const
 
 /** What a deadline is for. */
@@ -39,6 +40,7 @@ export const isVerdict = (reason: DeadlineReason): boolean =>
   reason === 'probe-deadline' ||
   reason === 'suspicion' ||
   reason === 'probe-direct' ||
+  reason === 'probe-sweep' ||
   reason === 'address-change' ||
   reason === 'previous-address'
 

@@ -37,6 +37,8 @@ export type Input =
       readonly contacted: boolean
       readonly reason: string
       readonly isTooLarge?: boolean
+      /** Nothing listens at the address, or a firewall rejects the connection. */
+      readonly isRefused?: boolean
     }
   /** A message on a stream without a reply was handed to the operating system. */
   | { readonly kind: 'stream-done'; readonly exchange: ExchangeId }
@@ -46,6 +48,8 @@ export type Input =
   | { readonly kind: 'lag'; readonly lagMs: number }
   /** Packets have arrived that cannot be read before the deadlines that are due. A refutation may be among them. */
   | { readonly kind: 'backlog' }
+  /** Members that the application no longer hears from. They are probed at once. */
+  | { readonly kind: 'check-members'; readonly names: readonly string[] }
   /** The application's answer to a `merge-ask`. */
   | { readonly kind: 'merge-answer'; readonly ask: number; readonly accept: boolean }
   | Command

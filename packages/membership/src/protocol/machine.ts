@@ -18,6 +18,7 @@ import { indices, isLivePeer, type Member, NO_PEER, nameAt, type PeerTable } fro
 import { MissingSeeds } from './missing-seeds.ts'
 import { AddressChanges, PreviousAddress } from './name-conflict.ts'
 import { answerPing, FailureDetector, Relays, replyAddress } from './probe.ts'
+import { ProbeSweeps } from './probe-sweep.ts'
 import { PushPulls, WAVE_MEMBERS } from './push-pull.ts'
 import { Reaper } from './reaping.ts'
 import { StatusChanges } from './status-changes.ts'
@@ -38,6 +39,7 @@ export class Machine {
   readonly #localMember: LocalMember
   readonly #suspectSeqNo: number
   readonly #relays: Relays
+  readonly #sweeps: ProbeSweeps
   readonly #pushPulls: PushPulls
   readonly #inquiries: Inquiries
   readonly #rejoins: Rejoins
@@ -71,7 +73,8 @@ export class Machine {
       probeSoon: (peer, now) => this.#detector.probeSoon(peer, now),
       mayJoin: hooks?.alive,
     })
-    this.#detector = new FailureDetector(context, this.#changes, this.#localMember)
+    this.#sweeps = new ProbeSweeps(context, this.#changes, this.#localMember)
+    this.#detector = new FailureDetector(context, this.#changes, this.#localMember, this.#sweeps)
     this.#suspectSeqNo = context.nextSeqNo()
     this.#relays = new Relays(context)
     this.#gossip = new Gossip(context)
@@ -189,7 +192,8 @@ export class Machine {
         return this.#streamReply(input.exchange, input.message, now)
       case 'stream-failed':
         if (
-          !this.#detector.streamAnswered(input.exchange, undefined) &&
+          !this.#detector.streamAnswered(input.exchange, undefined, input.isRefused) &&
+          !this.#sweeps.streamEnded(input.exchange, undefined, input.isRefused) &&
           !this.#inquiries.ended(input.exchange, undefined, now) &&
           !this.#pushPulls.failed(input.exchange, input.reason, now)
         )
@@ -200,7 +204,10 @@ export class Machine {
       case 'deadline':
         return this.#deadline(now)
       case 'lag':
+        this.#sweeps.lagged(input.lagMs)
         return this.#detector.lagged(input.lagMs)
+      case 'check-members':
+        return this.#sweeps.check(input.names, now)
       case 'backlog':
         return this.#context.suspicions.postponeDue(now, this.#context.tuning.probe.timeoutMs)
       case 'merge-answer':
@@ -257,6 +264,7 @@ export class Machine {
       this.#pushPulls,
       this.#reaper,
       this.#relays,
+      this.#sweeps,
       this.#addressChanges,
       this.#previousAddress,
       this.#inquiries,
@@ -284,6 +292,8 @@ export class Machine {
         return this.#detector.settle()
       case 'probe-direct':
         return this.#detector.goIndirect(now)
+      case 'probe-sweep':
+        return this.#sweeps.expire(now)
       case 'address-change':
         return this.#changes.changeAddress(now)
       case 'previous-address':
@@ -353,6 +363,7 @@ export class Machine {
         if (
           !this.#detector.acked(message.seqNo, message.payload, now) &&
           !this.#relays.acked(message.seqNo) &&
+          !this.#sweeps.acked(message.seqNo) &&
           !this.#changes.keepAddress(message.seqNo) &&
           !this.#previousAddress.acked(message.seqNo) &&
           message.seqNo !== this.#suspectSeqNo &&
@@ -361,7 +372,8 @@ export class Machine {
           out.ignored('ack-unknown', from)
         return
       case 'nack':
-        if (!this.#detector.nacked(message.seqNo, from)) out.ignored('nack-unknown', from)
+        if (!this.#detector.nacked(message.seqNo, from) && !this.#sweeps.nacked(message.seqNo))
+          out.ignored('nack-unknown', from)
         return
       case 'alive':
         if (!this.#mayAnnounce(from)) return out.ignored('source-not-allowed', from)
@@ -409,7 +421,8 @@ export class Machine {
   }
 
   #streamReply(exchange: number, message: StreamMessage, now: number): void {
-    if (this.#detector.streamAnswered(exchange, message.type === 'ack' ? message.seqNo : undefined)) return
+    const seqNo = message.type === 'ack' ? message.seqNo : undefined
+    if (this.#detector.streamAnswered(exchange, seqNo) || this.#sweeps.streamEnded(exchange, seqNo)) return
     if (this.#inquiries.ended(exchange, message, now)) return
     if (!this.#pushPulls.replied(exchange, message, now)) this.#commands.streamEnded(exchange)
     this.#commands.settleIfAlone()

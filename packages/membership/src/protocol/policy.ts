@@ -54,7 +54,7 @@ export interface Policy {
   readonly ownNewsFirst: boolean
   /**
    * Probes a suspect once more before declaring it dead. Also piggybacks a refutation or this member's leave message on
-   * acks.
+   * acks, and probes many members at once after signs of a mass failure.
    */
   readonly hearings: boolean
   /**

@@ -10,7 +10,9 @@ import type { LocalMember } from './local-member.ts'
 import { snapshot } from './member-table.ts'
 import { type FailedProbe, hostOf, isAlivePeer, isLive, NO_PEER, type PeerIndex } from './members.ts'
 import { ProbeTargets } from './probe-schedule.ts'
+import { ENOUGH_WITNESSES, type ProbeSweeps } from './probe-sweep.ts'
 import { portOf, type StatusChanges } from './status-changes.ts'
+import { lacksConfirmers } from './suspicion.ts'
 import { MAX_RELAYS } from './tuning.ts'
 
 /** A relay's nack takes at most two probe timeouts, and this share of one on the way. */
@@ -41,6 +43,7 @@ interface Probe extends ExpectedNacks {
   /** The stream on which the target was pinged, and whether it answered there. */
   exchange: number | undefined
   streamContact: boolean
+  isRefused: boolean
 }
 
 /** A failed probe whose last nacks may still arrive. */
@@ -53,6 +56,7 @@ export class FailureDetector {
   readonly #context: Context
   readonly #changes: StatusChanges
   readonly #localMember: LocalMember
+  readonly #sweeps: ProbeSweeps
   readonly #targets: ProbeTargets
   readonly #settlements: Settlement[] = []
   #probe: Probe | undefined
@@ -60,10 +64,11 @@ export class FailureDetector {
   #tickMissed = false
   #lagMs = 0
 
-  constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
+  constructor(context: Context, changes: StatusChanges, localMember: LocalMember, sweeps: ProbeSweeps) {
     this.#context = context
     this.#changes = changes
     this.#localMember = localMember
+    this.#sweeps = sweeps
     this.#targets = new ProbeTargets(context)
   }
 
@@ -152,9 +157,10 @@ export class FailureDetector {
   }
 
   /** The ping over a stream was answered, or failed. True if the stream belongs to the current probe. */
-  streamAnswered(exchange: number, seqNo: number | undefined): boolean {
+  streamAnswered(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
     if (this.#probe?.exchange !== exchange) return false
     if (seqNo === this.#probe.seqNo) this.#probe.streamContact = true
+    this.#probe.isRefused = isRefused
     return true
   }
 
@@ -172,6 +178,7 @@ export class FailureDetector {
       reachability.missed(now)
       return this.#finish(-1, now)
     }
+    if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)
     // An answer may have been missed while this process was busy. So the target is not suspected, but the score rises.
     if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
       // A claim asks for an early probe only once. Without another, a dead member would get the longest suspicion.
@@ -234,6 +241,7 @@ export class FailureDetector {
       nackedBy: new Set(),
       exchange: undefined,
       streamContact: false,
+      isRefused: false,
     }
     this.#plan()
     const ping = this.#context.ping(name, seqNo)
@@ -242,6 +250,15 @@ export class FailureDetector {
       out.sendWithBroadcasts(to, ping, 'probe', this.#localMember.introduction())
     // Lifeguard's buddy system: a suspect learns of the suspicion with the ping.
     else out.send(to, [ping, { type: 'suspect', incarnation, node: name, from: self.name }], 'probe')
+  }
+
+  /** The target's process has ended, and relays are silent or scarce. The smallest clusters wait for no confirmations anyway. */
+  #suggestsMassCrash(probe: Probe): boolean {
+    return (
+      probe.isRefused &&
+      probe.nackedBy.size < Math.max(probe.expectedNacks, ENOUGH_WITNESSES) &&
+      !lacksConfirmers(this.#context, this.#targetOf(probe))
+    )
   }
 
   #askRelays(probe: Probe, target: PeerIndex): void {

@@ -445,7 +445,8 @@ export class Roster {
 }
 
 /**
- * Membership suspects a silent process within this time. If a heartbeat looks older and its member is not suspect, a clock is wrong. Until
+ * Membership suspects a silent process within this time, after a mass failure with the help of `LateHeartbeats`.
+ * If a heartbeat looks older and its member is not suspect, a clock is wrong. Until
  * then a short heartbeat timeout decides, since it may be the first to notice a crash.
  */
 const SUSPECTED_WITHIN_MS = 30_000

@@ -101,6 +101,12 @@ export class DeadMembers {
     return this.#byMark.get(mark)?.status === 'alive'
   }
 
+  /** The name of the member with this mark, if it is alive and not suspect. */
+  nameIfAlive(mark: number): string | undefined {
+    const known = this.#byMark.get(mark)
+    return known?.status === 'alive' ? known.name : undefined
+  }
+
   /** Whether a hearsay member, alive or dead, has this address and is named after this id. No Go program can serve at such an address. */
   isHearsayMember(id: string, address: string): boolean {
     return this.#onHostOf(address).some((member) => member.address === address && isOursNamed(id, member))

@@ -9,6 +9,7 @@ import {
   isClockIncarnation,
   isPartOfNode,
   loggerWith,
+  memberChecks,
   mustWithoutValue,
   required,
 } from '@hearsay/runtime/internal'
@@ -19,6 +20,7 @@ import type { DeathWatch } from '../ring-changes.ts'
 import { type RingLogger, type RingStore, ringLoggerOf } from '../ring-options.ts'
 import { nodeSystem, type RingSystem } from '../system.ts'
 import { DeadMembers, type MemberEvent } from './dead-members.ts'
+import { LateHeartbeats } from './late-heartbeats.ts'
 import { markOfMember } from './marks.ts'
 import { OwnInstances } from './own-instances.ts'
 import { RingMerges } from './ring-merges.ts'
@@ -103,6 +105,8 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     const self = writesMarks ? memberlist.member(memberlist.name) : undefined
     return self && markOfMember(self)
   })
+  const probe = memberChecks().get(memberlist)
+  const late = probe && new LateHeartbeats(dead, probe, system)
   const merges = new RingMerges({
     name: memberlist.name,
     runsHearsay: isClockIncarnation,
@@ -120,10 +124,12 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     shouldCheckStore = false
     merges.memberChanged(event)
     dead.memberChanged(event)
+    late?.memberChanged(event)
     if (event.member.name === memberlist.name) own.resume()
   }
   const onChange = (change: StoreChange): void => {
     merges.storeChanged(change)
+    late?.storeChanged(change.key, change.deleted ? undefined : change.value)
     if (writesMarks && change.value instanceof RingDesc) own.checkSoon(change.key)
   }
   // An instance whose member is unknown counts as dead, so a watch that starts late must catch up.
@@ -151,7 +157,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
       watched.delete(memberlist)
       memberlist.off('member', onMember)
       store.off('change', onChange)
-      for (const part of [dead, own, merges]) part.close()
+      for (const part of [dead, own, merges, late]) part?.close()
     },
   }
 }

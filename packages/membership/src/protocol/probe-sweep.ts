@@ -1,0 +1,202 @@
+/**
+ * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one member at a time, ever
+ * more slowly because its relays are silent, and nobody is left to confirm its suspicions.
+ */
+import type { Context } from './context.ts'
+import { deadlineOrder, NEVER } from './deadlines.ts'
+import { pickPeers } from './gossip.ts'
+import type { LocalMember } from './local-member.ts'
+import { isAlivePeer, isLivePeer, NO_PEER, type PeerIndex } from './members.ts'
+import type { StatusChanges } from './status-changes.ts'
+
+/** Members that are probed at once after signs of a mass failure. Among more, they are chosen at random. */
+export const MAX_SWEEP_TARGETS = 128
+/** With so many other members that answer, a single crash is left to the regular detector. */
+export const ENOUGH_WITNESSES = 2
+
+interface Target {
+  readonly name: string
+  readonly endpoint: string
+  /** When the sweep began, so that an accusation cannot hit a process that has started since. */
+  readonly incarnation: number
+  readonly seqNo: number
+  readonly relays: string[]
+  nackCount: number
+  exchange: number | undefined
+  outcome: 'silent' | 'refused' | 'answered'
+}
+
+interface Sweep {
+  readonly targets: readonly Target[]
+  readonly startedAtMs: number
+  /** Whether silence is enough for a suspicion. It is only if the caller has other evidence against each target. */
+  readonly suspectsSilent: boolean
+  phase: 'direct' | 'stream' | 'indirect'
+  hasLagged: boolean
+}
+
+/**
+ * One sweep at a time. It pings each target directly, then over a stream, then through members that have answered. So a member behind a
+ * firewall that rejects one link is reached through a survivor. A sweep never changes the local health score.
+ */
+export class ProbeSweeps {
+  readonly #context: Context
+  readonly #changes: StatusChanges
+  readonly #localMember: LocalMember
+  #sweep: Sweep | undefined
+
+  constructor(context: Context, changes: StatusChanges, localMember: LocalMember) {
+    this.#context = context
+    this.#changes = changes
+    this.#localMember = localMember
+  }
+
+  /** Looks for members whose process has ended. Their suspicions need no confirmations. */
+  findCrashed(now: number): void {
+    this.#begin(() => true, false, now)
+  }
+
+  /** Probes members that the application no longer hears from, and suspects those that do not answer. */
+  check(names: readonly string[], now: number): void {
+    const { table } = this.#context
+    const wanted = new Set(names)
+    this.#begin((peer) => wanted.has(table.name(peer)), true, now)
+  }
+
+  /** True if the ack belongs to the sweep. */
+  acked(seqNo: number): boolean {
+    const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo)
+    if (target) target.outcome = 'answered'
+    return target !== undefined
+  }
+
+  /** True if the nack belongs to the sweep. */
+  nacked(seqNo: number): boolean {
+    const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo && each.nackCount < each.relays.length)
+    if (target) target.nackCount++
+    return target !== undefined
+  }
+
+  /** A stream brought an ack with `seqNo`, or failed. True if it belongs to the sweep. */
+  streamEnded(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
+    const target = this.#sweep?.targets.find((each) => each.exchange === exchange)
+    if (!target) return false
+    if (seqNo === target.seqNo) target.outcome = 'answered'
+    else if (isRefused && target.outcome === 'silent') target.outcome = 'refused'
+    return true
+  }
+
+  /** This process was busy for so long, and may have missed answers. */
+  lagged(lagMs: number): void {
+    if (this.#sweep && lagMs > this.#context.tuning.probe.timeoutMs / 2) this.#sweep.hasLagged = true
+  }
+
+  /** The time of the current phase is over. */
+  expire(now: number): void {
+    const sweep = this.#sweep
+    if (!sweep) return
+    const { timeoutMs, intervalMs } = this.#context.tuning.probe
+    const missing = sweep.targets.filter((target) => target.outcome !== 'answered' && this.#peerOf(target) !== NO_PEER)
+    if (missing.length === 0 || sweep.phase === 'indirect') {
+      this.stop()
+      if (!sweep.hasLagged && !this.#localMember.hasLeft) this.#judge(sweep, missing, now)
+    } else if (sweep.phase === 'direct') {
+      sweep.phase = 'stream'
+      this.#continueAt(now + intervalMs - timeoutMs)
+      for (const target of missing) this.#pingAgain(target, 2 * intervalMs - timeoutMs)
+    } else {
+      sweep.phase = 'indirect'
+      this.#continueAt(now + intervalMs)
+      this.#askRelays(sweep, missing)
+    }
+  }
+
+  stop(): void {
+    this.#sweep = undefined
+    this.#continueAt(NEVER)
+  }
+
+  #begin(isWanted: (peer: PeerIndex) => boolean, suspectsSilent: boolean, now: number): void {
+    const { table, tuning, policy, random } = this.#context
+    if (this.#sweep || !policy.hearings || tuning.probe.intervalMs <= 0 || this.#localMember.hasLeft) return
+    const peers = pickPeers(table, MAX_SWEEP_TARGETS, (peer) => isLivePeer(table, peer) && isWanted(peer), random)
+    const targets = peers.map(
+      (peer): Target => ({
+        name: table.name(peer),
+        endpoint: table.endpoint(peer),
+        incarnation: table.incarnation(peer),
+        seqNo: this.#context.nextSeqNo(),
+        relays: [],
+        nackCount: 0,
+        exchange: undefined,
+        outcome: 'silent',
+      }),
+    )
+    this.#sweep = { targets, startedAtMs: now, suspectsSilent, phase: 'direct', hasLagged: false }
+    this.#continueAt(now + tuning.probe.timeoutMs)
+    for (const target of targets) this.#ping(target)
+  }
+
+  /** Without gossip, whose few transmissions would be spent on the dead. */
+  #ping({ name, endpoint, seqNo }: Target): void {
+    this.#context.out.send(endpoint, [this.#context.ping(name, seqNo)], 'probe')
+  }
+
+  #pingAgain(target: Target, timeoutMs: number): void {
+    const { table, tuning, out } = this.#context
+    this.#ping(target)
+    if (!tuning.probe.streamFallback || (table.versions(this.#peerOf(target))?.protocolMax ?? 0) < 3) return
+    const exchange = this.#context.nextExchange()
+    target.exchange = exchange
+    const message = this.#context.ping(target.name, target.seqNo)
+    out.push({ kind: 'open-stream', exchange, to: target.endpoint, message, expectReply: true, timeoutMs })
+  }
+
+  #askRelays({ targets }: Sweep, missing: readonly Target[]): void {
+    const { table, tuning, out, random } = this.#context
+    const { indirectChecks } = tuning.probe
+    const relays = targets
+      .filter(({ outcome }) => outcome === 'answered')
+      .map((target) => this.#peerOf(target))
+      .filter((peer) => peer !== NO_PEER)
+    const probed = new Set(targets.map(({ name }) => name))
+    const isOther = (peer: PeerIndex): boolean => isAlivePeer(table, peer) && !probed.has(table.name(peer))
+    if (relays.length < indirectChecks)
+      relays.push(...pickPeers(table, indirectChecks - relays.length, isOther, random))
+    let turn = 0
+    for (const target of missing) {
+      const peer = this.#peerOf(target)
+      const ping = this.#context.ping(target.name, target.seqNo)
+      const where = { target: table.address(peer).slice(), port: table.port(peer) }
+      for (let count = Math.min(indirectChecks, relays.length); count > 0; count--) {
+        const relay = relays[turn++ % relays.length]!
+        const nack = (table.versions(relay)?.protocolMax ?? 0) >= 4
+        target.relays.push(table.name(relay))
+        out.send(table.endpoint(relay), [{ ...ping, ...where, type: 'indirect-ping', nack }], 'probe')
+      }
+    }
+  }
+
+  #judge({ targets, startedAtMs, suspectsSilent }: Sweep, missing: readonly Target[], now: number): void {
+    const count = (wanted: Target['outcome']): number => targets.filter(({ outcome }) => outcome === wanted).length
+    const isMassCrash = !suspectsSilent && (count('refused') > 1 || count('answered') < ENOUGH_WITNESSES)
+    const from = this.#context.self.name
+    for (const { name: node, incarnation, outcome, relays, nackCount, exchange } of missing) {
+      const isDecisive = isMassCrash && outcome === 'refused'
+      if (!isDecisive && !suspectsSilent) continue
+      const probe = { durationMs: now - startedAtMs, relays, nackCount, triedStream: exchange !== undefined }
+      this.#changes.suspect({ type: 'suspect', incarnation, node, from }, 'probe', now, undefined, isDecisive, probe)
+    }
+  }
+
+  /** {@link NO_PEER} if the target has died, left or moved since the sweep began. */
+  #peerOf({ name, endpoint }: Target): PeerIndex {
+    const { table } = this.#context
+    const peer = table.find(name)
+    return peer !== NO_PEER && isLivePeer(table, peer) && table.endpoint(peer) === endpoint ? peer : NO_PEER
+  }
+
+  #continueAt(at: number): void {
+    this.#context.deadlines.set(deadlineOrder['probe-sweep'], at)
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Has members probed whose heartbeats are late while others are failing. Views blame a late heartbeat on a wrong clock unless its member is
+ * suspect, and after a mass failure the regular probes would take minutes to reach every member.
+ */
+import type { MemberCheck } from '@hearsay/runtime/internal'
+import { RingDesc } from '../instances/ring-desc.ts'
+import type { Disarm, RingSystem } from '../system.ts'
+import type { DeadMembers, MemberEvent } from './dead-members.ts'
+import { markIn } from './marks.ts'
+
+/** Together with the period and the probe, this stays below the 30 s after which views excuse a heartbeat. */
+const LATE_AFTER_MS = 20_000
+const CHECK_PERIOD_MS = 5000
+
+export class LateHeartbeats {
+  readonly #members: Pick<DeadMembers, 'nameIfAlive'>
+  readonly #probe: MemberCheck
+  readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
+  /** By key. */
+  readonly #rings = new Map<string, RingDesc>()
+  readonly #suspects = new Set<string>()
+  #disarm: Disarm | undefined
+
+  constructor(
+    members: Pick<DeadMembers, 'nameIfAlive'>,
+    probe: MemberCheck,
+    system: Pick<RingSystem, 'wallNow' | 'arm'>,
+  ) {
+    this.#members = members
+    this.#probe = probe
+    this.#system = system
+  }
+
+  memberChanged({ type, member }: MemberEvent): void {
+    if (type === 'suspect') this.#suspects.add(member.name)
+    else if (type !== 'update' && type !== 'conflict') this.#suspects.delete(member.name)
+    this.#plan()
+  }
+
+  storeChanged(key: string, value: unknown): void {
+    if (value instanceof RingDesc) this.#rings.set(key, value)
+    else this.#rings.delete(key)
+    this.#plan()
+  }
+
+  close(): void {
+    this.#suspects.clear()
+    this.#disarm?.()
+  }
+
+  #plan(): void {
+    if (this.#suspects.size > 0 && this.#rings.size > 0)
+      this.#disarm ??= this.#system.arm(CHECK_PERIOD_MS, () => this.#check())
+  }
+
+  #check(): void {
+    this.#disarm = undefined
+    this.#plan()
+    const wallNow = this.#system.wallNow()
+    const names = new Set<string>()
+    for (const ring of this.#rings.values())
+      ring.forEach((_, { isTombstone, timestamp, versions }) => {
+        if (isTombstone || Math.abs(wallNow - Number(timestamp) * 1000) <= LATE_AFTER_MS) return
+        const mark = markIn(versions)
+        const name = mark === undefined ? undefined : this.#members.nameIfAlive(mark)
+        if (name !== undefined) names.add(name)
+      })
+    if (names.size > 0) this.#probe([...names])
+  }
+}
