@@ -759,6 +759,18 @@ importers:
         specifier: workspace:*
         version: link:../wire
 
+  packages/sharding:
+    dependencies:
+      '@hearsay/encoding':
+        specifier: workspace:*
+        version: link:../encoding
+      '@hearsay/node':
+        specifier: workspace:*
+        version: link:../../apps/node
+      '@hearsay/runtime':
+        specifier: workspace:*
+        version: link:../runtime
+
   packages/simulator:
     dependencies:
       '@hearsay/membership':
@@ -928,6 +940,9 @@ importers:
       '@hearsay/ring':
         specifier: workspace:^
         version: link:../../packages/ring
+      '@hearsay/sharding':
+        specifier: workspace:*
+        version: link:../../packages/sharding
       '@hearsay/simulator':
         specifier: workspace:^
         version: link:../../packages/simulator

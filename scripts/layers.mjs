@@ -31,6 +31,7 @@ const layers = {
     ring: 'any',
     admin: 'any',
   },
+  'packages/sharding': { encoding: 'any', node: 'type' },
   'packages/socket.io-adapter': { node: 'type' },
   'packages/config': { node: 'any', 'ring-stores': 'type' },
   'packages/cli': {

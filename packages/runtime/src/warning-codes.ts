@@ -425,6 +425,12 @@ export type WarningCode =
    * of the settings should take effect, correct its name or set the variables.
    */
   | 'HEARSAY_SETTINGS_IGNORED'
+  /** A callback of a sharded state threw, or a method timed out. The key's state is kept. Fix: correct it; see `error`. */
+  | 'HEARSAY_SHARDING_CALLBACK_FAILED'
+  /** A key of a sharded state had two copies after a partition or pause, and the older one was discarded. Fix: merge them in `onConflict`. */
+  | 'HEARSAY_SHARDING_CONFLICT'
+  /** The state of a key could be neither handed over nor saved. Fix: see `error`; provide `save`, and give `leave()` enough time. */
+  | 'HEARSAY_SHARDING_STATE_LOST'
   /**
    * The store given to `watchDeaths` is not attached to the memberlist, so each member sees only itself in a ring. Fix: call
    * `memberlist.use(store.delegate())` before `start()`.

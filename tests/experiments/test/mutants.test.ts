@@ -11,6 +11,7 @@ import { markedFiles, mutate } from '../src/mutants/mutant.ts'
 import { mutants } from '../src/mutants/mutants.ts'
 import { joiningMutants, publishingMutants, ringMutants } from '../src/nodes/mutants.ts'
 import { relayMutants } from '../src/relays/mutants.ts'
+import { shardingMutants } from '../src/sharding/mutants.ts'
 import { tickMutants } from '../src/ticks/mutants.ts'
 
 const packages = join(import.meta.dirname, '../../../packages')
@@ -21,6 +22,7 @@ describe.each([
   ['ring', 'ring', ringMutants],
   ['seed joiner', 'discovery', joiningMutants],
   ['messaging', 'messaging', [...messagingMutants, ...deliveryMutants, ...relayMutants]],
+  ['sharded state', 'sharding', shardingMutants],
   ['leases', 'lease', [...leaseMutants, ...tickMutants]],
 ] as const)('the mutants of the %s', (_, name, list) => {
   const files = markedFiles(join(packages, name, 'src'))

@@ -16,13 +16,14 @@ import { leaseMutants } from '../leases/mutants.ts'
 import { messagingMutants } from '../messaging/mutants.ts'
 import { nodeMutants } from '../nodes/mutants.ts'
 import { relayMutants } from '../relays/mutants.ts'
+import { shardingMutants } from '../sharding/mutants.ts'
 import { tickMutants } from '../ticks/mutants.ts'
 import { type Mutant, type MutatedFile, markedFiles, mutate } from './mutant.ts'
 import { mutants } from './mutants.ts'
 import type { SearchRequest, SearchResult } from './search.ts'
 
 const usage = `npm run simulate -- mutants [options]
-  --of WHAT     machine, store, dissemination, messaging, relays, leases, ticks, nodes, delivery or clocks (machine)
+  --of WHAT     machine, store, dissemination, messaging, relays, leases, ticks, nodes, delivery, sharding or clocks (machine)
   --seeds N     runs within which each must be caught (300)
   --from S      the first seed (1)
   --nodes MAX   members at most (8)
@@ -62,6 +63,7 @@ const targets = {
     search: 'nodes/mutant-search.ts',
   },
   delivery: { mutants: deliveryMutants, sources: ['packages/messaging/src'], search: 'delivery/mutant-search.ts' },
+  sharding: { mutants: shardingMutants, sources: ['packages/sharding/src'], search: 'sharding/mutant-search.ts' },
   clocks: { mutants: clockMutants, sources: ['packages/kv/src'], search: 'clocks/mutant-search.ts' },
 } as const satisfies Readonly<Record<string, Target>>
 

@@ -1,0 +1,272 @@
+/**
+ * Sends calls to the holders of their keys. The calls for one key are pipelined to one member. When one is refused, so are those behind it,
+ * and all are sent again in their original order.
+ */
+import { decodeData } from '@hearsay/encoding/plain-data'
+import type { HearsayNode, MessagingError } from '@hearsay/node'
+import { droppable, shown } from '@hearsay/runtime'
+import { inCurrentContext, pause } from '@hearsay/runtime/internal'
+import { type Frame, runningFrame } from './call-chain.ts'
+import { fromHandler, ShardingError, type ShardingErrorCode } from './errors.ts'
+import { DEFAULT_CALL_TIMEOUT_MS, type Settings } from './options.ts'
+import type { Placement } from './placement.ts'
+import { type CallReply, MAX_ARGUMENTS, type Refusal, requestName, SHARD_COUNT, shardOf } from './protocol.ts'
+
+/** The delay before refused calls are sent again doubles from the first to the last. */
+const FIRST_RETRY_MS = 2
+const LAST_RETRY_MS = 100
+/** A call is not sent again in the last part of its time, where a timeout would make its outcome unknown. */
+const RESERVED_SHARE = 0.1
+/** By then the ring no longer lists a member that has said that it is leaving. */
+const AVOID_MS = 5000
+const MAX_ID = 0x7fff_ffff
+
+/** With these, the handler has not run. */
+const notHandled: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER', 'UNREACHABLE', 'NO_HANDLER', 'TOO_MANY_REQUESTS'])
+
+const reasons: Readonly<Record<Refusal['refused'], string>> = {
+  moved: 'the members disagree about its owner',
+  order: 'an earlier call was refused',
+  unclaimed: 'its owner has not got it yet, because another member holds it or does not answer',
+  minority: 'fewer hosts than minMembers are alive',
+}
+
+class Call {
+  readonly method: string
+  readonly args: ArrayLike<unknown>
+  readonly chain: readonly string[] | undefined
+  readonly order: number
+  readonly startMs: number
+  resolve!: (result: unknown) => void
+  reject!: (error: Error) => void
+  readonly promise = new Promise<unknown>((resolve, reject) => {
+    this.resolve = resolve
+    this.reject = reject
+  })
+  /** Sends it in its caller's context. Set once it has had to wait. */
+  send: (() => void) | undefined
+
+  constructor(method: string, args: unknown[], frame: Frame | undefined, order: number, startMs: number) {
+    this.method = method
+    this.args = args.includes(undefined) ? { ...args, length: args.length } : args
+    this.chain = frame?.chain
+    this.order = order
+    this.startMs = startMs
+  }
+}
+
+/** The unfinished calls of one caller for one key. */
+class Lane {
+  readonly key: string
+  readonly shard: number
+  readonly table: Map<string, Lane>
+  target = ''
+  inFlight = 0
+  lastId = 0
+  waiting: Call[] | undefined
+  attempts = 0
+  reason = ''
+
+  constructor(key: string, table: Map<string, Lane>) {
+    this.key = key
+    this.shard = shardOf(key)
+    this.table = table
+  }
+}
+
+export class Caller {
+  readonly #node: HearsayNode
+  readonly #settings: Settings
+  readonly #placement: Placement
+  readonly #requestName: string
+  readonly #lanes = new Map<string, Lane>()
+  /** A method is a caller of its own. Otherwise its call could wait behind one that waits for the method. */
+  readonly #nestedLanes = new WeakMap<Frame, Map<string, Lane>>()
+  /** The member that last served each shard. It goes on doing so after the ring has changed, until the handover. */
+  readonly #holders = new Array<string | undefined>(SHARD_COUNT)
+  /** The calls in flight, by member. */
+  readonly #inFlight = new Map<string, number>()
+  /** Until when each member that is leaving is not called. */
+  readonly #leavingUntilMs = new Map<string, number>()
+  #lastId: number
+  #lastOrder = 0
+  isClosed = false
+
+  constructor(node: HearsayNode, settings: Settings, placement: Placement) {
+    this.#node = node
+    this.#settings = settings
+    this.#placement = placement
+    this.#requestName = requestName(settings.name, 'call')
+    // The holder may remember the ids of an earlier process with this name.
+    this.#lastId = Math.floor(settings.system.random() * MAX_ID)
+  }
+
+  call(key: string, method: string, args: unknown[]): Promise<unknown> {
+    if (args.length > MAX_ARGUMENTS)
+      return Promise.reject(new ShardingError('INVALID_ARGUMENT', `a method takes at most ${MAX_ARGUMENTS} arguments`))
+    const frame = runningFrame()
+    const lane = this.#laneOf(key, frame)
+    const call = new Call(method, args, frame, ++this.#lastOrder, this.#settings.system.now())
+    const { maxQueuedCalls, callTimeoutMs } = this.#settings
+    const target = lane.waiting ? undefined : this.#route(lane.shard)
+    if (target !== undefined && (lane.inFlight === 0 || target === lane.target)) {
+      lane.target = target
+      this.#send(lane, call, callTimeoutMs)
+    } else if ((lane.waiting?.length ?? 0) >= maxQueuedCalls)
+      this.#fail(lane, call, 'KEY_BUSY', `${maxQueuedCalls} calls are waiting for the key (maxQueuedCalls)`)
+    else {
+      const isFirst = lane.waiting === undefined
+      this.#wait(lane, call)
+      if (isFirst) this.#continue(lane)
+    }
+    return call.promise
+  }
+
+  /** Sends no more calls to a member. Resolves when those in flight have been answered. */
+  async avoid(member: string, signal: AbortSignal): Promise<void> {
+    const { system } = this.#settings
+    this.#leavingUntilMs.set(member, system.now() + AVOID_MS)
+    while (this.#inFlight.has(member) && !signal.aborted) await pause(system, FIRST_RETRY_MS, signal)
+  }
+
+  /** The process of a member has ended, and another one may take its name. */
+  forget(member: string): void {
+    this.#leavingUntilMs.delete(member)
+  }
+
+  #isCallable(member: string | undefined): boolean {
+    if (member === undefined || !this.#placement.isCallable(member)) return false
+    const untilMs = this.#leavingUntilMs.size > 0 ? this.#leavingUntilMs.get(member) : undefined
+    return untilMs === undefined || untilMs <= this.#settings.system.now()
+  }
+
+  #laneOf(key: string, frame: Frame | undefined): Lane {
+    const table = frame ? (this.#nestedLanes.get(frame) ?? new Map<string, Lane>()) : this.#lanes
+    if (frame) this.#nestedLanes.set(frame, table)
+    let lane = table.get(key)
+    if (lane === undefined) {
+      lane = new Lane(key, table)
+      table.set(key, lane)
+    }
+    return lane
+  }
+
+  #route(shard: number): string | undefined {
+    const holder = this.#holders[shard]
+    if (this.isClosed) return undefined
+    if (this.#isCallable(holder)) return holder
+    const owner = this.#placement.owner(shard)
+    return this.#isCallable(owner) ? owner : undefined
+  }
+
+  #send(lane: Lane, call: Call, timeoutMs: number): void {
+    const { key, target } = lane
+    const after = lane.inFlight++ === 0 ? 0 : lane.lastId
+    const id = (this.#lastId % MAX_ID) + 1
+    this.#lastId = lane.lastId = id
+    this.#inFlight.set(target, (this.#inFlight.get(target) ?? 0) + 1)
+    const body = [key, call.method, call.args, id, after]
+    if (call.chain) body.push(call.chain)
+    // Requests with the default timeout share a timer.
+    const options = timeoutMs === DEFAULT_CALL_TIMEOUT_MS ? undefined : { timeoutMs }
+    this.#node.request<CallReply>(target, this.#requestName, body, options).then(
+      (reply) => this.#answered(lane, call, reply),
+      (error: MessagingError) => this.#failed(lane, call, error),
+    )
+  }
+
+  #answered(lane: Lane, call: Call, reply: CallReply): void {
+    if (Array.isArray(reply)) {
+      this.#holders[lane.shard] = lane.target
+      call.resolve(reply[0])
+    } else if (reply instanceof Uint8Array) {
+      this.#holders[lane.shard] = lane.target
+      this.#resolveEncoded(lane, call, reply)
+    } else {
+      const { refused, to } = Object(reply) as Refusal
+      if (refused !== 'order') {
+        this.#holders[lane.shard] = to
+        lane.reason = reasons[refused]
+      }
+      this.#wait(lane, call)
+    }
+    this.#ended(lane)
+  }
+
+  #resolveEncoded(lane: Lane, call: Call, bytes: Uint8Array): void {
+    try {
+      call.resolve(decodeData(bytes, (message) => new TypeError(message)))
+    } catch (cause) {
+      this.#fail(lane, call, 'METHOD_FAILED', 'the result cannot be decoded', cause)
+    }
+  }
+
+  #failed(lane: Lane, call: Call, error: MessagingError): void {
+    const { code, message, cause } = error
+    if (notHandled.has(code)) {
+      // mutant: retry-unsent
+      this.#holders[lane.shard] = undefined
+      lane.reason = message
+      this.#wait(lane, call)
+    } else if (code === 'HANDLER_FAILED') {
+      droppable(call.promise)
+      call.reject(fromHandler(Object(cause) as Error, this.#describe(lane, call)))
+    } else if (code === 'INVALID_ARGUMENT') this.#fail(lane, call, code, message, error)
+    else this.#fail(lane, call, 'OUTCOME_UNKNOWN', `the method may have run: ${message}`, error)
+    this.#ended(lane)
+  }
+
+  #ended(lane: Lane): void {
+    const count = this.#inFlight.get(lane.target)! - 1
+    if (count > 0) this.#inFlight.set(lane.target, count)
+    else this.#inFlight.delete(lane.target)
+    lane.inFlight--
+    this.#continue(lane)
+  }
+
+  #wait(lane: Lane, call: Call): void {
+    const { system, callTimeoutMs } = this.#settings
+    call.send ??= inCurrentContext(() => this.#send(lane, call, callTimeoutMs - (system.now() - call.startMs)))
+    lane.waiting ??= []
+    lane.waiting.push(call)
+  }
+
+  /** Once nothing is in flight, sends the waiting calls or ends the lane. */
+  #continue(lane: Lane): void {
+    if (lane.inFlight > 0) return
+    if (lane.waiting === undefined) lane.table.delete(lane.key)
+    else if (lane.attempts++ === 0) this.#resend(lane)
+    else {
+      const delayMs = Math.min(FIRST_RETRY_MS * 2 ** (lane.attempts - 2), LAST_RETRY_MS)
+      this.#settings.system.arm(delayMs, () => this.#resend(lane))
+    }
+  }
+
+  #resend(lane: Lane): void {
+    const { system, callTimeoutMs } = this.#settings
+    const oldestMs = system.now() - callTimeoutMs * (1 - RESERVED_SHARE)
+    const target = this.#route(lane.shard)
+    if (target === undefined)
+      lane.reason = this.#placement.hasOwners ? 'its owner is suspected of having failed' : 'no member hosts this state'
+    const calls: Call[] = []
+    // mutant: resend-in-order
+    for (const call of lane.waiting!.sort((a, b) => a.order - b.order))
+      if (this.isClosed) this.#fail(lane, call, 'CLOSED', 'the node is closed')
+      else if (call.startMs > oldestMs) calls.push(call)
+      else this.#fail(lane, call, 'UNAVAILABLE', `the key was not served within ${callTimeoutMs} ms: ${lane.reason}`)
+    lane.waiting = target === undefined && calls.length > 0 ? calls : undefined
+    if (target === undefined || calls.length === 0) return this.#continue(lane)
+    lane.target = target
+    for (const call of calls) call.send!()
+  }
+
+  /** Only a mistake of the caller is an unhandled rejection, as with requests. */
+  #fail(lane: Lane, call: Call, code: ShardingErrorCode, message: string, cause?: unknown): void {
+    if (code !== 'INVALID_ARGUMENT') droppable(call.promise)
+    call.reject(new ShardingError(code, `${this.#describe(lane, call)}: ${message}`, cause ? { cause } : {}))
+  }
+
+  #describe({ key }: Lane, { method }: Call): string {
+    return `${method} of ${shown(key)} in ${this.#settings.name}`
+  }
+}

@@ -1,0 +1,103 @@
+/**
+ * Starts the shards that nobody holds: at first, and after a crash. The owner asks every live member twice. If none was busy with a shard at
+ * either time or in between, there was an instant at which it had no holder and was not in transit.
+ */
+import type { HearsayNode, MessagingError } from '@hearsay/node'
+import { backoff, pause } from '@hearsay/runtime/internal'
+import type { Settings } from './options.ts'
+import { type Claim, type ClaimReply, isShardList, parseClaim, requestName } from './protocol.ts'
+import type { Shard, Shards } from './shards.ts'
+
+const CLAIM_TIMEOUT_MS = 5000
+const FIRST_RETRY_MS = 10
+const LAST_RETRY_MS = 500
+
+/** The answer of a member that does not use this state. */
+const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0 }
+
+export class Claims {
+  readonly #node: HearsayNode
+  readonly #settings: Settings
+  readonly #shards: Shards
+  readonly #closed: AbortSignal
+  #isRunning = false
+  #nextDelayMs: () => number = () => 0
+
+  constructor(node: HearsayNode, settings: Settings, shards: Shards, closed: AbortSignal) {
+    this.#node = node
+    this.#settings = settings
+    this.#shards = shards
+    this.#closed = closed
+  }
+
+  /** Keeps claiming until this member holds every shard that it owns. */
+  async run(): Promise<void> {
+    const { system } = this.#settings
+    this.#nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
+    if (this.#isRunning) return
+    this.#isRunning = true
+    for (let missing = this.#missing(); missing.length > 0 && !this.#closed.aborted; missing = this.#missing()) {
+      for (const shard of missing) shard.isClaiming = true // mutant: mark-claiming
+      await this.#claim(missing)
+      for (const shard of missing) shard.isClaiming = false
+      if (this.#missing().length > 0) await pause(system, this.#nextDelayMs(), this.#closed, false)
+    }
+    this.#isRunning = false
+  }
+
+  answer(body: unknown, from: string): ClaimReply {
+    const { shards, members, since = Number.POSITIVE_INFINITY } = parseClaim(body)
+    const { all, version, placement } = this.#shards
+    const asked = new Set(members)
+    // Otherwise the claimant overlooks a possible holder, or a later claimant could overlook it.
+    const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
+    const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
+    const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
+    return { busy, bootId: this.#node.bootId, version }
+  }
+
+  #missing(): Shard[] {
+    const { all, placement } = this.#shards
+    return placement.hasQuorum ? all.filter(({ index, isHeld }) => !isHeld && placement.isOwner(index)) : []
+  }
+
+  async #claim(missing: readonly Shard[]): Promise<void> {
+    const { all, placement, version } = this.#shards
+    const members = placement.liveMembers()
+    const free = new Set(missing.map(({ index }) => index))
+    const askTwice = async (member: string, first: ClaimReply | undefined): Promise<ClaimReply | undefined> => {
+      const reply = await this.#ask(member, { shards: Array.from(free), members, since: first?.version })
+      if (reply === undefined || (first && first.bootId !== reply.bootId)) free.clear()
+      else for (const index of reply.busy) free.delete(index)
+      return reply
+    }
+    const others = members.filter((member) => member !== this.#node.name)
+    const replies = await Promise.all(others.map((member) => askTwice(member, undefined)))
+    // mutant: ask-twice
+    if (free.size > 0) await Promise.all(others.map((member, at) => askTwice(member, replies[at])))
+    const asked = new Set(members)
+    if (!placement.hasQuorum || !placement.liveMembers().every((member) => asked.has(member))) return
+    for (const index of free) {
+      const shard = all[index]!
+      if (shard.isHeld || isInUse(shard, version) || !placement.isOwner(index)) continue
+      shard.setHeld(true)
+      shard.resume()
+    }
+  }
+
+  /** Resolves with `undefined` if the member does not answer. */
+  async #ask(member: string, claim: Claim): Promise<ClaimReply | undefined> {
+    try {
+      const name = requestName(this.#settings.name, 'claim')
+      const reply = await this.#node.request<ClaimReply>(member, name, claim, { timeoutMs: CLAIM_TIMEOUT_MS })
+      return isShardList(reply.busy) ? reply : undefined
+    } catch (error) {
+      const { code } = error as MessagingError
+      return code === 'NO_HANDLER' || code === 'NOT_SUPPORTED' ? uninvolved : undefined
+    }
+  }
+}
+
+/** Whether a shard is in transit, or has been acquired or released after a version of the table. */
+const isInUse = ({ isFrozen, outgoingCount, version }: Shard, since: number): boolean =>
+  isFrozen || outgoingCount > 0 || version > since

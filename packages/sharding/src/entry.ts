@@ -1,0 +1,298 @@
+/** One key on its holder: its copy, and the calls that wait for it. Whatever touches the copy runs one at a time. */
+import { encodeData } from '@hearsay/encoding/plain-data'
+import { Fifo } from '@hearsay/runtime'
+import { detached, inCurrentContext, isThenable, messageOf } from '@hearsay/runtime/internal'
+import { Frame, frames } from './call-chain.ts'
+import { Copy } from './copy.ts'
+import { holderError } from './errors.ts'
+import type { Settings } from './options.ts'
+import type { CallReply, Refusal } from './protocol.ts'
+import { reportCallback, reportConflict, reportLoss } from './reports.ts'
+
+export interface EntryShard {
+  readonly settings: Settings
+  /** Whether methods may start. */
+  readonly isServing: boolean
+  /** Called when an entry has neither a copy nor work. */
+  remove(entry: Entry): void
+}
+
+export interface Invocation {
+  readonly method: (state: object, ...args: unknown[]) => unknown
+  readonly args: readonly unknown[]
+  readonly chain: readonly string[] | undefined
+  /** Its signal aborts when the caller no longer waits. */
+  readonly context: { readonly signal: AbortSignal }
+  /** Called at once if the call is refused while it waits. */
+  refused(): void
+}
+
+interface Waiting {
+  readonly invocation: Invocation
+  /** Runs in the context of its request. */
+  readonly start: () => void
+  readonly resolve: (reply: CallReply) => void
+  readonly reject: (error: unknown) => void
+}
+
+class TimeoutError extends Error {}
+
+export class Entry {
+  readonly key: string
+  readonly #shard: EntryShard
+  readonly #settings: Settings
+  #copy: Copy | undefined
+  #waiting: Fifo<Waiting> | undefined
+  #isRunning = false
+  /** Handovers that have announced a copy of the key, and have yet to deliver it. */
+  #awaitedCopies = 0
+  #arrived: Copy[] | undefined
+  /** Set once the key has to go. It is called when nothing runs, and no call runs afterwards. */
+  #depart: (() => void) | undefined
+  usedAtMs: number
+
+  constructor(key: string, shard: EntryShard) {
+    this.key = key
+    this.#shard = shard
+    this.#settings = shard.settings
+    this.usedAtMs = shard.settings.system.now()
+  }
+
+  /** Whether it is running something, or waiting for a copy. */
+  get isBusy(): boolean {
+    return this.#isRunning || this.#awaitedCopies > 0
+  }
+
+  /** Whether it has a copy, or is about to get one. */
+  get isLive(): boolean {
+    return this.#copy !== undefined || this.isBusy
+  }
+
+  get waitingCount(): number {
+    return this.#waiting?.length ?? 0
+  }
+
+  call(invocation: Invocation): CallReply | Promise<CallReply> {
+    const state = this.#copy?.state
+    if (state && !this.isBusy && this.waitingCount === 0 && this.#shard.isServing)
+      return this.#callNow(state, invocation)
+    return new Promise((resolve, reject) => {
+      const start = inCurrentContext(
+        () => void this.#exclusively(() => this.#callLater(invocation).then(resolve, reject)),
+      )
+      this.#waiting ??= new Fifo()
+      this.#waiting.push({ invocation, start, resolve, reject })
+      this.advance()
+    })
+  }
+
+  refuseWaiting(refusal: Refusal): void {
+    for (let call = this.#waiting?.shift(); call; call = this.#waiting!.shift()) {
+      call.invocation.refused() // mutant: forget-refused
+      call.resolve(refusal)
+    }
+    this.advance()
+  }
+
+  expectCopy(): void {
+    this.#awaitedCopies++
+  }
+
+  /** Ends an {@link expectCopy}. */
+  receiveCopy(copy: Copy | undefined): void {
+    this.#awaitedCopies--
+    if (copy) this.#arrived = [...(this.#arrived ?? []), copy]
+    this.advance()
+  }
+
+  /** Passes the copy, as a snapshot, to `send` when nothing is running. A copy without a snapshot is saved instead. */
+  handOver(send: (copy: Copy | undefined) => void): void {
+    this.#depart = () => {
+      try {
+        detached(() => this.#copy?.detach(this.#settings))
+      } catch (error) {
+        return void this.#exclusively(() => this.#saveOrLose(error))
+      }
+      const copy = this.#copy
+      this.#copy = this.#depart = undefined
+      send(copy)
+    }
+    this.advance()
+  }
+
+  /** Saves and unloads the copy when nothing is running, because no member can take it. */
+  retire(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#depart = () => {
+        if (this.#copy && this.#settings.save) return void this.#exclusively(() => this.#saveOrLose(undefined))
+        this.#copy = this.#depart = undefined
+        resolve()
+      }
+      this.advance()
+    })
+  }
+
+  /** Saves and unloads an idle copy. It stays if `save` fails, or if a call arrives meanwhile. */
+  async unload(): Promise<void> {
+    if (this.isBusy || this.#copy === undefined || this.#depart || !this.#shard.isServing) return
+    await this.#exclusively(async () => {
+      try {
+        await this.#save()
+        if (this.waitingCount === 0) this.#copy = undefined
+      } catch (error) {
+        reportCallback(this.#settings, 'save', this.key, error)
+      }
+    })
+  }
+
+  /** Starts whatever is next. */
+  advance(): void {
+    while (!this.#isRunning) {
+      const arrived = this.#arrived?.shift()
+      if (arrived && this.#copy) return void this.#exclusively(() => this.#resolveConflict(arrived))
+      if (arrived) this.#copy = arrived
+      else if (this.#awaitedCopies > 0)
+        return // mutant: await-copy
+      else if (this.#depart) this.#depart()
+      else if (this.waitingCount === 0) return void (this.#copy || this.#shard.remove(this))
+      else if (!this.#shard.isServing) return
+      else this.#start(this.#waiting!.shift()!)
+    }
+  }
+
+  #start({ invocation, start, reject }: Waiting): void {
+    const { signal } = invocation.context
+    if (signal.aborted) reject(signal.reason)
+    else start()
+  }
+
+  /** The usual case, which needs no promise if the method is synchronous. */
+  #callNow(state: object, { method, args, chain }: Invocation): CallReply | Promise<CallReply> {
+    const frame = new Frame(this.#settings.name, this.key, chain)
+    let result: unknown
+    this.#isRunning = true
+    this.#copy!.callCount++
+    try {
+      result = frames.run(frame, method, state, ...args)
+      if (isThenable(result)) return this.#exclusively(() => this.#finish(result, frame))
+      return result === undefined ? [] : [result]
+    } finally {
+      if (!isThenable(result)) {
+        frame.isFinished = true
+        this.#release()
+      }
+    }
+  }
+
+  async #callLater({ method, args, chain }: Invocation): Promise<CallReply> {
+    const frame = new Frame(this.#settings.name, this.key, chain)
+    try {
+      const state = this.#copy?.state ?? (await frames.run(frame, () => this.#load()))
+      this.#copy!.callCount++
+      return await this.#finish(frames.run(frame, method, state, ...args), frame)
+    } finally {
+      frame.isFinished = true
+    }
+  }
+
+  async #finish(pending: unknown, frame: Frame): Promise<CallReply> {
+    try {
+      const result = isThenable(pending) ? await this.#inTime(pending) : pending
+      if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
+      // The result may be part of the state, which the next method changes before the reply is encoded.
+      return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
+    } catch (error) {
+      if (!(error instanceof TimeoutError)) throw error
+      reportCallback(this.#settings, 'a method', this.key, error)
+      this.#abandonState()
+      throw holderError('OUTCOME_UNKNOWN', error.message)
+    } finally {
+      frame.isFinished = true
+    }
+  }
+
+  /** Leaves the object to a callback that has timed out, so that it cannot interfere with later methods. */
+  #abandonState(): void {
+    try {
+      this.#copy?.detach(this.#settings)
+    } catch (error) {
+      reportCallback(this.#settings, 'snapshot', this.key, error)
+    }
+  }
+
+  async #load(): Promise<object> {
+    const { load, system } = this.#settings
+    const callback = this.#copy ? 'restore' : 'load'
+    try {
+      this.#copy ??= Copy.loaded(await this.#inTime(load(this.key)), system)
+      return this.#copy.restore(this.key, this.#settings)
+    } catch (error) {
+      reportCallback(this.#settings, callback, this.key, error)
+      const failure = holderError('LOAD_FAILED', `${callback} failed: ${messageOf(error)}`)
+      // Otherwise each of them would wait for its own attempt.
+      while (this.waitingCount > 0) this.#waiting!.shift()!.reject(failure)
+      throw failure
+    }
+  }
+
+  async #save(): Promise<void> {
+    const { save } = this.#settings
+    if (save === undefined) return
+    const result = await this.#inTime(detached(() => save(this.key, this.#copy!.restore(this.key, this.#settings))))
+    if (result !== false) return
+    this.#copy = undefined
+    reportConflict(this.#settings, this.key, 'save() found a newer version')
+  }
+
+  async #saveOrLose(cause: unknown): Promise<void> {
+    try {
+      if (this.#settings.save === undefined) throw cause
+      if (cause !== undefined) reportCallback(this.#settings, 'snapshot', this.key, cause)
+      await this.#save() // mutant: save-last
+    } catch (error) {
+      reportLoss(this.#settings, this.key, error)
+    }
+    this.#copy = undefined
+  }
+
+  async #resolveConflict(arrived: Copy): Promise<void> {
+    const settings = this.#settings
+    const { key } = this
+    const { onConflict } = settings
+    const [kept, discarded] = arrived.supersedes(this.#copy!) ? [arrived, this.#copy!] : [this.#copy!, arrived]
+    this.#copy = kept
+    if (onConflict === undefined) return reportConflict(settings, key, 'merge them in onConflict, or set minMembers')
+    try {
+      // mutant: report-conflict
+      await this.#inTime(detached(() => onConflict(key, kept.restore(key, settings), discarded.restore(key, settings))))
+    } catch (error) {
+      reportCallback(settings, 'onConflict', key, error)
+      if (error instanceof TimeoutError) this.#abandonState()
+    }
+  }
+
+  async #exclusively<T>(work: () => Promise<T>): Promise<T> {
+    this.#isRunning = true
+    try {
+      return await work()
+    } finally {
+      this.#release()
+    }
+  }
+
+  #release(): void {
+    this.#isRunning = false
+    this.usedAtMs = this.#settings.system.now()
+    this.advance()
+  }
+
+  #inTime<T>(value: T | PromiseLike<T>): Promise<T> {
+    const { system, methodTimeoutMs } = this.#settings
+    if (!isThenable(value)) return Promise.resolve(value)
+    return new Promise((resolve, reject) => {
+      const expire = (): void => reject(new TimeoutError(`it took longer than methodTimeoutMs (${methodTimeoutMs} ms)`))
+      const disarm = system.arm(methodTimeoutMs, expire, false)
+      Promise.resolve(value).then(resolve, reject).finally(disarm)
+    })
+  }
+}

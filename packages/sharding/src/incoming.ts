@@ -1,0 +1,106 @@
+/** Accepts the shards that this member owns, and blocks each of their keys until its snapshot has arrived. */
+import type { HearsayNode, MessagingError } from '@hearsay/node'
+import { Copy } from './copy.ts'
+import type { Entry } from './entry.ts'
+import type { Settings } from './options.ts'
+import { HANDOVER_TIMEOUT_MS } from './outgoing.ts'
+import { parseDelivery, parseOffer, requestName } from './protocol.ts'
+import type { Shards } from './shards.ts'
+
+/** Finished handovers that are remembered, so that a repeated offer or delivery gets the same answer. */
+export const MAX_REMEMBERED_HANDOVERS = 4096
+/** After this time without news, the sender is asked whether it still knows a handover. It may have restarted. */
+const STATUS_AFTER_MS = 1000
+
+interface Transfer {
+  readonly from: string
+  readonly accepted: readonly number[]
+  readonly awaited: Map<string, Entry>
+  heardAtMs: number
+  isAsking: boolean
+}
+
+export class Incoming {
+  readonly #node: HearsayNode
+  readonly #settings: Settings
+  readonly #shards: Shards
+  readonly #unfinished = new Map<string, Transfer>()
+  /** Oldest first. */
+  readonly #finished = new Map<string, { readonly accepted: readonly number[]; readonly isComplete: boolean }>()
+
+  constructor(node: HearsayNode, settings: Settings, shards: Shards) {
+    this.#node = node
+    this.#settings = settings
+    this.#shards = shards
+  }
+
+  /** Returns the shards that are accepted. Accepting one that this member does not own would only send it back. */
+  offered(body: unknown, from: string): readonly number[] {
+    const { id, shards } = parseOffer(body)
+    const known = this.#unfinished.get(id) ?? this.#finished.get(id) // mutant: remember-offer
+    if (known) return known.accepted
+    const { all, placement } = this.#shards
+    const accepted: number[] = []
+    const awaited = new Map<string, Entry>()
+    for (const [index, isHeld, keys] of shards) {
+      const shard = all[index]!
+      if (shard.isFrozen || !placement.isOwner(index) || !placement.isLive(from)) continue
+      accepted.push(index)
+      for (const key of keys) {
+        if (awaited.has(key)) continue
+        const entry = shard.entry(key)
+        entry.expectCopy()
+        awaited.set(key, entry)
+      }
+      shard.setHeld(shard.isHeld || isHeld)
+      shard.resume()
+    }
+    const transfer = { from, accepted, awaited, heardAtMs: this.#settings.system.now(), isAsking: false }
+    this.#unfinished.set(id, transfer)
+    if (awaited.size === 0) this.#finish(id, transfer)
+    return accepted
+  }
+
+  /** Returns false if the keys are not expected, so that the sender keeps them. */
+  delivered(body: unknown): boolean {
+    const { id, keys } = parseDelivery(body)
+    const transfer = this.#unfinished.get(id)
+    if (transfer === undefined) return this.#finished.get(id)?.isComplete === true // mutant: remember-delivery
+    const now = this.#settings.system.now()
+    transfer.heardAtMs = now
+    for (const [key, snapshot, lineage] of keys) {
+      const entry = transfer.awaited.get(key)
+      transfer.awaited.delete(key)
+      entry?.receiveCopy(snapshot && Copy.received(snapshot, lineage!, now))
+    }
+    if (transfer.awaited.size === 0) this.#finish(id, transfer)
+    return true
+  }
+
+  /** Ends the handovers whose senders are gone. Their remaining keys are loaded by the next call. */
+  review(): void {
+    const now = this.#settings.system.now()
+    for (const [id, transfer] of this.#unfinished)
+      if (!this.#shards.placement.isLive(transfer.from)) this.#finish(id, transfer)
+      else if (now - transfer.heardAtMs >= STATUS_AFTER_MS && !transfer.isAsking) void this.#askStatus(id, transfer)
+  }
+
+  async #askStatus(id: string, transfer: Transfer): Promise<void> {
+    const { name, system } = this.#settings
+    transfer.isAsking = true
+    const isKnown = await this.#node
+      .request(transfer.from, requestName(name, 'status'), id)
+      .catch(({ code }: MessagingError) => (code === 'NO_HANDLER' ? false : undefined))
+    transfer.isAsking = false
+    if (isKnown === true) transfer.heardAtMs = system.now()
+    else if (isKnown === false || system.now() - transfer.heardAtMs >= 2 * HANDOVER_TIMEOUT_MS)
+      this.#finish(id, transfer)
+  }
+
+  #finish(id: string, { accepted, awaited }: Transfer): void {
+    if (!this.#unfinished.delete(id)) return
+    this.#finished.set(id, { accepted, isComplete: awaited.size === 0 })
+    if (this.#finished.size > MAX_REMEMBERED_HANDOVERS) this.#finished.delete(this.#finished.keys().next().value!)
+    for (const entry of awaited.values()) entry.receiveCopy(undefined) // mutant: end-wait
+  }
+}

@@ -1,0 +1,3 @@
+export { ShardingError, type ShardingErrorCode } from './errors.ts'
+export type { Methods, ShardedStateOptions } from './options.ts'
+export { type KeyMethods, type ShardedState, type ShardingMetrics, shardedState } from './sharded-state.ts'

@@ -1,0 +1,139 @@
+/** The options of `shardedState`, with their checks and defaults. */
+import { given, type Logger, loggerOf, OptionProblems, ThrottledLogger } from '@hearsay/runtime'
+import {
+  type Checks,
+  callable,
+  checkedLater,
+  checkOptions,
+  count,
+  each,
+  flag,
+  hasMethods,
+  loggerWith,
+  must,
+  required,
+  throwIfAny,
+} from '@hearsay/runtime/internal'
+import { ShardingError } from './errors.ts'
+import { nodeSystem, type System } from './system.ts'
+
+/** Functions that take a key's state, which they may change in place, and then the caller's arguments. */
+export type Methods<State> = Readonly<Record<string, (state: State, ...args: never[]) => unknown>>
+
+/** Options of {@link shardedState}. */
+export interface ShardedStateOptions<
+  State extends object,
+  M extends Methods<State> = Methods<State>,
+  Snapshot = never,
+> {
+  /** Returns the state of a key that no member has in memory. */
+  readonly load: (key: string) => State | Promise<State>
+  /**
+   * Stores a key's state before it is unloaded: when it is idle, and when the last host leaves. Return `false` if the database has a newer
+   * version, which discards this copy. Default: none, so state exists only in memory.
+   */
+  readonly save?: ((key: string, state: State) => unknown) | undefined
+  /** What callers can do with a key. Arguments and results are plain data. */
+  readonly methods: M
+  /** Converts the state to plain data or bytes for a handover. Default: the state is plain data. */
+  readonly snapshot?: ((state: State) => Snapshot) | undefined
+  /** Rebuilds the state from a snapshot, which an older version of the application may have taken. Default: the snapshot is the state. */
+  readonly restore?: ((snapshot: Snapshot, key: string) => State) | undefined
+  /** Called when two copies of a key meet after a partition. Change `kept` to merge `discarded` into it. Default: a warning is logged. */
+  readonly onConflict?: ((key: string, kept: State, discarded: State) => unknown) | undefined
+  /** Whether this member holds keys. With `false`, it only makes calls. Default: `true`. */
+  readonly host?: boolean | undefined
+  /** Methods run only while this many hosts are alive. Set it to a majority to stop the small side of a partition. Default: 1. */
+  readonly minMembers?: number | undefined
+  /** A key without calls is saved and unloaded after this time. Default: 5 minutes with `save`, and otherwise never. */
+  readonly idleMs?: number | undefined
+  /** Live keys on one member. With `save`, the least recently used ones are unloaded before it is reached. Default: 100,000. */
+  readonly maxKeys?: number | undefined
+  /** Calls that wait for one key, at the holder and at each caller. Default: 10,000. */
+  readonly maxQueuedCalls?: number | undefined
+  /** Size of a snapshot, up to 16 MiB. A larger state is moved through `save` and `load`. Default: 4 MiB. */
+  readonly maxSnapshotBytes?: number | undefined
+  /** Time for one method, `load`, `save` or `onConflict`. Default: 10 s. */
+  readonly methodTimeoutMs?: number | undefined
+  /** Time for a call, including its wait for the key. Default: 30 s. */
+  readonly callTimeoutMs?: number | undefined
+  /** Receives warnings; `false` disables them. Default: `process.emitWarning`. */
+  readonly logger?: Pick<Logger, 'warn'> | false | undefined
+  /** Timers and random numbers, for simulations. Default: those of Node.js. */
+  readonly system?: System | undefined
+}
+
+type AnyOptions = ShardedStateOptions<object, Methods<object>, unknown>
+
+export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' | 'restore' | 'onConflict'> {
+  readonly name: string
+  readonly methods: ReadonlyMap<string, (state: object, ...args: unknown[]) => unknown>
+  readonly host: boolean
+  readonly minMembers: number
+  readonly idleMs: number
+  readonly maxKeys: number
+  readonly maxQueuedCalls: number
+  readonly maxSnapshotBytes: number
+  readonly methodTimeoutMs: number
+  readonly callTimeoutMs: number
+  readonly log: ThrottledLogger
+  readonly system: System
+}
+
+/** Maximum size of a key's snapshot. It has to fit into one request. */
+export const MAX_SNAPSHOT_BYTES = 16 * 1024 * 1024
+export const DEFAULT_CALL_TIMEOUT_MS = 30_000
+
+const defaults = {
+  host: true,
+  minMembers: 1,
+  maxKeys: 100_000,
+  maxQueuedCalls: 10_000,
+  maxSnapshotBytes: 4 * 1024 * 1024,
+  methodTimeoutMs: 10_000,
+  callTimeoutMs: DEFAULT_CALL_TIMEOUT_MS,
+}
+
+const isMethods = (value: unknown): boolean => {
+  const entries = typeof value === 'object' && value !== null ? Object.entries(value) : []
+  // An object with `then` would be taken for a promise.
+  return entries.length > 0 && entries.every(([name, method]) => typeof method === 'function' && name !== 'then')
+}
+
+const checks: Checks<AnyOptions> = {
+  load: required(callable),
+  methods: required(must("an object of functions, none of them named 'then'", isMethods)),
+  ...each(['save', 'snapshot', 'restore', 'onConflict'], callable),
+  host: flag,
+  ...each(['minMembers', 'maxKeys', 'maxQueuedCalls'], count(1)),
+  maxSnapshotBytes: count(1, MAX_SNAPSHOT_BYTES),
+  ...each(
+    ['idleMs', 'methodTimeoutMs', 'callTimeoutMs'],
+    must('a positive number of milliseconds', (value) => typeof value === 'number' && value > 0),
+  ),
+  logger: loggerWith('warn'),
+  system: checkedLater,
+}
+
+/** Throws CONFIG_INVALID, listing every problem. */
+export function settingsOf(node: unknown, name: string, options: AnyOptions): Settings {
+  const problems = new OptionProblems()
+  problems.require(hasMethods(node, 'handle', 'ring'), 'the first argument', 'must be a node from createNode()')
+  const isName = typeof name === 'string' && /^[\w.-]{1,100}$/.test(name)
+  problems.require(isName, 'the name', 'must have 1 to 100 letters, digits, dots, dashes or underscores')
+  if (problems.group(options, 'the third argument')) {
+    checkOptions(problems, options, checks)
+    problems.require(!options.snapshot || options.restore !== undefined, 'restore', 'is required with snapshot')
+  }
+  throwIfAny(problems, (message) => new ShardingError('CONFIG_INVALID', `shardedState: ${message}`))
+  const { logger, methods, system = nodeSystem, ...rest } = options
+  return {
+    ...defaults,
+    idleMs: options.save ? 300_000 : Number.POSITIVE_INFINITY,
+    ...given(rest),
+    name,
+    methods: new Map(Object.entries(methods as Record<string, never>)),
+    log: new ThrottledLogger(system, loggerOf<'warn'>(logger)),
+    system,
+  }
+}

@@ -1,0 +1,60 @@
+/** Who should hold each shard, according to this member's view of the ring. Who does is decided by claims and handovers. */
+import type { HearsayNode, Ring } from '@hearsay/node'
+import { SHARD_COUNT } from './protocol.ts'
+
+const TOKENS_PER_SHARD = 2 ** 32 / SHARD_COUNT
+
+export class Placement {
+  readonly #node: HearsayNode
+  readonly #ring: Ring
+  readonly #minMembers: number
+  #owners: (string | undefined)[] = []
+  #callable = new Set<string>()
+  /** Whether at least `minMembers` hosts are alive, counting those that are still handing over. */
+  hasQuorum = false
+  /** Whether any host accepts shards. */
+  hasOwners = false
+
+  constructor(node: HearsayNode, ring: Ring, minMembers: number) {
+    this.#node = node
+    this.#ring = ring
+    this.#minMembers = minMembers
+    this.refresh()
+  }
+
+  /** Must be called when the ring or the membership has changed. */
+  refresh(): void {
+    const hosts = this.#ring.instances().filter(({ id }) => this.isLive(id))
+    // A call that is written to a vanished host would have an unknown outcome, instead of going to the next holder.
+    this.#callable = new Set(hosts.flatMap(({ id }) => (this.#node.member(id)?.status === 'alive' ? [id] : [])))
+    this.#owners = new Array(SHARD_COUNT)
+    this.hasQuorum = hosts.length >= this.#minMembers // mutant: require-quorum
+    this.hasOwners = this.#ring.working().length > 0
+  }
+
+  owner(shard: number): string | undefined {
+    this.#owners[shard] ??= this.#ring.owner((shard + 0.5) * TOKENS_PER_SHARD)?.instance.id
+    return this.#owners[shard]
+  }
+
+  isOwner(shard: number): boolean {
+    return this.owner(shard) === this.#node.name
+  }
+
+  /** Whether a member is in the ring and not suspected. */
+  isCallable(member: string): boolean {
+    return this.#callable.has(member)
+  }
+
+  isLive(member: string): boolean {
+    const status = this.#node.member(member)?.status
+    return status === 'alive' || status === 'suspect'
+  }
+
+  /** Including this member, and members that are not hosts. */
+  liveMembers(): string[] {
+    return this.#node
+      .members()
+      .flatMap(({ name, status }) => (status === 'alive' || status === 'suspect' ? [name] : []))
+  }
+}

@@ -1,0 +1,104 @@
+/** The shards of this member, and their keys. */
+import { Entry, type EntryShard } from './entry.ts'
+import type { Settings } from './options.ts'
+import type { Placement } from './placement.ts'
+import { type Refusal, SHARD_COUNT, shardOf } from './protocol.ts'
+
+export class Shard implements EntryShard {
+  readonly index: number
+  readonly settings: Settings
+  readonly entries = new Map<string, Entry>()
+  readonly #table: Shards
+  /** Only the holder runs methods. Without crashes or false deaths, a shard has at most one. */
+  isHeld = false
+  /** It is being offered to another member, or saved by the last one. No method starts. */
+  isFrozen = false
+  isClaiming = false
+  /** Handovers of this member that have yet to deliver keys of it. */
+  outgoingCount = 0
+  /** The table's version when it was last acquired or released. */
+  version = 0
+  /** The member to which it was last handed over. */
+  givenTo: string | undefined
+
+  constructor(index: number, table: Shards, settings: Settings) {
+    this.index = index
+    this.#table = table
+    this.settings = settings
+  }
+
+  get isServing(): boolean {
+    return this.isHeld && !this.isFrozen && this.#table.placement.hasQuorum // mutant: freeze
+  }
+
+  /** Whether it is held, or has copies from a handover that failed. */
+  get isPresent(): boolean {
+    return this.isHeld || (this.entries.size > 0 && this.liveEntries().length > 0)
+  }
+
+  liveEntries(): Entry[] {
+    return Array.from(this.entries.values()).filter(({ isLive }) => isLive)
+  }
+
+  entry(key: string): Entry {
+    let entry = this.entries.get(key)
+    if (entry === undefined) {
+      entry = new Entry(key, this)
+      this.entries.set(key, entry)
+      this.#table.keyCount++
+    }
+    return entry
+  }
+
+  remove(entry: Entry): void {
+    if (this.entries.get(entry.key) !== entry) return
+    this.entries.delete(entry.key)
+    this.#table.keyCount--
+  }
+
+  setHeld(isHeld: boolean): void {
+    this.isHeld = isHeld
+    this.givenTo = undefined
+    this.version = ++this.#table.version
+  }
+
+  /** Starts the calls that have been waiting. */
+  resume(): void {
+    for (const entry of this.entries.values()) entry.advance()
+  }
+
+  refuseWaiting(refusal: Refusal): void {
+    for (const entry of this.entries.values()) entry.refuseWaiting(refusal)
+  }
+}
+
+export class Shards {
+  readonly placement: Placement
+  readonly all: readonly Shard[]
+  keyCount = 0
+  version = 0
+
+  constructor(settings: Settings, placement: Placement) {
+    this.placement = placement
+    this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this, settings))
+  }
+
+  of(key: string): Shard {
+    return this.all[shardOf(key)]!
+  }
+
+  /** Why a call can neither run nor wait here. The owner of a shard lets calls wait until the shard arrives. */
+  refusalFor(shard: Shard): Refusal | undefined {
+    if (!shard.isHeld && !this.placement.isOwner(shard.index)) return { refused: 'moved', to: shard.givenTo }
+    return this.placement.hasQuorum ? undefined : { refused: 'minority' }
+  }
+
+  /** Refuses or starts the waiting calls after the placement has changed. */
+  review(): void {
+    for (const shard of this.all) {
+      if (shard.entries.size === 0) continue
+      const refusal = this.refusalFor(shard)
+      if (refusal) shard.refuseWaiting(refusal)
+    }
+  }
+}
