@@ -85,6 +85,7 @@ catalog:
   yaml: 2.9.1
   arktype: 2.2.10
   valibot: 1.5.0
+  yjs: 13.6.33
   zod: 4.6.7
 
 # Every native part arrives as a prebuilt optional package: nothing may run or download at install time.

@@ -119,6 +119,13 @@ const nightly = [
     lane: 'computing',
   },
   {
+    name: 'simulated sharded state',
+    run: 'npm run -s simulate -- sharding --seeds 1000',
+    smoke: 'npm run -s simulate -- sharding --seeds 36',
+    shown: 40,
+    lane: 'computing',
+  },
+  {
     name: 'simulated wrong clocks',
     run: 'npm run -s simulate -- clocks --seeds 1000',
     smoke: 'npm run -s simulate -- clocks --seeds 100',
@@ -167,6 +174,13 @@ const nightly = [
   {
     name: 'mutants of delivery',
     run: 'npm run -s simulate -- mutants --of delivery --seeds 200 --nodes 4',
+    smoke: null,
+    shown: 30,
+    lane: 'computing',
+  },
+  {
+    name: 'mutants of the sharded state',
+    run: 'npm run -s simulate -- mutants --of sharding --seeds 300',
     smoke: null,
     shown: 30,
     lane: 'computing',

@@ -28,6 +28,7 @@ const mainCalls = {
   'ring-stores': 'etcdRingStore',
   runtime: 'new EventStream',
   serf: 'new Serf',
+  sharding: 'shardedState',
   simulator: 'new Cluster',
   'socket.io-adapter': 'createAdapter',
   transport: 'memoryNetwork',

@@ -15,6 +15,7 @@ const manual = [
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
   page('Rings, leases and fencing', 'rings'),
+  page('Sharded state', 'sharding'),
   page('Rings in etcd or Consul', 'ring-stores'),
   page('Messages and requests', 'messages'),
   page('Topics', 'topics'),
@@ -47,6 +48,7 @@ const insides = [
 const packages = [
   ['apps', 'node'],
   ['packages', 'socket.io-adapter'],
+  ['packages', 'sharding'],
   ['packages', 'lease'],
   ['packages', 'etcd'],
   ['packages', 'admin'],

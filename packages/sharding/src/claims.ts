@@ -13,7 +13,7 @@ const FIRST_RETRY_MS = 10
 const LAST_RETRY_MS = 500
 
 /** The answer of a member that does not use this state. */
-const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0 }
+const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false }
 
 export class Claims {
   readonly #node: HearsayNode
@@ -21,6 +21,7 @@ export class Claims {
   readonly #shards: Shards
   readonly #closed: AbortSignal
   #isRunning = false
+  isLeaving = false
   #nextDelayMs: () => number = () => 0
 
   constructor(node: HearsayNode, settings: Settings, shards: Shards, closed: AbortSignal) {
@@ -53,7 +54,16 @@ export class Claims {
     const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
     const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
-    return { busy, bootId: this.#node.bootId, version }
+    return { busy, bootId: this.#node.bootId, version, isHost: this.#settings.host && !this.isLeaving }
+  }
+
+  /** Whether no other member is a host. The ring may not list one that has just joined. */
+  async isLastHost(): Promise<boolean> {
+    const members = this.#shards.placement.liveMembers()
+    const others = members.filter((member) => member !== this.#node.name)
+    const replies = await Promise.all(others.map((member) => this.#ask(member, { shards: [], members })))
+    // With `save`, nothing is lost by overlooking a member that does not answer.
+    return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
   }
 
   #missing(): Shard[] {

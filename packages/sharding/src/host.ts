@@ -91,12 +91,13 @@ export class Host {
       for (const shard of all) for (const { key } of shard.liveEntries()) reportLoss(this.#settings, key, error)
     }
     signal.addEventListener('abort', reportRest)
+    this.#claims.isLeaving = true
     placement.refresh()
     this.rebalance()
     while (!this.#closed.aborted && !(outgoing.isIdle && all.every(({ isPresent }) => !isPresent))) {
       outgoing.isStopped = system.now() >= untilMs
-      const stranded =
-        placement.hasOwners && !outgoing.isStopped ? [] : all.filter((each) => each.isPresent && !each.isFrozen)
+      const isStranded = outgoing.isStopped || (!placement.hasOwners && (await this.#claims.isLastHost()))
+      const stranded = isStranded ? all.filter(({ isPresent, isFrozen }) => isPresent && !isFrozen) : []
       if (stranded.length > 0) await this.#unloading.retire(stranded)
       else await pause(system, LEAVE_POLL_MS, this.#closed)
     }

@@ -55,6 +55,8 @@ export interface ClaimReply {
   readonly busy: readonly number[]
   readonly bootId: string
   readonly version: number
+  /** Whether it is a host that is not leaving, whatever the ring says so far. */
+  readonly isHost: boolean
 }
 
 /** `isHeld` is false for copies that the sender has kept from a failed handover. */

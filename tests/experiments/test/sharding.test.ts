@@ -1,0 +1,254 @@
+// Goal: the bounds of a sharded state, and what it does when the application's callbacks fail. Method: whole nodes on virtual time.
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { shardedState } from '@hearsay/sharding'
+import { describe, expect, it } from 'vitest'
+import * as Y from 'yjs'
+import { Cluster, type Member, upTo } from './topic-cluster.ts'
+
+type Room = { ops: unknown[] }
+
+const never = () => new Promise<never>(() => {})
+const fail = () => {
+  throw new Error('the database is down')
+}
+const codeOf = (call: Promise<unknown>) => call.catch(({ code }) => code)
+
+function scene() {
+  const cluster = new Cluster()
+  const database = new Map<string, unknown>()
+  const sleep = (ms: number) => new Promise<void>((resolve) => cluster.world.schedule(ms, resolve))
+  let seed: Member | undefined
+  async function start(name: string, options: Record<string, unknown> = {}) {
+    const member = await cluster.start(name, seed)
+    seed = member
+    const rooms = await cluster.finish(
+      shardedState(member.node, 'rooms', {
+        system: member.process.options.system,
+        logger: { warn: (_, fields) => void member.warnings.push(String(fields?.code)) },
+        load: (key) => structuredClone(database.get(key) ?? { ops: [] }) as Room,
+        ...options,
+        methods: {
+          append: (room: Room, op: unknown) => room.ops.push(op),
+          read: (room: Room) => room.ops,
+          late: (room: Room, ms: number) => sleep(ms).then(() => room.ops.push('late')),
+          throws: () => Promise.reject(Object.assign(new Error('the room is full'), { code: 'FULL' })),
+          visit: (_, [next, ...rest]: string[]): unknown => next && codeOf(rooms.for(next).visit(rest)),
+          ...(options.methods as object),
+        },
+      }),
+    )
+    return { ...member, rooms }
+  }
+  const save = (key: string, room: unknown) => void database.set(key, structuredClone(room))
+  return { cluster, database, start, save, sleep, finish: cluster.finish.bind(cluster) }
+}
+
+describe('a method', () => {
+  it('that throws rejects its call with the cause, and the key goes on', async () => {
+    const { start, finish } = scene()
+    const room = (await start('a')).rooms.for('x')
+    await expect(finish(room.throws())).rejects.toMatchObject({ code: 'METHOD_FAILED', cause: { code: 'FULL' } })
+    expect(await finish(room.append(1))).toBe(1)
+  })
+
+  it('that exceeds its time cannot change the state afterwards', async () => {
+    const { cluster, start, finish } = scene()
+    const a = await start('a', { methodTimeoutMs: 1000 })
+    const room = a.rooms.for('x')
+    expect(await finish(Promise.all([room.append(1), codeOf(room.late(5000)), room.append(2)]), 1500)).toEqual([
+      1,
+      'OUTCOME_UNKNOWN',
+      2,
+    ])
+    await cluster.wait(5000)
+    expect([await finish(room.read()), a.warnings]).toEqual([[1, 2], ['HEARSAY_SHARDING_CALLBACK_FAILED']])
+  })
+
+  it.each([[['x']], [['y', 'x']], [['y', 'z', 'y']]])(
+    'that calls its own key through %j gets an error',
+    async (path) => {
+      const { start, finish } = scene()
+      const [a] = [await start('a'), await start('b')]
+      expect(await finish(a.rooms.for('x').visit(path), 1000)).toBe('CALL_CYCLE')
+    },
+  )
+
+  it('that is slow delays the handover of its own key only', async () => {
+    const { cluster, start, finish } = scene()
+    const a = await start('a')
+    const keys = upTo(3000).map(String)
+    await finish(Promise.all(keys.map((key) => a.rooms.for(key).append(1))))
+    const b = await start('b')
+    await cluster.wait(1000)
+    const slow = keys.slice(0, 20).map((key) => b.rooms.for(key).late(8000))
+    await cluster.wait(10)
+    const left = a.node.leave()
+    await cluster.wait(1000)
+    const lengths = await finish(Promise.all(keys.slice(20).map((key) => b.rooms.for(key).append(2))), 100)
+    expect(new Set([...lengths, ...(await finish(Promise.all(slow)))])).toEqual(new Set([2]))
+    await finish(left)
+    expect(await finish(b.rooms.for('0').read())).toEqual([1, 'late'])
+  })
+
+  it('that the holder lacks rejects without running', async () => {
+    const { start, finish } = scene()
+    await start('old')
+    const { rooms } = await start('new', { host: false, methods: { clear: () => {} } })
+    expect(await finish(codeOf((rooms.for('x') as never as { clear(): Promise<void> }).clear()))).toBe('UNKNOWN_METHOD')
+    expect([await finish(rooms.for('x').append(1)), rooms.metrics()]).toEqual([1, { keys: 0, shards: 0 }])
+  })
+
+  it('runs in no context of a caller, also when it has waited', async () => {
+    const { start, finish } = scene()
+    const tenants = new AsyncLocalStorage<string>()
+    const seen: unknown[] = []
+    const { rooms } = await tenants.run('starter', () =>
+      start('a', { methods: { append: () => seen.push(tenants.getStore()) } }),
+    )
+    await finish(Promise.all(['one', 'two'].map((tenant) => tenants.run(tenant, () => rooms.for('x').append(1)))))
+    expect(seen).toEqual([undefined, undefined])
+  })
+})
+
+describe('bounds', () => {
+  it('rejects calls beyond maxQueuedCalls', async () => {
+    const { cluster, start, finish } = scene()
+    const room = (await start('a', { maxQueuedCalls: 2 })).rooms.for('x')
+    const running = room.late(1000)
+    await cluster.wait(100)
+    expect(await finish(Promise.all([running, ...upTo(3).map((op) => codeOf(room.append(op)))]))).toEqual([
+      1,
+      2,
+      3,
+      'KEY_BUSY',
+    ])
+  })
+
+  it('rejects keys beyond maxKeys without save', async () => {
+    const { start, finish } = scene()
+    const { rooms } = await start('a', { maxKeys: 2 })
+    const outcomes = await finish(Promise.all(['x', 'y', 'z', 'x'].map((key) => codeOf(rooms.for(key).append(1)))))
+    expect(outcomes).toEqual([1, 1, 'TOO_MANY_KEYS', 2])
+  })
+
+  it('unloads the least recently used keys near maxKeys, and idle ones', async () => {
+    const { cluster, database, start, save, finish } = scene()
+    const { rooms } = await start('a', { maxKeys: 20, idleMs: 60_000, save })
+    for (const key of upTo(100)) {
+      for (const each of ['hot', String(key)]) await finish(rooms.for(each).append(key))
+      await cluster.wait(1)
+    }
+    expect([database.has('hot'), await finish(rooms.for('0').read())]).toEqual([false, [0]])
+    await cluster.wait(62_000)
+    expect([rooms.metrics().keys, database.size]).toEqual([0, 101])
+  })
+
+  it.each([{ host: false }, { minMembers: 2 }])('rejects a call that nobody can serve with %o', async (options) => {
+    const { start, finish } = scene()
+    const { rooms } = await start('a', { ...options, callTimeoutMs: 3000 })
+    expect(await finish(codeOf(rooms.for('x').append(1)), 3000)).toBe('UNAVAILABLE')
+  })
+})
+
+describe.each([
+  ['throws', fail],
+  ['hangs', never],
+])('a callback that %s', (_, broken) => {
+  it('fails the waiting calls if it is load, and the next call tries again', async () => {
+    const { start, finish } = scene()
+    let isBroken = true
+    const room = (await start('a', { load: () => (isBroken ? broken() : { ops: [] }) })).rooms.for('x')
+    expect(await finish(Promise.all(upTo(3).map((op) => codeOf(room.append(op)))), 11_000)).toEqual(
+      upTo(3).map(() => 'LOAD_FAILED'),
+    )
+    isBroken = false
+    expect(await finish(room.append(1))).toBe(1)
+  })
+
+  it('keeps an idle key if it is save, and reports the loss at the last leave', async () => {
+    const { cluster, start, finish } = scene()
+    const a = await start('a', { save: broken, idleMs: 1000 })
+    await finish(a.rooms.for('x').append(1))
+    await cluster.wait(15_000)
+    expect(await finish(a.rooms.for('x').read())).toEqual([1])
+    await finish(a.node.leave())
+    expect(a.warnings).toEqual(['HEARSAY_SHARDING_CALLBACK_FAILED', 'HEARSAY_SHARDING_STATE_LOST'])
+  })
+})
+
+describe('a handover', () => {
+  async function moved(
+    sender: Record<string, unknown>,
+    receiver: Record<string, unknown>,
+    { start, finish } = scene(),
+  ) {
+    const a = await start('a', sender)
+    await finish(a.rooms.for('x').append('x'.repeat(100)))
+    const b = await start('b', receiver)
+    await finish(a.node.leave())
+    return { a, b, room: b.rooms.for('x'), finish, start }
+  }
+
+  it.each([{ maxSnapshotBytes: 50 }, { snapshot: fail, restore: fail }])(
+    'goes through save and load with %o',
+    async (options) => {
+      const each = scene()
+      const { room, finish } = await moved({ ...options, save: each.save }, {}, each)
+      expect(await finish(room.append(2))).toBe(2)
+    },
+  )
+
+  it('reports a key that can be neither sent nor saved', async () => {
+    const { a } = await moved({ maxSnapshotBytes: 50 }, {})
+    expect(a.warnings).toEqual(['HEARSAY_SHARDING_STATE_LOST'])
+  })
+
+  it('keeps a snapshot that the receiver cannot restore, for a member that can', async () => {
+    const { b, room, finish, start } = await moved({}, { restore: fail })
+    expect(await finish(codeOf(room.append(2)))).toBe('LOAD_FAILED')
+    const c = await start('c')
+    await finish(b.node.leave())
+    expect(await finish(c.rooms.for('x').append(2))).toBe(2)
+  })
+
+  it('reports the keys that are left when the time of leave() ends', async () => {
+    const { cluster, start, finish } = scene()
+    const a = await start('a', { save: never })
+    await finish(a.rooms.for('x').append(1))
+    await cluster.finish(codeOf(a.node.leave({ timeoutMs: 1000 })))
+    expect(a.warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
+  })
+
+  it('moves a Yjs document', async () => {
+    const options = {
+      load: () => new Y.Doc(),
+      snapshot: (doc: Y.Doc) => Y.encodeStateAsUpdate(doc),
+      restore: (update: Uint8Array) => {
+        const doc = new Y.Doc()
+        Y.applyUpdate(doc, update)
+        return doc
+      },
+      methods: {
+        append: (doc: Y.Doc, op: unknown) => doc.getArray().push([op]),
+        read: (doc: Y.Doc) => doc.getArray().toArray(),
+      },
+    }
+    const { room, finish } = await moved(options, options)
+    expect(await finish(room.read())).toEqual(['x'.repeat(100)])
+  })
+})
+
+it('keeps the copy that was loaded last when a paused holder returns, and warns', async () => {
+  const { cluster, start, finish } = scene()
+  const [a, b, c] = [await start('a'), await start('b'), await start('c')]
+  const keys = upTo(60).map(String)
+  await cluster.wait(2000)
+  await finish(Promise.all(keys.map((key) => a.rooms.for(key).append('before'))))
+  c.process.pause(25_000)
+  await cluster.wait(20_000)
+  await finish(Promise.all(keys.map((key) => a.rooms.for(key).append('during'))))
+  await cluster.wait(30_000)
+  const rooms = await finish(Promise.all(keys.map((key) => b.rooms.for(key).read())))
+  expect(new Set(rooms.map(String))).toEqual(new Set(['before,during', 'during']))
+  expect(c.warnings).toContain('HEARSAY_SHARDING_CONFLICT')
+})
