@@ -5,7 +5,7 @@
 import { decodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { droppable, shown } from '@hearsay/runtime'
-import { inCurrentContext, pause } from '@hearsay/runtime/internal'
+import { inCurrentContext } from '@hearsay/runtime/internal'
 import { type Frame, runningFrame } from './call-chain.ts'
 import { fromHandler, ShardingError, type ShardingErrorCode } from './errors.ts'
 import { DEFAULT_CALL_TIMEOUT_MS, type Settings } from './options.ts'
@@ -122,11 +122,13 @@ export class Caller {
     return call.promise
   }
 
-  /** Sends no more calls to a member. Resolves when those in flight have been answered. */
-  async avoid(member: string, signal: AbortSignal): Promise<void> {
-    const { system } = this.#settings
-    this.#leavingUntilMs.set(member, system.now() + AVOID_MS)
-    while (this.#inFlight.has(member) && !signal.aborted) await pause(system, FIRST_RETRY_MS, signal)
+  /** Sends no more calls to a member that is leaving. */
+  avoid(member: string): void {
+    this.#leavingUntilMs.set(member, this.#settings.system.now() + AVOID_MS)
+  }
+
+  isCalling(member: string): boolean {
+    return this.#inFlight.has(member)
   }
 
   /** The process of a member has ended, and another one may take its name. */

@@ -2,6 +2,7 @@
 import type { HearsayNode, RequestHandler } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import { CallHandler } from './call-handler.ts'
+import type { Caller } from './caller.ts'
 import { Claims } from './claims.ts'
 import { Incoming } from './incoming.ts'
 import type { Settings } from './options.ts'
@@ -43,13 +44,18 @@ export class Host {
   }
 
   /** Registers the request handlers, and returns the functions that remove them. */
-  listen(): (() => void)[] {
-    const handlers: Record<Exclude<RequestKind, 'leaving'>, RequestHandler> = {
+  listen(caller: Caller): (() => void)[] {
+    const handlers: Record<RequestKind, RequestHandler> = {
       call: (body, context) => this.#calls.handle(body, context),
       claim: (body, { from }) => this.#claims.answer(body, from),
       offer: (body, { from }) => this.#incoming.offered(body, from),
       deliver: (body) => this.#incoming.delivered(body),
       status: (body) => this.#outgoing.has(parseTransferId(body)),
+      leaving: async (_, { from, signal }) => {
+        caller.avoid(from)
+        const isInFlight = (): boolean => caller.isCalling(from) || this.#outgoing.isSendingTo(from)
+        while (isInFlight() && !signal.aborted) await pause(this.#settings.system, LEAVE_POLL_MS, signal)
+      },
     }
     return Object.entries(handlers).map(([kind, handler]) =>
       this.#node.handle(requestName(this.#settings.name, kind as keyof typeof handlers), handler),
@@ -106,7 +112,7 @@ export class Host {
     await this.#stopCallers() // mutant: stop-callers
   }
 
-  /** A call that is in flight when this member closes would have an unknown outcome, although it would only have been refused. */
+  /** A call or delivery that is in flight when this member closes would have an unknown outcome. */
   async #stopCallers(): Promise<void> {
     const name = requestName(this.#settings.name, 'leaving')
     const others = this.shards.placement.liveMembers().filter((member) => member !== this.#node.name)

@@ -57,6 +57,10 @@ export class Outgoing {
     return this.#transfers.size === 0
   }
 
+  isSendingTo(member: string): boolean {
+    return Array.from(this.#transfers.values()).some(({ to }) => to === member)
+  }
+
   has(id: string): boolean {
     return this.#transfers.has(id)
   }

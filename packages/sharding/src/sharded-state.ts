@@ -7,7 +7,7 @@ import { ShardingError } from './errors.ts'
 import { Host } from './host.ts'
 import { type Methods, type Settings, type ShardedStateOptions, settingsOf } from './options.ts'
 import { Placement } from './placement.ts'
-import { MAX_KEY_LENGTH, requestName } from './protocol.ts'
+import { MAX_KEY_LENGTH } from './protocol.ts'
 
 /** The methods of one key, without their first parameter. Each rejects with a {@link ShardingError}. */
 export type KeyMethods<M> = {
@@ -85,10 +85,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
     for await (const _ of changes) changed()
   }
   try {
-    cleanups.push(...host.listen())
-    cleanups.push(
-      node.handle(requestName(settings.name, 'leaving'), (_, { from, signal }) => caller.avoid(from, signal)),
-    )
+    cleanups.push(...host.listen(caller))
     node.on('member', memberChanged)
     follow().then(close, close)
     // A claim is safe only if the other members know this one.
