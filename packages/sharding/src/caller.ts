@@ -205,8 +205,8 @@ export class Caller {
 
   #failed(lane: Lane, call: Call, error: MessagingError): void {
     const { code, message, cause } = error
+    // mutant: retry-unsent
     if (notHandled.has(code)) {
-      // mutant: retry-unsent
       this.#holders[lane.shard] = undefined
       lane.reason = message
       this.#wait(lane, call)
