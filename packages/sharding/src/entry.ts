@@ -150,10 +150,12 @@ export class Entry {
     while (!this.#isRunning) {
       const arrived = this.#arrived?.shift()
       if (arrived && this.#copy) return void this.#exclusively(() => this.#resolveConflict(arrived))
-      if (arrived) this.#copy = arrived
-      else if (this.#awaitedCopies > 0)
-        return // mutant: await-copy
-      else if (this.#depart) this.#depart()
+      if (arrived) {
+        this.#copy = arrived
+        continue
+      }
+      if (this.#awaitedCopies > 0) return // mutant: await-copy
+      if (this.#depart) this.#depart()
       else if (this.waitingCount === 0) return void (this.#copy || this.#shard.remove(this))
       else if (!this.#shard.isServing) return
       else this.#start(this.#waiting!.shift()!)
