@@ -1,11 +1,14 @@
 /** Tracks which method is making a call, so that a key that waits for itself gets an error instead of a deadlock. */
 import { AsyncLocalStorage } from 'node:async_hooks'
 
+let lastFrameId = 0
+
 /** One run of a method or of `load`. */
 export class Frame {
   readonly #name: string
   readonly #key: string
   readonly #callers: readonly string[] | undefined
+  readonly #id = ++lastFrameId
   isFinished = false
 
   constructor(name: string, key: string, callers: readonly string[] | undefined) {
@@ -14,16 +17,21 @@ export class Frame {
     this.#callers = callers
   }
 
-  /** The keys that may be waiting for a call from this frame. */
+  get link(): string {
+    return prefixOf(this.#name, this.#key) + this.#id
+  }
+
+  /** The runs that may be waiting for a call from this one. */
   get chain(): readonly string[] {
-    return [...(this.#callers ?? []), linkOf(this.#name, this.#key)].slice(-MAX_CHAIN_LENGTH)
+    return [...(this.#callers ?? []), this.link].slice(-MAX_CHAIN_LENGTH)
   }
 }
 
 /** Nested calls of sharded states in which a cycle is detected. A longer cycle ends after `methodTimeoutMs`. */
 export const MAX_CHAIN_LENGTH = 32
 
-export const linkOf = (name: string, key: string): string => `${name}/${key}`
+/** How the links of all runs of a key begin. */
+export const prefixOf = (name: string, key: string): string => `${name}/${key}\0`
 
 export const frames = new AsyncLocalStorage<Frame>()
 

@@ -1,7 +1,6 @@
 /** Admits the calls of other members, and of this one, in the order in which each caller made them. */
 import type { RequestContext } from '@hearsay/node'
 import { shown } from '@hearsay/runtime'
-import { linkOf } from './call-chain.ts'
 import { holderError } from './errors.ts'
 import type { Settings } from './options.ts'
 import { type CallReply, parseCall } from './protocol.ts'
@@ -24,7 +23,7 @@ export class CallHandler {
   }
 
   handle(body: unknown, context: RequestContext): CallReply | Promise<CallReply> {
-    const { name, methods, maxKeys, maxQueuedCalls } = this.#settings
+    const { methods, maxKeys, maxQueuedCalls } = this.#settings
     const [key, methodName, given, id, after, chain] = parseCall(body)
     const shard = this.#shards.of(key)
     const refusal = this.#shards.refusalFor(shard) // mutant: refuse-moved
@@ -41,7 +40,7 @@ export class CallHandler {
       if (this.#shards.keyCount >= maxKeys)
         throw holderError('TOO_MANY_KEYS', `the holder has ${maxKeys} live keys (maxKeys)`)
       entry = shard.entry(key)
-    } else if (chain && entry.isBusy && chain.includes(linkOf(name, key)))
+    } else if (chain && entry.waitsFor(chain))
       throw holderError('CALL_CYCLE', 'the key is waiting for the method that made this call')
     else if (entry.waitingCount >= maxQueuedCalls)
       throw holderError('KEY_BUSY', `${maxQueuedCalls} calls are waiting for the key (maxQueuedCalls)`)

@@ -178,12 +178,11 @@ export class Caller {
   }
 
   #answered(lane: Lane, call: Call, reply: CallReply): void {
-    if (Array.isArray(reply)) {
+    if (Array.isArray(reply) || reply instanceof Uint8Array) {
       this.#holders[lane.shard] = lane.target
-      call.resolve(reply[0])
-    } else if (reply instanceof Uint8Array) {
-      this.#holders[lane.shard] = lane.target
-      this.#resolveEncoded(lane, call, reply)
+      lane.attempts = 0
+      if (Array.isArray(reply)) call.resolve(reply[0])
+      else this.#resolveEncoded(lane, call, reply)
     } else {
       const { refused, to } = Object(reply) as Refusal
       if (refused !== 'order') {

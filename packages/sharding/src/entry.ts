@@ -2,7 +2,7 @@
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { Fifo } from '@hearsay/runtime'
 import { detached, inCurrentContext, isThenable, messageOf } from '@hearsay/runtime/internal'
-import { Frame, frames } from './call-chain.ts'
+import { Frame, frames, prefixOf } from './call-chain.ts'
 import { Copy } from './copy.ts'
 import { holderError } from './errors.ts'
 import type { Settings } from './options.ts'
@@ -44,6 +44,7 @@ export class Entry {
   #copy: Copy | undefined
   #waiting: Fifo<Waiting> | undefined
   #isRunning = false
+  #frame: Frame | undefined
   /** Handovers that have announced a copy of the key, and have yet to deliver it. */
   #awaitedCopies = 0
   #arrived: Copy[] | undefined
@@ -70,6 +71,13 @@ export class Entry {
 
   get waitingCount(): number {
     return this.#waiting?.length ?? 0
+  }
+
+  /** Whether a method that led to a call is running, here or on the previous holder. */
+  waitsFor(chain: readonly string[]): boolean {
+    const prefix = prefixOf(this.#settings.name, this.key)
+    if (this.#awaitedCopies > 0 && chain.some((link) => link.startsWith(prefix))) return true
+    return this.#frame !== undefined && chain.includes(this.#frame.link)
   }
 
   call(invocation: Invocation): CallReply | Promise<CallReply> {
@@ -171,6 +179,7 @@ export class Entry {
   /** The usual case, which needs no promise if the method is synchronous. */
   #callNow(state: object, { method, args, chain }: Invocation): CallReply | Promise<CallReply> {
     const frame = new Frame(this.#settings.name, this.key, chain)
+    this.#frame = frame
     let result: unknown
     this.#isRunning = true
     this.#copy!.callCount++
@@ -188,6 +197,7 @@ export class Entry {
 
   async #callLater({ method, args, chain }: Invocation): Promise<CallReply> {
     const frame = new Frame(this.#settings.name, this.key, chain)
+    this.#frame = frame
     try {
       const state = this.#copy?.state ?? (await frames.run(frame, () => this.#load()))
       this.#copy!.callCount++
@@ -284,6 +294,7 @@ export class Entry {
 
   #release(): void {
     this.#isRunning = false
+    this.#frame = undefined
     this.usedAtMs = this.#settings.system.now()
     this.advance()
   }

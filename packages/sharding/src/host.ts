@@ -86,17 +86,12 @@ export class Host {
     }
   }
 
-  /** Resolves when this member has nothing left, or `signal` aborts. The ring must list it as leaving. */
-  async leave(signal: AbortSignal): Promise<void> {
+  /** Resolves when this member has nothing left, or the node closes. The ring must list it as leaving. */
+  async leave(): Promise<void> {
     const { system } = this.#settings
     const { all, placement } = this.shards
     const outgoing = this.#outgoing
     const untilMs = system.now() + HANDOVER_TIMEOUT_MS
-    const reportRest = (): void => {
-      const error = new Error('leave() ran out of time; raise its timeoutMs')
-      for (const shard of all) for (const { key } of shard.liveEntries()) reportLoss(this.#settings, key, error)
-    }
-    signal.addEventListener('abort', reportRest)
     this.#claims.isLeaving = true
     placement.refresh()
     this.rebalance()
@@ -107,9 +102,15 @@ export class Host {
       if (stranded.length > 0) await this.#unloading.retire(stranded)
       else await pause(system, LEAVE_POLL_MS, this.#closed)
     }
-    signal.removeEventListener('abort', reportRest)
     outgoing.isStopped = false
     await this.#stopCallers() // mutant: stop-callers
+  }
+
+  /** Reports the keys that a node has left the cluster with. */
+  reportRest(): void {
+    const error = new Error('leave() ran out of time; raise its timeoutMs')
+    const kept = this.shards.all.flatMap((shard) => shard.liveEntries().map(({ key }) => key))
+    for (const key of [...kept, ...this.#outgoing.unacknowledgedKeys()]) reportLoss(this.#settings, key, error)
   }
 
   /** A call or delivery that is in flight when this member closes would have an unknown outcome. */

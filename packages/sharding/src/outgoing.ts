@@ -26,7 +26,7 @@ interface Transfer {
   readonly shards: Shard[]
   readonly ready: Fifo<readonly [key: string, copy: Copy | undefined]>
   /** Keys that are neither delivered nor taken back. */
-  remaining: number
+  readonly remaining: Set<string>
   isSending: boolean
   hasFailed: boolean
 }
@@ -59,6 +59,10 @@ export class Outgoing {
 
   isSendingTo(member: string): boolean {
     return Array.from(this.#transfers.values()).some(({ to }) => to === member)
+  }
+
+  unacknowledgedKeys(): string[] {
+    return Array.from(this.#transfers.values()).flatMap(({ remaining }) => Array.from(remaining))
   }
 
   has(id: string): boolean {
@@ -110,7 +114,7 @@ export class Outgoing {
       to,
       shards: [],
       ready: new Fifo(),
-      remaining: 0,
+      remaining: new Set(),
       isSending: true,
       hasFailed: false,
     }
@@ -138,9 +142,9 @@ export class Outgoing {
     shard.outgoingCount++
     shard.refuseWaiting({ refused: 'moved', to })
     transfer.shards.push(shard)
-    transfer.remaining += entries.length
     for (const entry of entries) {
       shard.remove(entry)
+      transfer.remaining.add(entry.key)
       entry.handOver((copy) => {
         ready.push([entry.key, copy])
         if (!transfer.isSending) void this.#deliver(transfer)
@@ -163,10 +167,10 @@ export class Outgoing {
       }
       transfer.hasFailed ||= (await this.#ask(to, 'deliver', { id, keys })) !== true
       if (transfer.hasFailed) for (const [key, copy] of copies) this.#takeBack(key, copy) // mutant: take-back
-      transfer.remaining -= keys.length
+      for (const [key] of keys) transfer.remaining.delete(key)
     }
     transfer.isSending = false
-    if (transfer.remaining > 0) return
+    if (transfer.remaining.size > 0) return
     this.#transfers.delete(id)
     for (const shard of transfer.shards) shard.outgoingCount--
     this.#changed()

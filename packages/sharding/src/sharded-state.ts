@@ -77,6 +77,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
   }
   const cleanups: (() => void)[] = [() => void node.off('member', memberChanged)]
   const close = (): void => {
+    if (!caller.isClosed && node.member(node.name)?.status === 'left') host.reportRest()
     caller.isClosed = true
     closed.abort()
     for (const cleanup of cleanups) cleanup()
@@ -91,7 +92,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
     // A claim is safe only if the other members know this one.
     await node.announce()
     isHosting = settings.host
-    const onLeaving = (signal: AbortSignal): Promise<void> => host.leave(signal) // mutant: hand-over-on-leave
+    const onLeaving = (): Promise<void> => host.leave() // mutant: hand-over-on-leave
     if (isHosting) await ring.join({ onLeaving })
   } catch (error) {
     close()

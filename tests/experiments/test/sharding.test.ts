@@ -73,6 +73,22 @@ describe('a method', () => {
     },
   )
 
+  it('that has returned is no part of a cycle', async () => {
+    const { cluster, start, sleep, finish } = scene()
+    let outcome: unknown
+    const methods = {
+      read: () => void rooms.for('y').append(0),
+      append: async () => {
+        await sleep(100)
+        outcome = await codeOf(rooms.for('x').late(1))
+      },
+    }
+    const { rooms } = await start('a', { methods })
+    await finish(Promise.all([rooms.for('x').read(), rooms.for('x').late(500)]))
+    await cluster.wait(100)
+    expect(outcome).toBe(2)
+  })
+
   it('that is slow delays the handover of its own key only', async () => {
     const { cluster, start, finish } = scene()
     const a = await start('a')
@@ -211,11 +227,11 @@ describe('a handover', () => {
     expect(await finish(c.rooms.for('x').append(2))).toBe(2)
   })
 
-  it('reports the keys that are left when the time of leave() ends', async () => {
+  it.each([0, 1000])('reports the keys that are left when leave() ends after %i ms', async (timeoutMs) => {
     const { cluster, start, finish } = scene()
     const a = await start('a', { save: never })
     await finish(a.rooms.for('x').append(1))
-    await cluster.finish(codeOf(a.node.leave({ timeoutMs: 1000 })))
+    await cluster.finish(codeOf(a.node.leave({ timeoutMs })))
     expect(a.warnings).toContain('HEARSAY_SHARDING_STATE_LOST')
   })
 
