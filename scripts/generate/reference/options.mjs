@@ -8,7 +8,13 @@ import { importSource } from '../source.mjs'
 import { aligned } from '../table.mjs'
 
 /** Entry points that come first on the page. Whoever uses `@hearsay/node` needs none of the others. */
-const firstEntries = ['@hearsay/node', '@hearsay/sharding', '@hearsay/socket.io-adapter', '@hearsay/lease', '@hearsay/admin']
+const firstEntries = [
+  '@hearsay/node',
+  '@hearsay/sharding',
+  '@hearsay/socket.io-adapter',
+  '@hearsay/lease',
+  '@hearsay/admin',
+]
 /** Applications do not import these: parts of ours, and what only tests use. */
 const left = /^@hearsay\/(cli|config|daemon|runtime|simulator)$|\/(internal|laws|contract|test-kit|dump)$/
 /** What most programs call comes first. */
