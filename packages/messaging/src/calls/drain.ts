@@ -90,6 +90,8 @@ export class Drain {
       endBatch()
       const { local, remote } = requests.markInFlight()()
       const isAnswered = remote === 0 && local <= this.#blocked.handler
+      // What waited for a schema reaches the local listeners only now.
+      if (topics()?.hasListenersBeyond(this.#blocked.listener)) return true
       return !isAnswered || topics()?.isFlushed === false || connections.unacknowledged().length > 0
     }, signal)
   }
