@@ -27,6 +27,15 @@ export interface ShelfOptions {
   readonly observer: Required<Pick<KvObserver, 'queued' | 'changed' | 'purged'>>
 }
 
+/** The store only logs the error of a listener. In a law it has to fail the run, as an unhandled rejection does. */
+function loudly(observe: () => void): void {
+  try {
+    observe()
+  } catch (error) {
+    void Promise.reject(error)
+  }
+}
+
 /** A store in its process. */
 export class SimStore implements StoreView {
   readonly store: KvStore
@@ -64,12 +73,14 @@ export class SimStore implements StoreView {
     })
     // Each wait listens for the end of the store; there are many here.
     setMaxListeners(0, this.store.closing)
-    this.store.on('purged', (key) => observer.purged(this, key))
-    this.store.on('change', ({ key, codecId, change, origin }) => {
-      const type = this.store.type(codecId)
-      const reading = this.read(key)
-      if (type && reading) observer.changed({ store: this, key, origin, change: readState(type, change), reading })
-    })
+    this.store.on('purged', (key) => loudly(() => observer.purged(this, key)))
+    this.store.on('change', ({ key, codecId, change, origin }) =>
+      loudly(() => {
+        const type = this.store.type(codecId)
+        const reading = this.read(key)
+        if (type && reading) observer.changed({ store: this, key, origin, change: readState(type, change), reading })
+      }),
+    )
   }
 
   get member(): string {
