@@ -29,6 +29,8 @@ const faulty = [...unsent, 'MEMBER_GONE', 'CONNECTION_LOST', 'MEMBER_SLOW', 'RET
 const AFTERMATH_MS = 60_000
 /** Delays that together are shorter end no connection. */
 const HARMLESS_MS = 20_000
+/** Silence after which a broadcast stops waiting for a member. */
+const UNRESPONSIVE_MS = 3000
 /** Round trips that something may take besides those for what is ahead of it. */
 const ROUNDS = 8
 /** So many bytes go out in one round trip at least, if so many wait. */
@@ -160,6 +162,7 @@ export class Journal {
     const isFaulty = code !== undefined && faulty.includes(code)
     const isLate = code === 'TIMEOUT' && this.#isSlow(sent)
     if (!isFaulty) this.check('lossless', mayEnd.includes(code) || isLate, from.member, title)
+    else if (code === 'RETAINED' && this.#mayBeSilent(sent)) this.count('broadcasts that stopped waiting')
     else if (!mayEnd.includes(code)) this.check('lossless', this.#isTroubled(sent), from.member, title)
     const [busy, waiting] = Array.from(this.#busy).findLast(([{ member }]) => member === to) ?? []
     if (code === undefined && busy && sent.timesDelivered === 0) this.#acknowledgedWhileBusy(busy, waiting!, sent)
@@ -289,6 +292,11 @@ export class Journal {
     const all = this.#of(sent, sent.atMs - AFTERMATH_MS)
     const delayMs = all.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
     return delayMs >= HARMLESS_MS || all.some(({ isHard, untilMs }) => isHard && untilMs >= sent.atMs)
+  }
+
+  /** Whether the receiver may have been silent for so long that a broadcast no longer waits. The law `broadcasts` still requires its delivery. */
+  #mayBeSilent(sent: Sent): boolean {
+    return this.#isSlow(sent) || 2 * this.#latencyMs >= UNRESPONSIVE_MS
   }
 
   /** Whether there was any fault. */
