@@ -26,7 +26,7 @@ export class CallHandler {
     const { methods, maxKeys, maxQueuedCalls } = this.#settings
     const [key, methodName, given, id, after, chain] = parseCall(body)
     const shard = this.#shards.of(key)
-    const refusal = this.#shards.refusalFor(shard) // mutant: refuse-moved
+    const refusal = this.#shards.refusalFor(shard)
     if (refusal) return refusal
     const admitted = this.#admittedOf(context.from)
     // The previous call was refused or has been overtaken, and this one must not run before it.

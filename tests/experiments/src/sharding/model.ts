@@ -46,6 +46,10 @@ export class Model {
     this.mode = mode
   }
 
+  get now(): number {
+    return this.#world.now
+  }
+
   note(text: string): void {
     this.trace.push(`${this.#world.now.toFixed(1).padStart(9)}  ${text}`)
   }

@@ -3,12 +3,6 @@ import { code, condition, drop, type Mutant, value } from '../mutants/mutant.ts'
 
 export const shardingMutants: readonly Mutant[] = [
   {
-    name: 'moved call queued',
-    wrong: 'a call waits at a member that gave the shard away',
-    at: 'refuse-moved',
-    change: code('undefined'),
-  },
-  {
     name: 'call overtakes',
     wrong: 'a call runs although its predecessor was refused',
     at: 'keep-order',

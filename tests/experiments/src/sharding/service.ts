@@ -2,9 +2,12 @@
 import { createNode, type HearsayNode, MessagingError } from '@hearsay/node'
 import { type ShardedState, shardedState } from '@hearsay/sharding'
 import type { Host, HostProcess } from '@hearsay/simulator'
+import { confusedRing, overriding } from './confused-ring.ts'
 import type { Model, Replica, Room } from './model.ts'
 
 export const KEYS = Array.from({ length: 16 }, (_, index) => `room ${index}`)
+
+const FIRST_START_MS = 300
 
 export interface Environment {
   readonly model: Model
@@ -13,6 +16,8 @@ export interface Environment {
   readonly minMembers: number
   /** The longest extra delay of a request. Delays reorder requests, as large bodies do. */
   readonly maxLagMs: number
+  /** Whether the members' views of the ring differ at random after each change. */
+  readonly isConfused: boolean
   /** The running process with a name. */
   replica(name: string): Replica | undefined
   /** Called before a request of a handover is sent. */
@@ -60,6 +65,8 @@ export class Service implements Replica {
     this.node = await createNode({ ...this.process.options, name: this.name, join: [seeds], logger })
     this.node.on('member', ({ type, member }) => model.note(`${this.label} sees ${type} of ${member.name}`))
     while (!this.node.joined && seeds().some((seed) => seed !== this.host.address)) await this.sleep(20)
+    // So that the first hosts claim their shards at the same time.
+    await this.sleep(Math.max(0, FIRST_START_MS - model.now))
     const save = async (key: string, { ops }: Room): Promise<void> => {
       await this.sleep(this.#random() * 30)
       model.count('saves')
@@ -202,12 +209,9 @@ export class Service implements Replica {
       await lag()
       return answer
     }
-    return new Proxy(node, {
-      get(target, property) {
-        const value: unknown = property === 'request' ? request : Reflect.get(target, property)
-        return typeof value === 'function' ? value.bind(target) : value
-      },
-    })
+    const ring: HearsayNode['ring'] = (key, options) =>
+      confusedRing(node.ring(key, options), this.process.options.system)
+    return overriding(node, { request, ...(this.#environment.isConfused && { ring }) })
   }
 
   #random(): number {

@@ -53,6 +53,7 @@ class Trial {
       database: mode === 'deploys' && this.#random() < 0.5 ? new Map() : undefined,
       minMembers: mode === 'splits' ? this.#oneOf([1, 3]) : 1,
       maxLagMs: this.#oneOf([2, 20, 100]),
+      isConfused: this.#random() < 0.5,
       replica: (name) => this.#services.findLast((service) => service.name === name),
       handingOver: (from, to) => this.#onHandover?.(from, to),
     }
