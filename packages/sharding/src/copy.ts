@@ -4,7 +4,6 @@ import { shown } from '@hearsay/runtime'
 import { isThenable } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
 import type { Lineage } from './protocol.ts'
-import type { System } from './system.ts'
 
 const invalid = (message: string): Error => new TypeError(message)
 
@@ -25,9 +24,10 @@ export class Copy {
     this.callCount = callCount
   }
 
-  static loaded(state: unknown, system: System): Copy {
+  static loaded(state: unknown, { system, snapshot, save }: Settings): Copy {
     const copy = new Copy([system.random(), 0, 0], system.now())
     copy.state = asState(state, 'load')
+    if (snapshot === undefined && save === undefined) assertPlain(copy.state)
     return copy
   }
 
@@ -55,17 +55,32 @@ export class Copy {
     return this.state
   }
 
-  /** Replaces the application's object by its snapshot. Throws, and keeps the object, if that fails or is too large. */
-  detach({ snapshot, maxSnapshotBytes }: Settings): Uint8Array {
-    if (this.#bytes) return this.#bytes
-    const bytes = encodeData(snapshot ? snapshot(this.state!) : this.state, 'snapshot', invalid)
-    if (bytes.length > maxSnapshotBytes)
-      throw new RangeError(`the snapshot has ${bytes.length} bytes, and maxSnapshotBytes is ${maxSnapshotBytes}`)
+  /** Replaces the application's object by its snapshot, which it returns. Throws, and keeps the object, if that fails. */
+  detach(settings: Settings): Uint8Array {
+    this.#bytes ??= this.#snapshot(settings)
+    this.state = undefined
+    return this.#bytes
+  }
+
+  /** Like {@link detach}, for a handover. Also throws, and keeps the object, if the snapshot is too large. */
+  pack(settings: Settings): void {
+    const bytes = this.#bytes ?? this.#snapshot(settings)
+    if (bytes.length > settings.maxSnapshotBytes)
+      throw new RangeError(
+        `the snapshot has ${bytes.length} bytes, and maxSnapshotBytes is ${settings.maxSnapshotBytes}`,
+      )
     this.#bytes = bytes
     this.state = undefined
-    return bytes
+  }
+
+  #snapshot({ snapshot }: Settings): Uint8Array {
+    return encodeData(snapshot ? snapshot(this.state!) : this.state, 'snapshot', invalid)
   }
 }
+
+/** Without this check, a state that cannot move would work until the first member joins. */
+const assertPlain = (state: object): void =>
+  void encodeData(state, 'state', (message) => new TypeError(`${message}. Provide snapshot and restore`))
 
 function asState(value: unknown, source: string): object {
   if (typeof value === 'object' && value !== null && !isThenable(value)) return value

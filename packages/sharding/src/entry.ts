@@ -1,18 +1,20 @@
 /** One key on its holder: its copy, and the calls that wait for it. Whatever touches the copy runs one at a time. */
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { Fifo } from '@hearsay/runtime'
-import { detached, inCurrentContext, isThenable, messageOf } from '@hearsay/runtime/internal'
+import { backoff, detached, inCurrentContext, isThenable, messageOf, pause } from '@hearsay/runtime/internal'
 import { Frame, frames, prefixOf } from './call-chain.ts'
 import { Copy } from './copy.ts'
 import { holderError } from './errors.ts'
 import type { Settings } from './options.ts'
-import type { CallReply, Refusal } from './protocol.ts'
+import { type CallReply, HANDOVER_TIMEOUT_MS, type Refusal } from './protocol.ts'
 import { reportCallback, reportConflict, reportLoss } from './reports.ts'
+import { inTime, TimeoutError } from './time-limit.ts'
 
 export interface EntryShard {
   readonly settings: Settings
   /** Whether methods may start. */
   readonly isServing: boolean
+  readonly isClosed: boolean
   /** Called when an entry has neither a copy nor work. */
   remove(entry: Entry): void
 }
@@ -35,7 +37,11 @@ interface Waiting {
   readonly reject: (error: unknown) => void
 }
 
-class TimeoutError extends Error {}
+/** The delay before a failed `save` is repeated doubles from the first to the last. */
+const FIRST_RETRY_MS = 50
+const LAST_RETRY_MS = 2000
+
+const stuckError = (): Error => holderError('KEY_BUSY', 'a method of the key has timed out and is still running')
 
 export class Entry {
   readonly key: string
@@ -50,6 +56,10 @@ export class Entry {
   #arrived: Copy[] | undefined
   /** Set once the key has to go. It is called when nothing runs, and no call runs afterwards. */
   #depart: (() => void) | undefined
+  /** A method that has timed out still has the live object, because the state has no snapshot. */
+  #isStuck = false
+  /** A `save` that has timed out, and could still overwrite a later one. */
+  #lateSave: Promise<void> | undefined
   usedAtMs: number
 
   constructor(key: string, shard: EntryShard) {
@@ -81,6 +91,7 @@ export class Entry {
   }
 
   call(invocation: Invocation): CallReply | Promise<CallReply> {
+    if (this.#isStuck) throw stuckError()
     const state = this.#copy?.state
     if (state && !this.isBusy && this.waitingCount === 0 && this.#shard.isServing)
       return this.#callNow(state, invocation)
@@ -117,9 +128,10 @@ export class Entry {
   handOver(send: (copy: Copy | undefined) => void): void {
     this.#depart = () => {
       try {
-        detached(() => this.#copy?.detach(this.#settings))
+        detached(() => this.#copy?.pack(this.#settings))
       } catch (error) {
-        return void this.#exclusively(() => this.#saveOrLose(error))
+        const untilMs = this.#settings.system.now() + HANDOVER_TIMEOUT_MS
+        return void this.#exclusively(() => this.#saveOrLose(error, untilMs))
       }
       const copy = this.#copy
       this.#copy = this.#depart = undefined
@@ -128,13 +140,14 @@ export class Entry {
     this.advance()
   }
 
-  /** Saves and unloads the copy when nothing is running, because no member can take it. */
-  retire(): Promise<void> {
+  /** Saves and unloads the copy when nothing is running, because no member can take it. Resolves with false if it is lost. */
+  retire(untilMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#depart = () => {
-        if (this.#copy && this.#settings.save) return void this.#exclusively(() => this.#saveOrLose(undefined))
-        this.#copy = this.#depart = undefined
-        resolve()
+        this.#depart = undefined
+        if (this.#settings.save === undefined) this.#copy = undefined
+        if (this.#copy === undefined) resolve(true)
+        else void this.#exclusively(() => this.#saveOrLose(undefined, untilMs).then(resolve))
       }
       this.advance()
     })
@@ -143,6 +156,7 @@ export class Entry {
   /** Saves and unloads an idle copy. It stays if `save` fails, or if a call arrives meanwhile. */
   async unload(): Promise<void> {
     if (this.isBusy || this.#copy === undefined || this.#depart || !this.#shard.isServing) return
+    if (this.#isStuck || this.#lateSave) return
     await this.#exclusively(async () => {
       try {
         await this.#save()
@@ -209,14 +223,14 @@ export class Entry {
 
   async #finish(pending: unknown, frame: Frame): Promise<CallReply> {
     try {
-      const result = isThenable(pending) ? await this.#inTime(pending) : pending
+      const result = isThenable(pending) ? await inTime(pending, this.#settings) : pending
       if (typeof result !== 'object' || result === null) return result === undefined ? [] : [result]
       // The result may be part of the state, which the next method changes before the reply is encoded.
       return encodeData(result, 'result', (message) => new TypeError(message)) // mutant: copy-result
     } catch (error) {
       if (!(error instanceof TimeoutError)) throw error
       reportCallback(this.#settings, 'a method', this.key, error)
-      this.#abandonState()
+      this.#abandonState(error)
       throw holderError('OUTCOME_UNKNOWN', error.message)
     } finally {
       frame.isFinished = true
@@ -224,47 +238,77 @@ export class Entry {
   }
 
   /** Leaves the object to a callback that has timed out, so that it cannot interfere with later methods. */
-  #abandonState(): void {
+  #abandonState({ finished }: TimeoutError): void {
     try {
       this.#copy?.detach(this.#settings)
     } catch (error) {
       reportCallback(this.#settings, 'snapshot', this.key, error)
+      this.#isStuck = true
+      this.#rejectWaiting(stuckError())
+      void finished.then(() => {
+        this.#isStuck = false
+      })
     }
   }
 
+  #rejectWaiting(error: Error): void {
+    while (this.waitingCount > 0) this.#waiting!.shift()!.reject(error)
+  }
+
   async #load(): Promise<object> {
-    const { load, system } = this.#settings
+    const { load } = this.#settings
     const callback = this.#copy ? 'restore' : 'load'
     try {
-      this.#copy ??= Copy.loaded(await this.#inTime(load(this.key)), system)
+      this.#copy ??= Copy.loaded(await inTime(load(this.key), this.#settings), this.#settings)
       return this.#copy.restore(this.key, this.#settings)
     } catch (error) {
       reportCallback(this.#settings, callback, this.key, error)
       const failure = holderError('LOAD_FAILED', `${callback} failed: ${messageOf(error)}`)
       // Otherwise each of them would wait for its own attempt.
-      while (this.waitingCount > 0) this.#waiting!.shift()!.reject(failure)
+      this.#rejectWaiting(failure)
       throw failure
     }
   }
 
   async #save(): Promise<void> {
-    const { save } = this.#settings
+    const settings = this.#settings
+    const { save } = settings
     if (save === undefined) return
-    const result = await this.#inTime(detached(() => save(this.key, this.#copy!.restore(this.key, this.#settings))))
-    if (result !== false) return
-    this.#copy = undefined
-    reportConflict(this.#settings, this.key, 'save() found a newer version')
-  }
-
-  async #saveOrLose(cause: unknown): Promise<void> {
+    await inTime(this.#lateSave, settings)
+    this.#lateSave = undefined
     try {
-      if (this.#settings.save === undefined) throw cause
-      if (cause !== undefined) reportCallback(this.#settings, 'snapshot', this.key, cause)
-      await this.#save() // mutant: save-last
+      const saving = detached(() => save(this.key, this.#copy!.restore(this.key, settings)))
+      if ((await inTime(saving, settings)) !== false) return
     } catch (error) {
-      reportLoss(this.#settings, this.key, error)
+      if (error instanceof TimeoutError)
+        this.#lateSave = error.finished.then(() => {
+          this.#lateSave = undefined
+        })
+      throw error
     }
     this.#copy = undefined
+    reportConflict(settings, this.key, 'save() found a newer version')
+  }
+
+  /** Unloads a copy that cannot be handed over. Tries to save it until `untilMs`, and resolves with whether it has. */
+  async #saveOrLose(cause: unknown, untilMs: number): Promise<boolean> {
+    const { save, system } = this.#settings
+    const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
+    let failure = cause ?? new Error(`no save has succeeded for ${HANDOVER_TIMEOUT_MS} ms`)
+    if (save && cause !== undefined) reportCallback(this.#settings, 'snapshot', this.key, cause)
+    while (save && system.now() < untilMs && !this.#shard.isClosed) {
+      try {
+        await this.#save() // mutant: save-last
+        this.#copy = undefined
+        return true
+      } catch (error) {
+        failure = error
+        await pause(system, nextDelayMs(), undefined, false)
+      }
+    }
+    if (!this.#shard.isClosed) reportLoss(this.#settings, this.key, failure)
+    this.#copy = undefined
+    return false
   }
 
   async #resolveConflict(arrived: Copy): Promise<void> {
@@ -276,10 +320,13 @@ export class Entry {
     if (onConflict === undefined) return reportConflict(settings, key, 'merge them in onConflict, or set minMembers')
     try {
       // mutant: report-conflict
-      await this.#inTime(detached(() => onConflict(key, kept.restore(key, settings), discarded.restore(key, settings))))
+      await inTime(
+        detached(() => onConflict(key, kept.restore(key, settings), discarded.restore(key, settings))),
+        settings,
+      )
     } catch (error) {
       reportCallback(settings, 'onConflict', key, error)
-      if (error instanceof TimeoutError) this.#abandonState()
+      if (error instanceof TimeoutError) this.#abandonState(error)
     }
   }
 
@@ -297,15 +344,5 @@ export class Entry {
     this.#frame = undefined
     this.usedAtMs = this.#settings.system.now()
     this.advance()
-  }
-
-  #inTime<T>(value: T | PromiseLike<T>): Promise<T> {
-    const { system, methodTimeoutMs } = this.#settings
-    if (!isThenable(value)) return Promise.resolve(value)
-    return new Promise((resolve, reject) => {
-      const expire = (): void => reject(new TimeoutError(`it took longer than methodTimeoutMs (${methodTimeoutMs} ms)`))
-      const disarm = system.arm(methodTimeoutMs, expire, false)
-      Promise.resolve(value).then(resolve, reject).finally(disarm)
-    })
   }
 }

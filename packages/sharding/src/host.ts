@@ -6,9 +6,9 @@ import type { Caller } from './caller.ts'
 import { Claims } from './claims.ts'
 import { Incoming } from './incoming.ts'
 import type { Settings } from './options.ts'
-import { HANDOVER_TIMEOUT_MS, Outgoing } from './outgoing.ts'
+import { Outgoing } from './outgoing.ts'
 import type { Placement } from './placement.ts'
-import { parseTransferId, type RequestKind, requestName } from './protocol.ts'
+import { HANDOVER_TIMEOUT_MS, parseTransferId, type RequestKind, requestName } from './protocol.ts'
 import { reportLoss } from './reports.ts'
 import { Shards } from './shards.ts'
 import { Unloading } from './unloading.ts'
@@ -31,7 +31,7 @@ export class Host {
   readonly #unloading: Unloading
 
   constructor(node: HearsayNode, settings: Settings, placement: Placement, closed: AbortSignal) {
-    const shards = new Shards(settings, placement)
+    const shards = new Shards(settings, placement, closed)
     this.shards = shards
     this.#node = node
     this.#settings = settings

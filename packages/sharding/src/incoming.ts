@@ -3,8 +3,7 @@ import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
 import type { Settings } from './options.ts'
-import { HANDOVER_TIMEOUT_MS } from './outgoing.ts'
-import { parseDelivery, parseOffer, requestName } from './protocol.ts'
+import { HANDOVER_TIMEOUT_MS, parseDelivery, parseOffer, requestName } from './protocol.ts'
 import type { Shards } from './shards.ts'
 
 /** Finished handovers that are remembered, so that a repeated offer or delivery gets the same answer. */

@@ -1,5 +1,5 @@
 /** The options of `shardedState`, with their checks and defaults. */
-import { given, type Logger, loggerOf, OptionProblems, ThrottledLogger } from '@hearsay/runtime'
+import { given, type Logger, loggerOf, OptionProblems, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import {
   type Checks,
   callable,
@@ -76,6 +76,7 @@ export interface Settings extends Pick<AnyOptions, 'load' | 'save' | 'snapshot' 
   readonly maxSnapshotBytes: number
   readonly methodTimeoutMs: number
   readonly callTimeoutMs: number
+  readonly logger: Pick<ProblemLogger, 'warn'>
   readonly log: ThrottledLogger
   readonly system: System
 }
@@ -133,6 +134,7 @@ export function settingsOf(node: unknown, name: string, options: AnyOptions): Se
     ...given(rest),
     name,
     methods: new Map(Object.entries(methods as Record<string, never>)),
+    logger: loggerOf<'warn'>(logger),
     log: new ThrottledLogger(system, loggerOf<'warn'>(logger)),
     system,
   }

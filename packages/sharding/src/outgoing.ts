@@ -8,7 +8,14 @@ import { backoff, pause } from '@hearsay/runtime/internal'
 import type { Copy } from './copy.ts'
 import type { Entry } from './entry.ts'
 import type { Settings } from './options.ts'
-import { type DeliveredKey, type Delivery, isShardList, type Offer, requestName } from './protocol.ts'
+import {
+  type DeliveredKey,
+  type Delivery,
+  HANDOVER_TIMEOUT_MS,
+  isShardList,
+  type Offer,
+  requestName,
+} from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
 
 /** An offer takes no more shards once it has this many keys, since their calls wait until the keys are delivered. */
@@ -17,8 +24,6 @@ const KEYS_PER_OFFER = 128
 const BYTES_PER_DELIVERY = 256 * 1024
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 200
-/** Time after which a handover gives up on a member that is alive but does not answer. */
-export const HANDOVER_TIMEOUT_MS = 30_000
 
 interface Transfer {
   readonly id: string

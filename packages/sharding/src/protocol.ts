@@ -8,6 +8,9 @@ export const MAX_KEY_LENGTH = 512
 /** Arguments of one call of a sharded state. */
 export const MAX_ARGUMENTS = 64
 
+/** Time after which a handover gives up on a member that is alive but does not answer, or on a `save` that keeps failing. */
+export const HANDOVER_TIMEOUT_MS = 30_000
+
 export type RequestKind = 'call' | 'claim' | 'offer' | 'deliver' | 'status' | 'leaving'
 
 export const requestName = (name: string, kind: RequestKind): string => `sharding/${name}/${kind}`

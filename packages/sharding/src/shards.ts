@@ -27,6 +27,10 @@ export class Shard implements EntryShard {
     this.settings = settings
   }
 
+  get isClosed(): boolean {
+    return this.#table.closed.aborted
+  }
+
   get isServing(): boolean {
     return this.isHeld && !this.isFrozen && this.#table.placement.hasQuorum // mutant: freeze
   }
@@ -74,12 +78,14 @@ export class Shard implements EntryShard {
 
 export class Shards {
   readonly placement: Placement
+  readonly closed: AbortSignal
   readonly all: readonly Shard[]
   keyCount = 0
   version = 0
 
-  constructor(settings: Settings, placement: Placement) {
+  constructor(settings: Settings, placement: Placement, closed: AbortSignal) {
     this.placement = placement
+    this.closed = closed
     this.all = Array.from({ length: SHARD_COUNT }, (_, index) => new Shard(index, this, settings))
   }
 

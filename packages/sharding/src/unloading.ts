@@ -1,6 +1,7 @@
 /** Saves and unloads keys: those that are idle, the least recently used near `maxKeys`, and all of them on the last host. */
 import type { Entry } from './entry.ts'
 import type { Settings } from './options.ts'
+import { HANDOVER_TIMEOUT_MS } from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
 
 /** Calls of `save` that are in flight at once. */
@@ -51,9 +52,14 @@ export class Unloading {
       shard.setHeld(false)
       shard.refuseWaiting({ refused: 'moved' })
     }
+    const { system } = this.#settings
+    let savedAtMs = system.now()
+    const retire = async (entry: Entry): Promise<void> => {
+      if (await entry.retire(savedAtMs + HANDOVER_TIMEOUT_MS)) savedAtMs = system.now()
+    }
     await inParallel(
       shards.flatMap((shard) => shard.liveEntries()),
-      (entry) => entry.retire(),
+      retire,
     )
     for (const shard of shards) shard.isFrozen = false
   }

@@ -51,18 +51,21 @@ describe('a method', () => {
     expect(await finish(room.append(1))).toBe(1)
   })
 
-  it('that exceeds its time cannot change the state afterwards', async () => {
-    const { cluster, start, finish } = scene()
-    const a = await start('a', { methodTimeoutMs: 1000 })
-    const room = a.rooms.for('x')
-    expect(await finish(Promise.all([room.append(1), codeOf(room.late(5000)), room.append(2)]), 1500)).toEqual([
-      1,
-      'OUTCOME_UNKNOWN',
-      2,
-    ])
-    await cluster.wait(5000)
-    expect([await finish(room.read()), a.warnings]).toEqual([[1, 2], ['HEARSAY_SHARDING_CALLBACK_FAILED']])
-  })
+  it.each([50, 1])(
+    'that exceeds its time cannot change the state afterwards, with maxSnapshotBytes %i',
+    async (maxSnapshotBytes) => {
+      const { cluster, start, finish } = scene()
+      const a = await start('a', { methodTimeoutMs: 1000, maxSnapshotBytes })
+      const room = a.rooms.for('x')
+      expect(await finish(Promise.all([room.append(1), codeOf(room.late(5000)), room.append(2)]), 1500)).toEqual([
+        1,
+        'OUTCOME_UNKNOWN',
+        2,
+      ])
+      await cluster.wait(5000)
+      expect([await finish(room.read()), a.warnings]).toEqual([[1, 2], ['HEARSAY_SHARDING_CALLBACK_FAILED']])
+    },
+  )
 
   it.each([[['x']], [['y', 'x']], [['y', 'z', 'y']]])(
     'that calls its own key through %j gets an error',
@@ -72,6 +75,15 @@ describe('a method', () => {
       expect(await finish(a.rooms.for('x').visit(path), 1000)).toBe('CALL_CYCLE')
     },
   )
+
+  it('that exceeds its time blocks a key that has no snapshot until it ends', async () => {
+    const { cluster, start, finish } = scene()
+    const room = (await start('a', { methodTimeoutMs: 1000, snapshot: fail, restore: fail })).rooms.for('x')
+    const outcomes = await finish(Promise.all([room.late(5000), room.append(1)].map(codeOf)))
+    expect([...outcomes, await finish(codeOf(room.append(1)))]).toEqual(['OUTCOME_UNKNOWN', 'KEY_BUSY', 'KEY_BUSY'])
+    await cluster.wait(5000)
+    expect(await finish(room.append(2))).toBe(2)
+  })
 
   it('that has returned is no part of a cycle', async () => {
     const { cluster, start, sleep, finish } = scene()
@@ -192,6 +204,39 @@ describe.each([
   })
 })
 
+it('starts no save while an earlier one that timed out could overwrite it', async () => {
+  const { cluster, start, save, sleep, finish } = scene()
+  const delaysMs = [8000]
+  const slowSave = async (key: string, room: Room) => {
+    const written = structuredClone(room)
+    await sleep(delaysMs.shift() ?? 0)
+    save(key, written)
+  }
+  const room = (await start('a', { save: slowSave, idleMs: 500, methodTimeoutMs: 400 })).rooms.for('x')
+  await finish(room.append(1))
+  await cluster.wait(3000)
+  await finish(room.append(2))
+  await cluster.wait(15_000)
+  expect(await finish(room.read())).toEqual([1, 2])
+})
+
+it('refuses to load a state that could not move', async () => {
+  const { start, finish } = scene()
+  const { rooms } = await start('a', { load: () => ({ ops: [], users: new Map() }) })
+  await expect(finish(rooms.for('x').read())).rejects.toMatchObject({
+    code: 'LOAD_FAILED',
+    message: expect.stringContaining('snapshot and restore'),
+  })
+})
+
+it('ends the last leave soon if every save hangs, and names each lost key', async () => {
+  const { start, finish } = scene()
+  const a = await start('a', { save: never })
+  await finish(Promise.all(upTo(500).map((key) => a.rooms.for(String(key)).append(1))))
+  await finish(a.node.leave(), 45_000)
+  expect(a.warnings).toEqual(upTo(500).map(() => 'HEARSAY_SHARDING_STATE_LOST'))
+})
+
 describe('a handover', () => {
   async function moved(
     sender: Record<string, unknown>,
@@ -213,6 +258,14 @@ describe('a handover', () => {
       expect(await finish(room.append(2))).toBe(2)
     },
   )
+
+  it('repeats a save that fails', async () => {
+    const each = scene()
+    let failures = 5
+    const save = (key: string, room: Room) => (failures-- > 0 ? fail() : each.save(key, room))
+    const { room, finish } = await moved({ maxSnapshotBytes: 50, save }, {}, each)
+    expect(await finish(room.append(2))).toBe(2)
+  })
 
   it('reports a key that can be neither sent nor saved', async () => {
     const { a } = await moved({ maxSnapshotBytes: 50 }, {})

@@ -1,0 +1,24 @@
+/** Applies `methodTimeoutMs` to the application's callbacks. */
+import { isThenable } from '@hearsay/runtime/internal'
+import type { Settings } from './options.ts'
+
+export class TimeoutError extends Error {
+  /** Resolves if the callback finishes after all. */
+  readonly finished: Promise<void>
+
+  constructor(timeoutMs: number, pending: Promise<unknown>) {
+    super(`it took longer than methodTimeoutMs (${timeoutMs} ms)`)
+    this.finished = pending.then(ignore, ignore)
+  }
+}
+
+export function inTime<T>(value: T | PromiseLike<T>, { system, methodTimeoutMs }: Settings): Promise<T> {
+  const pending = Promise.resolve(value)
+  if (!isThenable(value)) return pending
+  return new Promise((resolve, reject) => {
+    const disarm = system.arm(methodTimeoutMs, () => reject(new TimeoutError(methodTimeoutMs, pending)), false)
+    pending.then(resolve, reject).finally(disarm)
+  })
+}
+
+const ignore = (): void => {}
