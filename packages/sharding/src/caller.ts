@@ -2,7 +2,7 @@
  * Sends calls to the holders of their keys. The calls for one key are pipelined to one member. When one is refused, so are those behind it,
  * and all are sent again in their original order.
  */
-import { decodeData } from '@hearsay/encoding/plain-data'
+import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { droppable, shown } from '@hearsay/runtime'
 import { inCurrentContext } from '@hearsay/runtime/internal'
@@ -30,6 +30,10 @@ const reasons: Readonly<Record<Refusal['refused'], string>> = {
   unclaimed: 'its owner has not got it yet, because another member holds it or does not answer',
   minority: 'fewer hosts than minMembers are alive',
 }
+
+/** Whether it was the request that exceeded the 20 MiB of a body, and not its answer. The margin is for the key and the chain. */
+const isTooLarge = (args: unknown): boolean =>
+  encodeData(args, 'arguments', (message) => new TypeError(message)).length > 20 * 1024 * 1024 - 64 * 1024
 
 class Call {
   readonly method: string
@@ -213,6 +217,8 @@ export class Caller {
       droppable(call.promise)
       call.reject(fromHandler(Object(cause) as Error, this.#describe(lane, call)))
     } else if (code === 'INVALID_ARGUMENT') this.#fail(lane, call, code, message, error)
+    else if (code === 'TOO_LARGE')
+      this.#fail(lane, call, isTooLarge(call.args) ? 'INVALID_ARGUMENT' : 'METHOD_FAILED', message, error)
     else this.#fail(lane, call, 'OUTCOME_UNKNOWN', `the method may have run: ${message}`, error)
     this.#ended(lane)
   }

@@ -4,7 +4,7 @@ import type { Settings } from './options.ts'
 import { HANDOVER_TIMEOUT_MS } from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
 
-/** Calls of `save` that are in flight at once. */
+/** Calls of `save` that are in flight at once, for idle keys of a sharded state. */
 export const MAX_CONCURRENT_SAVES = 32
 /** Unloading starts at the first share of `maxKeys`, and goes down to the second. */
 const HIGH_WATER = 0.9
@@ -54,14 +54,15 @@ export class Unloading {
     }
     const { system } = this.#settings
     let savedAtMs = system.now()
-    const retire = async (entry: Entry): Promise<void> => {
-      if (await entry.retire(savedAtMs + HANDOVER_TIMEOUT_MS)) savedAtMs = system.now()
+    const retire = async (shard: Shard): Promise<void> => {
+      for (const entry of shard.liveEntries())
+        if (await entry.retire(savedAtMs + HANDOVER_TIMEOUT_MS)) savedAtMs = system.now()
+      shard.isFrozen = false
     }
-    await inParallel(
-      shards.flatMap((shard) => shard.liveEntries()),
-      retire,
-    )
-    for (const shard of shards) shard.isFrozen = false
+    // A running method may be waiting for a key of another shard, which a new host can claim once it is released.
+    const busy = new Set(shards.filter((shard) => shard.liveEntries().some(({ isBusy }) => isBusy)))
+    const idle = shards.filter((shard) => !busy.has(shard))
+    await Promise.all([inParallel(idle, retire), inParallel(Array.from(busy), retire)])
   }
 
   get #isFull(): boolean {
@@ -70,10 +71,10 @@ export class Unloading {
   }
 }
 
-async function inParallel(entries: readonly Entry[], run: (entry: Entry) => Promise<void>): Promise<void> {
+async function inParallel<Item>(items: readonly Item[], run: (item: Item) => Promise<void>): Promise<void> {
   let next = 0
   const work = async (): Promise<void> => {
-    while (next < entries.length) await run(entries[next++]!)
+    while (next < items.length) await run(items[next++]!)
   }
-  await Promise.all(Array.from({ length: Math.min(entries.length, MAX_CONCURRENT_SAVES) }, work))
+  await Promise.all(Array.from({ length: Math.min(items.length, MAX_CONCURRENT_SAVES) }, work))
 }
