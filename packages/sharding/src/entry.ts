@@ -294,7 +294,7 @@ export class Entry {
   async #saveOrLose(cause: unknown, untilMs: number): Promise<boolean> {
     const { save, system } = this.#settings
     const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
-    let failure = cause ?? new Error(`no save has succeeded for ${HANDOVER_TIMEOUT_MS} ms`)
+    let failure: unknown = cause ?? new Error(`no save has succeeded for ${HANDOVER_TIMEOUT_MS} ms`)
     if (save && cause !== undefined) reportCallback(this.#settings, 'snapshot', this.key, cause)
     while (save && system.now() < untilMs && !this.#shard.isClosed) {
       try {

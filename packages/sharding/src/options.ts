@@ -1,4 +1,5 @@
 /** The options of `shardedState`, with their checks and defaults. */
+import { isAsyncFunction } from 'node:util/types'
 import { given, type Logger, loggerOf, OptionProblems, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import {
   type Checks,
@@ -24,7 +25,7 @@ export type Methods<State> = Readonly<Record<string, (state: State, ...args: nev
 export interface ShardedStateOptions<
   State extends object,
   M extends Methods<State> = Methods<State>,
-  Snapshot = never,
+  Snapshot = unknown,
 > {
   /** Returns the state of a key that no member has in memory. */
   readonly load: (key: string) => State | Promise<State>
@@ -104,7 +105,11 @@ const isMethods = (value: unknown): boolean => {
 const checks: Checks<AnyOptions> = {
   load: required(callable),
   methods: required(must("an object of functions, none of them named 'then'", isMethods)),
-  ...each(['save', 'snapshot', 'restore', 'onConflict'], callable),
+  ...each(['save', 'onConflict'], callable),
+  ...each(
+    ['snapshot', 'restore'],
+    must('a function that is not async', (value) => typeof value === 'function' && !isAsyncFunction(value)),
+  ),
   host: flag,
   ...each(['minMembers', 'maxKeys', 'maxQueuedCalls'], count(1)),
   maxSnapshotBytes: count(1, MAX_SNAPSHOT_BYTES),

@@ -35,7 +35,7 @@ export interface ShardedState<M> {
  * Keeps the state of each key in memory on one member, and moves it there when members join or leave. Call it with the same name on every
  * member that holds or uses the state. Rejects with a {@link ShardingError} CONFIG_INVALID, or with the error of joining the ring.
  */
-export async function shardedState<State extends object, const M extends Methods<State>, Snapshot = State>(
+export async function shardedState<State extends object, M extends object, Snapshot = State>(
   node: HearsayNode,
   name: string,
   options: ShardedStateOptions<State, M & Methods<State>, Snapshot>,

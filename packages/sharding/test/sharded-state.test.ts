@@ -11,9 +11,11 @@ afterEach(() => node.close())
 
 const options = { load: () => ({}), methods: { echo: (_: object, ...args: unknown[]) => args.map(String) } }
 
+const newRoom = (key: string): { key: string; ops: string[] } => ({ key, ops: [] })
+
 it('infers the arguments and results of methods from the state', async () => {
   const rooms = await shardedState(node, 'rooms', {
-    load: async () => ({ ops: [] as string[] }),
+    load: (key) => newRoom(key),
     methods: { append: (room, op: string) => room.ops.push(op), list: async (room) => room.ops },
   })
   expectTypeOf(rooms.for('a').append).toEqualTypeOf<(op: string) => Promise<number>>()
@@ -27,7 +29,8 @@ it.each([
   [{ load: undefined }, 'load'],
   [{ methods: {} }, 'methods'],
   [{ methods: Object.fromEntries([['then', () => {}]]) }, 'then'],
-  [{ snapshot: () => 1 }, 'restore'],
+  [{ snapshot: (): number => 1 }, 'restore'],
+  [{ snapshot: async (): Promise<number> => 1, restore: () => ({}) }, 'not async'],
   [{ maxKey: 1 }, 'maxKeys'],
   [{ idleMs: 0 }, 'idleMs'],
   [{ maxSnapshotBytes: 2 ** 30 }, 'maxSnapshotBytes'],

@@ -139,6 +139,17 @@ describe('a method', () => {
 })
 
 describe('bounds', () => {
+  it('tells an argument that is too large from such a result', async () => {
+    const { start, finish } = scene()
+    const large = new Uint8Array(21 * 1024 * 1024)
+    await start('a', { methods: { read: () => large } })
+    const room = (await start('b', { host: false })).rooms.for('x')
+    expect(await finish(Promise.all([room.append(large), room.read()].map(codeOf)))).toEqual([
+      'INVALID_ARGUMENT',
+      'METHOD_FAILED',
+    ])
+  })
+
   it('rejects calls beyond maxQueuedCalls', async () => {
     const { cluster, start, finish } = scene()
     const room = (await start('a', { maxQueuedCalls: 2 })).rooms.for('x')
@@ -235,6 +246,21 @@ it('ends the last leave soon if every save hangs, and names each lost key', asyn
   await finish(Promise.all(upTo(500).map((key) => a.rooms.for(String(key)).append(1))))
   await finish(a.node.leave(), 45_000)
   expect(a.warnings).toEqual(upTo(500).map(() => 'HEARSAY_SHARDING_STATE_LOST'))
+})
+
+it('finishes a method that calls another key while the last host is replaced', async () => {
+  const { cluster, start, save, sleep, finish } = scene()
+  const client = await start('client', { host: false })
+  const methods = { late: (_: Room, ms: number) => sleep(ms).then(() => a.rooms.for('y').append(2)) }
+  const a = await start('a', { save, methods })
+  await finish(client.rooms.for('y').append(1))
+  const outcome = client.rooms.for('x').late(200)
+  await cluster.wait(50)
+  const left = a.node.leave()
+  await cluster.wait(1000)
+  await start('b', { save })
+  expect(await finish(outcome, 2000)).toBe(2)
+  await finish(left, 2000)
 })
 
 describe('a handover', () => {
