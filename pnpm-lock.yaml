@@ -466,6 +466,15 @@ importers:
         specifier: 'catalog:'
         version: 8.5.1(postcss@8.5.33)(typescript@7.0.2)(yaml@2.9.1)
 
+  examples/rooms:
+    dependencies:
+      '@hearsay/node':
+        specifier: workspace:^
+        version: link:../../apps/node
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
+
   examples/socket.io-chat:
     dependencies:
       '@hearsay/node':
@@ -851,6 +860,9 @@ importers:
       '@hearsay/ring-stores':
         specifier: workspace:^
         version: link:../../packages/ring-stores
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../../packages/sharding
       '@hearsay/socket.io-adapter':
         specifier: workspace:^
         version: link:../../packages/socket.io-adapter

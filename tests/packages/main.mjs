@@ -23,6 +23,7 @@ import { followGettingStarted } from './getting-started.mjs'
 import { assertPinned } from './pins.mjs'
 import { checkReadmesAlone } from './readme-alone.mjs'
 import { checkRegistry } from './registry.mjs'
+import { checkRooms } from './rooms.mjs'
 import { checkRuntimes } from './runtimes.mjs'
 import { checkNames, checkTypes, checkUse, writeReadmePrograms } from './stranger.mjs'
 import { install, pack } from './tarballs.mjs'
@@ -68,6 +69,7 @@ try {
   await checkReadmesAlone(join(work, 'readmes'), folder, packages, programs, installInto)
   await checkFirstPrograms(join(work, 'first-programs'), packages, installInto)
   await checkComposing(join(work, 'composing'), installInto)
+  await checkRooms(join(work, 'rooms'), installInto)
   await checkUse(folder, packages, programs)
   await check('docs/getting-started.md', () => followGettingStarted(folder, writeFileSync))
   if (release) {

@@ -1,0 +1,228 @@
+// examples/rooms on the packed packages: real processes under load, through a rolling deploy, a scale-down, a full restart and a crash.
+
+import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { setTimeout as pause } from 'node:timers/promises'
+import { root } from '../../scripts/lock.mjs'
+import { check } from './check.mjs'
+
+const ROOMS = Array.from({ length: 60 }, (_, index) => `room-${index}`)
+const WRITERS = 16
+/** The limit of every wait. Only a failing run reaches it. */
+const TIMEOUT_MS = 90_000
+
+/** `installInto` installs a packed package in a folder. */
+export async function checkRooms(folder, installInto) {
+  for (const name of ['@hearsay/node', '@hearsay/sharding']) installInto(folder, name)
+  for (const file of ['package.json', 'src'])
+    cpSync(join(root, 'examples', 'rooms', file), join(folder, file), { recursive: true })
+  const service = new Service(folder)
+  const clients = new Clients(service)
+  let hasFailed = false
+  try {
+    for (const [name, step] of Object.entries(steps))
+      await check(`examples/rooms: ${name}`, async () => {
+        assert.ok(!hasFailed, 'an earlier step failed')
+        try {
+          await step(service, clients)
+        } catch (error) {
+          hasFailed = true
+          throw new Error(`${error.message}\n${service.log}`)
+        }
+      })
+  } finally {
+    await service.close()
+  }
+}
+
+/** Each step continues with the processes and rooms of the one before. */
+const steps = {
+  async 'a rolling deploy loses no append and fails no call'(service, clients) {
+    for (let count = 0; count < 3; count++) await service.start()
+    await clients.during(async () => {
+      for (const old of [...service.servers]) {
+        await service.start()
+        await service.stop(old)
+        await clients.progress()
+      }
+    })
+    await assertHandedOver(service, clients)
+  },
+
+  async 'a scale-down from six to two loses no append and fails no call'(service, clients) {
+    await clients.during(async () => {
+      await Promise.all([service.start(), service.start(), service.start()])
+      await clients.progress()
+      await Promise.all(service.servers.slice(1, 5).map((server) => service.stop(server)))
+    })
+    await assertHandedOver(service, clients)
+  },
+
+  async 'the last processes save every room'(service, clients) {
+    await Promise.all([...service.servers].map((server) => service.stop(server)))
+    for (let count = 0; count < 3; count++) await service.start()
+    assertContains(await clients.readAll(), clients.acknowledged)
+  },
+
+  async 'kill -9 loses only the unsaved appends of the victim'(service, clients) {
+    // The others joined after it, so no room is on its way to it.
+    const [victim] = service.servers
+    const saved = clients.acknowledged.splice(0)
+    const isVictims = ({ heldBy }) => heldBy === victim.name
+    await clients.during(async () => {
+      const { acknowledged } = clients
+      await until(() => acknowledged.some(isVictims) && !acknowledged.every(isVictims), 'rooms on several processes')
+      await service.stop(victim, 'SIGKILL')
+    })
+    for (const { code, message } of clients.failed) assert.equal(code, 'OUTCOME_UNKNOWN', message)
+    const rooms = await clients.readAll()
+    assertContains(rooms, [...saved, ...clients.acknowledged.filter((append) => !isVictims(append))])
+    const isLost = ({ room, op }) => !rooms.get(room).includes(op)
+    assert.ok(clients.acknowledged.some(isLost), 'no room came back from the database')
+  },
+}
+
+async function assertHandedOver(service, clients) {
+  assert.deepEqual(clients.failed, [])
+  const rooms = await clients.readAll()
+  assertContains(rooms, clients.acknowledged)
+  assert.equal([...rooms.values()].flat().length, clients.acknowledged.length)
+  assert.deepEqual(service.savedFiles(), [], 'rooms moved through the database')
+}
+
+/** Each append must be at the position that its response gave, and no operation may occur twice. */
+function assertContains(rooms, appends) {
+  const missing = appends.filter(({ room, op, position }) => rooms.get(room)[position] !== op)
+  assert.ok(
+    missing.length === 0,
+    `${missing.length} of ${appends.length} acknowledged appends are missing, such as ${JSON.stringify(missing[0])}`,
+  )
+  const ops = [...rooms.values()].flat()
+  assert.equal(ops.length - new Set(ops).size, 0, 'operations were appended twice')
+}
+
+async function until(isTrue, what) {
+  for (const startMs = performance.now(); !isTrue(); await pause(5))
+    assert.ok(performance.now() - startMs < TIMEOUT_MS, `timed out waiting for ${what}`)
+}
+
+/** The processes, behind a load balancer that drains each one before it is stopped. */
+class Service {
+  /** The processes that receive requests, oldest first. */
+  servers = []
+  /** The standard error of all processes. */
+  log = ''
+  #folder
+  #children = []
+  #requests = 0
+
+  constructor(folder) {
+    this.#folder = folder
+  }
+
+  async start() {
+    const name = `server-${this.#children.length}`
+    const seeds = this.servers.flatMap(({ gossip }) => ['--join', gossip])
+    const child = spawn(process.execPath, ['src/server.js', '--name', name, ...seeds], { cwd: this.#folder })
+    this.#children.push(child)
+    child.stderr.on('data', (data) => (this.log += `${name}: ${data}`))
+    let ready
+    createInterface({ input: child.stdout }).once('line', (line) => (ready = JSON.parse(line)))
+    await until(() => ready || hasExited(child), `${name} to start`)
+    assert.ok(ready, `${name} did not start`)
+    this.servers.push({ ...ready, child, inFlight: 0 })
+  }
+
+  async stop(server, signal = 'SIGTERM') {
+    const { name, child } = server
+    this.servers = this.servers.filter((each) => each !== server)
+    await until(() => server.inFlight === 0, `${name} to answer`)
+    child.kill(signal)
+    await until(() => hasExited(child), `${name} to exit`)
+    if (signal === 'SIGTERM') assert.equal(child.exitCode, 0, `${name} did not exit cleanly`)
+  }
+
+  /** Resolves with the body of the response, which has a `message` if the request failed. */
+  async request(room, options) {
+    const server = this.servers[this.#requests++ % this.servers.length]
+    server.inFlight++
+    try {
+      const response = await fetch(`${server.url}/rooms/${room}`, {
+        ...options,
+        signal: AbortSignal.timeout(TIMEOUT_MS),
+      })
+      return await response.json()
+    } catch (error) {
+      return { message: `${server.name}: ${error.cause ?? error}` }
+    } finally {
+      server.inFlight--
+    }
+  }
+
+  savedFiles() {
+    return readdirSync(join(this.#folder, 'data'), { recursive: true }).filter((file) => file.endsWith('.json'))
+  }
+
+  async close() {
+    const running = this.#children.filter((child) => !hasExited(child))
+    await Promise.all(running.map((child) => child.kill('SIGKILL') && once(child, 'exit')))
+  }
+}
+
+const hasExited = ({ exitCode, signalCode }) => exitCode !== null || signalCode !== null
+
+/** Writers that append unique operations to random rooms, and never retry. */
+class Clients {
+  acknowledged = []
+  failed = []
+  #service
+  #ops = 0
+
+  constructor(service) {
+    this.#service = service
+  }
+
+  /** Writes before, during and after `work`. */
+  async during(work) {
+    let isWriting = true
+    const writers = Array.from({ length: WRITERS }, async () => {
+      // The pause leaves processor time for the servers.
+      for (; isWriting; await pause(10)) await this.#append(ROOMS[Math.floor(Math.random() * ROOMS.length)])
+    })
+    try {
+      await this.progress()
+      await work()
+      await this.progress()
+    } finally {
+      isWriting = false
+      await Promise.all(writers)
+    }
+  }
+
+  /** Resolves after a few more appends for each room, on average. */
+  progress() {
+    const count = this.acknowledged.length + 4 * ROOMS.length
+    return until(() => this.acknowledged.length >= count, 'appends')
+  }
+
+  /** Resolves with the operations of each room. */
+  async readAll() {
+    const read = async (room) => {
+      const { ops, message } = await this.#service.request(room)
+      assert.ok(ops, message)
+      return [room, ops]
+    }
+    return new Map(await Promise.all(ROOMS.map(read)))
+  }
+
+  async #append(room) {
+    const op = `op-${this.#ops++}`
+    const response = await this.#service.request(room, { method: 'POST', body: op })
+    const outcomes = 'position' in response ? this.acknowledged : this.failed
+    outcomes.push({ room, op, ...response })
+  }
+}
