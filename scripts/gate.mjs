@@ -225,6 +225,13 @@ const nightly = [
     shown: 30,
     lane: 'alone',
   },
+  {
+    name: 'speed of sharded state',
+    run: 'npm run bench -- --sharding',
+    smoke: 'npm run bench -- --sharding --quick',
+    shown: 30,
+    lane: 'alone',
+  },
   { name: 'completion in shells', run: 'node tests/terminal/completion.mjs', lane: 'waiting' },
   { name: 'browser', run: 'node tests/browser/main.mjs', lane: 'waiting' },
   {

@@ -7,6 +7,7 @@
 //   npm run bench -- --ring-stores [--json]
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
+//   npm run bench -- --sharding [--only deploy] [--quick] [--json] [--write]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
 //                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
 
@@ -23,6 +24,7 @@ import { writePage } from './page.mjs'
 import { wholeNodes } from './processes/whole-nodes.mjs'
 import { propagation } from './propagation/main.mjs'
 import { ringStores } from './ring-stores/main.mjs'
+import { sharding } from './sharding/main.mjs'
 import { storeCost } from './store-cost.mjs'
 import { terminalTable } from './table.mjs'
 
@@ -77,6 +79,7 @@ async function main() {
   if (options['ring-stores']) return ringStores(options)
   if (options.store) return storeCost(options)
   if (options.messaging) return messaging(options)
+  if (options.sharding) return sharding(options)
   if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
   // First of all, since it says so when there is no Go.
@@ -132,6 +135,7 @@ function optionsOf(args) {
       store: { type: 'boolean', default: false },
       messaging: { type: 'boolean', default: false },
       ours: { type: 'boolean', default: false },
+      sharding: { type: 'boolean', default: false },
       propagation: { type: 'boolean', default: false },
       members: { type: 'string' },
       writes: { type: 'string' },

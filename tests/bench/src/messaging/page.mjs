@@ -7,14 +7,15 @@ import { aligned, amount, markdown, withoutTargets } from '../table.mjs'
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'messaging-speed.md')
 
 const headings = ['what', 'beside', 'theirs', 'hearsay', 'ratio', '95 % interval', 'aim', 'met?']
-const isNumber = (column) => column > 1
+export const isNumber = (column) => column > 1
 
-/** Whether a row has what it should: a ratio to others, or a value where there are none. */
-const isMet = ({ ours, ratio = ours, aim }) => (aim.least === undefined ? ratio <= aim.most : ratio >= aim.least)
+const isMet = (value, aim) => (aim.least === undefined ? value <= aim.most : value >= aim.least)
 
 function cellsOf({ what, other, unit, theirs, ours, ratio, interval, aim }) {
   const digits = (value) => value.toFixed(2)
-  const wanted = aim && (ratio === undefined ? size(aim.least ?? aim.most, unit) : `${aim.least ?? aim.most}`)
+  // An aim applies to the ratio, unless there is none or the aim is marked as absolute.
+  const isAbsolute = ratio === undefined || aim?.isAbsolute
+  const wanted = aim && (isAbsolute ? size(aim.least ?? aim.most, unit) : `${aim.least ?? aim.most}`)
   return [
     what,
     other ?? '–',
@@ -23,7 +24,7 @@ function cellsOf({ what, other, unit, theirs, ours, ratio, interval, aim }) {
     ratio === undefined ? '–' : digits(ratio),
     interval === undefined ? '–' : interval.map(digits).join(' – '),
     aim === undefined ? '–' : `${aim.least === undefined ? '≤' : '≥'} ${wanted}`,
-    aim === undefined ? '–' : isMet({ ours, ratio, aim }) ? 'yes' : 'MISSED',
+    aim === undefined ? '–' : isMet(isAbsolute ? ours : ratio, aim) ? 'yes' : 'MISSED',
   ]
 }
 
@@ -31,7 +32,8 @@ function cellsOf({ what, other, unit, theirs, ours, ratio, interval, aim }) {
 const size = (value, unit) =>
   unit === 'ns' ? amount(value, unit) : `${Number(value.toPrecision(3)).toLocaleString('en')} ${unit}`
 
-const linesOf = (rows) => [headings, ...rows.map(cellsOf)]
+/** The headings and the cells of each row. */
+export const linesOf = (rows) => [headings, ...rows.map(cellsOf)]
 
 const about = ({ node, nats, redis, cpu, load, rounds }) =>
   `Node ${node}, nats-server ${nats}, redis-server ${redis}; ${cpu}, with a load of ${load.toFixed(1)} before; ${rounds} rounds.`
