@@ -389,6 +389,9 @@ importers:
       '@hearsay/serf':
         specifier: workspace:^
         version: link:../packages/serf
+      '@hearsay/sharding':
+        specifier: workspace:^
+        version: link:../packages/sharding
       '@hearsay/simulator':
         specifier: workspace:^
         version: link:../packages/simulator
