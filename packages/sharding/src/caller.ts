@@ -28,6 +28,7 @@ const reasons: Readonly<Record<Refusal['refused'], string>> = {
   moved: 'the members disagree about its owner',
   order: 'an earlier call was refused',
   unclaimed: 'its owner has not got it yet, because another member holds it or does not answer',
+  unjoined: 'this member has not reached any of its seeds; see node.seeds(), or start the first member without seeds',
   minority: 'fewer hosts than minMembers are alive',
 }
 

@@ -79,6 +79,11 @@ export class Host {
     for (;;) {
       await pause(this.#settings.system, SWEEP_MS, this.#closed, false)
       if (this.#closed.aborted) return
+      // No event reports that the only seed has turned out to be this member.
+      if (!this.shards.placement.hasJoined) {
+        this.shards.placement.refresh()
+        this.rebalance()
+      }
       this.#incoming.review()
       void this.#unloading.run()
       // The callers send them again, and know that they did not run if their time ends.

@@ -10,7 +10,9 @@ export class Placement {
   readonly #minMembers: number
   #owners: (string | undefined)[] = []
   #callable = new Set<string>()
-  /** Whether at least `minMembers` hosts are alive, counting those that are still handing over. */
+  /** False while none of the seeds has answered and no member is known. The cluster may be running elsewhere. */
+  hasJoined = false
+  /** Whether it has joined and at least `minMembers` hosts are alive, counting those that are still handing over. */
   hasQuorum = false
   /** Whether any host accepts shards. */
   hasOwners = false
@@ -28,7 +30,8 @@ export class Placement {
     // A call that is written to a vanished host would have an unknown outcome, instead of going to the next holder.
     this.#callable = new Set(hosts.flatMap(({ id }) => (this.#node.member(id)?.status === 'alive' ? [id] : [])))
     this.#owners = new Array(SHARD_COUNT)
-    this.hasQuorum = hosts.length >= this.#minMembers // mutant: require-quorum
+    this.hasJoined ||= this.#node.joined || this.liveMembers().length > 1
+    this.hasQuorum = this.hasJoined && hosts.length >= this.#minMembers // mutant: require-quorum
     this.hasOwners = this.#ring.working().length > 0
   }
 

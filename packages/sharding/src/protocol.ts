@@ -37,7 +37,7 @@ export type CallBody = readonly [
 
 /** The method did not run, and the call may be sent again. */
 export interface Refusal {
-  readonly refused: 'moved' | 'order' | 'unclaimed' | 'minority'
+  readonly refused: 'moved' | 'order' | 'unclaimed' | 'minority' | 'unjoined'
   /** The member that got the shard. */
   readonly to?: string | undefined
 }

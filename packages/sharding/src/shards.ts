@@ -96,7 +96,8 @@ export class Shards {
   /** Why a call can neither run nor wait here. The owner of a shard lets calls wait until the shard arrives. */
   refusalFor(shard: Shard): Refusal | undefined {
     if (!shard.isHeld && !this.placement.isOwner(shard.index)) return { refused: 'moved', to: shard.givenTo }
-    return this.placement.hasQuorum ? undefined : { refused: 'minority' }
+    if (this.placement.hasQuorum) return undefined
+    return { refused: this.placement.hasJoined ? 'minority' : 'unjoined' }
   }
 
   /** Refuses or starts the waiting calls after the placement has changed. */

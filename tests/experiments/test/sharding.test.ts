@@ -231,6 +231,18 @@ it('starts no save while an earlier one that timed out could overwrite it', asyn
   expect(await finish(room.read())).toEqual([1, 2])
 })
 
+it('serves nothing until it has reached the cluster', async () => {
+  const { cluster, start, finish } = scene()
+  const a = await start('a')
+  await finish(a.rooms.for('x').append(1))
+  cluster.network.cut(a.node.address, '10.0.0.2:7946', 'both')
+  const b = await start('b')
+  const outcome = b.rooms.for('x').append(2)
+  await cluster.wait(3000)
+  cluster.network.heal()
+  expect(await finish(outcome)).toBe(2)
+})
+
 it('refuses to load a state that could not move', async () => {
   const { start, finish } = scene()
   const { rooms } = await start('a', { load: () => ({ ops: [], users: new Map() }) })

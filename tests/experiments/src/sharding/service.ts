@@ -64,7 +64,6 @@ export class Service implements Replica {
     model.note(`${this.label} starts${isHost ? '' : ' without hosting'}`)
     this.node = await createNode({ ...this.process.options, name: this.name, join: [seeds], logger })
     this.node.on('member', ({ type, member }) => model.note(`${this.label} sees ${type} of ${member.name}`))
-    while (!this.node.joined && seeds().some((seed) => seed !== this.host.address)) await this.sleep(20)
     // So that the first hosts claim their shards at the same time.
     await this.sleep(Math.max(0, FIRST_START_MS - model.now))
     const save = async (key: string, { ops }: Room): Promise<void> => {
