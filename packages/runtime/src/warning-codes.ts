@@ -68,7 +68,7 @@ export type WarningCode =
   | 'HEARSAY_CONFIG_WHITESPACE'
   /**
    * A connection to a live member stopped acknowledging data without being closed, and was replaced by a working one.
-   * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows.
+   * Fix: if it recurs, look for a NAT gateway or firewall that drops TCP flows, or for a link that drops large packets (MTU).
    */
   | 'HEARSAY_CONNECTION_REPLACED'
   /**
