@@ -66,6 +66,12 @@ export class Claims {
     return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
   }
 
+  /** Returns those of `hosts` that are leaving or do not answer. They may have told their callers before this member started. */
+  async findLeaving(hosts: readonly string[]): Promise<string[]> {
+    const replies = await Promise.all(hosts.map((host) => this.#ask(host, { shards: [], members: [] })))
+    return hosts.filter((_, at) => replies[at] !== uninvolved && !replies[at]?.isHost)
+  }
+
   #missing(): Shard[] {
     const { all, placement } = this.#shards
     return placement.hasQuorum ? all.filter(({ index, isHeld }) => !isHeld && placement.isOwner(index)) : []

@@ -70,6 +70,10 @@ export class Host {
     void this.#claims.run()
   }
 
+  findLeaving(hosts: readonly string[]): Promise<string[]> {
+    return this.#claims.findLeaving(hosts)
+  }
+
   forget(member: string): void {
     this.#calls.forget(member)
   }

@@ -91,6 +91,8 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
     follow().then(close, close)
     // A claim is safe only if the other members know this one.
     await node.announce()
+    const hosts = ring.instances().flatMap(({ id }) => (id !== node.name && placement.isLive(id) ? [id] : []))
+    for (const member of await host.findLeaving(hosts)) caller.avoid(member)
     isHosting = settings.host
     const onLeaving = (): Promise<void> => host.leave() // mutant: hand-over-on-leave
     if (isHosting) await ring.join({ onLeaving })

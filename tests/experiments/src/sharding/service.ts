@@ -8,6 +8,8 @@ import type { Model, Replica, Room } from './model.ts'
 export const KEYS = Array.from({ length: 16 }, (_, index) => `room ${index}`)
 
 const FIRST_START_MS = 300
+/** Without this backpressure, many clients on a slow network ask more of a key than it can run one at a time. */
+const MAX_CALLS_IN_FLIGHT = 16
 
 export interface Environment {
   readonly model: Model
@@ -95,6 +97,7 @@ export class Service implements Replica {
     this.#stopCalling?.()
     this.#stopCalling = this.process.options.system.arm(intervalMs * 2 * this.#random(), () => {
       this.call(intervalMs)
+      if (this.#calls.size >= MAX_CALLS_IN_FLIGHT) return
       // Half of the keys are rarely used, so that they become idle.
       const index = Math.floor(this.#random() * (this.#random() < 0.9 ? KEYS.length / 2 : KEYS.length))
       for (let count = 1 + Math.floor(this.#random() * 4); count > 0; count--) {
