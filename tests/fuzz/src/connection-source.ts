@@ -51,7 +51,7 @@ export const KEY = new Uint8Array(32).fill(5)
 export const handlers = ['echo', 'wait'] as const
 /** Unknown kinds of frames are skipped, from here on. */
 const FIRST_UNKNOWN_KIND = 11
-const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 17
+const FIRST_UNKNOWN_KIND_WITH_SESSIONS = 19
 /** Stands for a gap among the bodies that arrive. */
 export const GAP = 'a gap'
 /** One byte more than a connection carries: it is dropped, and the connection goes on. */
@@ -209,7 +209,7 @@ export class ConnectionSource {
           return random.oneIn(2)
             ? frame(6, bigEndian(0, 4))
             : frame(
-                (hasSessions ? FIRST_UNKNOWN_KIND_WITH_SESSIONS : FIRST_UNKNOWN_KIND) + random.below(240),
+                (hasSessions ? FIRST_UNKNOWN_KIND_WITH_SESSIONS : FIRST_UNKNOWN_KIND) + random.below(237),
                 random.bytes(9),
               )
         case 8:
