@@ -40,12 +40,18 @@ export const noResurrection = kvLaw(
   (history, check) => {
     const graves = new Map<StoreView, Graves>()
     const young = (removal: Removal): boolean => history.isKept(removal.buriedAtMs, history.setting.tombstoneMs)
+    // Each member expires an entry by its own clock, so the entry outranks the expiry of a member that is ahead.
+    const isEarlyExpiry = (
+      { rank, buriedAtMs }: Removal,
+      { expiresAtMs = Number.POSITIVE_INFINITY, ...mark }: Mark,
+    ): boolean =>
+      rank === mark.rank && buriedAtMs >= expiresAtMs && history.wallMs - history.setting.skewMs < expiresAtMs
     const look = (own: Graves, store: StoreView, key: string, reading: Reading, whose: string): void => {
       for (const mark of reading.marks) {
         if (!own.has(key, mark)) continue
         const removal = own.over(key, mark)
         check(
-          removal === undefined || !young(removal),
+          removal === undefined || !young(removal) || isEarlyExpiry(removal, mark),
           store,
           () => `${key}: ${mark.name} of ${mark.rank} is there again, removed up to ${removal?.rank} as ${whose} knows`,
         )
