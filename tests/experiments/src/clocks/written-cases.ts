@@ -104,4 +104,7 @@ export const writtenCases: readonly ClocksCase[] = [
   ),
   // Seeds beyond a short search that have each found a fault.
   ...[481, 694, 893, 914].map((seed) => drawClocksCase(seed)),
+  // Two of them depend on the order of messages. These world seeds give the orders that show their faults.
+  { ...drawClocksCase(694), seed: 1 },
+  { ...drawClocksCase(893), seed: 4 },
 ]
