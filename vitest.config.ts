@@ -18,6 +18,11 @@ const simulations = [
   'packages/membership/test/{forged-members,forged-suspicions,invariants}.test.ts',
   'packages/simulator/test/{bytes,checkers/laws,determinism}.test.ts',
 ]
+/**
+ * The gate runs simulations at the lowest priority, where they get about 1/70 of a core beside one busy process. Their deadlines are in
+ * virtual time, so this timeout only ends a hang. Do not give them shorter ones.
+ */
+const STARVED_MS = 20 * 60_000
 /** Floods and size limits. Some run in real time, so the gate must not starve them of CPU. */
 const load = [
   'apps/node/test/{overload,silent-connections,store-input}.test.ts',
@@ -46,7 +51,7 @@ const inRoot = (path: string): string => join(import.meta.dirname, path)
  */
 function project(
   name: string,
-  test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate'>,
+  test: Pick<TestUserConfig, 'include' | 'exclude' | 'isolate' | 'testTimeout' | 'hookTimeout'>,
 ): TestProjectInlineConfiguration {
   return {
     ...shared,
@@ -77,7 +82,7 @@ export default defineConfig({
       }),
       project('heap', { include: heap, isolate: true }),
       project('programs', { include: programs }),
-      project('simulations', { include: simulations }),
+      project('simulations', { include: simulations, testTimeout: STARVED_MS, hookTimeout: STARVED_MS }),
       project('load', { include: load }),
       project('docs', { include: ['docs/test/*.test.ts'] }),
       'examples/*',

@@ -158,7 +158,7 @@ describe('a change', () => {
     expect(lacking(network, 'k')).toEqual([])
     expect(pairsMessages(network)).toHaveLength(99)
     expect(pairsMessages(network).filter(({ from }) => from === 'm5').length).toBeLessThan(40)
-  }, 20_000)
+  })
 
   it('reaches the range of a relay that acknowledges and does nothing', async () => {
     const { network, system } = await settledCluster(40)

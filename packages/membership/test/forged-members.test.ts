@@ -6,7 +6,7 @@ import { alive, allAlive, besieged, FORGED_NAMES, flood, heapBytes, suspect, vie
 /** 4 · log10(65,536) probe intervals, six times that without confirmations, and a little for the answer. */
 const LONGEST_SUSPICION_S = 120
 
-describe('a storm of forged messages', { timeout: 600_000 }, () => {
+describe('a storm of forged messages', () => {
   it('of invented members fills the table and no more: memory is bounded, healthy members live, refusals are counted', async () => {
     const { world, members, lost, stranger } = await besieged()
     const [a] = members

@@ -20,7 +20,7 @@ describe('the store of whole nodes under wrong clocks', () => {
     [143, 'map/1', 'a peer whose clock is days behind does not make a member purge its tombstones'],
     [893, 'counter/1', 'an add that is concurrent with a clear survives in a count that is dated ahead'],
     [481, 'register/2', 'a removal by a fast clock holds after its member was corrected and restarted'],
-  ] as const)('seed %i, %s: %s', { timeout: 60_000 }, async (seed, key, _) => {
+  ] as const)('seed %i, %s: %s', async (seed, key, _) => {
     const { violations } = await clocksTrial(drawClocksCase(seed))
     expect(violations.filter((violation) => violation.key === key)).toEqual([])
   })

@@ -27,7 +27,7 @@ describe('whole nodes on simulated hosts', () => {
     expect(first.counts['acknowledged messages']).toBeGreaterThan(100)
     expect(await nodesTrial(restart(1))).toEqual(first)
     expect((await nodesTrial(restart(2))).digest).not.toBe(first.digest)
-  }, 120_000)
+  })
 
   it('find after a crash what was saved before it, and nothing later', async () => {
     const world = new World()
