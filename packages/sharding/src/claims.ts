@@ -81,16 +81,16 @@ export class Claims {
     const { all, placement, version } = this.#shards
     const members = placement.liveMembers()
     const free = new Set(missing.map(({ index }) => index))
-    const askTwice = async (member: string, first: ClaimReply | undefined): Promise<ClaimReply | undefined> => {
+    const poll = async (member: string, first: ClaimReply | undefined): Promise<ClaimReply | undefined> => {
       const reply = await this.#ask(member, { shards: Array.from(free), members, since: first?.version })
       if (reply === undefined || (first && first.bootId !== reply.bootId)) free.clear()
       else for (const index of reply.busy) free.delete(index)
       return reply
     }
     const others = members.filter((member) => member !== this.#node.name)
-    const replies = await Promise.all(others.map((member) => askTwice(member, undefined)))
+    const replies = await Promise.all(others.map((member) => poll(member, undefined)))
     // mutant: ask-twice
-    if (free.size > 0) await Promise.all(others.map((member, at) => askTwice(member, replies[at])))
+    if (free.size > 0) await Promise.all(others.map((member, at) => poll(member, replies[at])))
     const asked = new Set(members)
     if (!placement.hasQuorum || !placement.liveMembers().every((member) => asked.has(member))) return
     for (const index of free) {
