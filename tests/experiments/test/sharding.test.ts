@@ -3,6 +3,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { shardedState } from '@hearsay/sharding'
 import { describe, expect, it } from 'vitest'
 import * as Y from 'yjs'
+import { overtakenClaim } from '../src/sharding/overtaken-claim.ts'
 import { Cluster, type Member, upTo } from './topic-cluster.ts'
 
 type Room = { ops: unknown[] }
@@ -273,6 +274,10 @@ it('finishes a method that calls another key while the last host is replaced', a
   await start('b', { save })
   expect(await finish(outcome, 2000)).toBe(2)
   await finish(left, 2000)
+})
+
+it('does not claim a shard that moves between the answers of its sender and its receiver', async () => {
+  expect(await overtakenClaim()).toEqual([])
 })
 
 describe('a handover', () => {

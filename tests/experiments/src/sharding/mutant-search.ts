@@ -1,5 +1,6 @@
-/** Searches for a seed that catches a mutant of the sharded state. */
+/** Searches for a case that catches a mutant of the sharded state. The written case comes first, then the seeds from 1. */
 import { answerSearch } from '../mutants/search.ts'
+import { overtakenClaim } from './overtaken-claim.ts'
 import { shardingTrial } from './trial.ts'
 
-answerSearch(async (seed) => (await shardingTrial(seed)).violations)
+answerSearch(async (number) => (number === 1 ? overtakenClaim() : (await shardingTrial(number - 1)).violations))
