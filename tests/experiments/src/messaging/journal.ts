@@ -296,7 +296,9 @@ export class Journal {
 
   /** Whether the receiver may have been silent for so long that a broadcast no longer waits. The law `broadcasts` still requires its delivery. */
   #mayBeSilent(sent: Sent): boolean {
-    return this.#isSlow(sent) || 2 * this.#latencyMs >= UNRESPONSIVE_MS
+    const troubles = this.#of(sent, sent.atMs - AFTERMATH_MS)
+    const delayMs = troubles.reduce((sum, { fromMs, untilMs }) => sum + untilMs - fromMs, 0)
+    return delayMs + 2 * this.#latencyMs >= UNRESPONSIVE_MS
   }
 
   /** Whether there was any fault. */
