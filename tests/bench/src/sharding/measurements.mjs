@@ -106,7 +106,13 @@ export const firstCall = ({ keys, rounds, warmUpRounds, manyHosts }) =>
   withCluster({ hosts: HOSTS, stateBytes: 1000 }, (small) =>
     withCluster({ hosts: manyHosts, stateBytes: 1000 }, async (large) => {
       const keysPerRound = keys / 10
-      const sides = { small: { cluster: small, used: 0 }, large: { cluster: large, used: 0 } }
+      // The same number of calls for each host, so that both clusters run equally optimized code.
+      const warmedUp = async (cluster) => {
+        const used = cluster.hosts.length * keys
+        await cluster.caller.ask('fill', 'sharding', 0, used)
+        return { cluster, used }
+      }
+      const sides = { small: await warmedUp(small), large: await warmedUp(large) }
       const round = (side) => {
         side.used += keysPerRound
         return side.cluster.caller.ask('sequence', side.used - keysPerRound, side.used)
