@@ -182,11 +182,13 @@ export class BatchReader {
     return BATCH_HEADER_BYTES + (this.#length < BATCH_HEADER_BYTES ? 0 : uint32(this.#held, 1))
   }
 
-  /** Memory grows with what has arrived, never because of a length alone. */
+  /** Allocates at most twice what has arrived, never by the announced length alone. A batch that spans two reads mostly needs one buffer. */
   #hold(bytes: Uint8Array): void {
     const length = this.#length + bytes.length
     if (length > this.#held.length) {
-      const larger = new Uint8Array(Math.max(length, Math.min(2 * this.#held.length, MAX_BATCH_BYTES)))
+      const start = this.#length === 0 ? bytes : this.#held
+      const wantedBytes = BATCH_HEADER_BYTES + (start.length < BATCH_HEADER_BYTES ? 0 : uint32(start, 1))
+      const larger = new Uint8Array(Math.min(2 * length, wantedBytes))
       larger.set(this.#held.subarray(0, this.#length))
       this.#held = larger
     }
