@@ -504,6 +504,9 @@ export interface FramesRead {
  */
 export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = false): FramesRead | undefined {
   const frames: FramesRead['frames'] = []
+  const { buffer, byteOffset } = bytes
+  // Less than half the cost of `subarray`, which looks up the constructor and the buffer each time.
+  const view: View = (start, end) => new Uint8Array(buffer, byteOffset + start, end - start)
   const read: FramesRead = {
     frames,
     packets: undefined,
@@ -530,7 +533,7 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
     const end = start + uint32(bytes, at + 1)
     if (end > bytes.length) return undefined
     if (headers || (ringKey && kind !== FrameKind.headers)) {
-      const request = kind === FrameKind.request ? readFrame(kind, bytes, start, end) : undefined
+      const request = kind === FrameKind.request ? readFrame(kind, bytes, start, end, view) : undefined
       if (request?.kind !== 'request') return undefined
       const { id, name, format, body } = request
       frames.push({ kind: 'request', id, name, format, body, headers, ringKey })
@@ -553,7 +556,7 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
       else if (kind === FrameKind.headers) {
         headers = readRequestHeaders(bytes.subarray(start, end))
         if (headers === undefined || end === bytes.length) return undefined
-      } else if (!readInto(read, kind, bytes, start, end)) return undefined
+      } else if (!readInto(read, kind, bytes, start, end, view)) return undefined
     }
     at = end
   }
@@ -561,8 +564,11 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
   return read
 }
 
+/** Returns a part of a batch without copying it. */
+type View = (start: number, end: number) => Uint8Array
+
 /** Returns false for a malformed frame. Flow frames and notices may be longer, so that later versions can add fields. */
-function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: number, end: number): boolean {
+function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: number, end: number, view: View): boolean {
   const size = end - start
   switch (kind) {
     case FrameKind.taken:
@@ -608,16 +614,16 @@ function readInto(read: FramesRead, kind: number, bytes: Uint8Array, start: numb
       }
       return size >= 11
     default: {
-      const frame = readFrame(kind, bytes, start, end)
+      const frame = readFrame(kind, bytes, start, end, view)
       if (frame) read.frames.push(frame)
       return frame !== undefined
     }
   }
 }
 
-function readFrame(kind: number, bytes: Uint8Array, start: number, end: number): ReceivedFrame | undefined {
+function readFrame(kind: number, bytes: Uint8Array, start: number, end: number, view: View): ReceivedFrame | undefined {
   const size = end - start
-  if (kind === FrameKind.store) return { kind: 'store', body: bytes.subarray(start, end) }
+  if (kind === FrameKind.store) return { kind: 'store', body: view(start, end) }
   if (size < 4) return undefined
   const id = uint32(bytes, start)
   if (kind === FrameKind.cancel) return { kind: 'cancel', id }
@@ -629,11 +635,11 @@ function readFrame(kind: number, bytes: Uint8Array, start: number, end: number):
   }
   if (size < 5) return undefined
   const format = bytes[start + 4]!
-  if (kind === FrameKind.answer) return { kind: 'answer', id, format, body: bytes.subarray(start + 5, end) }
+  if (kind === FrameKind.answer) return { kind: 'answer', id, format, body: view(start + 5, end) }
   const nameEnd = size < 6 ? end + 1 : start + 6 + bytes[start + 5]!
   if (nameEnd > end) return undefined
   const name = readName(bytes, start + 6, nameEnd)
-  return { kind: 'request', id, name, format, body: bytes.subarray(nameEnd, end) }
+  return { kind: 'request', id, name, format, body: view(nameEnd, end) }
 }
 
 /** The frame may be longer, so that later versions can add fields. */
