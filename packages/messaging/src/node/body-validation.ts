@@ -45,13 +45,28 @@ export class BodyValidation {
   }
 
   /** Calls the handler with the validated body. A call without a schema also waits for the earlier calls of its sender. */
-  call({ name, handler, schema }: ValidatedHandler, body: unknown, context: Answering): unknown {
-    const { sender } = context
-    const known = this.#queues.get(sender)
+  call(validated: ValidatedHandler, body: unknown, context: Answering): unknown {
+    const { handler, schema } = validated
+    const known = this.#queues.size > 0 ? this.#queues.get(context.sender) : undefined
     if (!schema && !known) return handler(body, context)
     const result = schema ? validate(schema, body) : ({ ok: true, value: body } as const)
     if (!known && !(result instanceof Promise)) return handler(outputOf(result), context)
-    const queue = known ?? { last: undefined, stalledCount: 0, overtakers: new Set() }
+    return this.#enqueue(
+      known ?? { last: undefined, stalledCount: 0, overtakers: new Set() },
+      validated,
+      result,
+      context,
+    )
+  }
+
+  /** Separate from {@link call}, where its closures would cost an allocation for every request. */
+  #enqueue(
+    queue: Queue,
+    { name, handler }: ValidatedHandler,
+    result: Validation<unknown> | Promise<Validation<unknown>>,
+    context: Answering,
+  ): Promise<unknown> {
+    const { sender } = context
     const validation = result instanceof Promise ? this.#bounded(result, name, queue, context.signal) : result
     // The answer is wrapped, so that the next call waits only for this handler to start, not to finish.
     const start = Promise.all([validation, context.isNotification ? queue.last : turnOfRequest(queue)]).then(

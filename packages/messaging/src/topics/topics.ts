@@ -206,7 +206,7 @@ export class Topics implements TopicsPort {
         : this.#send(topic, encoded, traced ?? headers)
       const result = signal ? abortable(sent, signal) : sent
       const returned = span ? span.endWith(result) : result
-      if (isAsync) validation.catch((error) => this.#schemaFailed(error, returned))
+      if (isAsync) this.#reportSchemaFailure(validation, returned)
       return returned
     } catch (mistake) {
       return Promise.reject(mistake)
@@ -225,9 +225,11 @@ export class Topics implements TopicsPort {
   }
 
   /** The failure of a schema, such as one whose database is down, is no mistake of the caller. It is logged, since nobody may await the call. */
-  #schemaFailed(error: unknown, call: Promise<void>): void {
-    droppable(call)
-    if (error !== this.#closed) this.#reports.listenerFailed(error)
+  #reportSchemaFailure(validation: Promise<unknown>, call: Promise<void>): void {
+    validation.catch((error: unknown) => {
+      droppable(call)
+      if (error !== this.#closed) this.#reports.listenerFailed(error)
+    })
   }
 
   #send(topic: string, body: Body, headers: Uint8Array | undefined): Promise<void> {
