@@ -232,7 +232,7 @@ export class Messaging {
       this.#counters.messagesSent += count * members.length
       for (const member of members) {
         const call = Object.assign(callFor(member), { count })
-        this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true })
+        this.#sendRetained(member, frame, call, true, false)
       }
     }
     if (promise && !this.#isPerforming) {
@@ -278,7 +278,7 @@ export class Messaging {
     if (this.isConnected(member) && !this.hasSessions(member))
       return call.reject(sendError(member, 'memberlist-only', '', isPartOfNode(this.#options)))
     const frame = { kind: 'messages', count: 1, body } as const
-    this.#input({ kind: 'send', member, frame, call, isRetained: true, isShared: true, isTopic: true })
+    this.#sendRetained(member, frame, call, true, true)
   }
 
   /** Sends bytes to the store of another member. Rejects with NOT_SUPPORTED if that member has no `onStore`, so that the store gossips instead. */
@@ -533,8 +533,15 @@ export class Messaging {
   #input(input: ConnectionsInput<Call>): void {
     if (this.#closed) return
     if (!this.#gathered.isEmpty) this.#gathered.send() // mutant: gathered-first
-    const isWatched = input.kind === 'send' && input.call !== undefined && isRetained(input.call)
-    this.#driver.input(isWatched ? { ...input, call: this.#retained.watch(input.member, input.call) } : input)
+    this.#driver.input(input)
+  }
+
+  #sendRetained(member: string, frame: Frame, call: RetainedCall, isShared: boolean, isTopic: boolean): void {
+    if (this.#closed) return
+    // The pending batch may be a retained call too, and calls are watched in the order of sending.
+    this.#gathered.send()
+    const watched = this.#retained.watch(member, call)
+    this.#input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
   }
 
   /** Writes what waits when the current turn is over. */
@@ -618,7 +625,9 @@ export class Messaging {
   }
 
   #queue(member: string, frame: Frame, call: Call): void {
-    this.#input({ kind: 'send', member, frame: this.#kept(frame), call, isRetained: isRetained(call), isShared: false })
+    const kept = this.#kept(frame)
+    if (isRetained(call)) this.#sendRetained(member, kept, call, false, false)
+    else this.#input({ kind: 'send', member, frame: kept, call, isRetained: false, isShared: false, isTopic: false })
   }
 
   /** The bytes of a frame belong to the caller again when its input has to wait. */
