@@ -108,7 +108,7 @@ export const firstCall = ({ keys, rounds, warmUpRounds, manyHosts }) =>
       const keysPerRound = keys / 10
       // The same number of calls for each host, so that both clusters run equally optimized code.
       const warmedUp = async (cluster) => {
-        const used = cluster.hosts.length * keys
+        const used = cluster.hosts.length * 3 * keysPerRound
         await cluster.caller.ask('fill', 'sharding', 0, used)
         return { cluster, used }
       }
