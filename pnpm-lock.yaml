@@ -900,6 +900,9 @@ importers:
       ws:
         specifier: 'catalog:'
         version: 8.23.4
+      yjs:
+        specifier: 'catalog:'
+        version: 13.6.33
 
   tests/deployment:
     dependencies:

@@ -232,6 +232,13 @@ const nightly = [
     shown: 30,
     lane: 'alone',
   },
+  {
+    name: 'cost of the store and the ring',
+    run: 'npm run bench -- --cost',
+    smoke: 'npm run bench -- --cost --quick',
+    shown: 40,
+    lane: 'alone',
+  },
   { name: 'completion in shells', run: 'node tests/terminal/completion.mjs', lane: 'waiting' },
   { name: 'browser', run: 'node tests/browser/main.mjs', lane: 'waiting' },
   {

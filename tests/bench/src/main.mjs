@@ -8,12 +8,14 @@
 //   npm run bench -- --messaging [--only requests] [--quick] [--json] [--write]
 //   npm run bench -- --messaging --only objects [--ours] [--profile DIR]
 //   npm run bench -- --sharding [--only deploy] [--quick] [--json] [--write]
+//   npm run bench -- --cost [--only registers] [--quick] [--json] [--write] [--keys 20000] [--profile DIR]
 //   npm run bench -- --propagation [--only registrations,mimir] [--quick] [--json] [--write]
 //                                  [--members 30,60] [--writes 50] [--profile DIR] [--commit REF]
 
 import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
 import { contest } from './contest.mjs'
+import { cost } from './cost/main.mjs'
 import { goVersion, libraries, startGoSide } from './go-side.mjs'
 import { growth } from './growth.mjs'
 import { largeState } from './large-state.mjs'
@@ -55,6 +57,15 @@ const groups = [
 /** Members and stores weigh on a garbage collector: each of these groups is by itself. */
 const separate = new Set(['packets', 'claims', 'broadcasts', 'random-members', 'push-pulls', 'ring-messages'])
 
+/** Options that only some suites have. */
+const suitesByOption = {
+  members: ['propagation'],
+  writes: ['propagation'],
+  commit: ['propagation'],
+  keys: ['cost'],
+  profile: ['propagation', 'messaging', 'cost'],
+}
+
 const goSides = {}
 try {
   await main()
@@ -80,6 +91,7 @@ async function main() {
   if (options.store) return storeCost(options)
   if (options.messaging) return messaging(options)
   if (options.sharding) return sharding(options)
+  if (options.cost) return cost(options)
   if (options.propagation) return propagation(options)
   const pairs = quick ? 3 : 15
   // First of all, since it says so when there is no Go.
@@ -136,6 +148,8 @@ function optionsOf(args) {
       messaging: { type: 'boolean', default: false },
       ours: { type: 'boolean', default: false },
       sharding: { type: 'boolean', default: false },
+      cost: { type: 'boolean', default: false },
+      keys: { type: 'string' },
       propagation: { type: 'boolean', default: false },
       members: { type: 'string' },
       writes: { type: 'string' },
@@ -143,16 +157,18 @@ function optionsOf(args) {
       commit: { type: 'string' },
     },
   })
-  for (const name of ['members', 'writes', 'profile', 'commit']) {
+  for (const [name, suites] of Object.entries(suitesByOption)) {
     if (values[name] === undefined) continue
-    if (!values.propagation && !(name === 'profile' && values.messaging))
-      throw new Error(`--${name} needs --propagation`)
+    if (!suites.some((suite) => values[suite])) throw new Error(`--${name} needs --${suites.join(' or --')}`)
     if (values.write) throw new Error(`--write needs a whole run of the working tree, without --${name}`)
   }
   if (values.ours && !values.messaging) throw new Error('--ours needs --messaging')
   if (values.write && (values.only || values.quick)) throw new Error('--write needs a whole run')
+  const keys = values.keys === undefined ? undefined : Number(values.keys)
+  if (keys !== undefined && !(Number.isInteger(keys) && keys >= 1000))
+    throw new Error('--keys must be an integer of at least 1000')
   // Names have commas, too.
-  return { ...values, only: values.only && [values.only, ...values.only.split(',')] }
+  return { ...values, keys, only: values.only && [values.only, ...values.only.split(',')] }
 }
 
 function print(rows, { node, go, cpu, libraries, pairs }) {

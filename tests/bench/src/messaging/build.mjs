@@ -26,7 +26,7 @@ export async function bundle(options) {
     format: 'esm',
     target: 'node20',
     conditions: ['@hearsay/source'],
-    external: ['nats', 'moleculer', 'undici', 'ioredis', 'socket.io', '@socket.io/redis-adapter', 'ws'],
+    external: ['nats', 'moleculer', 'undici', 'ioredis', 'socket.io', '@socket.io/redis-adapter', 'ws', 'yjs'],
     banner: { js: "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);" },
     logLevel: 'silent',
   })
@@ -37,8 +37,10 @@ export async function bundle(options) {
  * With `profile` it writes a CPU profile to that path, plus `.cpuprofile`, when it exits.
  */
 export function startProcess(name, { ownNetwork = false, profile } = {}) {
-  const flags = profile
-    ? ['--cpu-prof', `--cpu-prof-dir=${dirname(profile)}`, `--cpu-prof-name=${basename(profile)}.cpuprofile`]
-    : []
-  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, [...flags, join(folder, `${name}.mjs`)])
+  const args = [...profileFlags(profile), join(folder, `${name}.mjs`)]
+  return (ownNetwork ? startInOwnNetwork : startChild)(process.execPath, args)
 }
+
+/** Node's flags for writing a CPU profile to `path`, plus `.cpuprofile`. Without a path there are none. */
+export const profileFlags = (path) =>
+  path ? ['--cpu-prof', `--cpu-prof-dir=${dirname(path)}`, `--cpu-prof-name=${basename(path)}.cpuprofile`] : []

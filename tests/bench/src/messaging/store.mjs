@@ -14,10 +14,8 @@ const WARM_UPS = 4
 const PRECISION = 1.1
 const JOIN_MS = 60_000
 const PROCESSES = 3
-const clusters = [
-  { members: 3, limitMs: 100, least: 5000 },
-  { members: 50, limitMs: 500, least: 2000 },
-]
+export const largeCluster = { members: 50, limitMs: 500, least: 2000 }
+const clusters = [{ members: 3, limitMs: 100, least: 5000 }, largeCluster]
 const IDLE = { members: 3, keys: 10_000, mostBytes: 1000 }
 /** Two rounds of full states, at the default interval. */
 const IDLE_MS = 60_000
@@ -33,8 +31,8 @@ export async function changes({ quick, start = () => startProcess('members') }) 
   return rows
 }
 
-/** The highest rate. The writer has a process of its own. */
-async function changeRate({ members, limitMs, least, quick, start }) {
+/** The highest rate, searched up to `highestRate`. The writer has a process of its own. Fails if a member lacks a value at the end. */
+export async function changeRate({ members, limitMs, least, quick, start, highestRate = HIGHEST_RATE }) {
   const cluster = await startCluster(members, PROCESSES, start)
   const askAll = (line) => Promise.all(cluster.map((process) => process.ask(line)))
   const trialS = quick ? 0.5 : 2
@@ -53,20 +51,22 @@ async function changeRate({ members, limitMs, least, quick, start }) {
     return inAll(noted) / count >= SHARE
   }
   try {
-    for (let time = 0; time < WARM_UPS; time++) await write(firstRate)
+    for (let time = 0; time < (quick ? 1 : WARM_UPS); time++) await write(firstRate)
     // Once more where it does not hold: the machine may have been busy.
-    return await highest(async (rate) => (await write(rate)) || write(rate), firstRate)
+    const found = await highest(async (rate) => (await write(rate)) || write(rate), firstRate, highestRate)
+    await askAll(`verify ${written}`)
+    return found
   } finally {
     await Promise.all(cluster.map((process) => process.stop()))
   }
 }
 
 /** The highest rate that holds: from `first` it goes up while it does, or down while it does not, and then between the last two. */
-async function highest(holds, first) {
+async function highest(holds, first, limit) {
   const isGrowing = await holds(first)
   const factor = isGrowing ? 2 : 0.5
   let last = first
-  for (let rate = first * factor; rate >= LOWEST_RATE && rate <= HIGHEST_RATE; rate *= factor) {
+  for (let rate = first * factor; rate >= LOWEST_RATE && rate <= limit; rate *= factor) {
     if ((await holds(rate)) !== isGrowing) return between(holds, ...(isGrowing ? [last, rate] : [rate, last]))
     last = rate
   }

@@ -7,6 +7,7 @@
  *   write FROM COUNT RATE       the first member writes so many changes, each at its time; resolves after the last one
  *   noted                       which of the changes every member here has noted, a bit each, in base64
  *   settle NUMBER               waits until every member here has this change
+ *   verify COUNT                waits until every member here has the last value of each key, after COUNT changes
  *   agree                       waits until the stores of all members here are the same; how many keys they have
  *   traffic                     bytes that the loopback device of this network has carried
  *   stop
@@ -78,10 +79,21 @@ function common(): string {
   return Buffer.from(all).toString('base64')
 }
 
+const allHave = (number: number): boolean =>
+  nodes.every(({ kv }) => kv.get(keyOf(number), numbered)?.value?.[0] === number)
+
 async function settle(number: number): Promise<string> {
-  const has = ({ kv }: HearsayNode): boolean => kv.get(keyOf(number), numbered)?.value?.[0] === number
-  await until(() => nodes.every(has))
+  await until(() => allHave(number))
   return 'settled'
+}
+
+async function verify(count: number): Promise<string> {
+  let next = Math.max(0, count - KEYS)
+  await until(() => {
+    while (next < count && allHave(next)) next++
+    return next === count
+  })
+  return 'verified'
 }
 
 async function agree(): Promise<string> {
@@ -104,6 +116,7 @@ answerLines({
   write: ([from, count, rate]) => write(Number(from), Number(count), Number(rate)),
   noted: common,
   settle: ([number]) => settle(Number(number)),
+  verify: ([count]) => verify(Number(count)),
   agree,
   traffic: () => String(loopbackBytes()),
   stop: async () => {

@@ -1,0 +1,186 @@
+// The store's rows: writes, memory and joins beside Yjs, background CPU, and the write rate of a large cluster.
+
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { bundle, profileFlags } from '../messaging/build.mjs'
+import { changeRate, largeCluster } from '../messaging/store.mjs'
+import { startChild } from '../processes/child.mjs'
+
+const folder = join(import.meta.dirname, '..', '..', '.build', 'cost-store')
+const yjs = `Yjs ${createRequire(import.meta.url)('yjs/package.json').version}`
+
+const titles = { register: 'register', map: 'map with one entry', counter: 'counter', ttl: 'register with a TTL' }
+/** The systems take turns writing this many parts of the keys, so that a slow spell of the machine affects both. */
+const SLICES = 10
+const FEW_KEYS = 100
+const WRITES_PER_S = 2
+/**
+ * `deferredMs` is the wait after a write or a join for work that the store postpones. `settleMs` lets V8 finish shrinking
+ * its heap after the bulk writes. `windowMs` covers one push/pull interval.
+ */
+const fullTimes = { deferredMs: 1500, settleMs: 10_000, windowMs: 30_000 }
+const quickTimes = { deferredMs: 50, settleMs: 50, windowMs: 1000 }
+
+/** Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, each beside Yjs. */
+export const besideYjs =
+  (kind) =>
+  ({ keys, quick, profile }) =>
+    withProcesses(profile, async (start) => {
+      const { deferredMs } = quick ? quickTimes : fullTimes
+      const [ours, theirs] = await Promise.all(['hearsay', 'yjs'].map((system) => startPair(start, system, kind, keys)))
+
+      const writes = await cpuOfBoth(ours, theirs, deferredMs, async () => {
+        for (let slice = 0; slice < SLICES; slice++) {
+          const [from, to] = [slice, slice + 1].map((part) => Math.round((part * keys) / SLICES))
+          for (const replicas of [ours, theirs]) await writeAndWait(replicas, from, to)
+        }
+      })
+
+      for (const replicas of [ours, theirs]) await replicas.add('joiner')
+      const joins = await cpuOfBoth(ours, theirs, deferredMs, async () => {
+        for (const { processes, address } of [ours, theirs]) {
+          await processes.joiner.ask(`open ${address}`)
+          await processes.joiner.ask(`wait ${keys}`)
+        }
+      })
+
+      // Reading comes first, so that memory includes whatever a replica caches on a read.
+      const reads = await Promise.all([ours, theirs].map((replicas) => askAll(replicas, `verify ${keys}`)))
+      const rss = await Promise.all([ours, theirs].map((replicas) => askAll(replicas, 'rss')))
+      const memory = await Promise.all([ours, theirs].map((replicas) => askAll(replicas, 'growth')))
+
+      const title = titles[kind]
+      const count = `${keys.toLocaleString('en')} keys`
+      const totalPerKey = (byRole) => total(byRole) / keys
+      const largestPerKey = (byRole) => largest(byRole) / keys
+      const memoryRow = { what: `${title}: memory per key`, unit: 'B' }
+      const rows = [
+        rowOf({ what: `${title}: CPU of a write and its remote merge`, aim: { most: 1 } }, writes, totalPerKey),
+        rowOf({ what: `${title}: CPU of the first remote read` }, reads, ({ receiver }) => receiver / keys),
+        rowOf({ what: `${title}: CPU of a join with ${count}`, aim: { most: 3 } }, joins, total),
+        rowOf({ ...memoryRow, aim: { most: 1.25 } }, memory, largestPerKey),
+      ]
+      if (kind !== 'register') return rows
+      const plain = { writer: await plainMapGrowth(start, keys) }
+      return [
+        ...rows,
+        rowOf({ ...memoryRow, other: 'Map' }, [memory[0], plain], largestPerKey),
+        rowOf({ what: `${title}: RSS with ${count}`, unit: 'MB' }, rss, (byRole) => largest(byRole) / 1e6),
+      ]
+    })
+
+/** CPU time per second of a member while few keys change, in a large store beside a small one. */
+export const background = ({ keys, quick, profile }) =>
+  withProcesses(profile, async (start) => {
+    const { settleMs, windowMs } = quick ? quickTimes : fullTimes
+    const manyKeys = Math.ceil(keys / 2)
+    const pairs = await Promise.all([manyKeys, FEW_KEYS].map((count) => startPair(start, 'hearsay', 'register', count)))
+    // The small store gets as many writes as the large one, so that both run optimized code.
+    for (const replicas of pairs) await writeAndWait(replicas, 0, manyKeys)
+    await sleep(settleMs)
+
+    const end = manyKeys + (WRITES_PER_S * windowMs) / 1000
+    const startedAt = performance.now()
+    const cpu = await cpuOfBoth(...pairs, 0, () =>
+      Promise.all(pairs.map(({ processes }) => processes.writer.ask(`pace ${manyKeys} ${end} ${WRITES_PER_S}`))),
+    )
+    const elapsedS = (performance.now() - startedAt) / 1000
+    for (const replicas of pairs) {
+      await replicas.processes.receiver.ask(`wait ${end}`)
+      await askAll(replicas, `verify ${end}`)
+    }
+
+    const what = `background CPU of a member, ${manyKeys.toLocaleString('en')} keys and ${WRITES_PER_S} writes a second`
+    const row = { what, other: `${FEW_KEYS} keys`, unit: 'ms/s', aim: { most: 2 } }
+    return [rowOf(row, cpu, (byRole) => mean(byRole) / 1e6 / elapsedS)]
+  })
+
+/** The highest rate of writes that reach all members of a large cluster in time. */
+export async function writeRate({ members, quick, profile }) {
+  await build()
+  const { limitMs, least } = largeCluster
+  const start = (_, index) => startProcess('members', profile && join(profile, `members-${index}`))
+  // A smoke test does not search for the limit.
+  const ours = await changeRate({ members, limitMs, least, quick, start, highestRate: quick ? least / 8 : undefined })
+  const what = `writes that all ${members} members have within ${limitMs} ms`
+  return [{ what, unit: '/s', ours, aim: { least } }]
+}
+
+/** A row from the figures of both sides by role. `--json` prints those too, as `byRole`. */
+function rowOf(row, byRole, summarize) {
+  const [ours, theirs] = byRole.map(summarize)
+  return { other: yjs, unit: 'ns', ...row, ours, theirs, ratio: ours / theirs, byRole }
+}
+
+const total = (byRole) => Object.values(byRole).reduce((sum, value) => sum + value, 0)
+const mean = (byRole) => total(byRole) / Object.keys(byRole).length
+const largest = (byRole) => Math.max(...Object.values(byRole))
+
+/** Starts a writer and a receiver that is connected to it. `add(role)` starts another process, which is not connected yet. */
+async function startPair(start, system, kind, keys) {
+  const processes = {}
+  const add = (role) => {
+    processes[role] = start(`${system}-${kind}-${keys}-${role}`)
+    return processes[role].ask(`load ${system} ${kind} ${keys}`)
+  }
+  await Promise.all([add('writer'), add('receiver')])
+  const address = await processes.writer.ask('open')
+  await processes.receiver.ask(`open ${address}`)
+  return { processes, address, add }
+}
+
+async function writeAndWait({ processes }, from, to) {
+  await processes.writer.ask(`write ${from} ${to}`)
+  await processes.receiver.ask(`wait ${to}`)
+}
+
+async function plainMapGrowth(start, keys) {
+  const writer = start('plain')
+  for (const line of [`load plain register ${keys}`, 'open', `write 0 ${keys}`, `verify ${keys}`])
+    await writer.ask(line)
+  return Number(await writer.ask('growth'))
+}
+
+/** Resolves to the numeric answer of each process, by role. */
+async function askAll({ processes }, line) {
+  const ask = async ([role, child]) => [role, Number(await child.ask(line))]
+  return Object.fromEntries(await Promise.all(Object.entries(processes).map(ask)))
+}
+
+/** Nanoseconds of CPU time of two groups of processes, by role, during `work` and for `deferredMs` after it. */
+async function cpuOfBoth(first, second, deferredMs, work) {
+  const lap = () => Promise.all([first, second].map((replicas) => askAll(replicas, 'lap')))
+  await lap()
+  await work()
+  await sleep(deferredMs)
+  return lap()
+}
+
+/** Calls `use` with a function that starts a replica process, and stops all of them afterwards. */
+async function withProcesses(profile, use) {
+  await build()
+  const children = []
+  try {
+    return await use((name) => {
+      children.push(startProcess('replica', profile && join(profile, name)))
+      return children.at(-1)
+    })
+  } finally {
+    await Promise.all(children.map((child) => child.stop()))
+  }
+}
+
+const startProcess = (name, profile) =>
+  startChild(process.execPath, [...profileFlags(profile), join(folder, `${name}.mjs`)])
+
+let built
+function build() {
+  const entryPoints = {
+    replica: join(import.meta.dirname, 'processes', 'replica.ts'),
+    members: join(import.meta.dirname, '..', 'messaging', 'processes', 'members.ts'),
+  }
+  // With splitting, a process loads only the system that it runs.
+  built ??= bundle({ entryPoints, outdir: folder, splitting: true })
+  return built
+}
