@@ -13,13 +13,15 @@ const yjs = `Yjs ${createRequire(import.meta.url)('yjs/package.json').version}`
 const titles = { register: 'register', map: 'map with one entry', counter: 'counter', ttl: 'register with a TTL' }
 /** The systems take turns writing this many parts of the keys, so that a slow spell of the machine affects both. */
 const SLICES = 10
+/** V8 compacts an idle heap seconds after a burst, which would be charged to whatever is measured next. */
+const REPLICA_FLAGS = ['--no-memory-reducer']
 const FEW_KEYS = 100
 const WRITES_PER_S = 2
 /**
- * `deferredMs` is the wait after a write or a join for work that the store postpones. `settleMs` lets V8 finish shrinking
- * its heap after the bulk writes. `windowMs` covers one push/pull interval.
+ * `deferredMs` is the wait after a write or a join for work that the store postpones. `settleMs` is the longer wait before
+ * background work is measured, and `windowMs` covers one push/pull interval.
  */
-const fullTimes = { deferredMs: 1500, settleMs: 10_000, windowMs: 30_000 }
+const fullTimes = { deferredMs: 1500, settleMs: 5000, windowMs: 30_000 }
 const quickTimes = { deferredMs: 50, settleMs: 50, windowMs: 1000 }
 
 /** Returns the measurement for one kind of value: write plus remote merge, first read, memory and join, each beside Yjs. */
@@ -163,7 +165,7 @@ async function withProcesses(profile, use) {
   const children = []
   try {
     return await use((name) => {
-      children.push(startProcess('replica', profile && join(profile, name)))
+      children.push(startProcess('replica', profile && join(profile, name), REPLICA_FLAGS))
       return children.at(-1)
     })
   } finally {
@@ -171,8 +173,8 @@ async function withProcesses(profile, use) {
   }
 }
 
-const startProcess = (name, profile) =>
-  startChild(process.execPath, [...profileFlags(profile), join(folder, `${name}.mjs`)])
+const startProcess = (name, profile, flags = []) =>
+  startChild(process.execPath, [...flags, ...profileFlags(profile), join(folder, `${name}.mjs`)])
 
 let built
 function build() {

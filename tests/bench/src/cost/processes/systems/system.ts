@@ -13,7 +13,7 @@ export const TTL_MS = 3_600_000
 export interface Replica {
   /** Where other replicas connect to. */
   readonly address: string
-  write(key: string, value: Value): Promise<unknown> | void
+  write(key: string, value: Value): Promise<unknown> | undefined
   read(key: string): unknown
   /** Whether the replica has `count` keys. Called only after the last write has arrived. */
   isComplete(count: number): boolean
