@@ -2,15 +2,7 @@
  * What a store costs, as a process of its own. It answers lines:
  *
  *   expiry SHAPE SIZE  processor microseconds for one expiry, and for dropping one old tombstone or key, among SIZE entries
- *   start [ADDRESS]    a node on loopback, which joins that address; its own address
- *   write COUNT BYTES  writes so many registers, each with a string of that length
- *   count              keys of the node
- *   memory             bytes of RSS as it is, and of the heap and its buffers after a full garbage collection
  */
-import { setFlagsFromString } from 'node:v8'
-import { runInNewContext } from 'node:vm'
-import { createNode } from '../../../../apps/node/src/create-node.ts'
-import type { HearsayNode } from '../../../../apps/node/src/node.ts'
 import type { AnyValueType } from '../../../../packages/kv/src/contract.ts'
 import { KvMachine } from '../../../../packages/kv/src/replication/machine.ts'
 import { asUnixMs } from '../../../../packages/kv/src/system.ts'
@@ -18,9 +10,6 @@ import { lastWriterMap } from '../../../../packages/kv/src/values/last-writer-ma
 import { orSet } from '../../../../packages/kv/src/values/or-set.ts'
 import { register } from '../../../../packages/kv/src/values/register.ts'
 import { answerLines } from './lines.ts'
-
-setFlagsFromString('--expose-gc')
-const collectGarbage = runInNewContext('gc') as () => void
 
 const START_MS = 1_700_000_000_000
 const RETENTION_MS = 4
@@ -78,31 +67,6 @@ function expiry(shape: string, size: number): string {
 
 const medianOfWarm = (rounds: number[]): number => rounds.slice(ROUNDS).sort((a, b) => a - b)[ROUNDS >> 1]!
 
-let node: HearsayNode
-
-async function start(seed: string | undefined): Promise<string> {
-  node = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: seed ? [seed] : [], logger: false })
-  return node.address
-}
-
-async function write(count: number, sizeBytes: number): Promise<string> {
-  for (let at = 0; at < count; at++)
-    await node.kv.update(`key-${at}`, register, (state) => state.set(String(at).padEnd(sizeBytes, 'x')))
-  return 'written'
-}
-
-function memory(): string {
-  const rss = process.memoryUsage.rss()
-  collectGarbage()
-  collectGarbage()
-  const { heapUsed, arrayBuffers } = process.memoryUsage()
-  return `${rss} ${heapUsed + arrayBuffers}`
-}
-
 answerLines({
   expiry: ([shape, size]) => expiry(shape!, Number(size)),
-  start: ([seed]) => start(seed),
-  write: ([count, sizeBytes]) => write(Number(count), Number(sizeBytes)),
-  count: () => String(node.metrics().kv.storeCount),
-  memory,
 })
