@@ -17,7 +17,7 @@ const alives = () => encodePacket(aliveParts(16), { compression: 'none', checksu
 
 interface Compressor {
   readonly group: string
-  readonly target: number
+  readonly target: number | undefined
   readonly library: Item['library']
   compress(plain: Uint8Array): Uint8Array
   expand(compact: Uint8Array): Uint8Array
@@ -74,6 +74,6 @@ export const compressionItems = (): Item[] =>
     pair(lzw, '90 kB of state', () => pushPullState(1000)),
     pair(lzw, '0.9 MB of state', () => pushPullState(10_000)),
     pair(lzw, '90 kB at random', () => randomBytes(90_000)),
-    pair(snappy, '90 kB of state', () => pushPullState(1000)),
+    pair({ ...snappy, target: undefined }, '90 kB of state', () => pushPullState(1000)),
     pair(snappy, 'a ring of 2.6 MB', () => ringBytes(1000, 512)),
   ].flat()

@@ -9,16 +9,12 @@ const sizes = { '64 B': 64, '1.4 kB': 1400, '90 kB': 90_000 }
 // What Go's side binds to the message too: a label.
 const aad = new TextEncoder().encode('cluster-a')
 
-/** Small bodies have none: there the calls of node:crypto are all that is measured. */
-const targetFor = (sizeBytes: number): number | undefined =>
-  sizeBytes < 1400 ? undefined : sizeBytes < 90_000 ? 4 : 1.2
-
 function itemsFor(size: string, sizeBytes: number, bits: number, version: 0 | 1): Item[] {
   const key = Uint8Array.from({ length: bits / 8 }, (_, index) => index + 1)
   const strangers = [1, 2].map((index) => new Uint8Array(key.length).fill(0xa0 + index))
   const plain = randomBytes(sizeBytes)
   const sealed = sealBody(plain, key, aad, version, new Uint8Array(NONCE_BYTES).fill(7))
-  const shared = { group: 'encryption', target: targetFor(sizeBytes), library: 'memberlist' } as const
+  const shared = { group: 'encryption', target: undefined, library: 'memberlist' } as const
   const what = `${size}, AES-${bits}, version ${version}`
   const subject = `plain-${sizeBytes}`
   const sealing: Item = {

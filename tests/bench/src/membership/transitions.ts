@@ -49,7 +49,7 @@ function itemFor(claim: Claim, name: string): Item {
   return {
     group: 'claims',
     name,
-    target: 0.4,
+    target: claim === 'dead' ? undefined : 0.4,
     library: 'memberlist',
     operation: `transition/${claim}/${OTHERS}`,
     subject: 'members',

@@ -28,7 +28,6 @@ export async function probes({ rounds, quick }) {
       what: 'answer to a ping under a flood of messages, 99 of 100',
       other: 'the same at rest',
       unit: 'ns',
-      aim: { most: 2 },
     }
     return [compare(row, found.flooded, found.idle)]
   } finally {

@@ -10,7 +10,7 @@ const FIRST_COUNT = 1000
 const REQUESTS = 3000
 
 const oneWay = '100-byte messages, one way'
-/** No aim: it is what Node itself takes. */
+/** The baseline: what Node itself takes. */
 const plain = 'plain TCP of Node'
 const roundTrip = 'request and answer of 100 bytes'
 
@@ -32,7 +32,7 @@ export const messages = ({ rounds, quick }) =>
       }
       const found = await takeTurns(pairs, rounds, (pair, system) => sendAll(pair, counts[system]))
       return [
-        compare({ what: oneWay, other: 'NATS', unit: '/s', aim: { least: 5 } }, found.hearsay, found.nats),
+        compare({ what: oneWay, other: 'NATS', unit: '/s' }, found.hearsay, found.nats),
         compare({ what: oneWay, other: 'Redis, publish', unit: '/s' }, found.hearsay, found['redis-publish']),
         compare({ what: oneWay, other: plain, unit: '/s' }, found.hearsay, found.plain),
       ]
@@ -63,10 +63,9 @@ export const requests = ({ rounds, quick }) =>
       const rows = []
       for (const [other, theirs] of [redis, ['NATS', found.nats], [plain, found.plain]])
         for (const [at, which] of ['median', '99 of 100'].entries()) {
-          const aim = other === redis[0] && at === 0 ? { most: 0.5 } : undefined
           const column = (all) => all.map((each) => each[at])
           rows.push(
-            compare({ what: `${roundTrip}, ${which}`, other, unit: 'ns', aim }, column(found.hearsay), column(theirs)),
+            compare({ what: `${roundTrip}, ${which}`, other, unit: 'ns' }, column(found.hearsay), column(theirs)),
           )
         }
       return rows

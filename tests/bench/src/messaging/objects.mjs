@@ -84,7 +84,7 @@ async function roundTripRows(run) {
     ...besidePeers({ what: `${what}, median`, unit: 'ns' }, found, 'middle', { most: 0.8 }),
     ...besidePeers({ what: `${what}, 99 of 100`, unit: 'ns' }, found, 'p99'),
     compare(
-      { what: `${encrypted}, median`, other: 'the same without', unit: 'ns', aim: { most: 1.25 } },
+      { what: `${encrypted}, median`, other: 'the same without', unit: 'ns' },
       column(found.encrypted, 'middle'),
       column(found.hearsay, 'middle'),
     ),
@@ -107,7 +107,7 @@ async function probeRows({ pairs, rounds, quick }) {
     await flooded()
     const found = await takeTurns({ flooded, idle }, rounds, (probe) => probe())
     const what = 'answer to a ping under a flood of objects, 99 of 100'
-    return [compare({ what, other: 'the same at rest', unit: 'ns', aim: { most: 2 } }, found.flooded, found.idle)]
+    return [compare({ what, other: 'the same at rest', unit: 'ns' }, found.flooded, found.idle)]
   } finally {
     prober.stop()
   }

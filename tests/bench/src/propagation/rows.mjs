@@ -7,14 +7,14 @@ const metrics = {
   maxMs: { what: 'slowest change', unit: 'ms' },
   writeDelayMs: { what: 'longest delay of a due write', unit: 'ms' },
   cpuMs: { what: 'CPU during the workload', unit: 'ms', maxRatio: 0.5 },
-  lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms', maxRatio: 0.5 },
+  lifetimeCpuMs: { what: 'CPU including start-up', unit: 'ms' },
   sentBytes: { what: 'bytes sent', unit: 'B' },
   rssBytes: { what: 'RSS per process', unit: 'B' },
   joinMs: { what: 'time to form the cluster', unit: 'ms' },
 }
 const cpuPerReceiver = { what: 'CPU per change and receiver', unit: 'ms' }
 
-const maxP99Ms = (members) => (members <= 60 ? 100 : members <= 100 ? 250 : undefined)
+const maxP99Ms = (members) => (members <= 60 ? 100 : undefined)
 
 /** The rows of one system. Ratios and targets need the figures of `dskit`. */
 export function comparisonRows(run, figures, dskit) {

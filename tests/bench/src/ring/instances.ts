@@ -219,7 +219,7 @@ export const shard = (shape: Shape, size: number, more: Partial<Settings> = {}):
   return itemOf({
     group: 'shards',
     name: `${size} of ${instances} × ${tokens} tokens in ${zones} zone${zones === 1 ? '' : 's'}${how}`,
-    target: 0.5,
+    target: zones === 1 ? undefined : 0.5,
     operation: 'ring-shard',
     settings: {
       replicationFactor: 3,

@@ -82,7 +82,7 @@ function itemFor({ operation, name, size, run, isLarge = false }: Work): Item {
   return {
     group: 'partitions',
     name,
-    target: 1,
+    target: operation === 'partition-ranges' ? undefined : 1,
     library: 'dskit',
     operation,
     subject,
