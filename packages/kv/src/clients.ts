@@ -93,6 +93,9 @@ export interface MultiClientMetrics {
 /**
  * One client for several stores, used to migrate between them at run time. As in dskit, `delete` is not mirrored, so
  * keys deleted during the migration remain in the other stores.
+ *
+ * To move rings, use `multiRingStore` from `@hearsay/ring-stores`, which also works with etcd and Consul. This class is
+ * for application data: a ring store has no `keys`, `cas`, `mergeIn`, `delete` or prefix watches.
  */
 export class MultiClient implements KvClient {
   readonly #options: MultiClientOptions
