@@ -4,7 +4,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { ByteReader, DecodeError } from '@hearsay/encoding'
-import { type Compression, compressMessage, expandMessage, worstExpansion } from './compression.ts'
+import { type Compression, compressMessage, expandMessage, looksRandom, worstExpansion } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
   bodySize,
@@ -127,15 +127,16 @@ export interface PacketOptions {
 }
 
 /**
- * Encodes messages as one packet, compressed if that makes it smaller. Throws a `RangeError` if there are no messages,
- * more than 255, or several of which one exceeds 65,535 bytes.
+ * Encodes messages as one packet, compressed if that makes it smaller. LZW is not tried on bytes that look random. Throws a
+ * `RangeError` if there are no messages, more than 255, or several of which one exceeds 65,535 bytes.
  */
 export function encodePacket(
   parts: readonly Part[],
   { compression = 'none', checksum = false }: PacketOptions = {},
 ): Uint8Array {
   const plain = parts.length === 1 ? parts[0]!.bytes : encodeCompound(parts)
-  const compact = compression === 'none' ? plain : compressMessage(plain, compression)
+  const isFutile = compression === 'lzw' && looksRandom(plain)
+  const compact = compression === 'none' || isFutile ? plain : compressMessage(plain, compression)
   const message = compact.length < plain.length ? compact : plain
   return checksum ? withChecksum(message) : message
 }

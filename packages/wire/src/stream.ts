@@ -3,7 +3,7 @@
  * message; later bytes are ignored. Nothing is allocated because of a length alone, and nothing is read twice.
  */
 import { ByteReader, ByteWriter, DecodeError, decodeText } from '@hearsay/encoding'
-import { type Compression, compressLargeMessage, compressMessage, expandMessage } from './compression.ts'
+import { type Compression, compressLargeMessage, compressMessage, expandMessage, looksRandom } from './compression.ts'
 import type { Drop, DropReason } from './drop.ts'
 import {
   type Encryption,
@@ -54,7 +54,7 @@ export interface StreamOptions {
   readonly compression?: Compression | undefined
   /**
    * When to compress. `always` compresses even if the message grows, like HashiCorp's memberlist. `if-smaller` (the
-   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink.
+   * default) follows Grafana's fork, and compresses only if the first 64 KiB shrink. It does not try LZW on bytes that look random.
    */
   readonly when?: 'always' | 'if-smaller' | undefined
   /** The cluster label, used as associated data for encryption. The label header is not written. Default none. */
@@ -80,6 +80,7 @@ function encodeCompact(
   const plain = encodePlain(message)
   if (compression === 'none' || plain.length > MAX_COMPRESSIBLE_BYTES) return plain
   // The state may consist of values that are compressed already.
+  if (when === 'if-smaller' && compression === 'lzw' && looksRandom(plain)) return plain
   if (when === 'if-smaller' && plain.length > SAMPLE_BYTES) {
     if (compression === 'lzw') return compressLargeMessage(plain, SAMPLE_BYTES) ?? plain
     if (compressMessage(plain.subarray(0, SAMPLE_BYTES), compression).length >= SAMPLE_BYTES) return plain

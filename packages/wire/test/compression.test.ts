@@ -1,0 +1,51 @@
+import { createHash } from 'node:crypto'
+import { concatBytes } from '@hearsay/encoding'
+import { describe, expect, it } from 'vitest'
+import { compressMessage, looksRandom } from '../src/compression.ts'
+import { encodeCompound, Part } from '../src/packet.ts'
+import { aliveMessage, utf8 } from './samples.ts'
+
+const noise = (seed: number, sizeBytes: number): Buffer =>
+  createHash('shake128', { outputLength: sizeBytes }).update(`${seed}`).digest()
+
+/** Sorted tokens as varints of five bytes, after the text with which a ring entry begins. */
+function ringEntry(seed: number, tokenCount: number): Uint8Array {
+  const tokens = new Uint32Array(new Uint8Array(noise(seed, 4 * tokenCount)).buffer).sort()
+  const varints = Array.from(tokens).flatMap((token) => [
+    ...[0, 7, 14, 21].map((shift) => (token >>> shift) | 0x80),
+    token >>> 28,
+  ])
+  return concatBytes([
+    utf8(`collectors/ring ingester-zone-a-${seed} 10.0.3.${seed}:9095 ringDesc`),
+    Uint8Array.from(varints),
+  ])
+}
+
+const alives = (seed: number, count: number): Uint8Array =>
+  encodeCompound(
+    Array.from({ length: count }, (_, index) => {
+      const node = `ingester-${noise(seed * count + index, 8).toString('hex')}`
+      return new Part({ ...aliveMessage, node, incarnation: seed + index })
+    }),
+  )
+
+const json = (seed: number): Uint8Array =>
+  utf8(JSON.stringify(Array.from(noise(seed, 40), (limit, id) => ({ id, limit, isEnabled: limit > 99 }))))
+
+describe('looksRandom', () => {
+  it.each<readonly [string, (seed: number) => Uint8Array, boolean]>([
+    ['random bytes', (seed) => noise(seed, 1400), true],
+    ['an instance with 128 tokens', (seed) => ringEntry(seed, 128), true],
+    ['an instance with 512 tokens', (seed) => ringEntry(seed, 512), true],
+    ['a few members before a large ring', (seed) => concatBytes([alives(seed, 10), ringEntry(seed, 2000)]), true],
+    ['alive messages', (seed) => alives(seed, 16), false],
+    ['JSON', json, false],
+    ['random bytes before as many zeros', (seed) => concatBytes([noise(seed, 700), new Uint8Array(700)]), false],
+  ])('predicts whether LZW shrinks %s', (_name, make, isRandom) => {
+    for (let seed = 0; seed < 20; seed++) {
+      const message = make(seed)
+      expect(compressMessage(message, 'lzw').length >= message.length).toBe(isRandom)
+      expect(looksRandom(message)).toBe(isRandom)
+    }
+  })
+})
