@@ -56,6 +56,8 @@ export interface KvHost {
    * that member fails.
    */
   sendPacket?(member: string, payload: Uint8Array): void
+  /** Returns whether a large state is arriving for a join. Anti-entropy waits for it. */
+  isReceivingState?(): boolean
   /** Direct connections. Without them, the store replicates only by gossip and push/pull. */
   readonly peers?: KvPeers | undefined
 }

@@ -46,6 +46,8 @@ export interface DelegateHost {
    * `payload` afterwards.
    */
   sendPacket?(name: string, payload: Uint8Array): void
+  /** Returns whether a large application state is arriving for a join, so that fetching it by other means would duplicate it. */
+  isReceivingState?(): boolean
 }
 
 /** Describes the push/pull that a delegate's `merge` hook is asked to approve. */

@@ -429,7 +429,10 @@ export class Memberlist {
     const { system, transport, logger, tuning, policy, waitingPackets, warnings, initialIncarnation } = this.#settings
     const network = this.#network
     for (const [message, code] of warnings) logger?.warn(message, { code })
-    this.#listeners.delegates.attach(delegateHost(() => this.#machine, this.#input, this.name))
+    this.#listeners.delegates.attach({
+      ...delegateHost(() => this.#machine, this.#input, this.name),
+      isReceivingState: () => network.streams.isReceivingState,
+    })
     const meta = this.#listeners.delegates.meta() ?? this.#settings.meta
     const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
     const incarnation = this.#incarnations ? await this.#calls.during(this.#incarnations.first(floor)) : floor
@@ -520,6 +523,7 @@ export class Memberlist {
       defaultPort: this.#seedPort,
       resolved: (seed: string, addresses: readonly string[]) => this.#seeds.resolved(seed, addresses),
       contact: (address: string) => this.#contact(address, signal),
+      isTransferringState: (address: string) => this.#network.streams.isTransferringState(address),
     }
     return this.#calls.during(this.#rangeJoiner?.join(seeds, host, signal) ?? joinSeeds(seeds, host, signal))
   }

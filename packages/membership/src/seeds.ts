@@ -220,6 +220,8 @@ export interface JoiningHost {
   resolved(seed: string, addresses: readonly string[]): void
   /** Exchanges states with one address, `ip:port`. Rejects: `ABORTED`, `CLOSED`, `NOT_STARTED`. */
   contact(address: string): Promise<SeedOutcome>
+  /** Whether a large state is in flight to or from an address. */
+  isTransferringState?(address: string): boolean
 }
 
 /** A seed, with every address that it was ever found to stand for, and why the last lookup found none. */
@@ -275,6 +277,9 @@ function refuseNameInUse(outcomes: Map<string, SeedOutcome>): void {
 /** Why a seed that was silent until the time was over was not joined. */
 export const noAnswer = (seed: string): string =>
   `${seed} did not answer in time; start that member, or open its port for TCP`
+
+const stillTransferring = (address: string): string =>
+  `${address} answered, but the state is still being transferred; the join continues, and a longer joinTimeoutMs waits for it`
 
 function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<string, SeedOutcome>): JoinedSeed {
   const answers = [...addresses].flatMap((address) => outcomes.get(address) ?? [])
@@ -346,6 +351,8 @@ class Contacts {
     } catch (error) {
       const isCancelled = error instanceof MemberlistError && error.code === 'ABORTED'
       if (!isCancelled) throw error
+      if (this.#host.isTransferringState?.(address))
+        this.outcomes.set(address, { address, ok: false, reason: stillTransferring(address) })
     } finally {
       const next = this.#waiting.shift()
       if (next) next()

@@ -6,7 +6,7 @@ import { Driver, whenAborted } from '@hearsay/runtime'
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
-import type { KvSystem } from '../system.ts'
+import type { Disarm, KvSystem } from '../system.ts'
 import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
 import { Dissemination, type OnSettled } from './dissemination.ts'
 import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
@@ -20,6 +20,9 @@ import {
   type TotalsMessage,
 } from './messages.ts'
 import { PeerLinks } from './peer-links.ts'
+
+/** Interval at which a postponed comparison checks whether the state of a join has arrived. */
+const STATE_POLL_MS = 250
 
 /** An encoded pair that members may have. */
 export interface AskedPair {
@@ -58,6 +61,7 @@ export class DirectReplicator {
   readonly #behind = new Set<string>()
   readonly #whenSent = new Set<() => void>()
   #isWorking = false
+  #cancelPoll: Disarm | undefined
   #isClosed = false
 
   constructor(options: DirectReplicatorOptions) {
@@ -177,6 +181,7 @@ export class DirectReplicator {
 
   close(): void {
     this.#isClosed = true
+    this.#cancelPoll?.()
     this.#links.close()
     this.dissemination.close()
     this.#comparisonDriver.stop()
@@ -278,7 +283,14 @@ export class DirectReplicator {
   #work(): void {
     if (this.#isWorking || !this.#comparisons.isWorking) return
     this.#isWorking = true
-    void this.#options.idle().then(() => this.#slice())
+    this.#sliceWhenMerged()
+  }
+
+  #sliceWhenMerged(): void {
+    const { host, system, idle } = this.#options
+    // A comparison would find everything missing that the join is about to deliver, and send it over the same link again.
+    if (host.isReceivingState?.()) this.#cancelPoll = system.arm(STATE_POLL_MS, () => this.#sliceWhenMerged())
+    else void idle().then(() => this.#slice())
   }
 
   #slice(): void {

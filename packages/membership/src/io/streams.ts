@@ -22,6 +22,7 @@ import {
 } from '../protocol/tuning.ts'
 import type { Network, NetworkSettings } from './network.ts'
 import type { Arrival } from './reading-turns.ts'
+import { LARGE_TRANSFER_BYTES, TransferTimeout } from './transfer-timeout.ts'
 
 export type EffectOf<Kind extends Effect['kind']> = Extract<Effect, { readonly kind: Kind }>
 
@@ -36,9 +37,16 @@ interface Incoming {
   isObserver?: boolean
   /** Memory that the unfinished request takes. */
   heldBytes: number
-  disarm: () => void
+  timeout: TransferTimeout
   /** Who gets what follows the request, if the stream stays open. */
   next?: StreamHandler
+}
+
+/** The progress of an outgoing push/pull that belongs to a join. */
+interface JoinTransfer {
+  readonly to: string
+  sentBytes: number
+  receivedBytes: number
 }
 
 /** The streams that are open. */
@@ -48,6 +56,7 @@ export class Streams {
   readonly #counters: Counters
   readonly #incoming = new Map<ExchangeId, Incoming>()
   readonly #outgoing = new Map<ExchangeId, AbortController>()
+  readonly #joins = new Set<JoinTransfer>()
   #nextIncoming = -1
   #pushPulls = 0
   #heldBytes = 0
@@ -57,6 +66,18 @@ export class Streams {
     this.#network = network
     this.#settings = network.settings
     this.#counters = network.counters
+  }
+
+  /** Whether a large state is arriving for a join. */
+  get isReceivingState(): boolean {
+    return [...this.#joins].some(({ receivedBytes }) => receivedBytes >= LARGE_TRANSFER_BYTES)
+  }
+
+  /** Whether a join is transferring a large state to or from an address. */
+  isTransferringState(address: string): boolean {
+    return [...this.#joins].some(
+      ({ to, sentBytes, receivedBytes }) => to === address && sentBytes + receivedBytes >= LARGE_TRANSFER_BYTES,
+    )
   }
 
   /** Dials, sends, and reads the reply if there is to be one. */
@@ -79,12 +100,14 @@ export class Streams {
     if (reply) {
       this.#counters.messagesOut.add(`stream-${reply.type}`)
       if (reply.type === 'push-pull') this.#counters.pushPullsServed++
-      incoming.disarm()
-      incoming.disarm = this.#limit(incoming.stream)
+      incoming.timeout.cancel()
+      incoming.timeout = this.#limit(incoming.stream)
       incoming.waitsSinceMs = this.#settings.system.now()
       const brokenLinks = incoming.isObserver ? this.#network.links?.brokenLinks() : undefined
       const message = brokenLinks && reply.type === 'push-pull' ? { ...reply, brokenLinks } : reply
-      incoming.stream.write(this.#network.encodeStreamMessage(message, incoming.stream.remote, incoming.label))
+      const bytes = this.#network.encodeStreamMessage(message, incoming.stream.remote, incoming.label)
+      incoming.timeout.sent(bytes.length)
+      incoming.stream.write(bytes)
     }
     incoming.stream.end()
   }
@@ -97,7 +120,7 @@ export class Streams {
       waitsSinceMs: this.#settings.system.now(),
       isPushPull: false,
       heldBytes: 0,
-      disarm: this.#limit(stream),
+      timeout: this.#limit(stream),
     }
     this.#incoming.set(exchange, incoming)
     const reader = streamReader(this.#settings, 'acceptor')
@@ -147,6 +170,7 @@ export class Streams {
         if (incoming.next) return incoming.next.onData(chunk)
         // What follows another request is ignored.
         if (answered) return
+        incoming.timeout.received(chunk.length)
         reader.push(chunk)
         readInTurn()
       },
@@ -168,15 +192,15 @@ export class Streams {
     this.#stopped = true
     for (const abort of this.#outgoing.values()) abort.abort()
     this.#outgoing.clear()
-    for (const { stream, disarm } of this.#incoming.values()) {
-      disarm()
+    for (const { stream, timeout } of this.#incoming.values()) {
+      timeout.cancel()
       stream.destroy()
     }
   }
 
-  /** Each phase of a stream may take so long. */
-  #limit(stream: TransportStream): () => void {
-    return this.#settings.system.arm(this.#settings.tuning.streamTimeoutMs, () => stream.destroy())
+  /** Starts the timeout for one phase of a stream: reading the request, or writing the reply. */
+  #limit(stream: TransportStream): TransferTimeout {
+    return new TransferTimeout(this.#settings.system, this.#settings.tuning.streamTimeoutMs, () => stream.destroy())
   }
 
   #request(exchange: ExchangeId, incoming: Incoming, message: StreamMessage, { rest, label }: StreamReader): void {
@@ -245,7 +269,7 @@ export class Streams {
   }
 
   #closed(exchange: ExchangeId, incoming: Incoming): void {
-    incoming.disarm()
+    incoming.timeout.cancel()
     this.#release(incoming)
     this.#incoming.delete(exchange)
   }
@@ -261,16 +285,22 @@ export class Streams {
     const { system, label } = this.#settings
     if (signal.aborted || this.#stopped) return stream.destroy()
     let settled = false
-    let hasAnswer = false
+    const transfer: JoinTransfer = { to: effect.to, sentBytes: 0, receivedBytes: 0 }
+    if (effect.message.type === 'push-pull' && effect.message.join) this.#joins.add(transfer)
     const reader = streamReader(this.#settings, 'initiator')
-    const disarm = system.arm(effect.timeoutMs, () => {
-      fail(`${effect.to} did not answer within ${effect.timeoutMs} ms`)
+    const timeout = new TransferTimeout(system, effect.timeoutMs, () => {
+      fail(
+        transfer.receivedBytes < LARGE_TRANSFER_BYTES
+          ? `${effect.to} did not answer within ${effect.timeoutMs} ms`
+          : `${effect.to} answered, but its state stopped arriving or arrived too slowly; check the link to it`,
+      )
       stream.destroy()
     })
     const finish = (report: () => void): void => {
       if (settled) return
       settled = true
-      disarm()
+      timeout.cancel()
+      this.#joins.delete(transfer)
       if (effect.expectReply) stream.destroy()
       report()
     }
@@ -282,7 +312,8 @@ export class Streams {
       else {
         this.#network.refused(result.drop, effect.to)
         // Deno can report the reset that follows a rejected certificate as a normal end.
-        const tlsHint = stream.usesTls && !hasAnswer ? ", or reject this member's TLS certificate" : ''
+        const tlsHint =
+          stream.usesTls && transfer.receivedBytes === 0 ? ", or reject this member's TLS certificate" : ''
         fail(unreadableAnswer(effect.to, result.drop) + tlsHint)
       }
     }
@@ -291,7 +322,8 @@ export class Streams {
       onData: (chunk) => {
         this.#network.received(chunk.length)
         if (settled || !effect.expectReply) return
-        hasAnswer = true
+        transfer.receivedBytes += chunk.length
+        timeout.received(chunk.length)
         reader.push(chunk)
         read()
       },
@@ -303,7 +335,7 @@ export class Streams {
         fail(`${effect.to} closed the stream without replying; it may use a different cluster label or version`)
       },
       onClose: (error) => {
-        if (effect.expectReply && !hasAnswer && isReset(error)) fail(`${effect.to} ${meanings.empty}`)
+        if (effect.expectReply && transfer.receivedBytes === 0 && isReset(error)) fail(`${effect.to} ${meanings.empty}`)
         else if (effect.expectReply || error) fail(`${effect.to} closed the stream${error ? `: ${error.message}` : ''}`)
         else finish(() => this.#done({ kind: 'stream-done', exchange: effect.exchange }))
       },
@@ -317,6 +349,8 @@ export class Streams {
         const reason = `the message is too large: ${request.length} bytes after encryption, which no member accepts`
         this.#fail(effect, true, reason, { isTooLarge: true })
       })
+    transfer.sentBytes = request.length
+    if (effect.message.type === 'push-pull') timeout.sent(request.length)
     if (header.length > 0) stream.write(header)
     stream.write(request)
     // Nothing is read after a message without a reply: the end says that all of it was sent.

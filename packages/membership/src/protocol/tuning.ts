@@ -61,7 +61,10 @@ export interface Tuning {
     /** How long dead members are remembered for rejoin attempts. */
     readonly forgetAfterMs: number
   }
-  /** Timeout for connecting, and for each read or write step on a stream. */
+  /**
+   * Timeout for connecting, and for each read or write step on a stream. A large state gets more time, as long as the link carries
+   * 100 kB per second.
+   */
   readonly streamTimeoutMs: number
   /**
    * Time after a member's failure before its name can be reclaimed from another address. With 0, only after its record

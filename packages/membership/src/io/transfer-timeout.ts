@@ -1,0 +1,49 @@
+/** The timeout of a stream, which allows for large messages on slow links. */
+import type { NodeSystem } from './system.ts'
+
+/** A transfer of fewer bytes gets no extra time. */
+export const LARGE_TRANSFER_BYTES = 64 * 1024
+/** Lowest throughput that still counts as progress: 0.8 Mbit/s. */
+const SLOWEST_BYTES_PER_MS = 100
+
+/** Expires after `timeoutMs`, unless a large message is still being transferred. */
+export class TransferTimeout {
+  readonly #system: Pick<NodeSystem, 'arm'>
+  readonly #timeoutMs: number
+  readonly #onExpired: () => void
+  /** Both since the timer was last set. */
+  #sentBytes = 0
+  #receivedBytes = 0
+  #disarm: () => void
+
+  constructor(system: Pick<NodeSystem, 'arm'>, timeoutMs: number, onExpired: () => void) {
+    this.#system = system
+    this.#timeoutMs = timeoutMs
+    this.#onExpired = onExpired
+    this.#disarm = system.arm(timeoutMs, () => this.#check())
+  }
+
+  /** Streams do not report how much the peer has read, so a sent message gets the time that the slowest link needs. */
+  sent(sizeBytes: number): void {
+    this.#sentBytes += sizeBytes
+  }
+
+  /** Received bytes extend the timeout by at most its own length, so that a peer that stalls is noticed soon. */
+  received(sizeBytes: number): void {
+    // A reply shows that the peer has read the request.
+    this.#sentBytes = 0
+    this.#receivedBytes += sizeBytes
+  }
+
+  cancel(): void {
+    this.#disarm()
+  }
+
+  #check(): void {
+    if (this.#sentBytes + this.#receivedBytes < LARGE_TRANSFER_BYTES) return this.#onExpired()
+    const extraMs =
+      this.#sentBytes / SLOWEST_BYTES_PER_MS + Math.min(this.#receivedBytes / SLOWEST_BYTES_PER_MS, this.#timeoutMs)
+    this.#sentBytes = this.#receivedBytes = 0
+    this.#disarm = this.#system.arm(extraMs, () => this.#check())
+  }
+}
