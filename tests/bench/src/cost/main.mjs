@@ -5,6 +5,7 @@ import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
+import { registrations } from './registrations.mjs'
 import { background, besideYjs, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'cost.md')
@@ -17,6 +18,7 @@ const measurements = {
   ttls: besideYjs('ttl'),
   background,
   'write-rate': writeRate,
+  registrations,
 }
 
 const fullSize = {

@@ -1,23 +1,15 @@
 // How long a ring change takes to reach the last member, and what that costs, beside real dskit processes.
 
-import { randomBytes } from 'node:crypto'
 import { cpus, loadavg, totalmem } from 'node:os'
-import { resolve } from 'node:path'
 import { goVersion, libraries } from '../go-side.mjs'
 import { changes } from '../messaging/store.mjs'
-import { startChild, startInOwnNetwork } from '../processes/child.mjs'
-import { buildBundles, buildDskit, bundlePath, resolveCommit } from './build.mjs'
+import { startChild } from '../processes/child.mjs'
+import { buildBundles, resolveCommit } from './build.mjs'
+import { nodeArguments, runCluster, systems } from './cluster.mjs'
 import { print, writePage } from './page.mjs'
 import { comparisonRows, rotatingWritersRows, throughputRows } from './rows.mjs'
 import { workloads } from './workloads.mjs'
 
-/** The options of each system's members, in the order in which the systems run. */
-const systems = {
-  dskit: {},
-  mimir: { profile: 'mimir' },
-  default: {},
-  encrypted: { encryptionKey: randomBytes(32).toString('hex') },
-}
 const measurements = [...Object.keys(workloads), 'changes']
 
 /** Runs the selected measurements, and prints or writes the figures. */
@@ -71,31 +63,6 @@ async function* measure(measurement, { systems: wanted, sizes, writes, quick, pr
       if (system === 'dskit') dskit = figures
     }
   }
-}
-
-async function runCluster({ measurement, members, system }, workload, profile) {
-  const title = `${measurement}, ${system}, ${members} members`
-  console.error(`measuring ${title} …`)
-  const command =
-    system === 'dskit'
-      ? buildDskit()
-      : [process.execPath, ...nodeArguments('member', profile, `${measurement}-${system}-${members}`)]
-  const coordinator = startInOwnNetwork(process.execPath, [bundlePath('coordinator')])
-  try {
-    const request = JSON.stringify({ command, options: systems[system], workload })
-    const { error, ...figures } = JSON.parse(await coordinator.ask(`run ${request}`))
-    if (error !== undefined) throw new Error(`${title}: ${error}`)
-    return figures
-  } finally {
-    await coordinator.stop()
-  }
-}
-
-/** Node gets no flags unless it is to write a CPU profile, into a subfolder of `profile`. */
-function nodeArguments(bundle, profile, subfolder) {
-  if (profile === undefined) return [bundlePath(bundle)]
-  const folder = resolve(process.env.INIT_CWD ?? '.', profile, subfolder)
-  return ['--cpu-prof', `--cpu-prof-dir=${folder}`, bundlePath(bundle)]
 }
 
 /** `--only` names measurements and systems. Where it names none of a kind, all of that kind run. */

@@ -23,6 +23,8 @@ interface StartRequest {
   readonly profile?: Profile
   /** In hexadecimal. */
   readonly encryptionKey?: string
+  /** Watch with `ring.changes()` and `ring.instances()`, as an application does, instead of watching the store. */
+  readonly readsRing?: boolean
 }
 
 /** Registers an instance, or is a heartbeat of that instance if it has no tokens. */
@@ -53,13 +55,13 @@ let written: Promise<CompletedWrite[]> = Promise.resolve([])
 /** Set while `arrivals` waits. */
 let onChange: (() => void) | undefined
 
-async function start({ names, seed, profile, encryptionKey }: StartRequest): Promise<string> {
+async function start({ names, seed, profile, encryptionKey, readsRing }: StartRequest): Promise<string> {
   const encryptionKeys = encryptionKey === undefined ? undefined : [Buffer.from(encryptionKey, 'hex')]
   const startMember = async (name: string, join: string[]): Promise<string> => {
     const node = await createNode({ name, join, profile, encryptionKeys, bindAddress: '127.0.0.1', bindPort: 0 })
     const member: Member = { node, sightings: new Map() }
     members.set(name, member)
-    void recordSightings(member)
+    void (readsRing ? watchRing(member) : watchStore(member))
     return node.address
   }
   const address = await startMember(names[0]!, seed === undefined ? [] : [seed])
@@ -68,17 +70,31 @@ async function start({ names, seed, profile, encryptionKey }: StartRequest): Pro
 }
 
 /** Reads only what has changed. A watcher in dskit is not told that, and has to scan the ring. */
-async function recordSightings({ node, sightings }: Member): Promise<void> {
+async function watchStore({ node, sightings }: Member): Promise<void> {
   for await (const { change } of node.kv.watch<RingDesc>(RING_KEY)) {
     const atMs = now()
     change.forEach((instance, entry) => {
-      const timestamp = Number(entry.timestamp)
-      const seen = sightings.get(instance)
-      if (seen === undefined) sightings.set(instance, [{ timestamp, atMs }])
-      else if (seen[seen.length - 1]!.timestamp < timestamp) seen.push({ timestamp, atMs })
+      recordSighting(sightings, instance, Number(entry.timestamp), atMs)
     })
     onChange?.()
   }
+}
+
+/** Scans all instances after each change, as dskit's watcher does. Heartbeats are not changes, so this is only for registrations. */
+async function watchRing({ node, sightings }: Member): Promise<void> {
+  const ring = node.ring(RING_KEY)
+  for await (const _ of ring.changes()) {
+    const instances = ring.instances()
+    const atMs = now()
+    for (const { id, heartbeatAtMs } of instances) recordSighting(sightings, id, heartbeatAtMs / 1000, atMs)
+    onChange?.()
+  }
+}
+
+function recordSighting(sightings: Member['sightings'], instance: string, timestamp: number, atMs: number): void {
+  const seen = sightings.get(instance)
+  if (seen === undefined) sightings.set(instance, [{ timestamp, atMs }])
+  else if (seen[seen.length - 1]!.timestamp < timestamp) seen.push({ timestamp, atMs })
 }
 
 /** A slow write does not delay the next one. */
