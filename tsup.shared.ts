@@ -11,6 +11,10 @@ export const library = (entry: string[] = ['src/index.ts']): Options => ({
   onSuccess: async () => writeDeclarations(entry),
 })
 
+/** CommonJS inside an ES module still asks for a require of Node's own modules. */
+export const REQUIRE_BANNER =
+  "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);"
+
 /** A program run from a checkout: everything bundled, ours from sources, so that it starts without a build of the libraries. */
 export const program = (entry: Record<string, string>): Options => ({
   entry,
@@ -21,10 +25,7 @@ export const program = (entry: Record<string, string>): Options => ({
   sourcemap: true,
   clean: true,
   noExternal: [/./],
-  // CommonJS inside an ES module still asks for a require of Node's own modules.
-  banner: {
-    js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
-  },
+  banner: { js: REQUIRE_BANNER },
   esbuildOptions(options) {
     options.conditions = ['@hearsay/source']
   },
