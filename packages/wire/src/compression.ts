@@ -32,7 +32,7 @@ export function compressLargeMessage(message: Uint8Array, sampleBytes: number): 
 /** Bytes that {@link looksRandom} samples. */
 const SAMPLES = 128
 /** Equal pairs among the 8,128 pairs of samples: about 32 in random bytes, 61 in a ring's tokens, 127 in base64, and 300 or more in text. */
-const MAX_RANDOM_PAIRS = 100
+const RANDOM_PAIRS_THRESHOLD = 100
 const GOLDEN_RATIO = 0.618_033_988_749_895
 const occurrences = new Uint8Array(256)
 
@@ -45,11 +45,11 @@ export function looksRandom(message: Uint8Array): boolean {
   occurrences.fill(0)
   let equalPairs = 0
   // Steps of the golden ratio cover the message evenly, and do not fall in step with records of a fixed size.
-  for (let sample = 1; sample <= SAMPLES && equalPairs <= MAX_RANDOM_PAIRS; sample++) {
+  for (let sample = 1; sample <= SAMPLES && equalPairs <= RANDOM_PAIRS_THRESHOLD; sample++) {
     const turns = sample * GOLDEN_RATIO
     equalPairs += occurrences[message[Math.floor((turns - Math.floor(turns)) * message.length)]!]!++
   }
-  return equalPairs <= MAX_RANDOM_PAIRS
+  return equalPairs <= RANDOM_PAIRS_THRESHOLD
 }
 
 /** The longest header of compressed data. */
