@@ -91,7 +91,9 @@ export class Dissemination {
     if (source === 'repair') {
       // Our peers may have missed it too. Anti-entropy finds out without sending the whole value to each of them.
       scheduleAntiEntropy()
-      if (isOversized || !this.#isConnectedToAll) gossip(change)
+      // Otherwise a new member would gossip the whole store, which everybody has, for minutes.
+      const isLeftToAntiEntropy = !this.#links.hasGossipOnlyMember && this.#options.isGossipSaturated()
+      if (isOversized || !(isLeftToAntiEntropy || this.#isConnectedToAll)) gossip(change)
     } else if (isOversized) gossip(change)
     else if (source === 'unrouted') {
       // Nobody is responsible for the other members. Passing it around the circle reaches those that gossip misses.
