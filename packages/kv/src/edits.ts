@@ -7,7 +7,7 @@ import { demandCompatibleState, demandCompatibleType } from './copies.ts'
 import { KvError } from './errors.ts'
 import type { Counters } from './metrics.ts'
 import type { Remedies } from './remedies.ts'
-import type { Entry } from './replication/entries.ts'
+import type { Entry } from './replication/entry.ts'
 import type { KvEffect, KvInput, KvOutcome } from './replication/inputs-effects.ts'
 import type { KvMachine } from './replication/machine.ts'
 import { type KvSystem, sleep } from './system.ts'
@@ -98,7 +98,7 @@ export class Edits {
     this.#store = store
   }
 
-  async update<State>(
+  update<State>(
     key: string,
     type: ValueType<State>,
     fn: (state: State) => State | Promise<State>,
@@ -117,7 +117,7 @@ export class Edits {
     return this.#compareAndSet(key, type, decide, { ...options, attempts }, 'resolve') as Promise<UpdatedValue<State>>
   }
 
-  async cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions): Promise<UpdateResult> {
+  cas<State>(key: string, type: ValueType<State>, fn: Decide<State>, options: CasOptions): Promise<UpdateResult> {
     const fail = (cause: unknown): never => {
       throw new KvError('CAS_FAILED', `${quote(key)}: the update function threw an error`, { cause })
     }
@@ -166,66 +166,54 @@ export class Edits {
     onNoChange: 'resolve' | 'retry',
   ): Promise<UpdateResult> {
     this.#demandWritable(key, type)
-    const { counters } = this.#store
+    const { attempts = DEFAULT_CAS_ATTEMPTS, expectVersion, signal } = options
+    const { system, counters, closing, machine } = this.#store
+    const { codecId } = type
+    let last: KvOutcome | undefined
     try {
-      const result = await this.#attempt(key, type, decide, options, onNoChange)
-      if (result.changed) counters.casSuccesses++
-      return result
+      for (let attempt = 1; attempt <= attempts; attempt++) {
+        const waitMs = options.noChangeRetryMs ?? DEFAULT_NO_CHANGE_RETRY_MS
+        if (last === 'unchanged') await sleep(system, waitMs, signal ? [signal, closing] : [closing])
+        signal?.throwIfAborted()
+        counters.casAttempts++
+        const entry = this.#entry(key, expectVersion)
+        demandType(key, entry, type)
+        demandLasting(key, entry)
+
+        const decided = decide(entry === undefined || entry.isGone ? undefined : (machine.read(entry) as State))
+        // Without a promise nothing can be written in between.
+        const state = decided instanceof Promise ? await decided : decided
+        signal?.throwIfAborted()
+        const version = entry?.version ?? 0
+        if (state === undefined || state === null)
+          return { changed: false, version, attempts: attempt, change: undefined }
+
+        const stored = this.#entry(key, expectVersion)
+        // Versions start again after a purge, so an equal one does not prove that this is still the value that was read.
+        if (entry && stored && stored.updatedAt !== entry.updatedAt) {
+          last = 'version-mismatch'
+          continue
+        }
+        // Without a stored value there is nothing to compare with: two edits that create the key are merged.
+        const mode = version > 0 ? 'replace' : 'merge'
+        const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
+        last = settled.outcome
+        if (last !== 'version-mismatch' && !(last === 'unchanged' && onNoChange === 'retry')) {
+          const result = resultOf(settled, codecId, attempt)
+          if (result.changed) counters.casSuccesses++
+          if (onNoChange === 'retry') return result
+          // Read before any await, after which another update may have written.
+          const written = machine.entry(key)
+          return withValue(result, () => (written === undefined || written.isGone ? type.empty() : written.visible))
+        }
+      }
+      throw last === 'unchanged'
+        ? new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)
+        : new KvError('CAS_EXHAUSTED', `${quote(key)}: all ${attempts} attempt(s) conflicted with a concurrent write`)
     } catch (error) {
       counters.casFailures++
       throw error
     }
-  }
-
-  async #attempt<State>(
-    key: string,
-    type: ValueType<State>,
-    decide: Decide<State>,
-    options: CasOptions,
-    onNoChange: 'resolve' | 'retry',
-  ): Promise<UpdateResult> {
-    const { attempts = DEFAULT_CAS_ATTEMPTS, expectVersion, signal } = options
-    const { system, counters, closing } = this.#store
-    const { codecId } = type
-    let last: KvOutcome | undefined
-    for (let attempt = 1; attempt <= attempts; attempt++) {
-      const waitMs = options.noChangeRetryMs ?? DEFAULT_NO_CHANGE_RETRY_MS
-      if (last === 'unchanged') await sleep(system, waitMs, signal ? [signal, closing] : [closing])
-      signal?.throwIfAborted()
-      counters.casAttempts++
-      const entry = this.#entry(key, expectVersion)
-      demandType(key, entry, type)
-      demandLasting(key, entry)
-
-      const decided = decide(entry?.isGone ? undefined : (entry?.visible as State | undefined))
-      // Without a promise nothing can be written in between.
-      const state = decided instanceof Promise ? await decided : decided
-      signal?.throwIfAborted()
-      const version = entry?.version ?? 0
-      if (state === undefined || state === null)
-        return { changed: false, version, attempts: attempt, change: undefined }
-
-      const stored = this.#entry(key, expectVersion)
-      // Versions start again after a purge, so an equal one does not prove that this is still the value that was read.
-      if (entry && stored && stored.updatedAt !== entry.updatedAt) {
-        last = 'version-mismatch'
-        continue
-      }
-      // Without a stored value there is nothing to compare with: two edits that create the key are merged.
-      const mode = version > 0 ? 'replace' : 'merge'
-      const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
-      last = settled.outcome
-      if (last !== 'version-mismatch' && !(last === 'unchanged' && onNoChange === 'retry')) {
-        const result = resultOf(settled, codecId, attempt)
-        if (onNoChange === 'retry') return result
-        // Read before any await, after which another update may have written.
-        const written = this.#store.machine.entry(key)
-        return withValue(result, () => (written === undefined || written.isGone ? type.empty() : written.visible))
-      }
-    }
-    throw last === 'unchanged'
-      ? new KvError('CAS_NO_CHANGE', `${quote(key)}: no change detected after ${attempts} attempt(s)`)
-      : new KvError('CAS_EXHAUSTED', `${quote(key)}: all ${attempts} attempt(s) conflicted with a concurrent write`)
   }
 
   /** The entry of a key. Throws PRECONDITION_FAILED when another version is expected, and STOPPED when the store is closed. */

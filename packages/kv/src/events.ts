@@ -10,7 +10,7 @@ import type { AnyValueType, ImplausibleEntry } from './contract.ts'
 import { KvError } from './errors.ts'
 import type { KvStore } from './kv-store.ts'
 import type { Remedies } from './remedies.ts'
-import type { Entry } from './replication/entries.ts'
+import type { Entry } from './replication/entry.ts'
 import type { KvEffect, KvOutcome, PairChannel } from './replication/inputs-effects.ts'
 import type { UnknownDeletions } from './replication/stale-data.ts'
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from './system.ts'
@@ -222,33 +222,18 @@ export class Subscribers {
   /** The change with the newest value; `undefined` when a deleted key was purged, or its type threw. */
   #read(note: ChangeNote): KvChange | undefined {
     const { key, type, change, origin } = note
-    const entry = this.#entry(key) ?? emptied(note)
-    if (entry === undefined || entry.type !== type) return undefined
-    const { version, deleted } = entry
+    const entry = this.#entry(key)
+    // A slow watcher must still get the change of a key that became empty and was purged.
+    if (entry ? entry.type !== type : note.deleted || type.writtenAfter === undefined) return undefined
+    const { version, deleted } = entry ?? note
     const { codecId } = type
     try {
-      return { key, codecId, value: entry.visible, change, version, deleted, origin }
+      const value = entry === undefined ? type.empty() : entry.visible
+      return { key, codecId, value, change, version, deleted, origin }
     } catch (cause) {
       this.#typeFailed({ key, codecId, cause })
       return undefined
     }
-  }
-}
-
-/** Stands for a key that became empty and was forgotten before a slow watcher read the change, which it must still get. */
-function emptied({
-  type,
-  version,
-  deleted,
-}: ChangeNote): Pick<Entry, 'type' | 'version' | 'deleted' | 'visible'> | undefined {
-  if (deleted || type.writtenAfter === undefined) return undefined
-  return {
-    type,
-    version,
-    deleted,
-    get visible() {
-      return type.empty()
-    },
   }
 }
 

@@ -51,9 +51,11 @@ export {
   type OutcomeCounts,
 } from './metrics.ts'
 export type { KvMachineOptions, KvStoreOptions } from './options.ts'
+export { DEFAULT_INBOX_PAIRS_PER_KEY, MAX_INBOX_BYTES } from './pair-queue.ts'
 export type { Propagation, PropagationOptions } from './propagation.ts'
-export { DEFAULT_INBOX_PAIRS_PER_KEY, DEFAULT_MERGE_SLICE_MS, MAX_INBOX_BYTES } from './receive.ts'
-export type { KeyTombstones, KvEntry, KvEntryInfo } from './replication/entries.ts'
+export { DEFAULT_MERGE_SLICE_MS } from './receive.ts'
+export type { KeyTombstones } from './replication/entries.ts'
+export type { KvEntry, KvEntryInfo } from './replication/entry.ts'
 export type { KvOutcome, PairChannel } from './replication/inputs-effects.ts'
 export { DEFAULT_MAX_KEYS, DEFAULT_OBSOLETE_TIMEOUT_MS } from './replication/machine.ts'
 export { DEFAULT_TOMBSTONE_TIMEOUT_MS } from './replication/merge.ts'

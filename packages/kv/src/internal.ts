@@ -19,7 +19,7 @@ export {
   type Snapshot,
 } from './replication/codec.ts'
 export { concatLogs, EMPTY_LOG, isValidLog } from './replication/deletion-log.ts'
-export { Entry } from './replication/entries.ts'
+export { Entry } from './replication/entry.ts'
 export type {
   Content,
   KvBroadcast,

@@ -33,14 +33,15 @@ import {
 import { MessageHistory } from './message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from './metrics.ts'
 import { callChecks, checkCallOptions, checkStoreOptions, type KvStoreOptions, valueTypeProblems } from './options.ts'
+import { PairQueue, type QueuedPair } from './pair-queue.ts'
 import { DirectReplicator } from './peers/direct-replicator.ts'
 import { type Propagation, type PropagationOptions, Propagations } from './propagation.ts'
-import { DEFAULT_MERGE_SLICE_MS, PairQueue, type QueuedPair, Receiver } from './receive.ts'
+import { DEFAULT_MERGE_SLICE_MS, Receiver } from './receive.ts'
 import { remediesOf } from './remedies.ts'
 import { MAX_SENT_STATE_BYTES } from './replication/capacity.ts'
 import { decodeSnapshot, encodeSnapshot, prependLog, type Snapshot } from './replication/codec.ts'
 import { EMPTY_LOG } from './replication/deletion-log.ts'
-import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entries.ts'
+import { type Entry, entryInfo, type KvEntry, type KvEntryInfo } from './replication/entry.ts'
 import type { Content, KvEffect, KvInput } from './replication/inputs-effects.ts'
 import { type LogMergeTarget, mergeLogInSteps } from './replication/log-merge.ts'
 import { KvMachine } from './replication/machine.ts'
@@ -49,9 +50,7 @@ import { hintOf, type KvHint, type UndeclaredPair } from './replication/unmerged
 import { SAVED_STORE, type SavedStore } from './saved-store.ts'
 import { asUnixMs, type KvSystem, nodeSystem, randomName } from './system.ts'
 import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-key.ts'
-import { counter } from './values/counter.ts'
-import { lastWriterMap } from './values/last-writer-map.ts'
-import { orSet } from './values/or-set.ts'
+import { builtInTypes } from './values/built-in-types.ts'
 import { register } from './values/register.ts'
 
 /** Peers that are asked for their state when a type is declared late. */
@@ -171,7 +170,7 @@ export class KvStore {
       restore: (snapshot) => this.#restore(snapshot),
     }
     Object.defineProperty(this, SAVED_STORE, { value: saved })
-    for (const type of [...(settings.types ?? []), register, lastWriterMap, orSet, counter]) this.declare(type)
+    for (const type of [...(settings.types ?? []), ...builtInTypes]) this.declare(type)
     this.#logger = logger === false ? undefined : loggerOf<'warn'>(logger)
     this.#onSkippedValue = this.#logger ? logSkippedValues(this.#logger, system) : () => {}
     if (this.#logger) logStoreProblems(this, this.#logger, system, remedies)
@@ -209,7 +208,7 @@ export class KvStore {
   get(key: string, type?: AnyValueType): unknown {
     const entry = this.#read(storedKey(key))
     if (type !== undefined) demandType(key, entry, type)
-    return entry?.isGone ? undefined : entry?.visible
+    return entry === undefined || entry.isGone ? undefined : this.#machine.read(entry)
   }
 
   /** Returns `get`, `set`, `update`, `delete` and `watch` for a key from `defineKey`. A key that holds a CRDT has no `set`. */
@@ -416,7 +415,7 @@ export class KvStore {
   }
 
   #snapshot(logPair?: Uint8Array): Uint8Array {
-    const pairs = this.#machine.pairs((key, cause) => {
+    const pairs = this.#machine.encodedPairs((key, cause) => {
       const codecId = this.#machine.entry(key)?.type.codecId ?? ''
       this.#subscribers.note({ kind: 'type-failed', failure: { key, codecId, cause } })
     }, logPair)
@@ -589,9 +588,7 @@ export class KvStore {
     const machine = this.#machine
     const { maySend = () => true } = this.#options
     const store = {
-      get revision() {
-        return machine.revision
-      },
+      digests: machine.digests,
       entries: () => machine.entries(),
       log: machine.staleData.log,
       types: () => machine.types().filter((type) => maySend(type.codecId)),

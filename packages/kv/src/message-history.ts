@@ -1,8 +1,8 @@
 /** The last messages that were sent and received, for people who debug a cluster. */
 
-import type { QueuedPair } from './receive.ts'
+import type { QueuedPair } from './pair-queue.ts'
 import { decodePair, type KvPair } from './replication/codec.ts'
-import type { Entry } from './replication/entries.ts'
+import type { Entry } from './replication/entry.ts'
 import type { KvBroadcast, KvEffect, PairChannel } from './replication/inputs-effects.ts'
 import type { UnixMs } from './system.ts'
 

@@ -11,7 +11,7 @@ import { KvError } from './errors.ts'
 import type { DirectReplicator } from './peers/direct-replicator.ts'
 import type { Remedies } from './remedies.ts'
 import { encodePair } from './replication/codec.ts'
-import { NEVER } from './replication/entries.ts'
+import { NEVER } from './replication/entry.ts'
 import type { Disarm, KvSystem, UnixMs } from './system.ts'
 
 /** How often waits check which members are left. Each time a store asks at most one of them for its state, however many waits there are. */

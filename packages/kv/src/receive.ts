@@ -6,9 +6,10 @@ import { BytePages } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
 import type { KvRejection } from './events.ts'
 import type { Counters } from './metrics.ts'
+import type { Arrivals, PairQueue, QueuedPair } from './pair-queue.ts'
 import { decodePair, FullStateReader, fullStateBytes, type KvPair, MAX_STATE_PAIRS } from './replication/codec.ts'
 import { digestOf } from './replication/digests.ts'
-import { NEVER } from './replication/entries.ts'
+import { NEVER } from './replication/entry.ts'
 import type { ChangeSource, Content, PairChannel } from './replication/inputs-effects.ts'
 import type { Reading } from './replication/reading.ts'
 import type { KvSystem } from './system.ts'
@@ -32,6 +33,9 @@ const PAIRS_PER_STEP = 256
 
 /** Maximum number of recent changes remembered in order to skip duplicates. */
 const MAX_RECENT_CHANGES = 4096
+
+/** Number of waiting pairs from which duplicates are recognized on arrival, and not only when it is their turn. */
+const BACKLOG_PAIRS = 32
 
 /**
  * A peer's deletion log is applied to stored values after that peer's values, which follow it within this time. The log also covers a set's
@@ -70,14 +74,6 @@ interface IncomingState {
   logSteps?: Iterator<void> | undefined
 }
 
-/** What arrived between two calls of {@link Receiver.idle}, or since the last one. */
-interface Arrivals {
-  /** Pairs and states that are not merged yet. */
-  waitingCount: number
-  /** Called when these and all earlier arrivals are merged. */
-  whenMerged: (() => void) | undefined
-}
-
 /** A large value that is being read. */
 interface LargeValue {
   readonly item: QueuedPair
@@ -101,6 +97,10 @@ export class Receiver {
   #yieldedAt: number | undefined
   /** Hashes of changes that were merged last. */
   readonly #recent = new Set<number>()
+  /** The same, the oldest first. Finding the first item of a `Set` is slow after many deletions. */
+  readonly #recentOrder = new Fifo<number>()
+  /** Hashes of changes that arrived during a backlog and are still in the queue, which bounds their number. */
+  readonly #queuedChanges = new Set<number>()
   #arrivals: Arrivals = { waitingCount: 0, whenMerged: undefined }
   /** Earlier ones that somebody waits for, the oldest first. */
   readonly #awaited = new Fifo<Arrivals>()
@@ -121,10 +121,24 @@ export class Receiver {
       this.#counters.receivedBroadcastsInvalid++
       if (pair === undefined) this.#reject('broadcast', 'malformed', 'the message is not a key-value pair')
       else this.#reject('broadcast', 'empty-key', undefined, pair.codecId)
-    } else if (
-      !this.#queue({ pair, channel: 'broadcast', source: 'unrouted', member, message, arrivals: this.#arrivals })
-    )
-      this.#counters.receivedBroadcastsDropped++
+    } else
+      this.#queueBroadcast({
+        pair,
+        channel: 'broadcast',
+        source: 'unrouted',
+        member,
+        message,
+        arrivals: this.#arrivals,
+      })
+  }
+
+  /** Gossip brings each change many times. In a backlog the copies are left out, or they would fill the queue of their key. */
+  #queueBroadcast(item: QueuedPair): void {
+    const digest = this.#pairs.size >= BACKLOG_PAIRS ? this.#digestIfRepeatable(item) : undefined
+    if (digest !== undefined && (this.#recent.has(digest) || this.#queuedChanges.has(digest))) return this.#skip(item)
+    item.digest = digest
+    if (!this.#queue(item)) this.#counters.receivedBroadcastsDropped++
+    else if (digest !== undefined) this.#queuedChanges.add(digest)
   }
 
   /** Takes a full state. The bytes are lent. `onKeys` gets the keys in it, if all of it could be read. */
@@ -160,7 +174,7 @@ export class Receiver {
           return
         }
         if (onKeys) keys.add(pair.key)
-        if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, arrivals }))
+        if (!this.#queue({ pair, channel: 'full-state', source: 'repair', member, message: reader.message, arrivals }))
           this.#counters.statePairsSkipped++
       },
       onEnd: () => {
@@ -286,6 +300,7 @@ export class Receiver {
     this.#largeValues = new Fifo()
     this.#stateBytes = 0
     this.#pairs.clear()
+    this.#queuedChanges.clear()
     for (let next = this.#awaited.shift(); next; next = this.#awaited.shift()) next.whenMerged?.()
   }
 
@@ -324,7 +339,8 @@ export class Receiver {
   /** Reads a little of the first state and of the first large value, and merges one pair. */
   #step(): void {
     const state = this.#states.first
-    if (state && readPairs(state)) {
+    // Pairs that are read far ahead of their merge would survive several garbage collections.
+    if (state && readPairs(state, this.#pairs.size < PAIRS_PER_STEP ? PAIRS_PER_STEP : 1)) {
       this.#states.shift()
       this.#stateBytes -= state.sizeBytes
       this.#done(state.arrivals)
@@ -333,9 +349,9 @@ export class Receiver {
     if (large && this.#readLarge(large)) return
     const item = this.#pairs.take()
     if (item === undefined) return
+    if (item.digest !== undefined) this.#queuedChanges.delete(item.digest)
     const reading = this.#options.reading(item.pair)
     if (reading === undefined) return this.#merge(item)
-    this.#pairs.hold(item)
     this.#largeValues.push({ item, reading, isTaken: true })
   }
 
@@ -363,19 +379,29 @@ export class Receiver {
   }
 
   #mergeOnce(item: QueuedPair): boolean {
-    const { pair, channel, source, message } = item
-    const { merge, mayRepeat } = this.#options
-    if (message === undefined || source !== 'unrouted' || !mayRepeat?.(pair.key)) return merge(item)
-    const digest = digestOf(message)
+    const { merge } = this.#options
+    const digest = this.#digestIfRepeatable(item)
+    if (digest === undefined) return merge(item)
     if (this.#recent.has(digest)) {
-      const { key, codecId } = pair
-      this.#counters.observe({ kind: 'received', key, codecId, channel, outcome: 'unchanged' })
+      this.#skip(item)
       return true
     }
     const isTaken = merge(item)
-    if (isTaken) this.#recent.add(digest)
-    if (this.#recent.size > MAX_RECENT_CHANGES) this.#recent.delete(this.#recent.values().next().value!)
-    return isTaken
+    if (!isTaken) return false
+    this.#recent.add(digest)
+    this.#recentOrder.push(digest)
+    if (this.#recent.size > MAX_RECENT_CHANGES) this.#recent.delete(this.#recentOrder.shift()!)
+    return true
+  }
+
+  #digestIfRepeatable({ pair, source, message, digest }: QueuedPair): number | undefined {
+    if (message === undefined || source !== 'unrouted' || !this.#options.mayRepeat?.(pair.key)) return undefined
+    return digest ?? digestOf(message)
+  }
+
+  /** Counts a duplicate. */
+  #skip({ pair: { key, codecId }, channel }: QueuedPair): void {
+    this.#counters.observe({ kind: 'received', key, codecId, channel, outcome: 'unchanged' })
   }
 
   /** One pair or state of these arrivals is merged. */
@@ -390,9 +416,9 @@ export class Receiver {
 }
 
 /** Reads some pairs of a state. True: that was the end. */
-function readPairs(incoming: IncomingState): boolean {
+function readPairs(incoming: IncomingState, maxCount: number = PAIRS_PER_STEP): boolean {
   const { reader, onPair, onEnd } = incoming
-  for (let count = 0; count < PAIRS_PER_STEP; count++) {
+  for (let count = 0; count < maxCount; count++) {
     if (incoming.logSteps?.next().done === false) return false
     incoming.logSteps = undefined
     const pair = reader.next()
@@ -404,125 +430,3 @@ function readPairs(incoming: IncomingState): boolean {
   }
   return false
 }
-
-/** Default number of broadcasts per key that may wait to be merged: dskit's `processed-messages-queue-size`. */
-export const DEFAULT_INBOX_PAIRS_PER_KEY = 1024
-
-/** Maximum total size of the pairs waiting to be merged, across all keys: four full states of the maximum size. */
-export const MAX_INBOX_BYTES = 256 * 1024 * 1024
-
-/** Counted for each waiting pair besides its bytes, so that there is a bound for tiny pairs, too. */
-const PAIR_OVERHEAD_BYTES = 64
-
-/** A pair that waits to be merged. */
-export interface QueuedPair {
-  readonly pair: KvPair
-  readonly channel: PairChannel
-  readonly source?: ChangeSource
-  /** The sender, if the pair is certainly its own state. */
-  readonly member: string | undefined
-  /** The broadcast that the pair was decoded from. */
-  readonly message?: Uint8Array | undefined
-  /** The pair has only a key, to which the deletion log is applied. */
-  readonly appliesLog?: true
-  /** Only for the {@link Receiver}. */
-  readonly arrivals?: Arrivals
-  /** Of a pair that came over a connection. It gets whether all of the pair is stored. */
-  readonly onDone?: ((isTaken: boolean) => void) | undefined
-}
-
-/**
- * Pairs that wait to be merged. Those of one key stay in order; keys take turns, so that a busy one does not hold up the others. Each
- * pair that was taken is released when it is merged: until then no other of its key is taken.
- */
-export class PairQueue {
-  readonly #maxPairsPerKey: number
-  readonly #maxBytes: number
-  /** The pair that waits, while there is no other. Most are merged before the next one arrives. */
-  #only: QueuedPair | undefined
-  /** Keys of which a pair can be taken, in turn. */
-  #turns = new Fifo<string>()
-  readonly #byKey = new Map<string, Fifo<QueuedPair>>()
-  #size = 0
-  #bytes = 0
-
-  constructor(maxPairsPerKey: number = DEFAULT_INBOX_PAIRS_PER_KEY, maxBytes: number = MAX_INBOX_BYTES) {
-    this.#maxPairsPerKey = maxPairsPerKey
-    this.#maxBytes = maxBytes
-  }
-
-  /** Pairs that are not released yet. */
-  get size(): number {
-    return this.#size
-  }
-
-  /** Their bytes, with {@link PAIR_OVERHEAD_BYTES} for each. */
-  get bytes(): number {
-    return this.#bytes
-  }
-
-  /**
-   * Adds a pair. False: there is no room. A full state has each key once, and who sends over a connection waits until much is merged, so for
-   * these pairs only the bytes are bounded.
-   */
-  push(item: QueuedPair): boolean {
-    const bytes = sizeOf(item)
-    if (this.#bytes + bytes > this.#maxBytes) return false
-    if (this.#size === 0) this.#only = item
-    else if (!this.#pushToKey(item)) return false
-    this.#size++
-    this.#bytes += bytes
-    return true
-  }
-
-  /** The next pair of the key whose turn it is. */
-  take(): QueuedPair | undefined {
-    const only = this.#only
-    this.#only = undefined
-    if (only !== undefined) return only
-    const key = this.#turns.shift()
-    return key === undefined ? undefined : this.#byKey.get(key)!.shift()
-  }
-
-  /** The pair that was just taken will be released later. */
-  hold({ pair: { key } }: QueuedPair): void {
-    if (!this.#byKey.has(key)) this.#byKey.set(key, new Fifo())
-  }
-
-  /** A pair is merged: the next of its key can be taken. */
-  release(item: QueuedPair): void {
-    this.#size--
-    this.#bytes -= sizeOf(item)
-    if (this.#byKey.size === 0) return
-    const { key } = item.pair
-    if (this.#byKey.get(key)?.length) this.#turns.push(key)
-    else this.#byKey.delete(key)
-  }
-
-  clear(): void {
-    this.#only = undefined
-    this.#turns = new Fifo()
-    this.#byKey.clear()
-    this.#size = 0
-    this.#bytes = 0
-  }
-
-  #pushToKey(item: QueuedPair): boolean {
-    const only = this.#only
-    this.#only = undefined
-    if (only !== undefined) this.#pushToKey(only)
-    const { key } = item.pair
-    const waiting = this.#byKey.get(key)
-    if (waiting === undefined) {
-      const first = new Fifo<QueuedPair>()
-      first.push(item)
-      this.#byKey.set(key, first)
-      this.#turns.push(key)
-    } else if (item.channel === 'broadcast' && !item.onDone && waiting.length >= this.#maxPairsPerKey) return false
-    else waiting.push(item)
-    return true
-  }
-}
-
-const sizeOf = ({ pair, message }: QueuedPair): number =>
-  (message ?? pair.value).length + 2 * pair.key.length + PAIR_OVERHEAD_BYTES

@@ -23,6 +23,9 @@ it.each([
   const peer = new StorePeer()
   peer.delegate.mergeRemoteState(await stateOf(keys, entries), false, source)
   while (peer.system.io() > 0);
+  // A value that arrives whole keeps its bytes, and one that changes in part has to be encoded again.
+  if (keys > 1)
+    for (const key of peer.store.keys()) await peer.store.update(key, lastWriterMap, (value) => value.set('other', 1))
   const encode = vi.spyOn(Written.prototype, 'encode')
   const take = () => {
     const { length } = encode.mock.calls

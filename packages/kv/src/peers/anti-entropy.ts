@@ -6,8 +6,15 @@
 import type { AnyValueType } from '../contract.ts'
 import { encodeFullState } from '../replication/codec.ts'
 import type { DeletionLog } from '../replication/deletion-log.ts'
-import { type BucketSums, bucketOf, digestOf, selectEntries, sumBuckets, totalOf } from '../replication/digests.ts'
-import type { Entry } from '../replication/entries.ts'
+import {
+  type BucketDigests,
+  type BucketSums,
+  bucketOf,
+  digestOf,
+  selectEntries,
+  totalOf,
+} from '../replication/digests.ts'
+import type { Entry } from '../replication/entry.ts'
 import { asUnixMs, randomBelow, type UnixMs } from '../system.ts'
 import { addDigests } from '../values/common.ts'
 import { LOG_CODEC } from './log-sync.ts'
@@ -62,8 +69,7 @@ const RETRY_DISAGREEMENT_MS = 3_600_000
 /** What is compared. */
 export interface ComparedStore {
   entries(): Iterable<Entry>
-  /** Changes with every entry. */
-  readonly revision: number
+  readonly digests: Pick<BucketDigests, 'update' | 'of'>
   /** Types whose values may be sent. */
   types(): readonly AnyValueType[]
   /** Only its digest is sent from here: see `log-sync.ts`. */
@@ -133,8 +139,6 @@ export class AntiEntropy {
   readonly #questions = new Map<string, { readonly member: string; readonly question: Question | undefined }>()
   #work: Iterator<void, void> | undefined
   readonly #repairs = new Map<string, Repair>()
-  /** The last result of {@link AntiEntropy.#sums}. */
-  #summed: { readonly revision: number; readonly sums: ReadonlyMap<number, BucketSums> } | undefined
   /** How often a key was sent that differs in the same way. */
   readonly #attempts = new Map<string, { readonly count: number; readonly at: number }>()
   /** By member, keys that still differ although values were exchanged. */
@@ -355,14 +359,11 @@ export class AntiEntropy {
 
   /** By the digest of the codec id. */
   *#sums(): Generator<void, ReadonlyMap<number, BucketSums>> {
-    const { revision } = this.#store
-    const codecIds = this.#store.types().map(({ codecId }) => codecId)
-    if (this.#summed?.revision === revision && this.#summed.sums.size === codecIds.length) return this.#summed.sums
+    const { digests } = this.#store
+    yield* digests.update()
     // One place is for the deletion log.
-    const byCodec = yield* sumBuckets(this.#store.entries(), codecIds.slice(0, MAX_COMPARED_TYPES - 1))
-    const sums = new Map([...byCodec].map(([codecId, buckets]) => [digestOf(codecId), buckets]))
-    this.#summed = { revision, sums }
-    return sums
+    const types = this.#store.types().slice(0, MAX_COMPARED_TYPES - 1)
+    return new Map(types.map(({ codecId }) => [digestOf(codecId), digests.of(codecId)]))
   }
 
   *#answerBuckets(member: string, { types }: BucketsMessage): Generator<void, void> {
@@ -371,13 +372,12 @@ export class AntiEntropy {
       return this.#compared(member, 0)
     }
     const own = yield* this.#sums()
-    const wanted = new Map<string, BucketKeys & { readonly digests: Map<number, number> }>()
+    const wanted: (BucketKeys & { readonly digests: Map<number, number> })[] = []
     for (const [codec, theirs] of types)
       for (const [bucket, sum] of (own.get(codec) ?? []).entries())
-        if (sum !== theirs[bucket]) wanted.set(`${codec} ${bucket}`, { codec, bucket, digests: new Map() })
-    if (wanted.size === 0) return this.#compared(member, 0)
-    const codecs = this.#codecs()
-    const bucketFor = (codecId: string, place: number) => wanted.get(`${codecs.get(codecId)} ${bucketOf(place)}`)
+        if (sum !== theirs[bucket]) wanted.push({ codec, bucket, digests: new Map() })
+    if (wanted.length === 0) return this.#compared(member, 0)
+    const bucketFor = this.#bucketFinder(wanted)
     const selected = yield* selectEntries(this.#store.entries(), (codecId, place) => !!bucketFor(codecId, place))
     for (const { entry, place, digest } of selected) {
       const { digests } = bucketFor(entry.type.codecId, place)!
@@ -386,26 +386,24 @@ export class AntiEntropy {
     const buckets: BucketKeys[] = []
     let keyCount = 0
     // So that each bucket has its turn.
-    const all = [...wanted.values()]
-    const first = randomBelow(all.length, this.#random)
-    for (const each of [...all.slice(first), ...all.slice(0, first)]) {
+    const first = randomBelow(wanted.length, this.#random)
+    for (const each of [...wanted.slice(first), ...wanted.slice(0, first)]) {
       if (buckets.length > 0 && keyCount + each.digests.size > MAX_COMPARED_KEYS) break
       keyCount += each.digests.size
       buckets.push(each)
     }
-    if (this.#round?.member === member) this.#round.isCut = buckets.length < wanted.size
+    if (this.#round?.member === member) this.#round.isCut = buckets.length < wanted.length
     this.#send(member, { kind: 'keys', isLossy: this.#lossy.delete(member), buckets })
   }
 
   *#answerKeys(member: string, { isLossy, buckets }: KeysMessage): Generator<void, void> {
-    const theirs = new Map(buckets.map((each) => [`${each.codec} ${each.bucket}`, each.digests]))
-    const codecs = this.#codecs()
-    const bucketFor = (codecId: string, place: number) => theirs.get(`${codecs.get(codecId)} ${bucketOf(place)}`)
+    const theirs = [...new Map(buckets.map((each) => [`${each.codec} ${each.bucket}`, each])).values()]
+    const bucketFor = this.#bucketFinder(theirs)
     const selected = yield* selectEntries(this.#store.entries(), (codecId, place) => !!bucketFor(codecId, place))
     const own = new Map<ReadonlyMap<number, number>, Map<number, number>>()
-    for (const digests of theirs.values()) own.set(digests, new Map())
+    for (const { digests } of theirs) own.set(digests, new Map())
     for (const { entry, place, digest } of selected) {
-      const digests = own.get(bucketFor(entry.type.codecId, place)!)!
+      const digests = own.get(bucketFor(entry.type.codecId, place)!.digests)!
       digests.set(place, addDigests(digests.get(place) ?? 0, digest))
     }
     const places = new Set<number>()
@@ -454,12 +452,20 @@ export class AntiEntropy {
     return true
   }
 
-  #codecs(): ReadonlyMap<string, number> {
-    return new Map(this.#store.types().map(({ codecId }) => [codecId, digestOf(codecId)]))
+  /** Returns a function that finds the bucket of a key among `buckets`. It runs for every key, so it allocates nothing. */
+  #bucketFinder<Bucket extends BucketKeys>(
+    buckets: readonly Bucket[],
+  ): (codecId: string, place: number) => Bucket | undefined {
+    const byCodecId = new Map<string, Map<number, Bucket>>()
+    for (const { codecId } of this.#store.types()) {
+      const codec = digestOf(codecId)
+      byCodecId.set(codecId, new Map(buckets.flatMap((each) => (each.codec === codec ? [[each.bucket, each]] : []))))
+    }
+    return (codecId, place) => byCodecId.get(codecId)?.get(bucketOf(place))
   }
 
   #sendable(selected: readonly { readonly entry: Entry }[]): Entry[] {
-    const codecs = this.#codecs()
+    const codecs = new Set(this.#store.types().map(({ codecId }) => codecId))
     return selected.map(({ entry }) => entry).filter(({ type }) => codecs.has(type.codecId))
   }
 

@@ -1,84 +1,13 @@
 /** The limits of a store on keys and bytes. Expired keys give way, and rings and published state have reserves. */
-import { type Entry, type EntryTable, hasVisible } from './entries.ts'
+import { LENGTH_BYTES } from './codec.ts'
+import type { EntryTable } from './entries.ts'
+import { type Entry, hasVisible } from './entry.ts'
 import type { KvOutcome } from './inputs-effects.ts'
 import type { Merge } from './merge.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
 /** Default limit on the size of an outgoing full state: the most that other members accept. */
 export const MAX_SENT_STATE_BYTES = 64 * 1024 * 1024
-
-/** The length before each pair. */
-const LENGTH_BYTES = 4
-
-/**
- * Adds up the sizes of pairs without encoding them at each change: a pair is at most as large as it was before and the change together.
- * Only when the sum of that is too large are the pairs measured that have changed since.
- */
-export class StateSize {
-  readonly maxBytes: number
-  readonly #entries: EntryTable
-  /** By key. No pair is larger. */
-  readonly #bounds = new Map<string, number>()
-  readonly #unmeasured = new Set<string>()
-  /** The state of the store is not larger. */
-  totalBytes = 0
-
-  constructor(maxBytes: number, entries: EntryTable) {
-    this.maxBytes = maxBytes
-    this.#entries = entries
-  }
-
-  /** Whether there is room for an entry that a change of `addedBytes` leads to. Throws what its type throws. */
-  hasRoom(entry: Entry, addedBytes: number): boolean {
-    if (this.totalBytes + addedBytes + LENGTH_BYTES <= this.maxBytes) return true
-    for (const key of this.#unmeasured) this.#measure(key)
-    this.#unmeasured.clear()
-    const growth = entry.pair.length + LENGTH_BYTES - this.boundOf(entry.key)
-    // The reserves may have taken the total above the limit, which must not stop an edit that needs no more room.
-    if (growth <= 0 || this.totalBytes + growth <= this.maxBytes) return true
-    const reserve = reserveOf(entry.key, entry.type.codecId)
-    if (reserve === undefined) return false
-    let reservedBytes = growth
-    for (const key of this.#entries.reserved[reserve]) reservedBytes += this.boundOf(key)
-    return reservedBytes <= RESERVED_SHARE * this.maxBytes
-  }
-
-  /** A sweep has changed an entry, which is probably smaller now. */
-  swept(key: string): void {
-    if (this.#bounds.has(key)) this.#unmeasured.add(key)
-  }
-
-  /** No pair of the key is larger; 0: it is not sent. */
-  boundOf(key: string): number {
-    return this.#bounds.get(key) ?? 0
-  }
-
-  /** An entry was changed by so many bytes. */
-  grew(key: string, addedBytes: number): void {
-    this.#set(key, (this.#bounds.get(key) ?? LENGTH_BYTES) + addedBytes)
-    this.#unmeasured.add(key)
-  }
-
-  delete(key: string): void {
-    this.totalBytes -= this.#bounds.get(key) ?? 0
-    this.#bounds.delete(key)
-    this.#unmeasured.delete(key)
-  }
-
-  #measure(key: string): void {
-    try {
-      const entry = this.#entries.byKey.get(key)
-      if (entry) this.#set(key, entry.pair.length + LENGTH_BYTES)
-    } catch {
-      // A value that cannot be encoded is not sent.
-    }
-  }
-
-  #set(key: string, bytes: number): void {
-    this.totalBytes += bytes - (this.#bounds.get(key) ?? 0)
-    this.#bounds.set(key, bytes)
-  }
-}
 
 /** The remedies in the message of STORE_FULL. */
 const FEWER_KEYS =
@@ -95,25 +24,23 @@ interface Refusal {
 export class Capacity {
   readonly #maxKeys: number
   readonly #entries: EntryTable
-  readonly #stateSize: StateSize
+  readonly #maxBytes: number
   readonly #onEvicted: (key: string) => void
 
-  constructor(maxKeys: number, entries: EntryTable, stateSize: StateSize, onEvicted: (key: string) => void) {
+  constructor(maxKeys: number, maxBytes: number, entries: EntryTable, onEvicted: (key: string) => void) {
     this.#maxKeys = maxKeys
     this.#entries = entries
-    this.#stateSize = stateSize
+    this.#maxBytes = maxBytes
     this.#onEvicted = onEvicted
   }
 
   /** Refuses a local edit that makes the store larger than members accept, unless it only removes something. */
   admitEdit({ entry, change }: Merge, addedBytes: number): Refusal | undefined {
     try {
-      if (entry.deleted || this.#stateSize.hasRoom(entry, addedBytes) || !hasVisible(entry.type, change))
-        return undefined
+      if (entry.deleted || this.#hasRoom(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
       if (this.makeRoom(entry, addedBytes)) return undefined
-      const { maxBytes } = this.#stateSize
       const cause = new Error(
-        `the total size of all values is limited to ${maxBytes} bytes, the most that other members accept. ${FEWER_BYTES}`,
+        `the total size of all values is limited to ${this.#maxBytes} bytes, the most that other members accept. ${FEWER_BYTES}`,
       )
       return { outcome: 'store-full', cause }
     } catch (cause) {
@@ -142,11 +69,26 @@ export class Capacity {
   /** `addedBytes`: the size of the change; by default all of the entry. */
   #fits(entry: Entry, addedBytes?: number): boolean {
     try {
-      return this.#stateSize.hasRoom(entry, addedBytes ?? entry.pair.length)
+      return this.#hasRoom(entry, addedBytes ?? entry.encoded.length)
     } catch {
       // A value that cannot be encoded is not sent, so it takes no room.
       return true
     }
+  }
+
+  /** Whether there is room for an entry that a change of `addedBytes` leads to. Throws what its type throws. */
+  #hasRoom(entry: Entry, addedBytes: number): boolean {
+    const entries = this.#entries
+    if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
+    for (const key of entries.unencoded) entries.measure(key)
+    const growth = entry.encoded.length + LENGTH_BYTES - (entries.byKey.get(entry.key)?.sentBytes ?? 0)
+    // The reserves may have taken the total above the limit, which must not stop an edit that needs no more room.
+    if (growth <= 0 || entries.totalBytes + growth <= this.#maxBytes) return true
+    const reserve = reserveOf(entry.key, entry.type.codecId)
+    if (reserve === undefined) return false
+    let reservedBytes = growth
+    for (const key of entries.reserved[reserve]) reservedBytes += entries.byKey.get(key)!.sentBytes
+    return reservedBytes <= RESERVED_SHARE * this.#maxBytes
   }
 
   /** Makes room by removing an expired key other than `needed`. False: there is none. */

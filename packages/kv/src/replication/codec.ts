@@ -52,9 +52,22 @@ const DELETION_LOG = 16
 
 const nothing = new Uint8Array(0)
 
+/** The bytes of a pair, or the result of {@link packBytes}. */
+export type EncodedPair = Uint8Array | string
+
+/** Copies bytes into a string with one character per byte. A string has 16 bytes of overhead, and a typed array with its buffer about 200. */
+export const packBytes = (bytes: Uint8Array): string =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1')
+
+/** The inverse of {@link packBytes}. A small result is a view of Node's buffer pool. */
+export function unpackBytes(packed: string): Uint8Array {
+  const { buffer, byteOffset, length } = Buffer.from(packed, 'latin1')
+  return new Uint8Array(buffer, byteOffset, length)
+}
+
 /** Encodes a pair: fields in ascending order, without zero values. */
 export function encodePair(pair: KvPair): Uint8Array {
-  const fields = new FieldWriter(new ByteWriter(sizeBound(pair)))
+  const fields = new FieldWriter(new ByteWriter(pairBytes(pair)))
   if (pair.key !== '') fields.text(KEY, pair.key)
   if (pair.value.length > 0) fields.bytes(VALUE, pair.value)
   if (pair.codecId !== '') fields.text(CODEC, pair.codecId)
@@ -78,7 +91,7 @@ export function decodePair(bytes: Uint8Array): KvPair | undefined {
 }
 
 /**
- * Whether a message has nothing in it but the pair that was decoded from it, so that it can be forwarded as it is. False for
+ * Whether a message has nothing but the pair that was decoded from it, in our order, so that it can be stored and forwarded as it is. False for
  * deleted pairs, whose size is not known exactly.
  */
 export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
@@ -88,12 +101,13 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
     !pair.savedAtMs &&
     !pair.deletionLog &&
     pair.value.length > 0 &&
-    message.length === sizeBound(pair)
+    message.length === pairBytes(pair) &&
+    pair.value.byteOffset + pair.value.length === message.byteOffset + valueEnd(pair.key, pair.value.length)
   )
 }
 
 /** The most bytes of an encoded pair; the exact number unless it is deleted or has an empty field. */
-function sizeBound({ key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog }: KvPair): number {
+export function pairBytes({ key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog }: KvPair): number {
   return (
     delimitedSize(KEY, textSize(key)) +
     delimitedSize(VALUE, value.length) +
@@ -107,9 +121,12 @@ function sizeBound({ key, value, codecId, deleted, updateTimeMs, savedAtMs, dele
 
 /** The value in a pair that {@link encodePair} made, as a view. */
 export function valueIn(encoded: Uint8Array, key: string, sizeBytes: number): Uint8Array {
-  const end = delimitedSize(KEY, textSize(key)) + delimitedSize(VALUE, sizeBytes)
+  const end = valueEnd(key, sizeBytes)
   return encoded.subarray(end - sizeBytes, end)
 }
+
+const valueEnd = (key: string, sizeBytes: number): number =>
+  delimitedSize(KEY, textSize(key)) + delimitedSize(VALUE, sizeBytes)
 
 function readPair(fields: FieldReader): KvPair {
   let key = ''
@@ -164,7 +181,7 @@ const emptyMessage = Uint8Array.of(0)
 export const valueBytes = ({ value }: KvPair): Uint8Array => (value.length === 0 ? emptyMessage : value)
 
 /** The big-endian length before each pair. */
-const LENGTH_BYTES = 4
+export const LENGTH_BYTES = 4
 
 /** Maximum number of pairs read from a full state: four times the default key limit. */
 export const MAX_STATE_PAIRS = 1_048_576
@@ -180,17 +197,18 @@ export interface DecodedFullState {
 }
 
 /** The size of a full state of these pairs. */
-export const fullStateBytes = (pairs: readonly Uint8Array[]): number =>
+export const fullStateBytes = (pairs: readonly EncodedPair[]): number =>
   pairs.reduce((total, pair) => total + LENGTH_BYTES + pair.length, 0)
 
 /** The user state of a push/pull: each pair after its length. */
-export function encodeFullState(pairs: readonly Uint8Array[]): Uint8Array {
+export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
   const state = new Uint8Array(fullStateBytes(pairs))
-  const view = new DataView(state.buffer)
+  const view = Buffer.from(state.buffer)
   let offset = 0
   for (const pair of pairs) {
-    view.setUint32(offset, pair.length)
-    state.set(pair, offset + LENGTH_BYTES)
+    view.writeUInt32BE(pair.length, offset)
+    if (typeof pair === 'string') view.write(pair, offset + LENGTH_BYTES, 'latin1')
+    else state.set(pair, offset + LENGTH_BYTES)
     offset += LENGTH_BYTES + pair.length
   }
   return state
@@ -199,7 +217,7 @@ export function encodeFullState(pairs: readonly Uint8Array[]): Uint8Array {
 /** A full state with one more pair in front, which has a deletion log made of `chunks`. They are copied only once, as they may be megabytes. */
 export function prependLog(state: Uint8Array, pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array {
   const logBytes = chunks.reduce((total, { length }) => total + length, 0)
-  const fields = new ByteWriter(sizeBound(pair) + 2 * MAX_VARINT_BYTES)
+  const fields = new ByteWriter(pairBytes(pair) + 2 * MAX_VARINT_BYTES)
   fields.bytes(encodePair(pair))
   writeUvarint(fields, (DELETION_LOG << 3) | WireType.bytes)
   writeUvarint(fields, logBytes)
@@ -281,7 +299,7 @@ export interface Snapshot {
 }
 
 /** Encodes a snapshot of pairs that {@link encodePair} made. */
-export function encodeSnapshot(pairs: readonly Uint8Array[], takenAt: UnixMs): Uint8Array {
+export function encodeSnapshot(pairs: readonly EncodedPair[], takenAt: UnixMs): Uint8Array {
   const state = encodeFullState(pairs)
   const bytes = new Uint8Array(HEADER_BYTES + state.length + CHECKSUM_BYTES)
   const view = new DataView(bytes.buffer)

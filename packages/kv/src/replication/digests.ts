@@ -3,8 +3,8 @@
  * its buckets, one for each key. Only what readers see counts. Tombstones and deleted keys are forgotten at different times by different members.
  */
 import { hash } from 'node:crypto'
-import { addDigests } from '../values/common.ts'
-import { type Entry, hasVisible } from './entries.ts'
+import { addDigests, subtractDigests } from '../values/common.ts'
+import { type Entry, hasVisible } from './entry.ts'
 
 /** Keys are spread over so many buckets. */
 export const BUCKETS = 256
@@ -26,17 +26,10 @@ export function placeOf(key: string): number {
 /** The bucket of a place. */
 export const bucketOf = (place: number): number => place % BUCKETS
 
-/** By entry, which never changes. */
-const digests = new WeakMap<Entry, number>()
-
 /** The digest of an entry, in steps; 0 if readers see nothing, or its type cannot encode it. */
-export function* entryDigest(entry: Entry): Generator<void, number> {
-  let digest = digests.get(entry)
-  if (digest === undefined) {
-    digest = yield* computeDigest(entry)
-    digests.set(entry, digest)
-  }
-  return digest
+function* entryDigest(entry: Entry): Generator<void, number> {
+  entry.digest ??= yield* computeDigest(entry)
+  return entry.digest
 }
 
 function* computeDigest(entry: Entry): Generator<void, number> {
@@ -44,10 +37,11 @@ function* computeDigest(entry: Entry): Generator<void, number> {
   // A deleted value of a dskit type can be read until the purge.
   const key = `${entry.deleted ? 'deleted' : 'stored'} ${entry.key}`
   try {
-    if (entry.isGone || !hasVisible(type, entry.state)) return 0
+    const { isPacked } = entry
+    if (entry.isGone || !(isPacked || hasVisible(type, entry.state))) return 0
     const steps = type.digestInSteps?.(entry.visible, digestOf)
     if (steps === undefined) {
-      const isAllVisible = entry.visible === entry.state
+      const isAllVisible = isPacked || entry.visible === entry.state
       return digestOf(`${digestOf(isAllVisible ? entry.value : type.encode(entry.visible))} ${key}`)
     }
     let step = steps.next()
@@ -64,22 +58,69 @@ export type BucketSums = Float64Array
 /** Number of entries digested per step, which takes about 1 ms if they are new. */
 const ENTRIES_PER_STEP = 256
 
-/** Adds up the digests of all entries in steps. `codecIds`: those that count, also if there is no value of them. */
-export function* sumBuckets(
-  entries: Iterable<Entry>,
-  codecIds: readonly string[],
-): Generator<void, ReadonlyMap<string, BucketSums>> {
-  const sums = new Map(codecIds.map((codecId) => [codecId, new Float64Array(BUCKETS)]))
-  let count = 0
-  for (const entry of entries) {
-    if (++count % ENTRIES_PER_STEP === 0) yield
-    const buckets = sums.get(entry.type.codecId)
-    if (buckets === undefined) continue
-    const bucket = bucketOf(placeOf(entry.key))
-    buckets[bucket] = addDigests(buckets[bucket]!, yield* entryDigest(entry))
+/** The bucket sums of a store. They are updated on demand, for the keys that have changed. */
+export class BucketDigests {
+  readonly #entries: ReadonlyMap<string, Entry>
+  readonly #sums = new Map<string, BucketSums>()
+  /** The changed keys, each with the version that the sums still include. */
+  readonly #changed = new Map<string, Counted | undefined>()
+
+  constructor(entries: ReadonlyMap<string, Entry>) {
+    this.#entries = entries
   }
-  return sums
+
+  /** Must be called when a key is stored. `before` is the version that it replaces. */
+  changed(key: string, before: Entry | undefined): void {
+    if (!this.#changed.has(key)) this.#changed.set(key, before && counted(before))
+  }
+
+  /** Must be called when a key is removed. */
+  removed(entry: Entry): void {
+    const { key } = entry
+    this.#apply(key, this.#changed.has(key) ? this.#changed.get(key) : counted(entry), subtractDigests)
+    this.#changed.delete(key)
+  }
+
+  /** Brings the sums up to date in steps. A key that changes meanwhile may be left to the next call. */
+  *update(): Generator<void, void> {
+    let leftCount = this.#changed.size
+    for (const key of this.#changed.keys()) {
+      if (leftCount-- === 0) return
+      const entry = this.#entries.get(key)!
+      yield* entryDigest(entry)
+      const current = this.#entries.get(key)
+      if (current === undefined) continue
+      const version = counted(entry)
+      this.#apply(key, this.#changed.get(key), subtractDigests)
+      this.#apply(key, version, addDigests)
+      if (current === entry) this.#changed.delete(key)
+      else this.#changed.set(key, version)
+      if (leftCount % ENTRIES_PER_STEP === 0 && leftCount > 0) yield
+    }
+  }
+
+  /** The sums of a value type as of the last {@link update}. The array is borrowed. */
+  of(codecId: string): BucketSums {
+    const sums = this.#sums.get(codecId) ?? new Float64Array(BUCKETS)
+    this.#sums.set(codecId, sums)
+    return sums
+  }
+
+  #apply(key: string, version: Counted | undefined, operation: (sum: number, digest: number) => number): void {
+    if (version === undefined) return
+    const sums = this.of(version.codecId)
+    const bucket = bucketOf(placeOf(key))
+    sums[bucket] = operation(sums[bucket]!, version.digest)
+  }
 }
+
+/** What a version of a key contributes to the sums. */
+interface Counted {
+  readonly codecId: string
+  readonly digest: number
+}
+
+const counted = ({ type, digest }: Entry): Counted => ({ codecId: type.codecId, digest: digest! })
 
 /** One number for all buckets. */
 export const totalOf = (buckets: BucketSums): number => buckets.reduce(addDigests, 0)
@@ -94,7 +135,8 @@ export function* selectEntries(
   for (const entry of entries) {
     if (++count % ENTRIES_PER_STEP === 0) yield
     const place = placeOf(entry.key)
-    if (isWanted(entry.type.codecId, place)) selected.push({ entry, place, digest: yield* entryDigest(entry) })
+    if (isWanted(entry.type.codecId, place))
+      selected.push({ entry, place, digest: entry.digest ?? (yield* entryDigest(entry)) })
   }
   return selected
 }

@@ -1,195 +1,13 @@
 /** What is stored: one entry for each key, when something of it expires or is purged, and how large all of it is. */
-import { compareBytes } from '@hearsay/encoding'
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
-import { encodePair, valueIn } from './codec.ts'
+import { LENGTH_BYTES } from './codec.ts'
+import { BucketDigests } from './digests.ts'
 import { DueKeys } from './due-keys.ts'
+import { afterExpiry, Entry, isEmpty, SMALL_VALUE_BYTES } from './entry.ts'
 import { MAX_RESERVED_KEYS, type Reserve, reserveOf } from './reserves.ts'
 
-/** The deletion time of an entry that was never deleted. */
-export const NEVER: UnixMs = asUnixMs(0)
-
-interface EntryFields {
-  readonly key: string
-  readonly type: AnyValueType
-  /** The merged value, tombstones included. */
-  readonly state: unknown
-  /** 1 when first stored, one more with each merge that changes something. It is local and never sent. */
-  readonly version: number
-  /** Marked for deletion, until the purge removes the entry. */
-  readonly deleted: boolean
-  /** When it was deleted last; {@link NEVER} if it never was. A key that was written again keeps the time. */
-  readonly deletedAt: UnixMs
-  /** The local wall clock at the last merge that changed something. */
-  readonly updatedAt: UnixMs
-  /** If nothing is visible in `state`, the key counts as expired. Otherwise an edit has emptied it, and readers get the empty value. */
-  readonly isExpired?: boolean | undefined
-}
-
-/** One version of one key. Immutable, so its bytes and its visible value are computed once. */
-export class Entry implements EntryFields {
-  readonly key: string
-  readonly type: AnyValueType
-  readonly state: unknown
-  readonly version: number
-  readonly deleted: boolean
-  readonly deletedAt: UnixMs
-  readonly updatedAt: UnixMs
-  /** The last part of the value has expired, or nothing but tombstones of it ever arrived. Never true for a dskit type. */
-  readonly isExpired: boolean
-  /** It has expired, or only tombstones are left although it is not deleted. Never true for a dskit type. */
-  readonly isEmpty: boolean
-  /** When the first part of the value expires; `undefined`: none does. */
-  readonly expiresAt: UnixMs | undefined
-  #visible: unknown
-  #pair: Uint8Array | undefined
-  /** Of the value in `#pair`. */
-  #sizeBytes = 0
-
-  /** Throws what the type throws. */
-  constructor(fields: EntryFields) {
-    this.key = fields.key
-    this.type = fields.type
-    this.state = fields.state
-    this.version = fields.version
-    this.deleted = fields.deleted
-    this.deletedAt = fields.deletedAt
-    this.updatedAt = fields.updatedAt
-    const isBlank = fields.type.writtenAfter !== undefined && hasOnlyTombstones(fields.type, fields.state)
-    this.isExpired = isBlank && fields.isExpired === true
-    this.isEmpty = this.isExpired || (isBlank && !fields.deleted)
-    this.expiresAt = fields.type.nextExpiry?.(fields.state)
-  }
-
-  /** The value that readers get: the state without tombstones. */
-  get visible(): unknown {
-    this.#visible ??= this.type.dropTombstones(this.state, undefined).state
-    return this.#visible
-  }
-
-  /** Whether readers and writers see no such key. A deleted value of a dskit type stays readable until the purge. */
-  get isGone(): boolean {
-    return this.isExpired || (this.deleted && this.type.writtenAfter !== undefined)
-  }
-
-  /** The entry as readers see it at a time. The timer that expires it may be late, or the wall clock may have jumped. */
-  at(wallNow: UnixMs): Entry {
-    if (this.expiresAt === undefined || this.expiresAt > wallNow) return this
-    try {
-      const last = previews.get(this) ?? this
-      const merged = (last.expiresAt ?? NONE) > wallNow ? undefined : this.type.expire?.(last.state, wallNow)
-      if (merged?.change === undefined) return last
-      const preview = afterExpiry(this, merged.state, wallNow)
-      previews.set(this, preview)
-      return preview
-    } catch {
-      // The sweep reports it.
-      return this
-    }
-  }
-
-  /** The encoded pair, the same array each time. Throws if the type cannot encode its state. */
-  get pair(): Uint8Array {
-    return this.#encode()
-  }
-
-  /** The encoded value, a view of {@link pair}. Throws as that does. */
-  get value(): Uint8Array {
-    return valueIn(this.pair, this.key, this.sizeBytes)
-  }
-
-  /** Size of the encoded value. Throws as {@link pair} does. */
-  get sizeBytes(): number {
-    this.#encode()
-    return this.#sizeBytes
-  }
-
-  /** Encodes the pair in steps, if its type can do that. */
-  *encodeInSteps(): Generator<unknown, void> {
-    if (this.#pair) return
-    try {
-      const steps = this.type.encodeInSteps?.(this.state)
-      while (steps && !steps.next().done) yield
-      this.#encode()
-    } catch {
-      // Whoever needs the pair is told.
-    }
-    yield
-  }
-
-  /** Whether these bytes are known to be the encoded value. It is never encoded for that. */
-  isEncodedAs(value: Uint8Array): boolean {
-    if (this.#pair === undefined || this.#sizeBytes !== value.length || value.length === 0) return false
-    return compareBytes(valueIn(this.#pair, this.key, value.length), value) === 0
-  }
-
-  #encode(): Uint8Array {
-    if (this.#pair === undefined) {
-      const value = this.type.encode(this.state)
-      this.#pair = encodeEntryPair(this, value)
-      this.#sizeBytes = value.length
-    }
-    return this.#pair
-  }
-}
-
-/** The results of {@link Entry.at}, so that repeated reads do not repeat the work. */
-const previews = new WeakMap<Entry, Entry>()
-
 const NONE = Number.POSITIVE_INFINITY
-
-/** A pair with the flags of `entry` and a value that may be only a change. */
-export const encodeEntryPair = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Array): Uint8Array =>
-  encodePair({ key, value, codecId: type.codecId, deleted, updateTimeMs: deletedAt })
-
-/** Whether there is anything but tombstones in a state. */
-export const hasVisible = (type: AnyValueType, state: unknown): boolean =>
-  state !== undefined && !isEmpty(type, type.dropTombstones(state, undefined).state)
-
-function hasOnlyTombstones(type: AnyValueType, state: unknown): boolean {
-  try {
-    return !hasVisible(type, state)
-  } catch {
-    // Whoever reads the value is told.
-    return false
-  }
-}
-
-const isEmpty = (type: AnyValueType, state: unknown): boolean =>
-  type.isEmpty ? type.isEmpty(state) : type.names(state).length === 0
-
-/** A key's metadata, without its value. Times are Unix milliseconds. */
-export interface KvEntryInfo {
-  readonly key: string
-  readonly codecId: string
-  /** A local version number. It is not comparable with versions from other stores. */
-  readonly version: number
-  /** Size of the encoded value in bytes; 0 if its type cannot encode it. */
-  readonly sizeBytes: number
-  readonly deleted: boolean
-  /** When the key was deleted, or `undefined` if it is not deleted. */
-  readonly deletedAt: UnixMs | undefined
-  /** When the key last changed in this store. */
-  readonly updatedAt: UnixMs
-}
-
-/** A key's metadata and state. Unlike the result of `get`, `state` includes tombstones. */
-export interface KvEntry extends KvEntryInfo {
-  readonly type: AnyValueType
-  readonly state: unknown
-}
-
-export function entryInfo(entry: Entry): KvEntryInfo {
-  const { key, version, deleted, deletedAt, updatedAt } = entry
-  const facts = { key, codecId: entry.type.codecId, version, deleted, updatedAt }
-  let sizeBytes = 0
-  try {
-    sizeBytes = entry.sizeBytes
-  } catch {
-    // One value that cannot be encoded must not make a list fail.
-  }
-  return { ...facts, sizeBytes, deletedAt: deleted ? deletedAt : undefined }
-}
 
 /** Tombstone counts for one key. */
 export interface KeyTombstones {
@@ -223,6 +41,9 @@ const CLOCK_CHECK_MS = 1000
 /** Maximum number of keys swept per event-loop turn, which takes a few milliseconds. */
 const MAX_SWEPT_KEYS = 512
 
+/** Maximum number of small values that stay decoded after a read. All are released when it is reached. */
+export const MAX_DECODED_KEYS = 8192
+
 /** Tombstones that a faster clock has dated outlast their sweep. The wait for the next one doubles, beginning with this. */
 const FIRST_RETRY_MS = 1000
 
@@ -239,6 +60,11 @@ export class EntryTable {
   readonly tombstones = new Map<string, KeyTombstones>()
   /** The keys that may use each reserve. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
+  readonly digests: BucketDigests = new BucketDigests(this.byKey)
+  /** The keys that are sent, and have not been encoded since their last change. */
+  readonly unencoded = new Set<string>()
+  /** Upper bound of the size of a full state. It is exact but for the {@link unencoded} keys. */
+  totalBytes = 0
   /** Grows with each entry that is stored or purged. */
   revision = 0
   /** Monotonic time of the next {@link purge}. */
@@ -249,6 +75,7 @@ export class EntryTable {
   /** Monotonic time before which no sweep follows one that was cut short. */
   #resumeAt = Number.NEGATIVE_INFINITY
   readonly #deletedKeys = new Set<string>()
+  readonly #decodedKeys = new Set<string>()
   readonly #purgeAfterMs: number
   readonly #retentionOf: (type: AnyValueType) => number
   readonly #orderNowOf: (type: AnyValueType) => UnixMs
@@ -267,12 +94,37 @@ export class EntryTable {
     this.#retentionOf = retentionOf
   }
 
-  /** Stores the result of a merge. */
-  set(entry: Entry, tombstones: TombstoneCount | undefined, now: number, wallNow: UnixMs): void {
+  /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
+  set(entry: Entry, tombstones: TombstoneCount | undefined, addedBytes: number, now: number, wallNow: UnixMs): void {
     // Not for each expired key that a new member is sent: these counts are metrics with the key as a label.
     if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
-    this.#put(entry, now)
+    this.#put(entry, now, addedBytes)
     this.#schedule(entry, tombstones?.remainingCount ?? 0, wallNow)
+  }
+
+  /** Returns the visible value of an entry, and keeps it decoded for later reads. */
+  read(entry: Entry): unknown {
+    if (entry.retain() && entry.sizeBytes <= SMALL_VALUE_BYTES && !this.#decodedKeys.has(entry.key)) {
+      if (this.#decodedKeys.size >= MAX_DECODED_KEYS) {
+        for (const key of this.#decodedKeys) this.byKey.get(key)?.release()
+        this.#decodedKeys.clear()
+      }
+      this.#decodedKeys.add(entry.key)
+    }
+    return entry.visible
+  }
+
+  /** Encodes one of the {@link unencoded} keys, and counts its exact size. */
+  measure(key: string): void {
+    const entry = this.byKey.get(key)
+    if (entry === undefined || !this.unencoded.delete(key)) return
+    try {
+      const sentBytes = LENGTH_BYTES + entry.encoded.length
+      this.totalBytes += sentBytes - entry.sentBytes
+      entry.sentBytes = sentBytes
+    } catch {
+      // A value that cannot be encoded is not sent.
+    }
   }
 
   /** Whether the reserve of a new key, if it has one, can take it. */
@@ -411,10 +263,13 @@ export class EntryTable {
     this.#evictable.delete(key)
   }
 
-  #put(entry: Entry, now: number): void {
+  #put(entry: Entry, now: number, addedBytes = 0): void {
     const { key, type } = entry
+    const before = this.byKey.get(key)
     this.revision++
     this.byKey.set(key, entry)
+    this.digests.changed(key, before)
+    this.#countBytes(entry, before?.sentBytes ?? 0, addedBytes)
     const reserve = reserveOf(key, type.codecId)
     if (reserve) this.reserved[reserve].add(key)
     if (entry.deleted && this.#purgeAfterMs > 0) {
@@ -423,11 +278,26 @@ export class EntryTable {
     }
   }
 
+  /** A pair is at most as large as its predecessor and the change together, so it need not be encoded at each change. */
+  #countBytes(entry: Entry, bytesBefore: number, addedBytes: number): void {
+    if (bytesBefore + addedBytes === 0) return
+    const { key, isEncoded } = entry
+    entry.sentBytes = isEncoded ? LENGTH_BYTES + entry.encoded.length : (bytesBefore || LENGTH_BYTES) + addedBytes
+    this.totalBytes += entry.sentBytes - bytesBefore
+    if (isEncoded) this.unencoded.delete(key)
+    else this.unencoded.add(key)
+  }
+
   #remove(key: string): void {
+    const entry = this.byKey.get(key)!
     this.revision++
     this.byKey.delete(key)
+    this.digests.removed(entry)
+    this.totalBytes -= entry.sentBytes
+    this.unencoded.delete(key)
     this.tombstones.delete(key)
     this.#deletedKeys.delete(key)
+    this.#decodedKeys.delete(key)
     this.reserved.rings.delete(key)
     this.reserved.published.delete(key)
     this.#unschedule(key)
@@ -438,20 +308,6 @@ export class EntryTable {
     if (known === undefined && remainingCount + removedCount === 0) return
     this.tombstones.set(key, { remainingCount, removedTotal: (known?.removedTotal ?? 0) + removedCount })
   }
-}
-
-/** The next version of an entry in which something expired. A deleted key in which nothing is left is deleted again. */
-function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
-  const { type, deletedAt, version } = entry
-  const deleted = type.writtenAfter ? deletedAt > NEVER && !hasVisible(type, state) : entry.deleted
-  return new Entry({
-    ...entry,
-    state,
-    version: version + 1,
-    deleted,
-    updatedAt: wallNow,
-    isExpired: entry.isExpired || !entry.deleted,
-  })
 }
 
 /**

@@ -1,27 +1,24 @@
 /** The local state of a push/pull: every entry that may be sent, encoded. */
 
-import type { StateSize } from './capacity.ts'
-import { encodeFullState, fullStateBytes } from './codec.ts'
-import type { Entry, EntryTable } from './entries.ts'
+import { type EncodedPair, encodeFullState, fullStateBytes } from './codec.ts'
+import type { EntryTable } from './entries.ts'
+import type { Entry } from './entry.ts'
 import { LARGE_VALUE_BYTES } from './reading.ts'
 import { RESERVED_SHARE, reserveOf } from './reserves.ts'
 
 /** Called with a key that cannot be encoded. */
 type OnSkipped = (key: string, cause: unknown) => void
 
-/** Number of entries processed per step of {@link FullStates.encodeInSteps}. */
-const ENTRIES_PER_STEP = 1024
-
 export class FullStates {
   readonly #entries: EntryTable
-  readonly #size: StateSize
+  readonly #maxBytes: number
   readonly #maySend: (codecId: string) => boolean
   /** Where the last state ended, if it was too large to be sent completely. */
   #cutAt = 0
 
-  constructor(entries: EntryTable, size: StateSize, maySend: (codecId: string) => boolean) {
+  constructor(entries: EntryTable, maxBytes: number, maySend: (codecId: string) => boolean) {
     this.#entries = entries
-    this.#size = size
+    this.#maxBytes = maxBytes
     this.#maySend = maySend
   }
 
@@ -32,14 +29,14 @@ export class FullStates {
    */
   encode(onSkipped?: OnSkipped, wants?: (codecId: string) => boolean): Uint8Array {
     const entries = this.encodable(onSkipped, wants)
-    const all = entries.map((entry) => entry.pair)
-    const { maxBytes } = this.#size
+    const all = entries.map((entry) => entry.encoded)
+    const maxBytes = this.#maxBytes
     if (fullStateBytes(all) <= maxBytes) return encodeFullState(all)
-    const fitting: Uint8Array[] = []
-    const pairs: Uint8Array[] = []
+    const fitting: EncodedPair[] = []
+    const pairs: EncodedPair[] = []
     let left = maxBytes
     const shares = { rings: RESERVED_SHARE * maxBytes, published: RESERVED_SHARE * maxBytes }
-    for (const { key, type, pair } of entries) {
+    for (const { key, type, encoded: pair } of entries) {
       const reserve = reserveOf(key, type.codecId)
       const sizeBytes = fullStateBytes([pair])
       if (reserve === undefined || sizeBytes > shares[reserve]) pairs.push(pair)
@@ -69,7 +66,7 @@ export class FullStates {
     for (const entry of this.#entries.byKey.values()) {
       if (!wants(entry.type.codecId)) continue
       try {
-        if (entry.pair) entries.push(entry)
+        if (entry.encoded) entries.push(entry)
       } catch (cause) {
         onSkipped?.(entry.key, cause)
       }
@@ -77,13 +74,17 @@ export class FullStates {
     return entries
   }
 
-  /** Encodes what {@link encode} will need, in steps. Large values of types that cannot do that are left to it. */
+  /** Encodes the changed keys in steps. Large values of types that cannot do that are left to {@link encode}. */
   *encodeInSteps(): Generator<unknown, void> {
-    let count = 0
-    for (const entry of this.#entries.byKey.values()) {
-      if (++count % ENTRIES_PER_STEP === 0) yield
-      const isSmall = this.#size.boundOf(entry.key) < LARGE_VALUE_BYTES
-      if (this.#maySend(entry.type.codecId) && (isSmall || entry.type.encodeInSteps)) yield* entry.encodeInSteps()
+    const entries = this.#entries
+    // Keys that change meanwhile wait for the next call.
+    let leftCount = entries.unencoded.size
+    for (const key of entries.unencoded) {
+      if (leftCount-- === 0) return
+      const entry = entries.byKey.get(key)!
+      if (entry.sentBytes >= LARGE_VALUE_BYTES && !entry.type.encodeInSteps) continue
+      yield* entry.encodeInSteps()
+      if (entries.byKey.get(key) === entry) entries.measure(key)
     }
   }
 }

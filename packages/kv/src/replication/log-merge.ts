@@ -1,7 +1,7 @@
 /** Merges a deletion log in steps. All at once, a full log would block the event loop for half a second. */
 import { type DeletionLog, splitLog } from './deletion-log.ts'
 import { placeOf } from './digests.ts'
-import type { Entry } from './entries.ts'
+import type { Entry } from './entry.ts'
 
 /** Number of stored keys that are checked against new records per step, which takes a few milliseconds if all of them match. */
 export const KEYS_PER_STEP = 2048

@@ -6,12 +6,23 @@ import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
 import { type ChangeNote, type ChangeOrigin, PendingChanges } from '../events.ts'
 import type { KvMachineOptions } from '../options.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { hasBuiltInStates } from '../values/built-in-types.ts'
 import { writerName } from '../values/common.ts'
 import { counter } from '../values/counter.ts'
-import { Capacity, MAX_SENT_STATE_BYTES, StateSize } from './capacity.ts'
-import { encodePair, isAllOf, type KvPair, MAX_STATE_PAIRS, valueBytes } from './codec.ts'
-import { placeOf } from './digests.ts'
-import { type Entry, EntryTable, encodeEntryPair, type KeyTombstones, NEVER, type Swept } from './entries.ts'
+import { Capacity, MAX_SENT_STATE_BYTES } from './capacity.ts'
+import {
+  type EncodedPair,
+  encodePair,
+  isAllOf,
+  type KvPair,
+  MAX_STATE_PAIRS,
+  pairBytes,
+  unpackBytes,
+  valueBytes,
+} from './codec.ts'
+import { type BucketDigests, placeOf } from './digests.ts'
+import { EntryTable, type KeyTombstones, type Swept } from './entries.ts'
+import { type Entry, encodeEntryPair, NEVER } from './entry.ts'
 import { FullStates } from './full-state.ts'
 import type { KvDeadline, KvDeadlineReason, KvEffect, KvInput, KvOutcome, PairChannel } from './inputs-effects.ts'
 import {
@@ -81,7 +92,6 @@ export class KvMachine {
   readonly #entries: EntryTable
   readonly #deletions: Deletions
   readonly #snapshot: SnapshotPairs
-  readonly #stateSize: StateSize
   readonly #capacity: Capacity
   readonly #fullStates: FullStates
   readonly #pendingChanges = new PendingChanges(Number.POSITIVE_INFINITY)
@@ -111,10 +121,10 @@ export class KvMachine {
     this.#countWriter = this.#writer
     this.#maySend = options.maySend ?? (() => true)
     this.#entries = new EntryTable(purgeAfterMs, this.#tombstoneTimeoutOf, (type) => this.#clock.timesOf(type).orderNow)
-    this.#stateSize = new StateSize(options.maxStateBytes ?? MAX_SENT_STATE_BYTES, this.#entries)
+    const maxBytes = options.maxStateBytes ?? MAX_SENT_STATE_BYTES
     const maxKeys = Math.min(options.maxKeys ?? DEFAULT_MAX_KEYS, MAX_STATE_PAIRS)
-    this.#capacity = new Capacity(maxKeys, this.#entries, this.#stateSize, (key) => this.#purged(key))
-    this.#fullStates = new FullStates(this.#entries, this.#stateSize, this.#maySend)
+    this.#capacity = new Capacity(maxKeys, maxBytes, this.#entries, (key) => this.#purged(key))
+    this.#fullStates = new FullStates(this.#entries, maxBytes, this.#maySend)
     this.#deletions = new Deletions(purgeAfterMs)
     const memoryMs = Math.min(tombstoneTimeoutMs || Number.POSITIVE_INFINITY, purgeAfterMs || Number.POSITIVE_INFINITY)
     this.#hintGraceMs = options.hintGraceMs ?? DEFAULT_HINT_GRACE_MS
@@ -193,6 +203,11 @@ export class KvMachine {
     return this.#entries.byKey.get(key)
   }
 
+  /** See {@link EntryTable.read}. */
+  read(entry: Entry): unknown {
+    return this.#entries.read(entry)
+  }
+
   /** Every entry, in the order in which the keys were created. */
   entries(): IterableIterator<Entry> {
     return this.#entries.byKey.values()
@@ -201,6 +216,11 @@ export class KvMachine {
   /** Grows with each change of what is stored. */
   get revision(): number {
     return this.#entries.revision + this.staleData.log.revision
+  }
+
+  /** The digests that anti-entropy compares. */
+  get digests(): BucketDigests {
+    return this.#entries.digests
   }
 
   /** Number of keys, deleted ones included. */
@@ -255,7 +275,12 @@ export class KvMachine {
 
   /** Everything for a snapshot: the deletion log, the entries that can be encoded, and what is not merged of the last snapshot. */
   pairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly Uint8Array[] {
-    const entries = this.#fullStates.encodable(onSkipped, () => true).map((entry) => entry.pair)
+    return this.encodedPairs(onSkipped, log).map((pair) => (typeof pair === 'string' ? unpackBytes(pair) : pair))
+  }
+
+  /** The same as {@link pairs}, without copying those that are packed. */
+  encodedPairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly EncodedPair[] {
+    const entries = this.#fullStates.encodable(onSkipped, () => true).map((entry) => entry.encoded)
     return [...(log ? [log] : []), ...entries, ...this.#snapshot.all.map(encodePair)]
   }
 
@@ -272,12 +297,12 @@ export class KvMachine {
 
   /** The state that is sent to others is not larger. */
   get stateBytes(): number {
-    return this.#stateSize.totalBytes
+    return this.#entries.totalBytes
   }
 
   /** Whether {@link encodeInSteps} is of use. */
   get isLarge(): boolean {
-    return this.#stateSize.totalBytes >= LARGE_VALUE_BYTES
+    return this.#entries.totalBytes >= LARGE_VALUE_BYTES
   }
 
   /** See {@link FullStates.encodeInSteps}. */
@@ -501,9 +526,10 @@ export class KvMachine {
     const noKey = current === undefined ? this.#capacity.admitKey(merged.entry) : undefined
     if (noKey) return noKey
     if (current === undefined && received) merged = this.#deletions.applyAfter(merged, this.#wallNow)
+    const source = isWhole && merged.change === incoming.state ? received : undefined
     let payload: Uint8Array | undefined
     try {
-      payload = this.#payload(merged, isWhole && merged.change === incoming.state ? received : undefined)
+      payload = this.#payload(merged, source)
     } catch (cause) {
       // A local edit that cannot be sent is refused. What a peer sent is kept: only this node cannot forward it.
       if (received === undefined) return { outcome: 'encode-failed', cause }
@@ -513,9 +539,9 @@ export class KvMachine {
     const refusal = payload && !received ? this.#capacity.admitEdit(merged, payload.length) : undefined
     if (refusal) return refusal
     if (payload && received && this.#entries.canEvict) this.#capacity.makeRoom(entry, payload.length)
-    if (payload) this.#stateSize.grew(key, payload.length)
     if (!received) this.#record(merged, current)
-    this.#store(merged, received ? 'remote' : 'local')
+    if (payload && change === entry.state) entry.pack(payload, source?.pair.value.length)
+    this.#store(merged, received ? 'remote' : 'local', payload?.length ?? 0)
     if (payload !== undefined) {
       const { type, version, deletedAt } = entry
       const part = type.writtenAfter && deletedAt === NEVER ? { type, state: change } : undefined
@@ -546,7 +572,6 @@ export class KvMachine {
   }
 
   #purged(key: string): void {
-    this.#stateSize.delete(key)
     this.#effects.push({ kind: 'purged', key })
   }
 
@@ -558,7 +583,6 @@ export class KvMachine {
       else if (swept.kind === 'failed')
         this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
       else {
-        this.#stateSize.swept(key)
         if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
         // What is no longer expired may have been deleted while it was hidden.
         if (swept.change !== undefined && swept.isSetBack) this.#applyLog(key)
@@ -576,8 +600,8 @@ export class KvMachine {
     }
   }
 
-  #store({ entry, tombstones, told }: Merge, origin: ChangeOrigin): void {
-    this.#entries.set(entry, tombstones, this.#now, this.#wallNow)
+  #store({ entry, tombstones, told }: Merge, origin: ChangeOrigin, addedBytes: number): void {
+    this.#entries.set(entry, tombstones, addedBytes, this.#now, this.#wallNow)
     this.#notify(entry, told, origin)
   }
 
@@ -631,10 +655,11 @@ export class KvMachine {
           pair.savedAtMs,
         )
         if (typeof merged === 'string') return { outcome: merged }
-        if (this.#maySend(codecId)) this.#stateSize.grew(key, encodePair(pair).length)
         if (isLogged(type) && this.#snapshot.isOld(pair, this.#wallNow)) this.staleData.restoredOld(pair.savedAtMs)
         this.#record(merged, current)
-        this.#store(merged, 'snapshot')
+        if (current === undefined && pair.value.length < LARGE_VALUE_BYTES && hasBuiltInStates(type))
+          merged.entry.pack()
+        this.#store(merged, 'snapshot', this.#maySend(codecId) ? pairBytes(pair) : 0)
         this.#applyLog(key)
         return { outcome: merged.outcome }
       } catch (cause) {

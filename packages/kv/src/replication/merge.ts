@@ -9,7 +9,8 @@ import type { AnyValueType, KnownDeletions, MergeContext, Merged } from '../cont
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { MAX_TIMESTAMP_MS } from '../values/common.ts'
 import { type KvPair, valueBytes } from './codec.ts'
-import { Entry, hasVisible, NEVER, type TombstoneCount } from './entries.ts'
+import type { TombstoneCount } from './entries.ts'
+import { Entry, hasVisible, NEVER } from './entry.ts'
 import type { Times } from './store-clock.ts'
 
 /** Default retention for tombstones inside values: Mimir's `left-ingesters-timeout`. */

@@ -1,14 +1,14 @@
 /** What a store writes into its deletion log, and how it finds data in a value that the log says was deleted. */
 import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
+import { builtInTypes } from '../values/built-in-types.ts'
 import { counter } from '../values/counter.ts'
-import { lastWriterMap } from '../values/last-writer-map.ts'
 import { encodeValue } from '../values/msgpack.ts'
 import { type OrSet, orSet, sameElements } from '../values/or-set.ts'
 import { register } from '../values/register.ts'
 import { encodePair, type KvPair } from './codec.ts'
 import { DeletionLog, type LoggedRemoval } from './deletion-log.ts'
-import { type Entry, NEVER } from './entries.ts'
+import { type Entry, NEVER } from './entry.ts'
 import { END_OF_TIME, type Incoming, mergeAt } from './merge.ts'
 import type { Times } from './store-clock.ts'
 
@@ -38,8 +38,6 @@ export interface Correction {
   /** When the key was deleted, if the value has something from before; otherwise {@link NEVER}. */
   readonly deletedAt: UnixMs
 }
-
-const builtInTypes: readonly AnyValueType[] = [register, lastWriterMap, orSet, counter]
 
 /** Whether the log covers every way in which data is removed from values of a type. */
 export function isLogged(type: AnyValueType | undefined): boolean {

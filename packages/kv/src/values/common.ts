@@ -107,6 +107,9 @@ export function addDigests(a: number, b: number): number {
   return sum >= DIGEST_MODULUS ? sum - DIGEST_MODULUS : sum
 }
 
+/** The inverse of {@link addDigests}. */
+export const subtractDigests = (sum: number, digest: number): number => addDigests(sum, DIGEST_MODULUS - digest)
+
 /** What belongs to writers, in the order of their names, so that equal values have equal bytes on every member. */
 export const inOrder = <T>(byWriter: ReadonlyMap<string, T>): (readonly [writer: string, T])[] =>
   byWriter.size < 2 ? [...byWriter] : [...byWriter].sort(([a], [b]) => (a < b ? -1 : 1))

@@ -161,10 +161,18 @@ function changedCounts({ counts }: Counter, change: (count: Count, writer: strin
   return changed
 }
 
-const withCounts = (state: Counter, changed: Counts): Merged<Counter> =>
-  changed.size === 0
-    ? { state, change: undefined }
-    : { state: new Counter(new Map([...state.counts, ...changed])), change: new Counter(changed) }
+/** Shares objects where it can, so that the store keeps and forwards the `received` bytes instead of encoding them again. */
+function withCounts(state: Counter, changed: Counts, received?: Counter): Merged<Counter> {
+  if (changed.size === 0) return { state, change: undefined }
+  const counts = new Map(state.counts)
+  let isAllNew = received?.counts.size === changed.size
+  for (const [writer, count] of changed) {
+    counts.set(writer, count)
+    isAllNew &&= received?.counts.get(writer) === count
+  }
+  const change = received && isAllNew ? received : new Counter(changed)
+  return { state: counts.size === changed.size ? change : new Counter(counts), change }
+}
 
 function merge(
   state: Counter,
@@ -190,7 +198,7 @@ function merge(
   keepConcurrentAdds(state.counts, others, news, expiryNow)
   const { pending } = incoming
   if (pending) news.set(writer, countMore(news.get(writer) ?? state.counts.get(writer), pending, context))
-  return withCounts(state, news)
+  return withCounts(state, news, writer === '' && !pending && incoming.constructor === Counter ? incoming : undefined)
 }
 
 function replace(

@@ -179,10 +179,18 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
   decode: (bytes: Uint8Array) => State,
 ) {
   /** The state with some news in it, and the news as a state. */
-  const merged = (state: State, news: News<P>, parts: News<P>): Merged<State> =>
-    news.length === 0
-      ? { state, change: undefined }
-      : { state: withParts(state, parts), change: withParts(empty, news) }
+  const merged = (state: State, news: News<P>, parts: News<P>, received?: State): Merged<State> => {
+    if (news.length === 0) return { state, change: undefined }
+    // Sharing these objects lets the store keep and forward the received bytes instead of encoding them again.
+    const isAllNew =
+      received?.parts.size === news.length && news.every(([name, part]) => received.parts.get(name) === part)
+    const change = isAllNew ? received : withParts(empty, news)
+    const { size } = state.parts
+    const replacesAll =
+      size === 0 ||
+      (size === 1 && news.length === 1 && state.parts.get(news[0]![0]) !== undefined && parts[0]![1] === news[0]![1])
+    return { state: replacesAll && state.constructor === change.constructor ? change : withParts(state, parts), change }
+  }
 
   /** Merges parts into a state. */
   const mergeParts = (
@@ -191,6 +199,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     wallNow: UnixMs,
     writer: string,
     context: MergeContext,
+    received?: State,
   ): Merged<State> => {
     const all: News<P> = []
     const parts: News<P> = []
@@ -202,7 +211,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
       all.push([name, news])
       parts.push([name, current === undefined ? news : current.with(news)])
     }
-    return merged(state, all, parts)
+    return merged(state, all, parts, received)
   }
   const merge = (
     state: State,
@@ -210,7 +219,10 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     wallNow: UnixMs,
     writer = '',
     context = contextAt(wallNow),
-  ): Merged<State> => mergeParts(state, incoming.parts.entriesUnlike(state.parts), wallNow, writer, context)
+  ): Merged<State> => {
+    const received = writer === '' && incoming.constructor === empty.constructor ? incoming : undefined
+    return mergeParts(state, incoming.parts.entriesUnlike(state.parts), wallNow, writer, context, received)
+  }
 
   /** Merges what `newsOf` returns for some parts of a state. */
   const update = (

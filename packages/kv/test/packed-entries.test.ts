@@ -1,0 +1,157 @@
+// Goal: keeping values as their encoded pairs, and updating sizes and digests incrementally, changes nothing that a reader or a peer sees.
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import type { AnyValueType, ValueType } from '../src/contract.ts'
+import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
+import { decodeFullState, decodePair, encodePair } from '../src/replication/codec.ts'
+import { BUCKETS, BucketDigests } from '../src/replication/digests.ts'
+import { MAX_DECODED_KEYS } from '../src/replication/entries.ts'
+import { Entry } from '../src/replication/entry.ts'
+import { KvMachine } from '../src/replication/machine.ts'
+import { asUnixMs } from '../src/system.ts'
+import { builtInTypes } from '../src/values/built-in-types.ts'
+import type { WriteOptions } from '../src/values/common.ts'
+import { type Counter, counter } from '../src/values/counter.ts'
+import { type LastWriterMap, lastWriterMap } from '../src/values/last-writer-map.ts'
+import { type OrSet, orSet } from '../src/values/or-set.ts'
+import { type Register, register } from '../src/values/register.ts'
+import { Written } from '../src/values/written.ts'
+import { StorePeer } from './store-peer.ts'
+
+const source = { from: 'peer', channel: 'stream' } as const
+const START_MS = Date.UTC(2026, 0, 1)
+afterEach(() => vi.restoreAllMocks())
+
+function startMachine(writer: string) {
+  const machine = new KvMachine({ writer, obsoleteEntriesTimeoutMs: 5000 })
+  const clock = { ms: 0 }
+  const handle = (input: Parameters<KvMachine['handle']>[0]) =>
+    machine.handle(input, clock.ms, asUnixMs(START_MS + clock.ms))
+  for (const type of builtInTypes) handle({ kind: 'declare', type })
+  const write = <State>(key: string, type: ValueType<State>, edit: (state: State) => unknown) => {
+    const state = edit((machine.entry(key)?.visible ?? type.empty()) as State)
+    const effects = handle({ kind: 'write', mode: 'replace', key, codecId: type.codecId, state, expectedVersion: 0 })
+    return effects.find((effect) => effect.kind === 'broadcast')?.item.payload
+  }
+  const receive = (message: Uint8Array) =>
+    handle({ kind: 'remote-pair', pair: decodePair(message)!, channel: 'broadcast', message })
+  return { machine, clock, handle, write, receive }
+}
+
+type Edit = (state: never, value: number, options: WriteOptions) => unknown
+const edits: [AnyValueType, Edit][] = [
+  [register, (state: Register<number>, value, options) => state.set(value, options)],
+  [lastWriterMap, (state: LastWriterMap<number>, value, options) => state.set(`entry ${value % 3}`, value, options)],
+  [orSet, (state: OrSet<number>, value, options) => state.add(value % 3, options)],
+  [counter, (state: Counter, value, options) => state.add(value, options)],
+]
+
+describe.each(edits.map(([type, edit]) => [type.codecId, type, edit] as const))('a new %s', (_, type, edit) => {
+  it('is stored as bytes by its writer and by a receiver', () => {
+    const [writer, receiver] = [startMachine('a'), startMachine('b')]
+    const payload = writer.write('key', type, (state) => edit(state as never, 7, { ttlMs: 1000 }))!
+    const written = type.toJson(writer.machine.entry('key')!.state as never)
+    const forwarded = receiver.receive(payload).find((effect) => effect.kind === 'broadcast')!.item.payload
+    expect(forwarded).toEqual(payload)
+    // The received bytes are borrowed, and another key takes the place of the last decoded one.
+    payload.fill(0)
+    writer.write('other', register, (state) => state.set(1))
+    for (const { machine } of [writer, receiver]) {
+      expect(machine.entry('key')!.isPacked).toBe(true)
+      expect(type.toJson(machine.entry('key')!.state as never)).toEqual(written)
+    }
+  })
+})
+
+it('stores a pair whose fields arrive in another order', () => {
+  const { value, ...rest } = decodePair(startMachine('a').write('key', register, (state) => state.set('text'))!)!
+  const parts = [
+    encodePair({ ...rest, value: new Uint8Array(0) }),
+    encodePair({ ...rest, key: '', codecId: '', value }),
+  ]
+  const { machine, receive, write } = startMachine('b')
+  receive(new Uint8Array(Buffer.concat(parts)))
+  write('other', register, (state) => state.set(1))
+  expect(machine.entry('key')!.visible).toHaveProperty('value', 'text')
+})
+
+it('keeps the size and the digests of a store equal to those computed from scratch, through writes, expiry and purges', () => {
+  const { machine, clock, handle, write } = startMachine('a')
+  let update = machine.digests.update()
+  for (let step = 1; step <= 600; step++) {
+    const index = (step * step + (step >> 3)) % 23
+    const [type, edit] = edits[index % edits.length]!
+    if (step % 7 === 0) handle({ kind: 'delete', key: `key ${index}` })
+    else write(`key ${index}`, type, (state) => edit(state as never, step, step % 3 === 0 ? {} : { ttlMs: 700 }))
+    clock.ms += step % 50 === 0 ? 11_000 : 100
+    while ((machine.nextDeadline()?.at ?? Number.POSITIVE_INFINITY) <= clock.ms) handle({ kind: 'deadline' })
+    // An update that is interrupted by further changes.
+    if (update.next().done) update = machine.digests.update()
+    if (step % 20 !== 10) continue
+
+    Array.from(update)
+    Array.from(machine.digests.update())
+    const copies = new Map(Array.from(machine.entries(), (entry) => [entry.key, new Entry({ ...entry })]))
+    const fresh = new BucketDigests(copies)
+    for (const key of copies.keys()) fresh.changed(key, undefined)
+    Array.from(fresh.update())
+    for (const { codecId } of builtInTypes) expect(machine.digests.of(codecId)).toEqual(fresh.of(codecId))
+    expect(builtInTypes.map(({ codecId }) => fresh.of(codecId))).not.toEqual(Array(4).fill(new Float64Array(BUCKETS)))
+    Array.from(machine.encodeInSteps() as Generator)
+    expect(machine.stateBytes).toBe(machine.fullState().length)
+  }
+})
+
+it('does the background work for one change without visiting the other keys', () => {
+  const { machine, write } = startMachine('a')
+  const add = (key: string, name: string) => write(key, lastWriterMap, (state) => state.set(name, 1))
+  const backgroundSteps = () =>
+    [machine.digests.update(), machine.encodeInSteps()].map((steps) => Array.from(steps as Generator).length)
+  for (let at = 0; at < 500; at++) for (const name of ['a', 'b']) add(`key ${at}`, name)
+  expect(Math.min(...backgroundSteps())).toBeGreaterThanOrEqual(500)
+  add('key 7', 'c')
+  expect(Math.max(...backgroundSteps())).toBeLessThan(5)
+})
+
+it('returns the same object for repeated reads, and bounds the number of decoded values', async () => {
+  const { store } = new StorePeer()
+  for (let at = 0; at <= MAX_DECODED_KEYS; at++) await store.update(`${at}`, register, (state) => state.set({ at }))
+  const first = store.get('0', register)!
+  for (let at = 1; at < MAX_DECODED_KEYS; at++) store.get(`${at}`)
+  expect(store.get('0')).toBe(first)
+  store.get(`${MAX_DECODED_KEYS}`)
+  expect(store.get('0')).not.toBe(first)
+  expect(store.get('0', register)!.value).toEqual({ at: 0 })
+})
+
+it('changes only the edited entry when a value is decoded again during an asynchronous update', async () => {
+  const { store } = new StorePeer()
+  for (let at = 0; at <= MAX_DECODED_KEYS; at++) await store.update(`${at}`, register, (state) => state.set(at))
+  await store.update('map', lastWriterMap, (map) => map.set('a', 1).set('b', 2))
+  const { change, value } = await store.update('map', lastWriterMap, async (map) => {
+    for (const key of store.keys()) store.get(key)
+    return map.set('c', 3)
+  })
+  expect([lastWriterMap.names(change as never), [...value].join()]).toEqual([['c'], 'a,1,b,2,c,3'])
+})
+
+it('serves the state of a join without encoding the values that it received', async () => {
+  const [writer, peer] = [new StorePeer(), new StorePeer()]
+  for (let at = 0; at < 100; at++) await writer.store.update(`${at}`, lastWriterMap, (map) => map.set('a', at))
+  const state = writer.delegate.localState(false)
+  const encode = vi.spyOn(Written.prototype, 'encode')
+  peer.delegate.mergeRemoteState(state, false, source)
+  await peer.system.advance(ENCODE_AFTER_MS)
+  expect(decodeFullState(peer.delegate.localState(false))).toEqual(decodeFullState(state))
+  expect(encode).not.toHaveBeenCalled()
+})
+
+it('drops no change of a busy key when gossip brings each one 16 times during a backlog', async () => {
+  const { write } = startMachine('a')
+  const peer = new StorePeer()
+  for (let at = 0; at < 500; at++) {
+    const payload = write('set', orSet, (set) => set.add(at))!
+    for (let copy = 0; copy < 16; copy++) peer.delegate.onMessage(payload, source)
+  }
+  await peer.system.settle()
+  expect([peer.store.metrics().receivedBroadcastsDropped, peer.store.get('set', orSet)?.size]).toEqual([0, 500])
+})
