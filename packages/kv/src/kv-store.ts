@@ -1,10 +1,9 @@
 import { Driver, droppable, loggerOf, type ProblemLogger } from '@hearsay/runtime'
 import { cancellable, markUncompressed, type WithPlainClock, watchClockJumps } from '@hearsay/runtime/internal'
-import { Bursts } from './bursts.ts'
 import type { AnyValueType, ValueType } from './contract.ts'
 import { demandCompatibleType } from './copies.ts'
 import type { CrdtKeyDefinition, KeyDefinition } from './define-key.ts'
-import { type KvDelegate, type KvHost, type KvPeers, SentChanges } from './delegate.ts'
+import type { KvDelegate, KvHost, KvPeers } from './delegate.ts'
 import {
   type CasOptions,
   type Decide,
@@ -30,6 +29,8 @@ import {
   Subscribers,
   type WatchOptions,
 } from './events.ts'
+import { Bursts } from './gossip/full-state-fallback.ts'
+import { SentChanges } from './gossip/queue.ts'
 import { MessageHistory } from './message-history.ts'
 import { Counters, type KvMetrics, RequestTimes } from './metrics.ts'
 import { callChecks, checkCallOptions, checkStoreOptions, type KvStoreOptions, valueTypeProblems } from './options.ts'

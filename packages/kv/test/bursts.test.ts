@@ -1,6 +1,6 @@
 // Many changes at once reach the others by their states, since gossip would take minutes for them.
 import { describe, expect, it } from 'vitest'
-import { Bursts } from '../src/bursts.ts'
+import { Bursts } from '../src/gossip/full-state-fallback.ts'
 import { KvStore } from '../src/kv-store.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'

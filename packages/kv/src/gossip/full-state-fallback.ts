@@ -2,8 +2,9 @@
  * Sends many new changes at once. Gossip sends some hundreds of small ones a second, so that thousands would take long. As soon as that is
  * clear, full states are exchanged with some members, one after the other.
  */
-import { type SentChanges, stateReceivers } from './delegate.ts'
-import type { Disarm, KvSystem } from './system.ts'
+
+import type { Disarm, KvSystem } from '../system.ts'
+import { type SentChanges, stateReceivers } from './queue.ts'
 
 /** How long changes wait before states are exchanged. */
 export const BURST_AFTER_MS = 500

@@ -1,5 +1,5 @@
 /** Changes that wait for the gossip queue while it is full. */
-import type { KvBroadcastEnd, QueuedBroadcast } from './delegate.ts'
+import type { KvBroadcastEnd, QueuedBroadcast } from '../delegate.ts'
 
 /**
  * Maximum number of changes waiting for the gossip queue. Beyond it the oldest are dropped; push/pull delivers them.
