@@ -50,6 +50,8 @@ export class PairQueue {
   #turns = new Fifo<QueuedPair>()
   /** The keys with a pair that is not released, each with the pairs after that one. Most have none. */
   readonly #byKey = new Map<string, Fifo<QueuedPair> | undefined>()
+  /** The keys whose first pair is being merged in steps, and so no longer waits. */
+  readonly #held = new Set<string>()
   #size = 0
   #bytes = 0
 
@@ -78,7 +80,8 @@ export class PairQueue {
     const { key } = item.pair
     if (this.#byKey.has(key)) {
       const later = this.#byKey.get(key) ?? new Fifo<QueuedPair>()
-      if (item.channel === 'broadcast' && !item.onDone && 1 + later.length >= this.#maxPairsPerKey) return false
+      const waitingCount = later.length + (this.#held.has(key) ? 0 : 1)
+      if (item.channel === 'broadcast' && !item.onDone && waitingCount >= this.#maxPairsPerKey) return false
       later.push(item)
       this.#byKey.set(key, later)
     } else {
@@ -95,10 +98,16 @@ export class PairQueue {
     return this.#turns.shift()
   }
 
+  /** The pair that was just taken will be released later. */
+  hold({ pair: { key } }: QueuedPair): void {
+    this.#held.add(key)
+  }
+
   /** A pair is merged: the next of its key can be taken. */
   release(item: QueuedPair): void {
     const { key } = item.pair
     const next = this.#byKey.get(key)?.shift()
+    this.#held.delete(key)
     if (next) this.#turns.push(next)
     else this.#byKey.delete(key)
     this.#size--
@@ -108,6 +117,7 @@ export class PairQueue {
   clear(): void {
     this.#turns = new Fifo()
     this.#byKey.clear()
+    this.#held.clear()
     this.#size = 0
     this.#bytes = 0
   }

@@ -352,6 +352,7 @@ export class Receiver {
     if (item.digest !== undefined) this.#queuedChanges.delete(item.digest)
     const reading = this.#options.reading(item.pair)
     if (reading === undefined) return this.#merge(item)
+    this.#pairs.hold(item)
     this.#largeValues.push({ item, reading, isTaken: true })
   }
 

@@ -60,13 +60,14 @@ describe('the queue of received pairs', () => {
       queue.push(item(key, tag))
     const before = [queue.size, queue.bytes]
     const held = [queue.take()!, queue.take()!] as const
+    for (const item of held) queue.hold(item)
     expect([queue.size, queue.bytes]).toEqual(before)
-    expect([3, 4, 5].map((tag) => queue.push(item('a', tag)))).toEqual([true, false, false])
+    expect([3, 4, 5].map((tag) => queue.push(item('a', tag)))).toEqual([true, true, false])
     expect(drain(queue)).toEqual(['c1'])
-    expect(queue.size).toBe(4)
+    expect(queue.size).toBe(5)
     queue.push(item('d', 1))
     for (const item of held) queue.release(item)
-    expect(drain(queue)).toEqual(['d1', 'a2', 'a3'])
+    expect(drain(queue)).toEqual(['d1', 'a2', 'a3', 'a4'])
     expect([queue.size, queue.bytes]).toEqual([0, 0])
   })
 
