@@ -4,7 +4,7 @@ import { RingError } from './errors.ts'
 import { InstanceState, type InstanceStateName, sameTokens } from './instances/instance-desc.ts'
 import { type MovedRange, movedRanges } from './lookup/key-ranges.ts'
 import { type Operation, operations, servesIn } from './lookup/replicas.ts'
-import { type InstanceView, type RingView, tokenOf } from './lookup/ring-view.ts'
+import { type InstanceView, partOf, type RingView, rosterOf, tokenOf } from './lookup/ring-view.ts'
 import { firstWhere } from './lookup/token-index.ts'
 import type { MemberMarks } from './members/marks.ts'
 import { nodeSystem, type RingSystem } from './system.ts'
@@ -28,6 +28,8 @@ export class DeadInstances {
   readonly #deaths: DeathWatch | undefined
   #version = 0
   #known = new WeakMap<RingView, RingView>()
+  /** The last new result, from which the one after a heartbeat is derived. */
+  #latest: RingMoment | undefined
 
   constructor(deaths: DeathWatch | undefined) {
     this.#deaths = deaths
@@ -37,17 +39,36 @@ export class DeadInstances {
   leftOut(view: RingView): RingView {
     const deaths = this.#deaths
     if (deaths === undefined || deaths.version === 0) return view
-    if (deaths.version !== this.#version) this.#known = new WeakMap()
-    this.#version = deaths.version
-    let remaining = this.#known.get(view)
-    if (remaining === undefined) {
-      const dead = view.instances.filter((instance) => deaths.isDead(instance)).map(({ id }) => id)
-      remaining = dead.length === 0 ? view : view.without(new Set(dead))
-      this.#known.set(view, remaining)
+    if (deaths.version !== this.#version) {
+      this.#version = deaths.version
+      this.#known = new WeakMap()
+      this.#latest = undefined
     }
-    return remaining
+    if (view === this.#latest?.view) return this.#latest.alive
+    let alive = this.#known.get(view)
+    if (alive === undefined) {
+      alive = (this.#latest && withSameDead(this.#latest, view, deaths)) ?? withoutDead(view, deaths)
+      this.#known.set(view, alive)
+      this.#latest = { view, alive }
+    }
+    return alive
   }
 }
+
+function withoutDead(view: RingView, deaths: DeathWatch): RingView {
+  const dead = view.instances.filter((instance) => deaths.isDead(instance)).map(({ id }) => id)
+  return dead.length === 0 ? view : view.without(new Set(dead))
+}
+
+/** Checks only the instances that have written since `before`. Returns `undefined` unless the same instances are dead. */
+function withSameDead(before: RingMoment, view: RingView, deaths: DeathWatch): RingView | undefined {
+  if (!routeAlike(before.view, view)) return undefined
+  const renewed = rosterOf(view).renewedSince(rosterOf(before.view))
+  if (renewed.some((instance) => deaths.isDead(instance) === isAlive(before, instance))) return undefined
+  return before.alive === before.view ? view : partOf(view, rosterOf(before.alive).topology)
+}
+
+const routeAlike = (a: RingView, b: RingView): boolean => rosterOf(a).routesLike(rosterOf(b))
 
 /** A snapshot of a ring, with and without its dead instances. */
 export interface RingMoment {
@@ -122,7 +143,7 @@ export class RingChange {
 
 /** What differs between two moments of a ring; `undefined` when only heartbeats do. */
 export function changeBetween(before: RingMoment, now: RingMoment, self: string): RingChange | undefined {
-  if (before.view === now.view && before.alive === now.alive) return undefined
+  if (routeAlike(before.view, now.view) && routeAlike(before.alive, now.alive)) return undefined
   const old = new Map(before.view.instances.map((instance) => [instance.id, instance]))
   const joined: string[] = []
   const changed: string[] = []

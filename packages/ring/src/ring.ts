@@ -110,6 +110,8 @@ export class Ring {
   readonly #system: RingSystem
   readonly #closing = new AbortController()
   readonly #dead: DeadInstances
+  /** Separate, so that lookups in shards do not displace the latest result for the whole ring. */
+  readonly #deadInShards: DeadInstances
   readonly #numericKeys: NumericKeys
   #last: Registration | undefined
   /** Calls of {@link leave}. */
@@ -126,6 +128,7 @@ export class Ring {
     this.key = settings.key
     this.instance = settings.instance
     this.#dead = new DeadInstances(settings.deaths)
+    this.#deadInShards = new DeadInstances(settings.deaths)
     this.#system = settings.system ?? nodeSystem
     settings.store.declare?.(ringDesc)
     const { heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS } = settings
@@ -400,7 +403,7 @@ export class Ring {
     if (!Number.isInteger(size) || size < 0)
       throw new RingError('OPTION_INVALID', `size: must be a non-negative integer, not ${size}`)
     const view = this.view().shard(tenant, size, { since: options.since as UnixMs | undefined })
-    return new TenantShard({ view, alive: this.#dead.leftOut(view) }, this.instance.id)
+    return new TenantShard({ view, alive: this.#deadInShards.leftOut(view) }, this.instance.id)
   }
 
   /** A fingerprint of the ring; see {@link RingView.hash}. */

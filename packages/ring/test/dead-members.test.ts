@@ -87,3 +87,13 @@ it('a marked instance of an unknown member lives while its heartbeat is fresh, a
   expect(answers).toEqual([false, true, false])
   expect(system.armed).toBe(0)
 })
+
+it('notifies rings when a living member moves to another address, which orphans the instances with its former mark', () => {
+  const { tell, isDead, members } = membership()
+  const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })
+  tell('join', 'a', '10.0.0.1:7946')
+  const answers = [isDead('x', 'app:80', mark, 0)]
+  members.watch(() => answers.push(isDead('x', 'app:80', mark, 0)))
+  tell('join', 'a', '10.0.0.2:7946')
+  expect(answers).toEqual([false, true])
+})

@@ -1,6 +1,7 @@
 /** Which instances serve a key, or all keys: operations, replication strategies, and the search through the tokens. */
 import { RingError } from '../errors.ts'
-import type { InstanceView, Roster, ViewRules } from './ring-view.ts'
+import type { InstanceView, ViewRules } from './ring-view.ts'
+import type { Roster } from './roster.ts'
 import type { TokenIndex } from './token-index.ts'
 import type { Topology } from './topology.ts'
 
@@ -184,6 +185,12 @@ interface KnownPlan<Found> {
   readonly found: (Found | undefined)[] | undefined
 }
 
+/** A plan for all views in which the instances have the same tokens, states and health. */
+export interface SharedPlan {
+  readonly purpose: Operation | 'preferred'
+  readonly plan: LookupPlan
+}
+
 /** Maximum number of tokens for which a small subring builds its own token index. */
 const MAX_OWN_TOKENS = 4096
 const OWN_TOKENS_PART = 1 / 16
@@ -205,7 +212,8 @@ export class ReplicaLookup {
   readonly #plans: KnownPlan<ReplicationSet>[] = []
   readonly #preferences: KnownPlan<readonly InstanceView[]>[] = []
 
-  constructor(topology: Topology, roster: Roster, rules: ViewRules) {
+  constructor(roster: Roster, rules: ViewRules) {
+    const { topology } = roster
     const { whole, places, holdingCount } = topology
     const isApart =
       whole === undefined || (holdingCount <= MAX_OWN_TOKENS && places.length < whole.names.length * OWN_TOKENS_PART)
@@ -274,14 +282,25 @@ export class ReplicaLookup {
   }
 
   #plan(search: ReplicaSearch, operation: Operation, replicationFactor: number): KnownPlan<ReplicationSet> {
-    const plan = shortPlan(search, this.#wanted(rolesFor(this.#part, operation), replicationFactor))
+    const plan = this.#sharedPlan(operation, replicationFactor, () =>
+      shortPlan(search, this.#wanted(rolesFor(this.#part, operation), replicationFactor)),
+    )
     return remember(this.#plans, { operation, replicationFactor, plan, found: this.#memory() })
   }
 
   #preference(search: ReplicaSearch, replicationFactor: number): KnownPlan<readonly InstanceView[]> {
-    const roles = rolesFor(this.#part, takesWork).map((role) => (role & Role.SERVES ? role : Role.ABSENT))
-    const plan = completePlan(search, this.#wanted(roles, replicationFactor))
+    const plan = this.#sharedPlan('preferred', replicationFactor, () => {
+      const roles = rolesFor(this.#part, takesWork).map((role) => (role & Role.SERVES ? role : Role.ABSENT))
+      return completePlan(search, this.#wanted(roles, replicationFactor))
+    })
     return remember(this.#preferences, { operation: takesWork, replicationFactor, plan, found: this.#memory() })
+  }
+
+  /** Only plans are shared with other views. Results are not, because they contain the times of heartbeats. */
+  #sharedPlan(purpose: SharedPlan['purpose'], wanted: number, create: () => LookupPlan): LookupPlan {
+    const plans = this.#part.sharedPlans()
+    const known = plans.find((one) => one.purpose === purpose && one.plan.wanted === wanted)
+    return (known ?? remember(plans, { purpose, plan: create() })).plan
   }
 
   #memory(): undefined[] | undefined {
@@ -322,7 +341,7 @@ function knownPlan<Found>(
   return undefined
 }
 
-function remember<Found>(known: KnownPlan<Found>[], made: KnownPlan<Found>): KnownPlan<Found> {
+function remember<Plan>(known: Plan[], made: Plan): Plan {
   if (known.length === MAX_PLANS) known.shift()
   known.push(made)
   return made

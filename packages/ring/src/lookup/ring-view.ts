@@ -4,10 +4,9 @@ import type { UnixMs } from '@hearsay/kv/contract'
 import { type Given, shown } from '@hearsay/runtime'
 import { assertOptions, count, must } from '@hearsay/runtime/internal'
 import { demandCompatible, invalidOptions, RingError } from '../errors.ts'
-import { type InstanceDesc, stateName } from '../instances/instance-desc.ts'
-import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
-import { type MemberMarks, markIn, withMark } from '../members/marks.ts'
+import type { MemberMarks } from '../members/marks.ts'
+import type { InstanceView } from './instance-view.ts'
 import { type OwnershipShare, replicaRanges, type TokenRanges } from './key-ranges.ts'
 import {
   type Operation,
@@ -21,8 +20,11 @@ import {
   servingInstances,
   wholeRingSet,
 } from './replicas.ts'
+import { Roster } from './roster.ts'
 import { drawShard, ShardCache } from './shuffle-shards.ts'
-import { type InstanceCounts, type NamedInstance, type Topology, topologyOf } from './topology.ts'
+import type { InstanceCounts, Topology } from './topology.ts'
+
+export { InstanceView } from './instance-view.ts'
 
 /** A ring at one moment, for reading: instances, owners, replicas, shards. */
 
@@ -41,11 +43,11 @@ export interface ShardOptions {
   readonly since?: UnixMs | undefined
 }
 
-/** The contents of a view. */
-interface Contents {
-  readonly topology: Topology
-  readonly roster: Roster
-}
+/** Returns the instances of a view. Internal, so it is not a property. */
+export const rosterOf = (view: RingView): Roster => internals.rosterOf(view)
+/** Returns the view of some instances. `part` must have been cut from the topology of `view`. */
+export const partOf = (view: RingView, part: Topology): RingView => internals.partOf(view, part)
+let internals: { readonly rosterOf: typeof rosterOf; readonly partOf: typeof partOf }
 
 /**
  * An immutable snapshot of a ring for lookups. It has no tombstones, each token has one owner, and heartbeats are
@@ -53,11 +55,15 @@ interface Contents {
  * position in the ring, so pass ids as strings. Indexes are built lazily.
  */
 export class RingView {
+  static {
+    internals = { rosterOf: (view) => view.#roster, partOf: (view, part) => view.#part(part) }
+  }
+
   /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
   readonly #rules: ViewRules
   /** With excluded zones: their claims of tokens count, too. */
-  readonly #whole: Topology
+  readonly #whole: Roster
   readonly #topology: Topology
   readonly #roster: Roster
   readonly #lookup: ReplicaLookup
@@ -65,20 +71,21 @@ export class RingView {
   #instances: readonly InstanceView[] | undefined
   #hash: string | undefined
 
-  /** Pass an earlier view of the same ring with the same options as `previous` to reuse its indexes. */
-  constructor(ring: RingDesc | Contents, wallNow: UnixMs, options: ViewOptions = {}, previous?: RingView) {
+  /**
+   * Pass an earlier view of the same ring with the same options as `previous` to reuse its indexes. After heartbeats
+   * alone, the cost then depends on their number, not on the size of the ring.
+   */
+  constructor(ring: RingDesc | Roster, wallNow: UnixMs, options: ViewOptions = {}, previous?: RingView) {
     this.wallNow = wallNow
     this.#rules = viewRules(options)
     const isDesc = ring instanceof RingDesc
     if (!isDesc) demandCompatible(ring, RingDesc.empty)
     // A view from another copy of this package has other private members.
     const earlier = previous !== undefined && #whole in previous ? previous : undefined
-    let contents = isDesc ? this.#contentsOf(ring, earlier) : ring
-    this.#whole = contents.topology
-    if (isDesc && this.#rules.excludedZones.length > 0) contents = this.#withoutExcluded(contents, earlier)
-    this.#topology = contents.topology
-    this.#roster = contents.roster
-    this.#lookup = new ReplicaLookup(this.#topology, this.#roster, this.#rules)
+    this.#whole = isDesc ? Roster.of(ring, wallNow, this.#rules, earlier && earlier.#whole) : ring
+    this.#roster = isDesc && this.#rules.excludedZones.length > 0 ? this.#withoutExcluded(earlier) : this.#whole
+    this.#topology = this.#roster.topology
+    this.#lookup = new ReplicaLookup(this.#roster, this.#rules)
   }
 
   /** The time until which no heartbeat times out, or `Infinity` if none ever will. */
@@ -88,7 +95,7 @@ export class RingView {
 
   /** The instances, in byte order of their ids. */
   get instances(): readonly InstanceView[] {
-    this.#instances ??= Array.from({ length: this.#roster.size }, (_, position) => this.#roster.at(position))
+    this.#instances ??= this.#roster.all()
     return this.#instances
   }
 
@@ -213,33 +220,16 @@ export class RingView {
   }
 
   #part(topology: Topology): RingView {
-    return new RingView(partOf(this.#roster, topology), this.wallNow, this.#rules)
+    return new RingView(this.#roster.part(topology), this.wallNow, this.#rules)
   }
 
-  #contentsOf(ring: RingDesc, previous: RingView | undefined): Contents {
-    const live: NamedInstance[] = []
-    ring.forEach((name, entry) => {
-      if (!entry.isTombstone) live.push([name, entry])
-    })
-    const topology = topologyOf(live, previous === undefined ? undefined : previous.#whole)
-    return {
-      topology,
-      roster: new Roster({
-        topology,
-        live,
-        wallNow: this.wallNow,
-        timeoutMs: this.#rules.heartbeatTimeoutMs,
-        deaths: this.#rules.deaths,
-        marks: this.#rules.marks,
-      }),
-    }
-  }
-
-  #withoutExcluded({ topology, roster }: Contents, previous: RingView | undefined): Contents {
-    if (previous !== undefined && previous.#whole === topology) return partOf(roster, previous.#topology)
+  #withoutExcluded(previous: RingView | undefined): Roster {
+    const { topology } = this.#whole
+    if (previous !== undefined && previous.#topology.whole === topology && previous.#whole.topology === topology)
+      return this.#whole.part(previous.#topology)
     const { zones, zoneOf } = topology
     const isWanted = (position: number): boolean => !this.#rules.excludedZones.includes(zones[zoneOf[position]!]!)
-    return partOf(roster, topology.part(Array.from(zoneOf.keys()).filter(isWanted)))
+    return this.#whole.part(topology.part(Array.from(zoneOf.keys()).filter(isWanted)))
   }
 }
 
@@ -256,12 +246,6 @@ function invalidKey(key: unknown): RingError {
   const remedy = typeof key === 'bigint' || typeof key === 'number' ? '. Pass an id as String(id).' : ''
   return new RingError('OPTION_INVALID', `key: must be a string or an unsigned 32-bit integer, not ${given}${remedy}`)
 }
-
-/** Some instances of a ring, by their places in the topology. */
-const partOf = (roster: Roster, topology: Topology): Contents => ({
-  topology,
-  roster: roster.part(topology.places),
-})
 
 /**
  * Options for reading a ring. All readers must use the same `replicationFactor` and `zoneAwareness`, or they will place
@@ -318,162 +302,6 @@ export function viewRules(options: ViewOptions): ViewRules {
 
 export const aboveZero = must('above 0', (value) => (value as number) > 0)
 export const viewChecks = { replicationFactor: count(1), heartbeatTimeoutMs: aboveZero }
-
-/** A snapshot of one instance in a ring. */
-export class InstanceView {
-  /** The name of the entry. */
-  readonly id: string
-  /** `host:port` that peers connect to. */
-  readonly address: string
-  /** The availability zone. May be empty. */
-  readonly zone: string
-  /** `ACTIVE`, `LEAVING`, `PENDING` or `JOINING`, or the decimal number of a state unknown to this version. */
-  readonly state: string
-  /** The `InstanceState` value. */
-  readonly stateNumber: number
-  /** Sorted ascending, excluding tokens won by another instance. Shared: do not modify it. */
-  readonly tokens: Uint32Array
-  /** Time of the last heartbeat in Unix milliseconds, with one-second resolution. */
-  readonly heartbeatAtMs: number
-  /** Time of the first registration in Unix milliseconds, or 0 if unknown. */
-  readonly registeredAtMs: number
-  /**
-   * Whether the last heartbeat is recent and not far in the future, or fails that check only because of clock skew.
-   * False if `isDead` is true.
-   */
-  readonly isHeartbeatHealthy: boolean
-  /** Whether the instance's process is known to be dead. Always false in a view that does not follow membership. */
-  readonly isDead: boolean
-  /** Whether the instance accepts no new data. */
-  readonly isReadOnly: boolean
-  /** When the read-only flag last changed in Unix milliseconds, or 0 if it never has. */
-  readonly readOnlyUpdatedAtMs: number
-  /** Application component id to version. */
-  readonly versions: ReadonlyMap<bigint, bigint>
-  /** An opaque identifier of the hearsay member that runs the instance, if the entry has one. Not enumerable. */
-  declare readonly memberMark?: number | undefined
-
-  constructor(id: string, entry: InstanceDesc, tokens: Uint32Array, isHeartbeatHealthy: boolean, isDead = false) {
-    this.id = id
-    this.address = entry.addr
-    this.zone = entry.zone
-    this.state = stateName(entry.state)
-    this.stateNumber = entry.state
-    this.tokens = tokens
-    this.heartbeatAtMs = Number(entry.timestamp) * 1000
-    this.registeredAtMs = Number(entry.registeredTimestamp) * 1000
-    this.isHeartbeatHealthy = isHeartbeatHealthy && !isDead
-    this.isDead = isDead
-    this.isReadOnly = entry.readOnly
-    this.readOnlyUpdatedAtMs = Number(entry.readOnlyUpdatedTimestamp) * 1000
-    const mark = markIn(entry.versions)
-    this.versions = mark === undefined ? entry.versions : withMark(entry.versions, undefined)
-    // Not a private field, which would make a copy such as `{ ...instance, serves }` unassignable to this class.
-    if (mark !== undefined) Object.defineProperty(this, 'memberMark', { value: mark })
-  }
-
-  /** Whether the instance's state and heartbeat allow it to serve an operation. */
-  serves(operation: Operation): boolean {
-    return this.isHeartbeatHealthy && servesIn(operation, this.stateNumber)
-  }
-}
-
-/** The instances of a ring at one moment, or some of them, by position. Their views are made when they are first needed. */
-export class Roster {
-  readonly size: number
-  /** The larger roster that this is a part of, and the positions there. */
-  readonly whole: Roster | undefined
-  readonly #positions: readonly number[]
-  readonly #moment: Moment
-  readonly #views: (InstanceView | undefined)[] = []
-  #validUntil: number | undefined
-
-  constructor(moment: Moment, whole?: Roster, positions: readonly number[] = []) {
-    this.size = whole === undefined ? moment.live.length : positions.length
-    this.whole = whole
-    this.#positions = positions
-    this.#moment = moment
-  }
-
-  part(positions: readonly number[]): Roster {
-    return new Roster(this.#moment, this, positions)
-  }
-
-  /** Until this moment no heartbeat times out; `Infinity` when none ever will. */
-  get validUntil(): number {
-    this.#validUntil ??= this.whole?.validUntil ?? healthChangesAt(this.#moment)
-    return this.#validUntil
-  }
-
-  at(position: number): InstanceView {
-    if (this.whole !== undefined) return this.whole.at(this.#positions[position]!)
-    const known = this.#views[position]
-    if (known !== undefined) return known
-    const { live, topology, deaths } = this.#moment
-    const [name, entry] = live[position]!
-    const tokens = topology.held[position]!
-    let view = new InstanceView(name, entry, tokens, this.#hasHeartbeat(position))
-    if (deaths?.isDead(view)) view = new InstanceView(name, entry, tokens, false, true)
-    this.#views[position] = view
-    return view
-  }
-
-  /** A number of `InstanceState`. */
-  state(position: number): number {
-    return this.#entry(position).state
-  }
-
-  /** Whether the last heartbeat counts, and the process is not known to be dead. */
-  isHealthy(position: number): boolean {
-    return this.#moment.deaths ? this.at(position).isHeartbeatHealthy : this.#hasHeartbeat(position)
-  }
-
-  /** Whether the last heartbeat is recent and not dated in the far future, or only a wrong clock says otherwise. */
-  #hasHeartbeat(position: number): boolean {
-    const { timestamp, versions } = this.#entry(position)
-    const { wallNow, timeoutMs, marks } = this.#moment
-    const ageMs = wallNow - Number(timestamp) * 1000
-    if (ageMs <= timeoutMs && isPlausible(timestamp, wallNow)) return true
-    const mark = markIn(versions)
-    const isClockAtFault = Math.abs(ageMs) > SUSPECTED_WITHIN_MS
-    return isClockAtFault && mark !== undefined && marks?.isAlive(mark) === true
-  }
-
-  #entry(position: number): InstanceDesc {
-    return this.whole === undefined ? this.#moment.live[position]![1] : this.whole.#entry(this.#positions[position]!)
-  }
-}
-
-/**
- * Membership suspects a silent process within this time, after a mass failure with the help of `LateHeartbeats`.
- * If a heartbeat looks older and its member is not suspect, a clock is wrong. Until
- * then a short heartbeat timeout decides, since it may be the first to notice a crash.
- */
-const SUSPECTED_WITHIN_MS = 30_000
-
-interface Moment {
-  readonly topology: Topology
-  readonly live: readonly NamedInstance[]
-  readonly wallNow: UnixMs
-  readonly timeoutMs: number
-  readonly deaths: ViewRules['deaths']
-  readonly marks: ViewRules['marks']
-}
-
-/** The next moment at which a heartbeat times out, at which one from the far future becomes plausible, or at which membership may excuse one. */
-function healthChangesAt({ live, wallNow, timeoutMs, marks }: Moment): number {
-  let earliest = Number.POSITIVE_INFINITY
-  for (let position = 0; position < live.length; position++) {
-    const heartbeatAtMs = Number(live[position]![1].timestamp) * 1000
-    const plausibleAt = heartbeatAtMs - MAX_SKEW_MS
-    const timesOutAfter = heartbeatAtMs + timeoutMs
-    if (plausibleAt > wallNow) earliest = Math.min(earliest, plausibleAt)
-    else if (timesOutAfter >= wallNow) earliest = Math.min(earliest, timesOutAfter)
-    else if (marks && heartbeatAtMs + SUSPECTED_WITHIN_MS >= wallNow)
-      earliest = Math.min(earliest, heartbeatAtMs + SUSPECTED_WITHIN_MS)
-  }
-  return earliest
-}
 
 const OFFSET_BASIS = 0x811c9dc5
 const PRIME = 0x01000193

@@ -76,7 +76,8 @@ export class DeadMembers {
     }
     const host = hostOf(address)
     const neighbours = this.#byHost.get(host) ?? new Set()
-    const mayMatter = this.#dependsOnLiving || isDead || former?.status === 'dead' || [...neighbours].some(hasDied)
+    const isSuccessor = former !== undefined && (hasDied(former) || former.address !== address)
+    const mayMatter = this.#dependsOnLiving || isDead || isSuccessor || [...neighbours].some(hasDied)
     this.#members.set(name, known)
     this.#byMark.set(known.mark, known)
     this.#byHost.set(host, neighbours.add(known))

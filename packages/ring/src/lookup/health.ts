@@ -1,0 +1,49 @@
+/** Whether the heartbeat of an instance counts, and when that can change. */
+import type { UnixMs } from '@hearsay/kv/contract'
+import type { InstanceDesc } from '../instances/instance-desc.ts'
+import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
+import { markIn } from '../members/marks.ts'
+import type { ViewRules } from './ring-view.ts'
+
+/**
+ * Membership suspects a silent process within this time, after a mass failure with the help of `LateHeartbeats`.
+ * If a heartbeat looks older and its member is not suspect, a clock is wrong. Until
+ * then a short heartbeat timeout decides, since it may be the first to notice a crash.
+ */
+const SUSPECTED_WITHIN_MS = 30_000
+
+/** Whether the last heartbeat is recent and not dated in the far future. */
+export const isRecent = ({ timestamp }: InstanceDesc, wallNow: UnixMs, rules: ViewRules): boolean =>
+  wallNow - Number(timestamp) * 1000 <= rules.heartbeatTimeoutMs && isPlausible(timestamp, wallNow)
+
+/** For a heartbeat that is not recent: the mark of the member that excuses it by being alive, if there is one. */
+export function excusingMark(entry: InstanceDesc, wallNow: UnixMs, { marks }: ViewRules): number | undefined {
+  const isClockAtFault = Math.abs(wallNow - Number(entry.timestamp) * 1000) > SUSPECTED_WITHIN_MS
+  return marks && isClockAtFault ? markIn(entry.versions) : undefined
+}
+
+/** The next time at which a heartbeat times out, becomes plausible, or may be excused; `Infinity` if there is none. */
+export function healthChangesAt({ timestamp }: InstanceDesc, wallNow: UnixMs, rules: ViewRules): number {
+  const heartbeatAtMs = Number(timestamp) * 1000
+  const plausibleAt = heartbeatAtMs - MAX_SKEW_MS
+  if (plausibleAt > wallNow) return plausibleAt
+  const timesOutAfter = heartbeatAtMs + rules.heartbeatTimeoutMs
+  if (timesOutAfter >= wallNow) return timesOutAfter
+  const excusedAfter = heartbeatAtMs + SUSPECTED_WITHIN_MS
+  return rules.marks && excusedAfter >= wallNow ? excusedAfter : Number.POSITIVE_INFINITY
+}
+
+/** The earliest {@link healthChangesAt} in a ring. */
+export interface Expiry {
+  readonly at: number
+  /** Number of instances with that time. Heartbeats have whole seconds, so the ring is searched again about once a second. */
+  readonly count: number
+}
+
+export const noExpiry: Expiry = { at: Number.POSITIVE_INFINITY, count: 0 }
+
+/** Adds an instance whose health changes at `at`, or removes one if `count` is -1. */
+export function counted(expiry: Expiry, at: number, count: 1 | -1): Expiry {
+  if (at > expiry.at || at === Number.POSITIVE_INFINITY) return expiry
+  return { at, count: at === expiry.at ? expiry.count + count : count }
+}

@@ -1,0 +1,240 @@
+/** The instances of a ring at one moment, by position. A moment that differs only by heartbeats shares the rest with its predecessor. */
+import type { UnixMs } from '@hearsay/kv/contract'
+import type { InstanceDesc } from '../instances/instance-desc.ts'
+import type { RingDesc } from '../instances/ring-desc.ts'
+import { counted, type Expiry, excusingMark, healthChangesAt, isRecent, noExpiry } from './health.ts'
+import { InstanceView } from './instance-view.ts'
+import type { SharedPlan } from './replicas.ts'
+import type { ViewRules } from './ring-view.ts'
+import { type NamedInstance, type Topology, topologyOf } from './topology.ts'
+
+/** Everything that decides where keys go. Rosters share one object for as long as only heartbeats arrive. */
+interface Routing {
+  readonly topology: Topology
+  /** The `InstanceState` value of each instance. */
+  readonly states: readonly number[]
+  /** Whether the heartbeat of each instance counts. */
+  readonly hasHeartbeat: readonly boolean[]
+  /** Lookup plans, for the whole ring and for its parts. */
+  readonly plans: WeakMap<Topology, SharedPlan[]>
+}
+
+/** Base-2 logarithm of the number of instances in a page, which is what a heartbeat copies. */
+const PAGE_BITS = 6
+const PAGE_SIZE = 1 << PAGE_BITS
+
+/** Views of neighbouring instances, created on first use. Moments share a page only if they would create equal views. */
+interface Page {
+  readonly views: (InstanceView | undefined)[]
+  isFull: boolean
+}
+
+/** A whole ring at one time. */
+interface Moment {
+  readonly ring: RingDesc
+  readonly wallNow: UnixMs
+  readonly rules: ViewRules
+  readonly routing: Routing
+  readonly pages: readonly Page[]
+  readonly expiry: Expiry
+  /** Member marks by position, for the instances whose health depends on membership. */
+  readonly excusable: ReadonlyMap<number, number>
+}
+
+/** The instances of a ring at one moment, or some of them. */
+export class Roster {
+  readonly topology: Topology
+  readonly size: number
+  /** The larger roster that this is a part of. */
+  readonly whole: Roster | undefined
+  readonly #moment: Moment
+  readonly #pages: readonly Page[]
+
+  private constructor(moment: Moment, topology: Topology, whole?: Roster) {
+    this.topology = topology
+    this.size = topology.names.length
+    this.whole = whole
+    this.#moment = moment
+    this.#pages = moment.pages
+  }
+
+  /** The roster of a whole ring. `previous` only saves time, and is not retained. */
+  static of(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous?: Roster): Roster {
+    const before = previous && previous.#moment
+    const moment =
+      (before && afterHeartbeats(before, ring, wallNow, rules)) ??
+      momentOf(ring, wallNow, rules, before?.routing.topology)
+    return new Roster(moment, moment.routing.topology)
+  }
+
+  /** `topology` is a part of this roster's. */
+  part(topology: Topology): Roster {
+    return new Roster(this.#moment, topology, this)
+  }
+
+  /** Until this moment no heartbeat times out; `Infinity` when none ever will. */
+  get validUntil(): number {
+    return this.#moment.expiry.at
+  }
+
+  at(position: number): InstanceView {
+    if (this.whole !== undefined) return this.whole.at(this.topology.places[position]!)
+    return this.#pages[position >> PAGE_BITS]!.views[position & (PAGE_SIZE - 1)] ?? this.#createView(position)
+  }
+
+  /** A new array of all instances. */
+  all(): InstanceView[] {
+    if (this.whole !== undefined) return this.topology.places.map((_, position) => this.at(position))
+    const lists = this.#pages.map((page, index) => {
+      if (!page.isFull) for (let slot = 0; slot < page.views.length; slot++) this.at(index * PAGE_SIZE + slot)
+      page.isFull = true
+      return page.views as InstanceView[]
+    })
+    return ([] as InstanceView[]).concat(...lists)
+  }
+
+  /** A number of `InstanceState`. */
+  state(position: number): number {
+    return this.whole?.state(this.topology.places[position]!) ?? this.#moment.routing.states[position]!
+  }
+
+  /** Whether the last heartbeat counts, and the process is not known to be dead. */
+  isHealthy(position: number): boolean {
+    if (this.whole !== undefined) return this.whole.isHealthy(this.topology.places[position]!)
+    const { rules, routing } = this.#moment
+    return rules.deaths ? this.at(position).isHeartbeatHealthy : routing.hasHeartbeat[position]!
+  }
+
+  /** The lookup plans of all rosters that {@link routesLike} this one. The caller adds to the list. */
+  sharedPlans(): SharedPlan[] {
+    const { plans } = this.#moment.routing
+    if (!plans.has(this.topology)) plans.set(this.topology, [])
+    return plans.get(this.topology)!
+  }
+
+  /** Whether both are known to have the same instances, with the same addresses, tokens, states and health. */
+  routesLike(other: Roster): boolean {
+    return this.topology === other.topology && this.#moment.routing === other.#moment.routing
+  }
+
+  /** The instances with another entry than in `other`, which {@link routesLike} this roster. */
+  renewedSince(other: Roster): InstanceView[] {
+    const renewed: InstanceView[] = []
+    this.#moment.ring.forEachUnlike(other.#moment.ring, (name) => {
+      const position = this.topology.positionOf(name)
+      if (position >= 0) renewed.push(this.at(position))
+    })
+    return renewed
+  }
+
+  #createView(position: number): InstanceView {
+    const { ring, routing, rules } = this.#moment
+    const name = this.topology.names[position]!
+    const entry = ring.get(name)!
+    const tokens = this.topology.held[position]!
+    let view = new InstanceView(name, entry, tokens, routing.hasHeartbeat[position]!)
+    if (rules.deaths?.isDead(view)) view = new InstanceView(name, entry, tokens, false, true)
+    this.#pages[position >> PAGE_BITS]!.views[position & (PAGE_SIZE - 1)] = view
+    return view
+  }
+}
+
+/** Evaluates every instance. */
+function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: Topology | undefined): Moment {
+  const live: NamedInstance[] = []
+  const states: number[] = []
+  const hasHeartbeat: boolean[] = []
+  const excusable = new Map<number, number>()
+  ring.forEach((name, entry) => {
+    if (entry.isTombstone) return
+    const isInTime = isRecent(entry, wallNow, rules)
+    const mark = isInTime ? undefined : excusingMark(entry, wallNow, rules)
+    if (mark !== undefined) excusable.set(live.length, mark)
+    hasHeartbeat.push(isInTime || isExcused(mark, rules))
+    states.push(entry.state)
+    live.push([name, entry])
+  })
+  const pages: Page[] = []
+  for (let start = 0; start < live.length; start += PAGE_SIZE)
+    pages.push({ views: new Array(Math.min(PAGE_SIZE, live.length - start)).fill(undefined), isFull: false })
+  const routing = { topology: topologyOf(live, previous), states, hasHeartbeat, plans: new WeakMap() }
+  return { ring, wallNow, rules, routing, pages, expiry: expiryOf(ring, wallNow, rules), excusable }
+}
+
+/** Evaluates only the entries that changed. Returns `undefined` unless the routing is still that of `before`. */
+function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Moment | undefined {
+  if (wallNow < before.wallNow || wallNow >= before.expiry.at || !routeAlike(before.rules, rules)) return undefined
+  const heartbeats = heartbeatsBetween(before.ring, ring)
+  if (heartbeats === undefined) return undefined
+  const { routing } = before
+  const pages = before.pages.slice()
+  const excusable = new Map(before.excusable)
+  let { expiry } = before
+  for (const { name, entry, former } of heartbeats) {
+    const position = routing.topology.positionOf(name)
+    const isInTime = isRecent(entry, wallNow, rules)
+    const mark = isInTime ? undefined : excusingMark(entry, wallNow, rules)
+    if (mark !== undefined) excusable.set(position, mark)
+    else if (isInTime === routing.hasHeartbeat[position]) excusable.delete(position)
+    else return undefined
+    expiry = counted(expiry, healthChangesAt(former, wallNow, rules), -1)
+    expiry = counted(expiry, healthChangesAt(entry, wallNow, rules), 1)
+    const index = position >> PAGE_BITS
+    if (pages[index] === before.pages[index]) pages[index] = { views: pages[index]!.views.slice(), isFull: false }
+    pages[index]!.views[position & (PAGE_SIZE - 1)] = undefined
+  }
+  // Membership changes without any change of the ring.
+  for (const [position, mark] of excusable)
+    if (isExcused(mark, rules) !== routing.hasHeartbeat[position]) return undefined
+  if (expiry.count === 0 && expiry !== noExpiry) expiry = expiryOf(ring, wallNow, rules)
+  return { ring, wallNow, rules, routing, pages, expiry, excusable }
+}
+
+interface Heartbeat {
+  readonly name: string
+  readonly entry: InstanceDesc
+  readonly former: InstanceDesc
+}
+
+/** The entries that differ between two versions of a ring, or `undefined` if any difference is more than a heartbeat. */
+function heartbeatsBetween(before: RingDesc, ring: RingDesc): Heartbeat[] | undefined {
+  // With equally many instances, a removal implies an addition, which is found below.
+  if (ring.size - ring.tombstoneCount !== before.size - before.tombstoneCount) return undefined
+  let heartbeats: Heartbeat[] | undefined = []
+  ring.forEachUnlike(before, (name, entry, former) => {
+    if (heartbeats === undefined || entry.isTombstone) return
+    if (former !== undefined && isHeartbeat(entry, former)) heartbeats.push({ name, entry, former })
+    else heartbeats = undefined
+  })
+  return heartbeats
+}
+
+const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
+  entry.state === former.state &&
+  // Merging keeps one array for equal lists.
+  entry.tokens === former.tokens &&
+  entry.addr === former.addr &&
+  entry.zone === former.zone &&
+  entry.registeredTimestamp === former.registeredTimestamp &&
+  entry.readOnly === former.readOnly &&
+  entry.readOnlyUpdatedTimestamp === former.readOnlyUpdatedTimestamp
+
+/** Whether both give the same health and plans. Views with `deaths` share nothing, because its answers change unannounced. */
+const routeAlike = (a: ViewRules, b: ViewRules): boolean =>
+  a.heartbeatTimeoutMs === b.heartbeatTimeoutMs &&
+  a.replicationFactor === b.replicationFactor &&
+  a.zoneAwareness === b.zoneAwareness &&
+  a.marks === b.marks &&
+  a.deaths === undefined &&
+  b.deaths === undefined
+
+const isExcused = (mark: number | undefined, { marks }: ViewRules): boolean =>
+  mark !== undefined && marks?.isAlive(mark) === true
+
+function expiryOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Expiry {
+  let expiry = noExpiry
+  ring.forEach((_, entry) => {
+    if (!entry.isTombstone) expiry = counted(expiry, healthChangesAt(entry, wallNow, rules), 1)
+  })
+  return expiry
+}
