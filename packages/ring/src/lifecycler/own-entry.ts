@@ -12,6 +12,7 @@ import {
 } from '../instances/instance-desc.ts'
 import { isPlausible, nextSecond } from '../instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
+import { TokenSet } from '../lookup/token-set.ts'
 import { holdsInstead } from '../lookup/topology.ts'
 import type { RingInstanceOptions } from '../ring-options.ts'
 import type { TokenGenerator } from '../tokens.ts'
@@ -200,11 +201,11 @@ export class OwnEntry {
     if (this.#compared.tokens !== own.tokens) this.#compared = { tokens: own.tokens, without: new WeakSet() }
     const { without } = this.#compared
     const lost = new Set<number>()
-    let ours: Set<number> | undefined
+    let ours: TokenSet | undefined
     ring.forEach((name, entry) => {
       if (name === id || entry.isTombstone || without.has(entry.tokens)) return
-      ours ??= new Set(own.tokens)
-      const common = entry.tokens.filter((token) => ours!.has(token))
+      ours ??= new TokenSet([own.tokens])
+      const common = ours.commonWith(entry.tokens)
       if (common.length === 0) without.add(entry.tokens)
       else if (holdsInstead([name, entry], [id, own])) for (const token of common) lost.add(token)
     })
@@ -215,11 +216,11 @@ export class OwnEntry {
   #filledUp(ring: RingDesc, held: Uint32Array, count: number): Uint32Array {
     if (held.length >= count) return held
     const { instance, generator } = this.#options
-    const taken = new Set<number>(held)
+    const taken = [held]
     ring.forEach((name, entry) => {
-      if (name !== instance.id && !entry.isTombstone) for (const token of entry.tokens) taken.add(token)
+      if (name !== instance.id && !entry.isTombstone) taken.push(entry.tokens)
     })
-    return tokenList([...held, ...generator.generate(count - held.length, taken)])
+    return tokenList([...held, ...generator.generate(count - held.length, new TokenSet(taken))])
   }
 }
 

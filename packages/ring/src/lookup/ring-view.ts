@@ -82,7 +82,7 @@ export class RingView {
     if (!isDesc) demandCompatible(ring, RingDesc.empty)
     // A view from another copy of this package has other private members.
     const earlier = previous !== undefined && #whole in previous ? previous : undefined
-    this.#whole = isDesc ? Roster.of(ring, wallNow, this.#rules, earlier && earlier.#whole) : ring
+    this.#whole = isDesc ? Roster.of(ring, wallNow, this.#rules, earlier ? earlier.#whole : undefined) : ring
     this.#roster = isDesc && this.#rules.excludedZones.length > 0 ? this.#withoutExcluded(earlier) : this.#whole
     this.#topology = this.#roster.topology
     this.#lookup = new ReplicaLookup(this.#roster, this.#rules)

@@ -60,7 +60,7 @@ export class Roster {
 
   /** The roster of a whole ring. `previous` only saves time, and is not retained. */
   static of(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous?: Roster): Roster {
-    const before = previous && previous.#moment
+    const before = previous ? previous.#moment : undefined
     const moment =
       (before && afterHeartbeats(before, ring, wallNow, rules)) ??
       momentOf(ring, wallNow, rules, before?.routing.topology)
