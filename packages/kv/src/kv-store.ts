@@ -64,7 +64,20 @@ const LARGE_LOG_BYTES = 512 * 1024
 export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
 
 const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
-  entry && { ...entryInfo(entry), type: entry.type, state: entry.state }
+  entry && {
+    key: entry.key,
+    codecId: entry.type.codecId,
+    version: entry.version,
+    deleted: entry.deleted,
+    updatedAt: entry.updatedAt,
+    // On demand, because it encodes the whole value, and most callers want only the state.
+    get sizeBytes() {
+      return entryInfo(entry).sizeBytes
+    },
+    deletedAt: entry.deleted ? entry.deletedAt : undefined,
+    type: entry.type,
+    state: entry.state,
+  }
 
 /**
  * An eventually consistent key-value store of CRDTs, replicated by gossip. Reads are local; writes are merged locally

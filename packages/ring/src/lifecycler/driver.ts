@@ -30,7 +30,7 @@ export interface DriverOptions<Ring, Input, Effect extends { readonly kind: stri
   }
   /**
    * Adds the lifecycler's own tombstones to the ring that an edit receives, so that the edit can be dated after them.
-   * `stored` returns the ring with all tombstones. It may encode the whole ring, so call it only for a missing entry.
+   * `stored` returns the ring with all tombstones. It may be expensive, so call it only for a missing entry.
    */
   readonly withOwnTombstones: (ring: Ring, stored: () => Ring | undefined) => Ring
   /** Is given every effect but edits. */
