@@ -4,6 +4,7 @@ package ring
 import (
 	"encoding/json"
 	"fmt"
+	"runtime"
 	"sort"
 	"strings"
 	"time"
@@ -15,6 +16,8 @@ import (
 func init() {
 	operations["ring-update"] = onInstances((*benchInstances).update)
 	operations["ring-get"] = onInstances((*benchInstances).getEach)
+	operations["ring-replicas"] = onInstances((*benchInstances).listReplicas)
+	operations["ring-memory"] = measureMemory
 	operations["ring-search"] = onInstances((*benchInstances).searchEach)
 	operations["ring-shard"] = onInstances((*benchInstances).shard)
 }
@@ -128,6 +131,45 @@ func (b *benchInstances) getEach() error {
 		}
 	}
 	return nil
+}
+
+// listReplicas records the replicas of every key, not only those of the last one.
+func (b *benchInstances) listReplicas() error {
+	b.found = nil
+	for _, key := range b.keys {
+		set, err := b.ring.Get(key, Write, b.bufDescs, b.bufHosts, b.bufZones)
+		if err != nil {
+			return err
+		}
+		for index := range set.Instances {
+			b.found = append(b.found, set.Instances[index].Id)
+		}
+	}
+	return nil
+}
+
+// measureMemory answers with the live bytes of a decoded ring in which the keys have been looked up.
+func measureMemory(input []byte) (*task, error) {
+	return &task{work: func() ([]byte, error) {
+		before := liveBytes()
+		lookups, err := operations["ring-get"](input)
+		if err != nil {
+			return nil, err
+		}
+		_, err = lookups.work()
+		after := liveBytes()
+		runtime.KeepAlive(lookups)
+		return []byte(fmt.Sprint(after - before)), err
+	}}, nil
+}
+
+func liveBytes() int64 {
+	var stats runtime.MemStats
+	// The second collection empties the pools.
+	runtime.GC()
+	runtime.GC()
+	runtime.ReadMemStats(&stats)
+	return int64(stats.HeapAlloc)
 }
 
 func (b *benchInstances) get(ring ReadRing, key uint32) error {

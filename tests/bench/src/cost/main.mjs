@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { isNumber, linesOf } from '../messaging/page.mjs'
 import { aligned, markdown, withoutTargets } from '../table.mjs'
 import { registrations } from './registrations.mjs'
+import { ringHeartbeat, ringJoin, ringLookups } from './ring.mjs'
 import { background, besideYjs, writeRate } from './store.mjs'
 
 const page = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'reference', 'cost.md')
@@ -18,6 +19,9 @@ const measurements = {
   ttls: besideYjs('ttl'),
   background,
   'write-rate': writeRate,
+  'ring-heartbeat': ringHeartbeat,
+  'ring-join': ringJoin,
+  'ring-lookups': ringLookups,
   registrations,
 }
 
