@@ -235,7 +235,14 @@ export class RingDesc implements Census {
 
   /** Calls `visit` for each entry. Much faster than iterating over {@link entries}. */
   forEach(visit: (name: string, entry: InstanceDesc) => void): void {
-    this.forEachUnlike(RingDesc.empty, visit)
+    const { names } = this.#index
+    for (let at = 0; at < this.#chunks.length; at++) {
+      const { entries } = this.#chunks[at]!
+      for (let slot = 0; slot < entries.length; slot++) {
+        const entry = entries[slot]
+        if (entry !== undefined) visit(names[at * CHUNK_SIZE + slot]!, entry)
+      }
+    }
   }
 
   /**

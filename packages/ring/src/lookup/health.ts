@@ -35,15 +35,16 @@ export function healthChangesAt({ timestamp }: InstanceDesc, wallNow: UnixMs, ru
 
 /** The earliest {@link healthChangesAt} in a ring. */
 export interface Expiry {
-  readonly at: number
+  at: number
   /** Number of instances with that time. Heartbeats have whole seconds, so the ring is searched again about once a second. */
-  readonly count: number
+  count: number
 }
 
-export const noExpiry: Expiry = { at: Number.POSITIVE_INFINITY, count: 0 }
+export const noExpiry = (): Expiry => ({ at: Number.POSITIVE_INFINITY, count: 0 })
 
 /** Adds an instance whose health changes at `at`, or removes one if `count` is -1. */
-export function counted(expiry: Expiry, at: number, count: 1 | -1): Expiry {
-  if (at > expiry.at || at === Number.POSITIVE_INFINITY) return expiry
-  return { at, count: at === expiry.at ? expiry.count + count : count }
+export function countExpiry(expiry: Expiry, at: number, count: 1 | -1): void {
+  if (at > expiry.at) return
+  expiry.count = at === expiry.at ? expiry.count + count : count
+  expiry.at = at
 }

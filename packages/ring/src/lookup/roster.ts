@@ -2,7 +2,7 @@
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
-import { counted, type Expiry, excusingMark, healthChangesAt, isRecent, noExpiry } from './health.ts'
+import { countExpiry, type Expiry, excusingMark, healthChangesAt, isRecent, noExpiry } from './health.ts'
 import { InstanceView } from './instance-view.ts'
 import type { SharedPlan } from './replicas.ts'
 import type { ViewRules } from './ring-view.ts'
@@ -36,7 +36,7 @@ interface Moment {
   readonly rules: ViewRules
   readonly routing: Routing
   readonly pages: readonly Page[]
-  readonly expiry: Expiry
+  readonly expiry: Readonly<Expiry>
   /** Member marks by position, for the instances whose health depends on membership. */
   readonly excusable: ReadonlyMap<number, number>
 }
@@ -141,24 +141,28 @@ export class Roster {
 
 /** Evaluates every instance. */
 function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: Topology | undefined): Moment {
-  const live: NamedInstance[] = []
-  const states: number[] = []
-  const hasHeartbeat: boolean[] = []
+  const size = instanceCount(ring)
+  const live = new Array<NamedInstance>(size)
+  const states = new Array<number>(size)
+  const hasHeartbeat = new Array<boolean>(size)
+  const expiry = noExpiry()
+  let position = 0
   const excusable = new Map<number, number>()
   ring.forEach((name, entry) => {
     if (entry.isTombstone) return
     const isInTime = isRecent(entry, wallNow, rules)
     const mark = isInTime ? undefined : excusingMark(entry, wallNow, rules)
-    if (mark !== undefined) excusable.set(live.length, mark)
-    hasHeartbeat.push(isInTime || isExcused(mark, rules))
-    states.push(entry.state)
-    live.push([name, entry])
+    if (mark !== undefined) excusable.set(position, mark)
+    countExpiry(expiry, healthChangesAt(entry, wallNow, rules), 1)
+    hasHeartbeat[position] = isInTime || isExcused(mark, rules)
+    states[position] = entry.state
+    live[position++] = [name, entry]
   })
   const pages: Page[] = []
-  for (let start = 0; start < live.length; start += PAGE_SIZE)
-    pages.push({ views: new Array(Math.min(PAGE_SIZE, live.length - start)).fill(undefined), isFull: false })
+  for (let start = 0; start < size; start += PAGE_SIZE)
+    pages.push({ views: new Array(Math.min(PAGE_SIZE, size - start)), isFull: false })
   const routing = { topology: topologyOf(live, previous), states, hasHeartbeat, plans: new WeakMap() }
-  return { ring, wallNow, rules, routing, pages, expiry: expiryOf(ring, wallNow, rules), excusable }
+  return { ring, wallNow, rules, routing, pages, expiry, excusable }
 }
 
 /** Evaluates only the entries that changed. Returns `undefined` unless the routing is still that of `before`. */
@@ -169,7 +173,7 @@ function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules:
   const { routing } = before
   const pages = before.pages.slice()
   const excusable = new Map(before.excusable)
-  let { expiry } = before
+  let expiry = { ...before.expiry }
   for (const { name, entry, former } of heartbeats) {
     const position = routing.topology.positionOf(name)
     const isInTime = isRecent(entry, wallNow, rules)
@@ -177,8 +181,8 @@ function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules:
     if (mark !== undefined) excusable.set(position, mark)
     else if (isInTime === routing.hasHeartbeat[position]) excusable.delete(position)
     else return undefined
-    expiry = counted(expiry, healthChangesAt(former, wallNow, rules), -1)
-    expiry = counted(expiry, healthChangesAt(entry, wallNow, rules), 1)
+    countExpiry(expiry, healthChangesAt(former, wallNow, rules), -1)
+    countExpiry(expiry, healthChangesAt(entry, wallNow, rules), 1)
     const index = position >> PAGE_BITS
     if (pages[index] === before.pages[index]) pages[index] = { views: pages[index]!.views.slice(), isFull: false }
     pages[index]!.views[position & (PAGE_SIZE - 1)] = undefined
@@ -186,7 +190,7 @@ function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules:
   // Membership changes without any change of the ring.
   for (const [position, mark] of excusable)
     if (isExcused(mark, rules) !== routing.hasHeartbeat[position]) return undefined
-  if (expiry.count === 0 && expiry !== noExpiry) expiry = expiryOf(ring, wallNow, rules)
+  if (expiry.count === 0) expiry = expiryOf(ring, wallNow, rules)
   return { ring, wallNow, rules, routing, pages, expiry, excusable }
 }
 
@@ -199,7 +203,7 @@ interface Heartbeat {
 /** The entries that differ between two versions of a ring, or `undefined` if any difference is more than a heartbeat. */
 function heartbeatsBetween(before: RingDesc, ring: RingDesc): Heartbeat[] | undefined {
   // With equally many instances, a removal implies an addition, which is found below.
-  if (ring.size - ring.tombstoneCount !== before.size - before.tombstoneCount) return undefined
+  if (instanceCount(ring) !== instanceCount(before)) return undefined
   let heartbeats: Heartbeat[] | undefined = []
   ring.forEachUnlike(before, (name, entry, former) => {
     if (heartbeats === undefined || entry.isTombstone) return
@@ -208,6 +212,8 @@ function heartbeatsBetween(before: RingDesc, ring: RingDesc): Heartbeat[] | unde
   })
   return heartbeats
 }
+
+const instanceCount = (ring: RingDesc): number => ring.size - ring.tombstoneCount
 
 const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
   entry.state === former.state &&
@@ -232,9 +238,9 @@ const isExcused = (mark: number | undefined, { marks }: ViewRules): boolean =>
   mark !== undefined && marks?.isAlive(mark) === true
 
 function expiryOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Expiry {
-  let expiry = noExpiry
+  const expiry = noExpiry()
   ring.forEach((_, entry) => {
-    if (!entry.isTombstone) expiry = counted(expiry, healthChangesAt(entry, wallNow, rules), 1)
+    if (!entry.isTombstone) countExpiry(expiry, healthChangesAt(entry, wallNow, rules), 1)
   })
   return expiry
 }
