@@ -22,6 +22,8 @@ const PACE_MS_PER_PEER = 1
 export const MAX_HEDGED_PAIRS = 8
 /** A larger batch is gossiped if the link is still stalled after this time. */
 const STALL_CONFIRMATION_MS = 2000
+/** A large repair is over after this time without a further key. */
+const REPAIR_GAP_MS = 500
 
 /** Gets whether a member has merged a change; `undefined`: that is not known. */
 export type OnSettled = (member: string, isTaken: boolean | undefined) => void
@@ -70,6 +72,7 @@ export class Dissemination {
   /** For each batch in flight, the number of local changes before it. In ascending order. */
   readonly #inFlight = new Set<number>()
   #flushedAt = Number.NEGATIVE_INFINITY
+  #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
   #isClosed = false
   /** Local batches stay in flight until they are merged, since somebody waits for that. */
@@ -91,9 +94,7 @@ export class Dissemination {
     if (source === 'repair') {
       // Our peers may have missed it too. Anti-entropy finds out without sending the whole value to each of them.
       scheduleAntiEntropy()
-      // Otherwise a new member would gossip the whole store, which everybody has, for minutes.
-      const isLeftToAntiEntropy = !this.#links.hasGossipOnlyMember && this.#options.isGossipSaturated()
-      if (isOversized || !(isLeftToAntiEntropy || this.#isConnectedToAll)) gossip(change)
+      if (isOversized || !(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
     } else if (isOversized) gossip(change)
     else if (source === 'unrouted') {
       // Nobody is responsible for the other members. Passing it around the circle reaches those that gossip misses.
@@ -185,6 +186,15 @@ export class Dissemination {
   close(): void {
     this.#isClosed = true
     this.#cancelFlush?.()
+  }
+
+  /** Whether a repair is too large for gossip. Otherwise a new member would gossip the whole store, which everybody has, for minutes. */
+  #isLeftToAntiEntropy(): boolean {
+    if (this.#links.hasGossipOnlyMember) return false
+    const now = this.#options.system.now()
+    const isLarge = now < this.#largeRepairEndsAt || this.#options.isGossipSaturated()
+    if (isLarge) this.#largeRepairEndsAt = now + REPAIR_GAP_MS
+    return isLarge
   }
 
   get #isConnectedToAll(): boolean {
