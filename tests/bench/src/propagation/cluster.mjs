@@ -17,10 +17,12 @@ export const systems = {
 export async function runCluster({ measurement, members, system }, workload, profile) {
   const title = `${measurement}, ${system}, ${members} members`
   console.error(`measuring ${title} …`)
+  // At the default rate of 1 kHz, the profilers of 24 processes alone saturate two cores.
+  const sampling = profile === undefined || workload.inOneProcess ? [] : ['--cpu-prof-interval=10000']
   const command =
     system === 'dskit'
       ? buildDskit()
-      : [process.execPath, ...nodeArguments('member', profile, `${measurement}-${system}-${members}`)]
+      : [process.execPath, ...sampling, ...nodeArguments('member', profile, `${measurement}-${system}-${members}`)]
   const coordinator = startInOwnNetwork(process.execPath, [bundlePath('coordinator')])
   try {
     const options = { ...systems[system], readsRing: workload.readsRing }
