@@ -160,7 +160,7 @@ const nightly = [
   },
   {
     name: 'mutants of relaying',
-    run: 'npm run -s simulate -- mutants --of relays --seeds 16',
+    run: 'npm run -s simulate -- mutants --of relays --seeds 20',
     smoke: null,
     shown: 15,
     lane: 'computing',

@@ -112,6 +112,7 @@ export class Connections {
       throw closed()
     }
     this.#open.add(stream)
+    network.links?.established(member)
     const { remote } = stream
     const reader = streamReader(network.settings, 'initiator')
     const seqNo = ++this.#seqNo

@@ -1,4 +1,4 @@
-/** Connects membership with whoever routes around broken links. It only observes probes, and never changes their outcome. */
+/** Connects membership with whoever routes around broken links. It only observes probes and dials, and never changes their outcome. */
 import type { Address } from '@hearsay/transport'
 import { formatAddress, type IndirectPing } from '@hearsay/wire'
 
@@ -6,6 +6,8 @@ import { formatAddress, type IndirectPing } from '@hearsay/wire'
 export interface LinkMonitor {
   /** Called when a member has answered a probe only through another one. */
   answeredIndirectly(member: string): void
+  /** Called when the transport has connected for `connect()`, before the member has answered. */
+  established(member: string): void
   /** The members to which the direct link is known to be broken. Observers such as `hearsay doctor` receive them. */
   brokenLinks(): readonly string[]
 }
@@ -24,6 +26,10 @@ export class LinkHints {
 
   brokenLinks(): readonly string[] {
     return this.#monitor.brokenLinks().slice(0, MAX_REPORTED_LINKS)
+  }
+
+  established(member: string): void {
+    this.#monitor.established(member)
   }
 
   sent({ seqNo, node, target, port }: IndirectPing): void {

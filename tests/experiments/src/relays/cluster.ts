@@ -18,6 +18,8 @@ export interface Member {
   readonly dials: string[]
   /** Addresses to which dials fail at once. */
   readonly refused: Set<string>
+  /** Addresses to which dials connect, but whose streams lose all that is written. */
+  readonly muted: Set<string>
   readonly streams: { readonly to: string; readonly stream: TransportStream }[]
 }
 
@@ -40,16 +42,22 @@ export class Cluster {
   async start(names: string, options: NodeOptions = {}): Promise<Member[]> {
     for (const name of names) {
       const process = new Host(this.world, this.network, Cluster.address(name)).spawn()
-      const member = { process, warnings: [], received: [], dials: [], refused: new Set(), streams: [] } as Omit<
-        Member,
-        'node'
-      >
+      const member = {
+        process,
+        warnings: [],
+        received: [],
+        dials: [],
+        refused: new Set(),
+        muted: new Set(),
+        streams: [],
+      } as Omit<Member, 'node'>
       const { transport } = process.options
       const dial: Transport['dial'] = transport.dial.bind(transport)
       transport.dial = async (to, dialOptions) => {
         member.dials.push(to)
         if (member.refused.has(to)) throw new Error(`${to} refused the connection`)
         const stream = await dial(to, dialOptions)
+        if (member.muted.has(to)) stream.write = () => {}
         member.streams.push({ to, stream })
         return stream
       }

@@ -97,25 +97,54 @@ const losesRelay = (what: string, stop: (relay: Member) => unknown): Scenario =>
   },
 })
 
-const stopsTarget = (what: string, stop: (target: Member) => void): Scenario => ({
+const stopsTarget = (what: string, stop: (target: Member, cluster: Cluster) => void): Scenario => ({
   name: `a ${what} member causes neither a report of a broken link nor a flood of dials`,
   async run(cluster) {
     const [b, ...callers] = (await cluster.start('bacdef')) as Trio
-    stop(b)
     // Connections that are still open would delay the first dial.
     for (const from of callers) cluster.reject(from, b)
     cluster.heal()
+    await cluster.wait(10)
+    stop(b, cluster)
     for (const { dials } of cluster.members) dials.length = 0
     for (const step of upTo(80)) {
       // In its first second, each member dials the target once for itself, and once for all that ask it to relay.
-      if (step === 10 && what === 'paused')
+      if (step === 10 && what !== 'crashed')
         for (const from of callers) assert.ok(dialCount(from, b) <= 3, 'too many dials')
       for (const { node } of callers) node.request('b', 'echo', 1).catch(() => {})
       await cluster.wait(100)
-      assert.deepEqual(problems(cluster), [])
+      for (const { node } of callers) assert.deepEqual(node.problems(), [])
+      assert.ok(!b.warnings.includes('HEARSAY_LINK_BROKEN'))
     }
     // The 80 calls of each member cause a handful of searches. The other dials are probes and push/pulls.
     for (const from of callers) for (const to of callers) assert.ok(dialCount(from, to) < 10, 'too many searches')
+  },
+})
+
+/** Members that begin to call each other while their processes hardly run. */
+const starves = (what: string, isStarved: (index: number) => boolean, pauseMs: number): Scenario => ({
+  name: `overload of ${what} causes neither a search for a relay nor a report of a broken link`,
+  async run(cluster) {
+    const members = await cluster.start('abcd')
+    const pairs = members.flatMap((from) => members.filter((to) => to !== from).map((to) => [from, to] as const))
+    for (const [from, to] of pairs) cluster.reject(from, to)
+    cluster.heal()
+    await cluster.wait(100)
+    for (const { dials } of members) dials.length = 0
+    const calls = Promise.all(pairs.map(([from, to]) => from.node.request(to.node.name, 'echo', 1)))
+    for (const _ of upTo(2)) {
+      for (const [index, { process }] of members.entries()) if (isStarved(index)) process.pause(pauseMs)
+      await cluster.wait(pauseMs + 0.1)
+    }
+    await cluster.finish(calls)
+    await cluster.wait(2000)
+    // Each call dials once. A few more dials are probes, push/pulls and tests of links.
+    const dialTotal = members.flatMap(({ dials }) => dials).length
+    assert.ok(dialTotal <= pairs.length + 8, 'too many dials')
+    for (const member of members) {
+      assert.ok(!member.warnings.includes('HEARSAY_LINK_BROKEN'))
+      assert.equal(metrics(member).bytesRelayed ?? 0, 0)
+    }
   },
 })
 
@@ -168,6 +197,26 @@ export const scenarios: readonly Scenario[] = [
   },
   stopsTarget('crashed', ({ process }) => process.crash()),
   stopsTarget('paused', ({ process }) => process.pause(4000)),
+  stopsTarget('disconnected', (target, cluster) => {
+    for (const other of cluster.members) if (other !== target) cluster.drop(other, target)
+  }),
+  starves('one member', (index) => index === 0, 1200),
+  starves('every member', () => true, 700),
+  {
+    name: 'a link that connects and then carries nothing is relayed, and reported only after 30 s',
+    async run(cluster) {
+      const [a, b] = (await cluster.start('abc')) as Trio
+      cluster.reject(a, b)
+      cluster.heal()
+      a.muted.add(b.node.address)
+      b.muted.add(a.node.address)
+      await cluster.echo(a, b)
+      await cluster.wait(28_000)
+      assert.deepEqual(problems(cluster), [])
+      await cluster.wait(4000)
+      assert.deepEqual([relayOf(a), relayOf(b)], ['c', 'c'])
+    },
+  },
   interruptsTransfer('is reset', reject),
   breaksAndHeals('drops everything', drop),
   breaksAndHeals('drops one direction', (cluster, a, b) => cluster.drop(a, b, 'one')),

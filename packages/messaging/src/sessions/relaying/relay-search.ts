@@ -21,6 +21,8 @@ interface SearchOptions extends RelayContext {
   readonly target: string
   /** Best first, and not empty. The search removes those that it asks. */
   readonly candidates: string[]
+  /** How many of them it may ask. */
+  readonly limit: number
   newHello(): Uint8Array
   /** Called once, later, unless the search is cancelled. */
   done(found: Found | undefined): void
@@ -32,10 +34,11 @@ export class RelaySearch {
   readonly #inFlight = new Map<string, () => void>()
   readonly #disarmTimeout: () => void
   #disarmWiden: (() => void) | undefined
-  #remaining = MAX_RELAY_CANDIDATES
+  #remaining: number
 
   constructor(options: SearchOptions) {
     this.#options = options
+    this.#remaining = options.limit
     this.#disarmTimeout = options.system.arm(SEARCH_MS, () => this.#finish(undefined))
     this.#widen(1)
   }

@@ -3,18 +3,22 @@ import type { BrokenLink } from '../../telemetry/metrics.ts'
 import { hasSessions, isHello, isHopHello, newHopHello } from '../../wire/handshake.ts'
 import { liveMember, type MemberConnection } from '../host.ts'
 import { BrokenLinks } from './broken-links.ts'
+import { DialWatch, JUDGE_DIAL_MS, type Verdict } from './dial-watch.ts'
 import { type Hop, Hops, type RelayContext } from './hops.ts'
 import { Relay } from './relay.ts'
-import { type Found, RelaySearch } from './relay-search.ts'
+import { type Found, MAX_RELAY_CANDIDATES, RelaySearch } from './relay-search.ts'
 import { RelayedStream } from './relayed-stream.ts'
 
 /** Accepted hops whose handshake is not complete. Further ones are closed. */
 export const MAX_OPENING_HOPS = 256
 /** An accepted hop is closed unless its handshake is complete after this time. */
 const HOP_HANDSHAKE_MS = 5000
-/** Relays are tried when a direct dial has not completed after this time. */
-const DIRECT_HEAD_START_MS = 500
-/** A link is tested when a probe was answered only indirectly. It fails the test unless a dial completes within this time. */
+/**
+ * A member that accepts connections and does not answer is probably slow. A relay is tried only when that has lasted this long, which is
+ * still within the 3 s that calls wait for a lost connection.
+ */
+const SLOW_MEMBER_MS = 2500
+/** A link is tested when a probe was answered only indirectly. It fails the test unless the transport connects within this time. */
 const LINK_TEST_MS = 1500
 /** An attempt whose direct dial has failed waits this long for a search, from the start of the search. */
 const SEARCH_WAIT_MS = 1500
@@ -57,6 +61,8 @@ interface Target {
   /** When the current search began, or the earliest time of the next one. */
   searchAtMs: number
   failedSearches: number
+  /** Since when its dials have been slow rather than blocked. */
+  slowSinceMs?: number | undefined
   /** Candidates that the searches have asked. They come last in the next search. */
   askedCount: number
 }
@@ -66,6 +72,7 @@ export class Router {
   readonly #hops: Hops
   readonly #relay: Relay
   readonly #links: BrokenLinks
+  readonly #dials: DialWatch
   /** Has entries only for live members, and for dials in flight. */
   readonly #targets = new Map<string, Target>()
   /** Cancels the timeout of each accepted hop whose handshake is not complete. */
@@ -79,10 +86,16 @@ export class Router {
     this.#options = options
     this.#hops = new Hops(options)
     this.#relay = new Relay(options, this.#hops)
-    const dialDirectly = (member: string): void => void this.#dialDirectly(member, undefined).catch(() => {})
+    this.#dials = new DialWatch(system)
+    const dialDirectly = (member: string, judged: (verdict: Verdict) => void): void =>
+      void this.#dialDirectly(member, undefined, judged).catch(() => {})
     this.#links = new BrokenLinks({ system, dialDirectly, onChange: onLinkChange })
     host.monitorLinks?.({
       answeredIndirectly: (member) => this.#testLink(member),
+      established: (member) => {
+        this.#dials.established(member)
+        this.#tests.get(member)?.()
+      },
       brokenLinks: () => this.#links.reported().map(({ member }) => member),
     })
     host.acceptConnections({
@@ -111,8 +124,14 @@ export class Router {
       this.#targets.set(member, target)
       this.#release(target)
       target.attempt = attempt
-      this.#advanceAfter(member, target, this.#links.lastRelay(member) === undefined ? DIRECT_HEAD_START_MS : 0)
-      this.#dialDirectly(member, id).then(resolve, (error: unknown) => {
+      if (this.#links.lastRelay(member) !== undefined) this.#advanceAfter(member, target, 0)
+      const judged = (verdict: Verdict): void => {
+        if (target.attempt !== attempt) return
+        if (verdict === 'blocked') target.slowSinceMs = undefined
+        else target.slowSinceMs ??= this.#options.system.now() - JUDGE_DIAL_MS
+        this.#advanceAfter(member, target, 0)
+      }
+      this.#dialDirectly(member, id, judged).then(resolve, (error: unknown) => {
         attempt.fail = () => reject(error)
         if (target.attempt === attempt) this.#advance(member, target)
         else attempt.fail()
@@ -135,6 +154,7 @@ export class Router {
     for (const member of this.#targets.keys()) this.#forget(member)
     for (const disarm of this.#opening.values()) disarm()
     for (const stop of this.#tests.values()) stop()
+    this.#dials.close()
     this.#links.close()
     this.#relay.close()
     this.#hops.close()
@@ -142,9 +162,13 @@ export class Router {
 
   // Direct connections
 
-  async #dialDirectly(member: string, attempt: number | undefined): Promise<boolean> {
+  async #dialDirectly(
+    member: string,
+    attempt: number | undefined,
+    judged: (verdict: Verdict) => void,
+  ): Promise<boolean> {
     const { host, newHello } = this.#options
-    const connection = await host.connect(member, newHello())
+    const connection = await this.#dials.watch(member, () => host.connect(member, newHello()), judged)
     if (connection && isHello(connection.hello)) {
       this.#openedDirectly(connection, true, attempt)
       return true
@@ -200,9 +224,10 @@ export class Router {
     const now = system.now()
     const hasFailed = target.attempt?.fail !== undefined
     if (!liveMember(host, member)) return this.#forget(member)
-    const isDue = target.searchAtMs <= now // mutant: search-backoff
+    const dueAtMs = Math.max(target.searchAtMs, (target.slowSinceMs ?? -Infinity) + SLOW_MEMBER_MS)
+    const isDue = dueAtMs <= now // mutant: search-backoff
     if (isDue && !target.search) this.#search(member, target)
-    const waitMs = target.searchAtMs + (target.search ? SEARCH_WAIT_MS : 0) - now
+    const waitMs = (target.search ? target.searchAtMs + SEARCH_WAIT_MS : Math.max(dueAtMs, target.searchAtMs)) - now
     if (hasFailed && (!target.search || waitMs <= 0)) this.#release(target)
     else if (hasFailed || !target.search) this.#advanceAfter(member, target, waitMs)
   }
@@ -229,7 +254,9 @@ export class Router {
       if (target.attempt) this.#advance(member, target)
     }
     target.searchAtMs = system.now()
-    target.search = new RelaySearch({ ...this.#options, hops: this.#hops, target: member, candidates, done })
+    // A slow member is slow for every relay, and each one that is asked adds to its load.
+    const limit = target.slowSinceMs === undefined ? MAX_RELAY_CANDIDATES : 1
+    target.search = new RelaySearch({ ...this.#options, hops: this.#hops, target: member, candidates, limit, done })
   }
 
   /** The members that may relay to `target`, the most promising first. `skipCount` of them move to the end. */
