@@ -63,6 +63,9 @@ const LARGE_LOG_BYTES = 512 * 1024
 /** A key as it is in memory, also one that has expired and that `entry` hides. For checkers of invariants. */
 export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
 
+/** See `DirectReplicator.hasUnspreadRepair`. */
+export let hasUnspreadRepair: (store: KvStore, signal: AbortSignal) => Promise<boolean> | undefined
+
 const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
   entry && {
     key: entry.key,
@@ -86,6 +89,7 @@ const describeEntry = (entry: Entry | undefined): KvEntry | undefined =>
 export class KvStore {
   static {
     storedEntry = (store, key) => describeEntry(store.#machine.entry(key))
+    hasUnspreadRepair = (store, signal) => store.#peers?.hasUnspreadRepair(signal)
   }
 
   readonly #options: KvStoreOptions
@@ -391,6 +395,7 @@ export class KvStore {
       mergeRemoteState: (state, _join, { member }) => {
         if (this.closing.aborted) return
         if (member) this.#sent.answered(member)
+        this.#peers?.stateArrived(member)
         const process = member && propagations.processOf(member)
         this.#receiver.fullState(state, process, process ? propagations.answered(process) : undefined)
       },

@@ -1,5 +1,6 @@
-// Goal: a join costs the cluster one state transfer. Method: whole nodes on virtual time.
-import { register } from '@hearsay/node'
+// Goal: a join costs the cluster one state transfer, and loses nothing. Method: whole nodes on virtual time.
+import { createNode, register } from '@hearsay/node'
+import { Host, World } from '@hearsay/simulator'
 import { expect, it } from 'vitest'
 import { Cluster, upTo } from './topic-cluster.ts'
 
@@ -15,4 +16,25 @@ it('a new member does not queue the whole store for gossip', async () => {
   await cluster.finish(kv.idle())
   expect(kv.keys().length).toBeGreaterThanOrEqual(KEYS)
   expect(kv.metrics().messagesInBroadcastQueue.gossip).toBeLessThan(KEYS / 3)
+})
+
+it('the keys that a joiner brings survive when it leaves at once, together with its seed', async () => {
+  const world = new World({ seed: 1 })
+  const network = world.network({ delayMs: 20 })
+  const start = (name: string, index: number, join: string[] = []) => {
+    const { options } = new Host(world, network, `127.0.0.${index}:41000`).spawn()
+    return world.finish(createNode({ ...options, name, join, logger: false }))
+  }
+  const seed = await start('a', 1)
+  const survivor = await start('b', 2, [seed.address])
+  const joiner = await start('c', 3)
+  await world.advance(5000)
+  for (const at of upTo(500))
+    await world.finish(joiner.kv.update(`k${at}`, register, (state) => state.set('x'.repeat(60))))
+  await world.advance(10_000)
+  await world.finish(joiner.join([seed.address]))
+  await world.advance(0)
+  await world.finish(Promise.all([joiner.leave(), seed.leave()]))
+  await world.advance(1000)
+  expect(survivor.kv.keys()).toHaveLength(500)
 })

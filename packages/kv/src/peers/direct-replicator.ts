@@ -2,12 +2,18 @@
  * Replication over connections that stay open. It wires together the links, dissemination and anti-entropy of one store, and dispatches the
  * messages of other stores. Members without such connections are reached by gossip and push/pull, as those of memberlist.
  */
-import { Driver, whenAborted } from '@hearsay/runtime'
+import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
 import type { Disarm, KvSystem } from '../system.ts'
-import { AntiEntropy, type ComparedStore, type ComparisonEffect, type ComparisonInput } from './anti-entropy.ts'
+import {
+  AntiEntropy,
+  COMPARE_INTERVAL_MS,
+  type ComparedStore,
+  type ComparisonEffect,
+  type ComparisonInput,
+} from './anti-entropy.ts'
 import { Dissemination, type OnSettled } from './dissemination.ts'
 import { answerLogBuckets, answerLogTotal, LOG_CODEC } from './log-sync.ts'
 import {
@@ -23,6 +29,9 @@ import { PeerLinks } from './peer-links.ts'
 
 /** Interval at which a postponed comparison checks whether the state of a join has arrived. */
 const STATE_POLL_MS = 250
+
+/** Number of keys from which a repair needs more than gossip and the moment that a leaving member stays. */
+const LARGE_REPAIR_KEYS = 32
 
 /** An encoded pair that members may have. */
 export interface AskedPair {
@@ -60,6 +69,10 @@ export class DirectReplicator {
   /** Members for which changes were dropped, until a comparison finds no difference. */
   readonly #behind = new Set<string>()
   readonly #whenSent = new Set<() => void>()
+  /** Whether a state has arrived while other members were connected. Unlike the state that a new member fetches, they may lack it. */
+  #isEstablished = false
+  /** The keys that repairs have changed since then, without a pause of a whole anti-entropy interval. */
+  readonly #repair = { keyCount: 0, endsAt: 0 }
   #isWorking = false
   #cancelPoll: Disarm | undefined
   #isClosed = false
@@ -89,7 +102,7 @@ export class DirectReplicator {
     this.dissemination = new Dissemination({
       ...options,
       links: this.#links,
-      scheduleAntiEntropy: () => this.#comparisonDriver.input({ kind: 'learned' }),
+      scheduleAntiEntropy: () => this.#keyRepaired(),
       onProgress: () => this.#checkSent(),
     })
   }
@@ -97,6 +110,18 @@ export class DirectReplicator {
   /** The names that `KvPeers` has have changed. */
   membersChanged(): void {
     this.#links.membersChanged()
+  }
+
+  /** Must be called when a member's state, or a part of it, arrives. */
+  stateArrived(member: string | undefined): void {
+    this.#isEstablished ||= this.#links.connected().some((other) => other !== member)
+  }
+
+  /** Resolves to whether a large repair has arrived that anti-entropy may not have passed on yet. Waits for its merge until `signal` aborts. */
+  async hasUnspreadRepair(signal: AbortSignal): Promise<boolean> {
+    if (!this.#isEstablished || this.#links.hasGossipOnlyMember) return false
+    await unlessAborted(this.#options.idle(), signal).catch(() => {})
+    return this.#repair.keyCount >= LARGE_REPAIR_KEYS && this.#options.system.now() < this.#repair.endsAt
   }
 
   /** Fetches the values that this store has rejected, or has expired too early, because of its clock. */
@@ -188,6 +213,14 @@ export class DirectReplicator {
     this.#checkSent()
   }
 
+  #keyRepaired(): void {
+    this.#comparisonDriver.input({ kind: 'learned' })
+    if (!this.#isEstablished) return
+    const now = this.#options.system.now()
+    this.#repair.keyCount = now < this.#repair.endsAt ? this.#repair.keyCount + 1 : 1
+    this.#repair.endsAt = now + COMPARE_INTERVAL_MS
+  }
+
   #compareLogs(member: string, { totals }: TotalsMessage): void {
     const { store, mergeLog, idle } = this.#options
     const total = totals.get(LOG_CODEC)
@@ -227,6 +260,7 @@ export class DirectReplicator {
   #takePairs(message: PairsMessage, member: string): void {
     const { pairs, range, receipt } = message
     if (pairs.length === 0 && range !== undefined) this.#links.greetedBy(member, true)
+    if (message.isWhole) this.stateArrived(member)
     const afterMerge: (() => void)[] = []
     let refused: readonly number[] | undefined
     const whenMerged = (run: () => void): void => void (refused ? run() : afterMerge.push(run))
