@@ -10,10 +10,10 @@ export interface NameLookupMetrics {
   readonly results: ReadonlyMap<string, number>
 }
 
-/** Answers of name servers that know nothing of a name. For dskit that is an answer without addresses. */
+/** DNS error codes for a name without records. dskit counts these as empty responses, not as failures. */
 const notFound: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA'])
 
-/** A resolver that counts the lookups of another one, as dskit does: those of seeds that begin with a kind of record, such as `dns+`. */
+/** Wraps a resolver and counts its lookups. As in dskit, only seeds with a lookup prefix such as `dns+` are counted. */
 export class CountingResolver implements Resolver {
   readonly #resolver: Resolver
   readonly #seedOf: (name: string) => string | undefined
@@ -21,7 +21,7 @@ export class CountingResolver implements Resolver {
   #lookups = 0
   #failures = 0
 
-  /** `seedOf` returns the seed that contains a name. There is none for the targets of a service. */
+  /** `seedOf` returns the seed that contains a name, or `undefined` for the target of an SRV record. */
   constructor(resolver: Resolver, seedOf: (name: string) => string | undefined) {
     this.#resolver = resolver
     this.#seedOf = seedOf

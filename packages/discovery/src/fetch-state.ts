@@ -1,4 +1,4 @@
-/** Asks a seed for the state of its cluster, without joining it. */
+/** Fetches the cluster state from a seed without joining the cluster. */
 import { nodeSystem, resolveSeed } from '@hearsay/membership'
 import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { withTimeout } from '@hearsay/runtime/internal'
@@ -31,16 +31,16 @@ interface TransportSource {
   transport(): Transport
 }
 
-/** What the members have to agree on with us, so that they answer. */
+/** Options of a state fetch. The label, encryption and transport must match those of the cluster. */
 export interface FetchOptions {
   readonly label?: string | undefined
   readonly encryption: Encryption
-  /** Default: detected by a ping. */
+  /** The transport that the member uses. Default: detected by a ping. */
   readonly transport?: Framing | TransportSource | undefined
   readonly tls?: TlsOptions | undefined
-  /** For each address of the seed. Default 5000. */
+  /** Timeout for each address of the seed. Default 5000. */
   readonly timeoutMs?: number | undefined
-  /** Pairs of the store for the member to merge. Default: none, so that nothing changes. */
+  /** Encoded KV pairs for the member to merge. Default: none, which makes the fetch read-only. */
   readonly userState?: Uint8Array | undefined
 }
 
@@ -51,7 +51,7 @@ export interface FetchedState {
   readonly state: PushPull
 }
 
-/** Tries each address of a seed. Returns the reason of the last failure when none answers. */
+/** Tries each address of a seed in turn. Returns the reason for the last failure if none responds. */
 export async function fetchState(
   seed: string,
   options: FetchOptions,
@@ -68,52 +68,55 @@ export async function fetchState(
   return failure
 }
 
-/** All addresses of a seed, or the reason why it has none. */
+/** Resolves a seed to its addresses, or to the reason why it has none. */
 export function seedAddresses(seed: string, signal: AbortSignal): ReturnType<typeof resolveSeed> {
   const { resolver } = nodeSystem()
   const forget = whenAborted(signal, () => resolver.cancel?.())
   return resolveSeed(seed, defaultPort, resolver).finally(forget)
 }
 
-/** Asks the member at one `ip:port`. */
+/** Fetches the state of the member at one `ip:port`. */
 export const fetchStateAt = (address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> =>
   withTimeout(nodeClock, options.timeoutMs ?? 5000, signal, (timeout) => askAddress(address, options, timeout))
 
-/** What a member answers. */
+/** The result of a state request to one address. */
 type Answer =
   | { readonly ok: true; readonly transport: FetchedState['transport']; readonly state: PushPull }
-  /** The reason is a sentence without its subject. `isSilent`: the member hung up, as those do that cannot read our question. */
+  /**
+   * `reason` is a sentence without its subject. `isSilent` means that the member closed the connection without replying, as members do
+   * when they cannot decode a request.
+   */
   | {
       readonly ok: false
       readonly reason: string
       readonly isSilent: boolean
-      /** Something accepted the connection, and gave no state. */
+      /** Whether the peer accepted the connection but returned no state. */
       readonly isRefusal?: boolean
     }
 
 const failed = (reason: string, isSilent = false): Answer => ({ ok: false, reason, isSilent })
 
-/** What is sent to an address, and how. */
+/** The parameters of a state request to one address. */
 interface Question {
   readonly address: string
   readonly label: string
   readonly encryption: Encryption
   readonly userState: Uint8Array
-  /** Aborts when the time is over. */
+  /** Aborts when the request times out. */
   readonly signal: AbortSignal
 }
 
-/** Tries each transport that the member may have. */
+/** Requests the state over each transport that the member may be using. */
 async function askAddress(address: string, options: FetchOptions, signal: AbortSignal): Promise<Answer> {
   const { label = '', transport, tls, userState = new Uint8Array(0) } = options
-  // Answers that are not encrypted are read as well: a cluster may be on its way to encryption.
+  // Unencrypted responses are accepted too, because the cluster may be migrating to encryption.
   const question = { address, label, encryption: { ...options.encryption, verifyIncoming: false }, userState, signal }
   const transports = transport ? [transport] : tls ? ['tcp' as const] : await detectFramings(question)
   let result = failed('')
   for (const each of transports) {
     const answer = await askOver(each, tls, question)
     if (answer.ok) return answer
-    // A reason from the member itself is better than that it hung up.
+    // Prefer a specific failure reason to a connection that was closed without a reply.
     if (result.ok || result.reason === '' || !answer.isSilent) result = answer
   }
   return result
@@ -124,7 +127,7 @@ async function askOver(
   tls: TlsOptions | undefined,
   question: Question,
 ): Promise<Answer> {
-  // A transport has to listen before it dials. On loopback no other host can reach it.
+  // A transport must listen before it can dial. Binding to loopback keeps other hosts from reaching it.
   const hidden = { bindAddress: '127.0.0.1', bindPort: 0 }
   const onSockets = () =>
     source === 'udp' ? udpTcpTransport(hidden) : tcpTransport({ ...hidden, ...(tls && { tls }) })
@@ -143,10 +146,10 @@ async function askOver(
   }
 }
 
-/** A day. The signal ends the dial before that. */
+/** Dial timeout of one day, which disables it in effect: the abort signal ends the dial first. */
 const DIAL_TIMEOUT_MS = 86_400_000
 
-/** A push/pull in which we name no member: the other side answers with its state, and has nothing to remember of us. */
+/** Sends a push/pull with an empty member list, so that the peer replies with its state without recording a new member. */
 async function requestState(transport: Transport, question: Question): Promise<StreamResult> {
   const { address, label, encryption, userState, signal } = question
   const stream = await transport.dial(address, { timeoutMs: DIAL_TIMEOUT_MS, signal })
@@ -186,7 +189,7 @@ function answerOf(result: StreamResult, { encryption }: Question, transport: Fet
 
 const unknownAnswer = 'did not reply with the memberlist protocol: is another program listening there?'
 
-/** What an unreadable answer means. */
+/** Failure reasons for responses that cannot be decoded, by drop reason. */
 const refusals: Partial<Readonly<Record<Drop['reason'], string>>> = {
   empty: 'closed the connection without replying; it may use a different cluster label',
   encrypted: 'encrypts, but no key was given',
@@ -195,15 +198,15 @@ const refusals: Partial<Readonly<Record<Drop['reason'], string>>> = {
   'too-large': 'sent a state that exceeds the size limit',
 }
 
-/** Long enough for the other side of the world. */
+/** Timeout of the transport detection ping, long enough for an intercontinental round trip. */
 const PING_TIMEOUT_MS = 1000
 
 /**
- * Pings by UDP. A member that answers speaks UDP; where the system says that the port is closed, it speaks TCP. When neither happens, the more
- * likely one comes first: a firewall may drop UDP, or the member ignores our label.
+ * Detects the transport with a UDP ping: a reply means UDP, and a closed port means TCP. On a timeout (a firewall may drop UDP, or the
+ * label may differ), returns both, the more likely one first.
  */
 async function detectFramings({ address, label, encryption, signal }: Question): Promise<Framing[]> {
-  // Without a name and an address, any member answers, and to where the ping came from.
+  // Any member acknowledges a ping without a target name, and replies to the sender if the ping has no source address.
   const ping = new Part({ type: 'ping', seqNo: 1, node: '', sourceAddress: null, sourcePort: 0, sourceNode: '' })
   const packet = sealPacket(encodePacket([ping], { compression: 'none', checksum: false }), { label, encryption })
   return withTimeout(nodeClock, PING_TIMEOUT_MS, signal, (timeout) => answersUdp(address, packet, timeout)).then(

@@ -1,10 +1,10 @@
-/** Seeds from a file. */
+/** A seed provider that reads a file. */
 import { resolve } from 'node:path'
 import { decodeTextFile } from '@hearsay/runtime/internal'
 import type { SeedProvider } from './seed-list.ts'
 import { pollFile, readStart } from './system.ts'
 
-/** Size of a seed file. A larger file is most likely the wrong one. */
+/** Maximum size of a seed file. A larger file is most likely the wrong one. */
 export const MAX_SEED_FILE_BYTES = 4 * 1024 * 1024
 
 /**
@@ -20,10 +20,10 @@ export function fileProvider(path: string, pollMs = 2000): SeedProvider {
   }
 }
 
-/** From `#` or `//` to the end of the line, and the fence of a code block that was pasted with the list. */
+/** Matches comments (from `#` or `//` to the end of the line) and Markdown code fences pasted with the list. */
 const COMMENTS = /(?:#|(?<!\S)\/\/|```)[^\r\n\u0085\u2028\u2029]*/g
 
-/** Throws when the file is no list of seeds, so that the last good list stays in use. */
+/** Parses a seed file. Throws if the content is not a seed list, so that the last valid list stays in use. */
 function seedsIn(bytes: Uint8Array): string[] {
   if (bytes.length > MAX_SEED_FILE_BYTES)
     throw new RangeError(`the file is larger than ${MAX_SEED_FILE_BYTES} bytes; check its path`)
@@ -40,6 +40,6 @@ function seedsIn(bytes: Uint8Array): string[] {
     .filter((word) => /[\p{L}\p{N}]/u.test(word))
 }
 
-/** An IPv6 address keeps its own brackets, which have at least two colons between them. */
+/** Strips list brackets, but keeps those of an IPv6 address, which enclose at least two colons. */
 const withoutListBrackets = (word: string): string =>
   word.replace(/(\[[^[\]:]*:[^[\]:]*:[^[\]]*\])|[[\]]/g, (_, ipv6: string | undefined) => ipv6 ?? '')

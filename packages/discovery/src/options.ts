@@ -1,4 +1,4 @@
-/** The options of joining, their defaults and their checks. */
+/** Join options, with their defaults and validation. */
 import { shown } from '@hearsay/runtime'
 import { type Check, type Checks, count, flag, group, must, number } from '@hearsay/runtime/internal'
 import { isSeedSource, type SeedSource } from './seed-list.ts'

@@ -56,12 +56,12 @@ type Settings = Omit<SeedJoinerOptions, 'logger' | keyof typeof seedDefaults> & 
   readonly [Name in keyof typeof seedDefaults]: NonNullable<SeedOptions[Name]>
 } & { readonly logger: ProblemLogger }
 
-/** How long a start waits for the addresses of the seeds before it chooses its own address. */
+/** How long startup waits for seed addresses to resolve before it chooses the advertised address. */
 const SEED_IPS_TIMEOUT_MS = 2000
-/** Seeds that are resolved to choose the advertised address. */
+/** Maximum number of seeds resolved to choose the advertised address. */
 const MAX_SEEDS_FOR_IPS = 16
 
-/** Within this time after a join, gossip usually tells two members that started together that they have one name. */
+/** Time after a join within which gossip usually reveals a name conflict between two members that started together. */
 const NAMESAKE_MS = 250
 
 /** Joins the configured seeds, retries as needed, and tracks the status of each. */
@@ -70,11 +70,11 @@ export class SeedJoiner {
   readonly #memberlist: Memberlist
   readonly #system: NodeSystem
   readonly #seeds: SeedList
-  /** For `rejoinEveryMs`. */
+  /** The seeds used by `rejoinEveryMs`. */
   readonly #rejoinSeeds: SeedList
   readonly #stopped = new AbortController()
   #joined: boolean
-  /** The node itself is one of the seeds, or an address of one. */
+  /** Whether one of the seeds resolves to this node. */
   #isSeed = false
 
   /** Throws a `TypeError` with the code `CONFIG_INVALID` that lists every invalid option. */
@@ -147,7 +147,7 @@ export class SeedJoiner {
     const reachedCount = await this.#round()
     const isInUse = this.status().some(({ code }) => code === 'NAME_IN_USE')
     if (!this.#settings.requireJoin) return
-    // Without seeds, one member of a port range has to be the first.
+    // `joinMinNodes` does not apply without seeds, because the first member of a port range has no peer to join.
     if (isInUse || (!this.#seeds.isEmpty && reachedCount < this.#settings.joinMinNodes)) return this.#failure()
     if (!isAlone(this.#memberlist)) await pause(this.#system, NAMESAKE_MS, this.#stopped.signal)
     const problem = this.#memberlist.problems().find(({ code }) => code === nameInUse.code)
@@ -168,7 +168,7 @@ export class SeedJoiner {
     detached(() => this.#stopped.abort())
   }
 
-  /** Whether there is anything to join: seeds, or a port range on the own host. */
+  /** Whether there is anything to join: seeds, or a port range on the local host. */
   get #hasTargets(): boolean {
     return !this.#seeds.isEmpty || this.#memberlist.portRange !== undefined
   }
@@ -190,7 +190,7 @@ export class SeedJoiner {
     const nextPause = backoff(joinRetry.minBackoffMs ?? Math.min(1000, maxBackoffMs), maxBackoffMs, this.#system.random)
     for (let retry = 0; !this.joined; retry++) {
       if (maxRetries > 0 && retry === maxRetries) {
-        // The others may start later, and join this node.
+        // A node that is itself a seed reports no failure: the other members may start later and join it.
         if (this.#isSeed) return
         const error = this.#failure()
         logger?.error('joining has failed; the node runs alone and keeps retrying', {
@@ -211,7 +211,7 @@ export class SeedJoiner {
       if (isAlone(this.#memberlist) || !this.joined || (await this.#hasNewSeeds())) await this.#round()
   }
 
-  /** Whether a provider names seeds that were never tried. The membership itself looks after all others. */
+  /** Returns whether a provider lists seeds that have never been tried. Membership itself retries all other seeds. */
   async #hasNewSeeds(): Promise<boolean> {
     await withTimeout(this.#system, this.#settings.joinTimeoutMs, this.#stopped.signal, (signal) =>
       this.#seeds.ask(signal),
@@ -230,7 +230,7 @@ export class SeedJoiner {
     return this.#stopped.signal.aborted
   }
 
-  /** Returns how many addresses were reached. */
+  /** Runs one join round and returns the number of addresses reached. */
   async #round(list = this.#seeds): Promise<number> {
     const { logger, joinTimeoutMs } = this.#settings
     let seeds: readonly string[] = []
@@ -238,7 +238,7 @@ export class SeedJoiner {
       seeds = await list.ask(signal)
       return seeds.length > 0 || this.#memberlist.portRange ? await this.#memberlist.join(seeds, { signal }) : undefined
     }).catch((error: unknown) => {
-      // When the time is over, each seed has a reason of its own.
+      // A timeout is not logged here, because each seed gets its own failure reason.
       if (!this.#stopped.signal.aborted && textProperty(error, 'code') !== 'ABORTED')
         logger?.warn('joining failed', { error: messageOf(error), code: 'HEARSAY_JOIN_ROUND_FAILED' })
       return undefined
@@ -262,7 +262,7 @@ export class SeedJoiner {
           }
     const before = list.status().find((each) => each.seed === seed)
     if (outcome?.ok) this.#joined = true
-    // The log has each reason once, however often the seed is tried.
+    // Log a failure only when its reason changes, not on every retry.
     else if (!isSelf && !this.#stopped.signal.aborted && status.reason !== before?.reason)
       this.#settings.logger?.warn('a seed could not be joined', {
         seed,
@@ -293,8 +293,8 @@ export class SeedJoiner {
 }
 
 /**
- * A seed without a port, which stands for that of the member. Members on one machine have different ones, or different addresses from
- * 127.0.0.2 on.
+ * Matches a loopback seed without a port. Such a seed defaults to the local member's port, so it cannot reach another member on this
+ * machine, which has a different port or a different loopback address (127.0.0.2 and up).
  */
 const thisMachine = /^(localhost|127\.0\.0\.1|\[?::1\]?)$/i
 

@@ -1,4 +1,4 @@
-/** The members to join, and where their addresses come from: a string, a function, a file, or a provider of the application. */
+/** The list of seeds to join, collected from strings, functions, files and custom providers. */
 import { type ProblemLogger, unlessAborted } from '@hearsay/runtime'
 import { detached, guarded, messageOf } from '@hearsay/runtime/internal'
 
@@ -39,25 +39,25 @@ export interface SeedProvider {
  */
 export type SeedSource = string | SeedProvider | SeedProvider['seeds']
 
-/** Whether something can be an entry of `join`. */
+/** Returns whether a value is a valid entry of `join`. */
 export const isSeedSource = (source: unknown): source is SeedSource => {
   if (typeof source === 'string') return source !== ''
   const { name, seeds } = Object(source) as Partial<SeedProvider>
   return typeof source === 'function' || (typeof name === 'string' && typeof seeds === 'function')
 }
 
-/** Seeds used from one provider. Further ones are ignored. */
+/** Maximum number of seeds used from one provider. Further ones are ignored. */
 export const MAX_PROVIDED_SEEDS = 10_000
 
-/** A provider and its last answer. */
+/** A provider and the seeds that it last returned. */
 interface Source {
   readonly provider: SeedProvider
   seeds: readonly string[]
-  /** Why it names no seed. */
+  /** Why the provider's latest query failed or returned no seeds. */
   problem: string | undefined
 }
 
-/** Asks every provider, and remembers the outcome of each seed. */
+/** Queries the seed providers and records the join outcome of each seed. */
 export class SeedList {
   readonly #sources: readonly Source[]
   readonly #logger: ProblemLogger | undefined
@@ -77,13 +77,16 @@ export class SeedList {
     return this.#sources.length === 0
   }
 
-  /** The current seeds, each once. Never rejects: a provider that fails, or is not done when `signal` aborts, keeps its last answer. */
+  /**
+   * Returns the current seeds without duplicates. Never rejects: if a provider fails or is still pending when `signal` aborts, its
+   * previous seeds are used.
+   */
   async ask(signal: AbortSignal): Promise<readonly string[]> {
     await Promise.all(this.#sources.map((source) => this.#askOne(source, signal)))
     return this.#seeds()
   }
 
-  /** Calls back when a provider has other seeds. */
+  /** Calls `changed` when the seeds of a provider may have changed. */
   watch(changed: () => void, signal: AbortSignal): void {
     for (const { provider } of this.#sources)
       guarded(
@@ -97,12 +100,12 @@ export class SeedList {
       )
   }
 
-  /** Keeps the outcome of a seed. */
+  /** Records the join outcome of a seed. */
   note(status: SeedStatus): void {
     this.#outcomes.set(status.seed, status)
   }
 
-  /** The last outcome of each seed, and the problems of providers that name none. */
+  /** Returns the latest outcome of each seed, plus one entry for each provider that has no seeds. */
   status(): readonly SeedStatus[] {
     const seeds = this.#seeds().map((seed): SeedStatus => this.#outcomes.get(seed) ?? { seed, outcome: 'pending' })
     const withoutSeeds = this.#sources

@@ -1,4 +1,4 @@
-/** The files and sockets of this package. */
+/** File and socket I/O for this package. */
 import { createSocket } from 'node:dgram'
 import { createReadStream, unwatchFile, watchFile } from 'node:fs'
 import { isIPv6 } from 'node:net'
@@ -28,7 +28,7 @@ export function pollFile(file: string, intervalMs: number, changed: () => void, 
   whenAborted(signal, () => unwatchFile(file, listener))
 }
 
-/** Sends a UDP packet. Resolves with true on any answer, and with false if the port is closed. Rejects when `signal` aborts. */
+/** Sends a UDP packet. Resolves with true on any reply, and with false if the port is closed. Rejects when `signal` aborts. */
 export function answersUdp(address: string, packet: Uint8Array, signal: AbortSignal): Promise<boolean> {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '')
@@ -36,7 +36,7 @@ export function answersUdp(address: string, packet: Uint8Array, signal: AbortSig
   const answer = new Promise<boolean>((resolve) => {
     socket.once('message', () => resolve(true))
     socket.on('error', () => resolve(false))
-    // Only a connected socket learns that a port is closed.
+    // Only a connected UDP socket reports a closed port.
     if (!signal.aborted) socket.connect(Number(address.slice(colon + 1)), host, () => socket.send(packet))
   })
   return unlessAborted(answer, signal).finally(() => socket.close())

@@ -1,9 +1,9 @@
-/** Bounds a step of leaving that only makes sense while there are other members. */
+/** Limits a shutdown step that is useful only while the cluster has other members. */
 import type { Memberlist } from '@hearsay/membership'
 import { TimeLimit } from '@hearsay/runtime/internal'
 import { isAlone } from './seed-joiner.ts'
 
-/** Waits until the work is done, no other member is left, the memberlist closes, or the time is over. */
+/** Waits until `work` completes, no other member remains, the memberlist closes, or the timeout expires. */
 export async function whileOthersListen(
   memberlist: Memberlist,
   limit: TimeLimit,
@@ -12,7 +12,7 @@ export async function whileOthersListen(
 ): Promise<void> {
   const stop = new AbortController()
   const stopped = new Promise((resolve) => stop.signal.addEventListener('abort', resolve))
-  // Without other members nothing leaves the queue, and the last one may leave while we wait.
+  // The gossip queue never drains without other members, and the last one may leave during the wait.
   const checkMembers = (): void => {
     if (isAlone(memberlist)) stop.abort()
   }

@@ -1,6 +1,7 @@
 /**
- * Forwards the gossip of Alertmanagers. Each sends an update to only a few members and relies on them to pass it on, so a member that does
- * not makes others miss silences and send notifications twice. Their merges are idempotent, so nothing has to be decoded.
+ * Forwards Alertmanager gossip. An Alertmanager sends each update to only a few members and relies on them to forward it, so a member
+ * that does not forward causes missed silences and duplicate notifications. Alertmanager's merges are idempotent, so payloads need not be
+ * decoded.
  */
 import { createHash } from 'node:crypto'
 import type { Delegate, DelegateHost } from './delegates.ts'
@@ -14,7 +15,7 @@ export const MAX_FORWARDED_HASHES = 16_384
 const FIRST_BYTE = 0x0a
 
 export function alertmanagerRelay(): Delegate {
-  /** Oldest first. */
+  /** Hashes of the forwarded messages, oldest first. */
   const seen = new Set<string>()
   let host: DelegateHost | undefined
   return {

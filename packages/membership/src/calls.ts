@@ -1,4 +1,4 @@
-/** Calls of the application that the machine answers. Each becomes one request, and its outcome a result or an error. */
+/** Turns application calls into state machine requests, and their outcomes into results or errors. */
 import { isUint8Array } from 'node:util/types'
 import { shown, whenAborted } from '@hearsay/runtime'
 import { isInstance, stringOf } from '@hearsay/runtime/internal'
@@ -15,7 +15,7 @@ import type { Input, Outcome, RequestId } from './protocol/inputs-effects.ts'
  */
 export type SpreadResult = 'transmitted' | 'superseded' | 'no-peers' | 'timeout'
 
-/** What the machine answers to a command of this kind. */
+/** The outcome type for a command of the given kind. */
 type OutcomeOf<Kind> = Extract<Outcome, { readonly type: Kind }>
 
 interface Waiting {
@@ -23,7 +23,7 @@ interface Waiting {
   readonly reject: (error: Error) => void
 }
 
-/** Calls that wait for an answer. Each is settled exactly once. */
+/** Tracks pending calls. Each is settled exactly once. */
 export class Calls {
   readonly #waiting = new Map<RequestId, Waiting>()
   readonly #input: (input: Input) => void
@@ -33,7 +33,7 @@ export class Calls {
     this.#input = input
   }
 
-  /** Hands a command to the machine, and waits for the outcome or for `signal`. */
+  /** Submits a command to the state machine and waits for its outcome, or until `signal` aborts. */
   async ask<Kind extends Outcome['type'] & Input['kind']>(
     command: Omit<Extract<Input, { readonly kind: Kind }>, 'request'> & { readonly kind: Kind },
     signal: AbortSignal | undefined,
@@ -54,7 +54,7 @@ export class Calls {
     return outcome as OutcomeOf<Kind>
   }
 
-  /** Waits for work outside the machine, which may never finish, until `end`. */
+  /** Waits for work outside the state machine. The work may never finish, so `end` rejects the returned promise too. */
   during<T>(work: Promise<T>): Promise<T> {
     const request = this.#nextId++
     return new Promise<T>((resolve, reject) => {
@@ -63,18 +63,18 @@ export class Calls {
     })
   }
 
-  /** The machine answered. */
+  /** Resolves a pending call with the state machine's outcome. */
   settle(request: RequestId, outcome: Outcome): void {
     this.#take(request)?.resolve(outcome)
   }
 
-  /** Rejects the call that an input came from, if there is one. */
+  /** Rejects the call that submitted `input`, if any. */
   fail(input: Input, error: unknown): void {
     if ('request' in input)
       this.#take(input.request)?.reject(isInstance(error, Error) ? error : new Error(stringOf(error)))
   }
 
-  /** Rejects all calls: the machine has stopped. */
+  /** Rejects all pending calls. Called when the state machine has stopped. */
   end(error: Error): void {
     for (const request of [...this.#waiting.keys()]) this.#take(request)?.reject(error)
   }
@@ -86,23 +86,23 @@ export class Calls {
   }
 }
 
-/* Checks of arguments, for callers without types. Each throws `INVALID_ARGUMENT`. */
+/* Runtime argument validation for JavaScript callers. Each check throws `INVALID_ARGUMENT`. */
 
 const invalid = (wanted: string, value: unknown): MemberlistError =>
   new MemberlistError('INVALID_ARGUMENT', `${wanted}, not ${shown(value)}`)
 
-/** Milliseconds, 0 or more; `Infinity` waits for ever. */
+/** Throws unless `value` is a non-negative number of milliseconds. `Infinity` is allowed. */
 function demandDuration(value: unknown): void {
   if (typeof value !== 'number' || !(value >= 0)) throw invalid('timeoutMs must be a number of milliseconds', value)
 }
 
 export function bytes(value: unknown, name: string): Uint8Array {
-  // Never a Buffer, whose slice() does not copy.
+  // Return a plain Uint8Array view, because Buffer's slice() does not copy.
   if (isUint8Array(value)) return new Uint8Array(value.buffer, value.byteOffset, value.length)
   throw invalid(`${name} must be a Uint8Array, such as new TextEncoder().encode(text)`, value)
 }
 
-/** Bytes of a message that every member takes. Throws `TOO_LARGE`. */
+/** Validates a message payload and returns its bytes. Throws `TOO_LARGE` if it exceeds the size limit. */
 export function payloadWithin(value: unknown, mostBytes: number): Uint8Array {
   const payload = bytes(value, 'payload')
   if (payload.length <= mostBytes) return payload
@@ -112,7 +112,7 @@ export function payloadWithin(value: unknown, mostBytes: number): Uint8Array {
   )
 }
 
-/** The name of a member, or of an object that has one. */
+/** Returns the member name from a string or from an object with a `name` property. */
 export function memberName(value: unknown): string {
   const name = typeof value === 'object' && value !== null ? (value as { readonly name?: unknown }).name : value
   if (typeof name === 'string') return name

@@ -1,6 +1,6 @@
 /**
- * Delegates: how an application, above all the key-value store, sends and receives with membership. The store has methods of
- * these names; neither package imports the other.
+ * Delegates are the hooks through which an application, mainly the KV store, sends and receives data over membership. The store
+ * implements them structurally, so neither package imports the other.
  */
 import { shown } from '@hearsay/runtime'
 import { detached, isThenable } from '@hearsay/runtime/internal'
@@ -118,7 +118,7 @@ export interface Delegate {
 
 const noBytes = new Uint8Array(0)
 
-/** Calls code of the application, in an empty context. What it throws, or rejects with, goes to `failed`. */
+/** Calls application code in an empty async context. Exceptions and rejections are passed to `failed`. */
 export function callGuarded<Argument, Result>(
   call: (argument: Argument) => Result,
   argument: Argument,
@@ -126,7 +126,7 @@ export function callGuarded<Argument, Result>(
 ): Result | undefined {
   try {
     const result = detached(call, argument)
-    // An async function is allowed where no answer is needed. Its failure must not end the process.
+    // Hooks that need no result may be async. Their rejections must not crash the process.
     if (isThenable(result)) void Promise.resolve(result).then(undefined, failed)
     return result
   } catch (error) {
@@ -221,7 +221,7 @@ export class Delegates {
     return this.#all.every((delegate) => {
       if (!delegate.alive) return true
       const answer: unknown = callGuarded((each) => each.alive?.(member) ?? true, delegate, this.#failed)
-      // The message is judged now: an answer that comes later is too late.
+      // The alive message is processed synchronously, so an asynchronous result would arrive too late.
       if (answer instanceof Promise) this.#failed(new Error('alive() must be synchronous, but it returned a promise'))
       return answer === true
     })
@@ -241,7 +241,7 @@ export class Delegates {
     return true
   }
 
-  /** Whether each delegate with a state keeps that of a member up to date. */
+  /** Returns whether every delegate that has state replicates it to `member` by other means. */
   #keepsUp(member: string): boolean {
     const ask = (delegate: Delegate): boolean | undefined => delegate.keepsUp?.(member)
     return this.#all.every((delegate) => !delegate.localState || callGuarded(ask, delegate, this.#failed) === true)
@@ -263,10 +263,10 @@ export class Delegates {
   }
 }
 
-/** The request number of a command whose outcome nobody awaits. Calls are numbered from 1. */
+/** The request ID of a command whose outcome is not awaited. IDs of calls start at 1. */
 const NO_REQUEST = 0
 
-/** What delegates may do with a machine. Before it exists, the member is alone. */
+/** Creates the `DelegateHost` for a state machine. Until the machine exists, it reports a cluster of one. */
 export const delegateHost = (
   machine: () => Machine | undefined,
   input: (input: Input) => void,
@@ -320,7 +320,7 @@ export interface MergeDecisionsOptions {
 /** Asks the delegates whether to merge a peer's members during a join. Every request is answered exactly once. */
 export class MergeDecisions {
   readonly #options: MergeDecisionsOptions
-  /** Cancels the timer of each question. Bounded by the push/pulls that may run at once. */
+  /** Cancels the timeout of each pending request, by ID. Its size is bounded by the limit on concurrent push/pulls. */
   readonly #waiting = new Map<number, () => void>()
 
   constructor(options: MergeDecisionsOptions) {

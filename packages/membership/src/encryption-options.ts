@@ -8,7 +8,7 @@ interface EncryptionOptions {
   readonly gossipVerifyOutgoing?: boolean | undefined
 }
 
-/** A problem never shows a key itself. */
+/** Validates `encryptionKeys`. Error messages never include key material. */
 export const checkEncryptionKeys: Check = (problems, keys, path) => {
   if (!problems.require(Array.isArray(keys), path, 'must be a list of keys, each a Uint8Array')) return
   const { length } = keys as unknown[]
@@ -22,7 +22,7 @@ export const checkEncryptionKeys: Check = (problems, keys, path) => {
   }
 }
 
-/** Keys and switches of encryption. */
+/** Builds the keyring and the enforcement flags from the options. */
 export const encryptionOf = ({
   encryptionKeys = [],
   gossipVerifyIncoming = true,

@@ -1,4 +1,4 @@
-/** Tells an application what happens: delegates, listeners and event streams. What any of them throws goes no further. */
+/** Delivers events to the application's delegates, listeners and event streams, and contains the errors that they throw. */
 
 import { EventStream, Fifo, ListenerList, MAX_WAITING_EVENTS, shown, ThrottledLogger } from '@hearsay/runtime'
 import { clustersMerged, stackOf } from '@hearsay/runtime/internal'
@@ -19,7 +19,7 @@ export interface Message extends MessageSource {
   readonly payload: Uint8Array
 }
 
-/** What listeners get, by type of event. */
+/** The listener argument for each event type. */
 export interface Events {
   readonly message: Message
   readonly member: MemberEvent
@@ -34,16 +34,16 @@ export class EventListeners {
   readonly #recordCount: () => number
   readonly #notifications: Notifications
   readonly #warnings: ThrottledLogger
-  /** Separate, so that many senders cannot crowd out other warnings. */
+  /** Throttled separately from `#warnings`, so that many senders cannot crowd out other warnings. */
   readonly #incarnationWarnings: ThrottledLogger
   readonly #streams = new Set<EventStream<MemberEvent>>()
   readonly #listeners = { message: new ListenerList<Message>(), member: new ListenerList<MemberEvent>() }
-  /** Members that were declared dead, until they are back or forgotten. */
+  /** Names of members declared dead. An entry is removed when the member rejoins or is reaped. */
   readonly #dead = new Set<string>()
   readonly #failures = new RepeatedFailures()
   #hasEnded = false
 
-  /** `recordCount`: how many members there are, dead ones included. */
+  /** `recordCount` returns the number of members, including dead ones. */
   constructor(settings: Pick<MemberlistSettings, 'logger' | 'system'>, counters: Counters, recordCount: () => number) {
     this.#settings = settings
     this.#counters = counters
@@ -62,11 +62,11 @@ export class EventListeners {
     this.#listOf(type).remove(listener)
   }
 
-  /** Membership events from now on, until `signal` aborts or the member closes. */
+  /** Returns an iterator over future membership events. It ends when `signal` aborts or the member closes. */
   stream(signal?: AbortSignal): AsyncIterableIterator<MemberEvent> {
     const stream: EventStream<MemberEvent> = new EventStream({
       signal,
-      // One exchange of states can bring as many events as there are members, before any reader runs.
+      // A single push/pull can produce one event per member before any reader runs.
       capacity: () => Math.max(MAX_WAITING_EVENTS, this.#recordCount()),
       onEnd: () => this.#streams.delete(stream),
       onLost: () => void this.#counters.eventsLost++,
@@ -76,12 +76,12 @@ export class EventListeners {
     return stream.reader()
   }
 
-  /** Begins to call listeners. The caller of `start` is told first that the member has started. */
+  /** Starts delivering to listeners, but only after the caller of `start` has resumed. */
   open(): void {
     this.#notifications.open()
   }
 
-  /** Delivers what waits, and ends every event stream. */
+  /** Delivers all queued notifications and ends every event stream. */
   end(): void {
     this.#hasEnded = true
     this.#notifications.flush()
@@ -96,7 +96,7 @@ export class EventListeners {
     return this.#notifications.sizeBytes
   }
 
-  /** Calls back when everything that waits now has been delivered. */
+  /** Calls `callback` once all currently queued notifications have been delivered. */
   afterNotifications(callback: () => void): void {
     if (this.#notifications.isEmpty) callback()
     else this.#notifications.push(callback)
@@ -112,7 +112,7 @@ export class EventListeners {
       this.#notifications.push(() => this.delegates.conflict(member, claimedBy))
   }
 
-  /** Both members look healthy, and each sees a cluster without the other: nothing else would tell. */
+  /** Warns of a name conflict. It has no other symptom: both members look healthy, and each sees a cluster without the other. */
   nameInUse({ name, address, claimedBy }: Pick<Member, 'name' | 'address'> & { readonly claimedBy: string }): void {
     this.#warnings.warn(
       name,
@@ -126,9 +126,9 @@ export class EventListeners {
     )
   }
 
-  /** Reports the sender of a message that was ignored because no member could outbid its incarnation. */
+  /** Reports the sender of a message that was ignored because its incarnation is too high for any member to refute. */
   incarnationTooHigh({ type, node, incarnation }: IncarnationClaim, peer: string): void {
-    // Streams come from a new port each time.
+    // Group by host, because each stream comes from a new ephemeral port.
     const host = hostOf(peer)
     this.#counters.dropsByPeer.add(host, 'incarnation-ceiling')
     this.#incarnationWarnings.warn(
@@ -138,7 +138,7 @@ export class EventListeners {
     )
   }
 
-  /** Says how to keep clusters apart. Members that start at the same time often meet in groups, which is nothing to warn of. */
+  /** Logs a cluster merge and how to prevent it. Members that start together often form groups first, so that case is not a warning. */
   clustersMerged({ memberCount, members, isStarting }: OtherCluster): void {
     const message =
       `this cluster has merged with another cluster of ${memberCount} members; if that is unintended, stop the members of one cluster and ` +
@@ -148,7 +148,7 @@ export class EventListeners {
     else this.#warnings.warn('merged', message, { ...fields, ...clustersMerged })
   }
 
-  /** `payload` is lent: delegates copy what they keep, listeners get a copy. */
+  /** Delivers a user message. `payload` is borrowed: delegates must copy it to keep it, and listeners receive a copy. */
   message(payload: Uint8Array, source: MessageSource): void {
     this.delegates.message(payload, source)
     if (this.#listeners.message.all.length > 0)
@@ -167,7 +167,7 @@ export class EventListeners {
     this.#notifications.push(deliver, sizeBytes, count)
   }
 
-  /** `payload` is lent. */
+  /** Queues the `onPing` hooks. `payload` is borrowed, so it is copied. */
   pinged(member: Member, rttMs: number, payload: Uint8Array): void {
     if (!this.delegates.has('onPing')) return
     const own = payload.slice()
@@ -185,13 +185,13 @@ export class EventListeners {
     this.#notifications.push(() => this.#callAll(list, listeners, event), sizeBytes)
   }
 
-  /** A listener that was removed in the meantime is not called any more. */
+  /** Calls the listeners, skipping any that were removed after the event was queued. */
   #callAll<T>(list: ListenerList<T>, listeners: readonly ((event: T) => void)[], event: T): void {
     for (const listener of listeners)
       if (list.all === listeners || list.all.includes(listener)) callGuarded(listener, event, this.#onError)
   }
 
-  /** A bug of ours: it is counted and logged. */
+  /** Counts and logs an internal error. */
   fault(error: unknown, input: string): void {
     this.#counters.faults++
     this.#settings.logger?.error('internal error in membership: please report it', {
@@ -201,7 +201,7 @@ export class EventListeners {
     })
   }
 
-  /** A hook of the application threw. */
+  /** Counts and logs an error thrown by an application listener or delegate. */
   failed(error: unknown): void {
     this.#counters.delegateErrors++
     this.#settings.logger?.error('an application listener or delegate threw an error', {
@@ -210,7 +210,7 @@ export class EventListeners {
     })
   }
 
-  /** Logs who was declared dead, and who of them is back. */
+  /** Logs members that are declared dead, that flap, or that rejoin after being declared dead. */
   #log({ type, member: { name, address }, evidence: { accuser, receivedFrom } }: MemberEvent): void {
     const { logger, system } = this.#settings
     if (type === 'fail') {
@@ -226,7 +226,7 @@ export class EventListeners {
   }
 }
 
-/** Checks the arguments of `on`, for callers without types. Throws `INVALID_ARGUMENT`. */
+/** Validates the arguments of `on` for JavaScript callers. Throws `INVALID_ARGUMENT`. */
 export function demandListener(listener: unknown, event: unknown, events: readonly string[]): void {
   if (!events.includes(event as string))
     throw new MemberlistError(
@@ -239,19 +239,19 @@ export function demandListener(listener: unknown, event: unknown, events: readon
 
 /** Notifications delivered before yielding to the event loop. */
 const NOTIFICATIONS_PER_TURN = 1024
-/** A message of a batch counts as this many, so that a flood delays the answer to a probe by a fraction of a millisecond. */
+/** Cost of one batched message, in notifications. Chosen so that a flood delays a probe's ack by only a fraction of a millisecond. */
 const MESSAGE_WEIGHT = 8
 
 interface Notification {
   readonly deliver: () => void
   readonly sizeBytes: number
-  /** How often it is still to be delivered. */
+  /** Remaining number of calls to `deliver`. */
   count: number
 }
 
 /**
- * Notifications on their way to listeners and hooks: one queue for all of them, delivered in order after the change that they
- * are about. Nothing in it is lost: at its bounds the oldest is delivered early, and that is counted.
+ * A single ordered queue of notifications for listeners and hooks, each delivered after the change that it reports. Nothing is dropped:
+ * when the queue is full, the oldest notification is delivered early and counted.
  */
 export class Notifications {
   readonly #system: Pick<System, 'afterIo'>
@@ -275,7 +275,7 @@ export class Notifications {
     return this.#waitingBytes
   }
 
-  /** Queues one, or several in a row that are delivered by the same function. `sizeBytes` is what they hold. `deliver` must not throw. */
+  /** Queues `count` consecutive calls to `deliver`, which must not throw. `sizeBytes` is the total memory that they retain. */
   push(deliver: () => void, sizeBytes = 0, count = 1): void {
     this.#waiting.push({ deliver, sizeBytes, count })
     this.#waitingBytes += sizeBytes
@@ -286,7 +286,7 @@ export class Notifications {
     if (this.#open) this.#schedule()
   }
 
-  /** Begins to deliver, after one more look at the sockets. */
+  /** Starts delivery after the event loop has polled for I/O once more. */
   open(): void {
     this.#system.afterIo(() => {
       this.#open = true
@@ -302,7 +302,7 @@ export class Notifications {
   #schedule(): void {
     if (this.#scheduled || this.#delivering || this.#waiting.length === 0) return
     this.#scheduled = true
-    // Before the promises that are settled now: listeners hear of the members of a join before its caller does.
+    // A microtask runs before promises settled later in this turn, so listeners see the members of a join before its caller does.
     queueMicrotask(() => this.#deliverSome())
   }
 
@@ -323,7 +323,7 @@ export class Notifications {
   #deliverOne(): boolean {
     const next = this.#waiting.first
     if (!next) return false
-    // Removed before the last delivery, which may lead to further ones.
+    // Dequeue before the last delivery, which may re-enter this method.
     if (--next.count === 0) {
       this.#waiting.shift()
       this.#waitingBytes -= next.sizeBytes

@@ -1,4 +1,4 @@
-/** The first incarnation of a member, and how it is kept over restarts. */
+/** Chooses a member's initial incarnation and persists it across restarts. */
 import { messageOf, stringOf, TimeLimit } from '@hearsay/runtime/internal'
 import { MemberlistError } from './errors.ts'
 import type { Counters } from './metrics.ts'
@@ -18,14 +18,14 @@ export interface IncarnationStore {
 
 /** How often a changed incarnation is saved. */
 export const SAVE_INTERVAL_MS = 5000
-/** A running member saves a number that is so far ahead, so that it need not save each change, and a crash loses none. */
+/** How far ahead of the current incarnation the saved value is. The margin avoids a write per change and survives a crash. */
 export const INCARNATIONS_AHEAD = 256
 /** How long closing waits for a save. */
 const CLOSING_SAVE_MS = 5000
 
 /**
- * Keeps the incarnation in a store. It starts above what was saved, and stays below what is saved, unless it changes more than
- * {@link INCARNATIONS_AHEAD} times within {@link SAVE_INTERVAL_MS}. `close` saves the exact number.
+ * Persists the incarnation. The incarnation starts above the previously saved value and stays below the currently saved one, unless it
+ * changes more than {@link INCARNATIONS_AHEAD} times within {@link SAVE_INTERVAL_MS}. `close` saves the exact value.
  */
 export class IncarnationKeeper {
   readonly #store: IncarnationStore
@@ -69,13 +69,13 @@ export class IncarnationKeeper {
     return first
   }
 
-  /** Follows a number from now on. */
+  /** Starts saving the incarnation returned by `current` periodically. */
   follow(current: () => number): void {
     this.#current = current
     if (!this.#closed) this.#arm()
   }
 
-  /** Saves a last time, and waits for it only so long. A failure is logged. */
+  /** Saves the final incarnation, waiting at most {@link CLOSING_SAVE_MS}. A failure is logged. */
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
@@ -90,7 +90,7 @@ export class IncarnationKeeper {
   #arm(): void {
     this.#disarm = this.#settings.system.arm(SAVE_INTERVAL_MS, () => {
       const incarnation = this.#current?.() ?? 0
-      // A slow disk must not get two writers.
+      // Never start a second write while one is in flight, as can happen on a slow disk.
       if (!this.#saving && incarnation > this.#saved - INCARNATIONS_AHEAD / 2) void this.#save(ahead(incarnation))
       this.#arm()
     })

@@ -1,4 +1,4 @@
-/** Members with the tags that their metadata holds, and the option `tags` of a node. */
+/** Decodes the tags in member metadata, and validates a node's `tags` option. */
 import type { OptionProblems } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
 import { decodeMemberTags, encodeMemberTags, type MemberTags } from '@hearsay/wire'
@@ -31,7 +31,7 @@ export const hasTags = ({ tags }: TagOptions): boolean => tags !== undefined && 
 export const ownMeta = (options: TagOptions): Uint8Array | undefined =>
   hasTags(options) ? encodeMemberTags(options.tags!, (message) => new Error(message)) : options.meta
 
-/** Records what is wrong with the option `tags`. */
+/** Validates the `tags` option and records any problems. */
 export function checkTags(problems: OptionProblems, options: TagOptions): void {
   const { tags, meta, zoneAwareRouting } = options
   if (tags === undefined) return

@@ -1,4 +1,4 @@
-/** `Memberlist`, the membership of one process: runs the machine, and connects it with the network and the application. */
+/** `Memberlist`, the local cluster member: runs the state machine and connects it to the network and the application. */
 import { droppable } from '@hearsay/runtime'
 import { memberChecks } from '@hearsay/runtime/internal'
 import type { Listening, PortRange } from '@hearsay/transport'
@@ -68,7 +68,7 @@ export class Memberlist {
   #isOwnEndpoint: (endpoint: string) => boolean = () => false
   #advertised: AdvertisedAddress | undefined
   readonly #ownName: OwnName
-  /** A transport that was given to two members is closed only by the one that listens on it. */
+  /** Whether this member listens on the transport. A transport passed to two members is closed only by the one that listens. */
   #ownsTransport = false
   #onDeclaredDead: ((by: string, incarnation: number) => void) | undefined
   #starting: Promise<void> | undefined
@@ -264,7 +264,7 @@ export class Memberlist {
     return this.#call(async () => {
       const name = memberName(to)
       const own = bytes(payload, 'payload').slice()
-      // Peers drop an empty message on a stream, and refuse one that is too large, without an answer.
+      // Peers silently drop an empty or oversized stream message, so both are rejected here.
       if (reliable && own.length === 0) throw new MemberlistError('EMPTY', 'cannot send an empty message')
       if (reliable) payloadWithin(own, MAX_STREAM_USER_BYTES)
       const { result, reason } = await this.#calls.ask({ kind: 'send', to: name, payload: own, reliable }, signal)
@@ -437,7 +437,7 @@ export class Memberlist {
     const floor = initialIncarnation ?? clockIncarnation(system.wallNow())
     const incarnation = this.#incarnations ? await this.#calls.during(this.#incarnations.first(floor)) : floor
     if (this.#closing) throw closed()
-    // Packets that arrive before the machine exists are lost, as on any network.
+    // Packets that arrive before the state machine exists are dropped, which the protocol treats as ordinary packet loss.
     this.#ownsTransport = true
     const listening = await transport.listen(network).catch((error: unknown) => {
       this.#ownsTransport = false
@@ -511,7 +511,7 @@ export class Memberlist {
     })
   }
 
-  /** Makes a call to the running member. A caller may drop the promise. */
+  /** Runs a call against the running state machine. The caller may ignore the promise without causing an unhandled rejection. */
   #call<T>(ask: (machine: Machine) => Promise<T>): Promise<T> {
     return droppable((async () => ask(this.#running()))())
   }
@@ -535,7 +535,7 @@ export class Memberlist {
     return (await this.#calls.ask({ kind: 'join', addresses: [address] }, signal)).seeds[0]!
   }
 
-  /** The port of seeds that name none. */
+  /** The default port for seeds that do not specify one. */
   get #seedPort(): number {
     return this.#settings.seedPort ?? this.portRange?.first ?? parseAddress(this.#listening!.bound)!.port
   }
@@ -546,12 +546,12 @@ export class Memberlist {
     return addresses.some((address) => this.#isLive(address) && !this.#isOwnEndpoint(address))
   }
 
-  /** Whether a live member, or the local one, has an address. */
+  /** Returns whether an address belongs to a live peer or to the local member. */
   #isLive(address: string): boolean {
     return this.#machine !== undefined && (this.#livePeerAt(address) !== undefined || this.#isOwnEndpoint(address))
   }
 
-  /** The name of the other live member that has an address. */
+  /** Returns the name of the live peer at an address, if any. */
   #livePeerAt(address: string): string | undefined {
     const table = this.#machine?.table
     if (!table) return undefined
@@ -560,7 +560,7 @@ export class Memberlist {
   }
 
   async #close(): Promise<void> {
-    // A member that is closed while it starts need not report that it did not start.
+    // Closing during startup must not turn the failed start into an unhandled rejection.
     if (this.#starting) droppable(this.#starting)
     this.#input({ kind: 'stop' })
     this.#driver?.stop()
@@ -569,7 +569,7 @@ export class Memberlist {
     this.#seeds.stop()
     this.#resolver.cancel()
     this.#mergeDecisions.stop()
-    // Calls that were answered already wait for notifications, so these come first.
+    // Flush notifications first, because calls that already have an outcome are queued after them.
     this.#listeners.end()
     this.#calls.end(closed())
     await Promise.all([this.#incarnations?.close(), this.#ownsTransport ? this.#settings.transport.close() : undefined])
@@ -584,7 +584,7 @@ export class Memberlist {
       case 'close-stream':
         return this.#network.streams.close(effect)
       case 'event':
-        // A probe that fails may be due to this machine.
+        // A failed probe may be caused by a problem with this host's own address.
         if (effect.event.evidence.probe) this.#advertised?.check()
         return this.#listeners.event(effect.event)
       case 'clusters-merged':
@@ -614,7 +614,7 @@ export class Memberlist {
     }
   }
 
-  /** The machine. Throws `NOT_STARTED` or `CLOSED`. */
+  /** Returns the state machine. Throws `NOT_STARTED` or `CLOSED`. */
   #running(): Machine {
     if (this.#closing) throw closed()
     if (!this.#machine) throw notStarted()

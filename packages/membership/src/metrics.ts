@@ -58,7 +58,7 @@ export interface MemberlistMetrics {
   readonly queued: Readonly<Record<string, { readonly items: number; readonly bytes: number }>>
 }
 
-/** The codes that causes for ignoring a message had before they became words. Causes that are not listed were words already. */
+/** Maps each cause for ignoring a message to its code in the deprecated `ignored` metric. Unlisted causes keep their name. */
 const formerCodes: Readonly<Record<string, string>> = {
   'alive-after-leave': 'A1',
   'invalid-versions': 'A2',
@@ -78,7 +78,7 @@ const formerCodes: Readonly<Record<string, string>> = {
   'address-change-pending': 'takeover-pending',
 }
 
-/** Counts by name. The names come from our own code, so their number is bounded. */
+/** Counters by name. All names are defined in this package, so their number is bounded. */
 export class Tally {
   readonly #counts: Record<string, number> = {}
 
@@ -94,7 +94,7 @@ export class Tally {
 /** Hosts with individual drop counters. The least recently seen host is evicted first. */
 export const MAX_COUNTED_PEERS = 256
 
-/** Counts by peer and name. Addresses come from outside, so only the latest {@link MAX_COUNTED_PEERS} are kept. */
+/** Counters by peer and name. Peer addresses are untrusted input, so only the latest {@link MAX_COUNTED_PEERS} are kept. */
 export class PeerTally {
   readonly #tallies = new OrderedMap<string, Tally>()
 

@@ -1,4 +1,4 @@
-/** Options of a `Memberlist`, checked all at once. */
+/** Options of a `Memberlist`, with their defaults and validation. */
 
 import {
   given,
@@ -144,16 +144,16 @@ export class MemberlistConfigError extends Error {
   }
 }
 
-/** Whether a value is a valid name of a member. Notes the problem otherwise. */
+/** Returns whether a value is a valid member name, and records a problem if it is not. */
 export const checkMemberName = (problems: OptionProblems, value: unknown, path: string): boolean =>
   problems.text(value, path, 1, MAX_NAME_BYTES) && problems.require(!value.includes('/'), path, 'must not contain a /')
 
-/** How each option is checked. The simulator uses these checks for the options that it shares. */
+/** The validator for each option. The simulator reuses them for the options that it shares. */
 export const memberlistChecks: Checks<MemberlistOptions> = {
   name: required(checkMemberName),
   transport: required((problems, value, path) => {
     const transport = value as Partial<Transport> | null | undefined
-    // The sockets of a named transport need options, such as bindPort, that only the transport and createNode have.
+    // A transport given by name needs socket options such as bindPort, which only the transport factories and createNode accept.
     if (value === 'udp' || value === 'tcp') {
       const factory = value === 'udp' ? 'udpTcpTransport' : 'tcpTransport'
       problems.require(
@@ -218,9 +218,9 @@ export const memberlistChecks: Checks<MemberlistOptions> = {
   },
 }
 
-/** The smallest MTU of IPv6, which tunnels and overlays often have, without the headers of IPv6 and UDP. */
+/** The minimum IPv6 MTU, which is common in tunnels and overlay networks, minus the IPv6 and UDP headers. */
 const SAFE_PACKET_BYTES = 1280 - 40 - 8
-/** memberlist's budget for UDP. A transport with a larger one has no datagrams, or was configured for its network. */
+/** memberlist's UDP packet budget. A transport with a larger budget does not use datagrams, or was configured for its network. */
 const USUAL_UDP_BUDGET_BYTES = 1400
 
 function packetSizeOf({ packetSizeBytes, transport: { packetBudgetBytes } }: MemberlistOptions): number {
@@ -228,7 +228,7 @@ function packetSizeOf({ packetSizeBytes, transport: { packetBudgetBytes } }: Mem
   return Math.min(packetSizeBytes ?? usualBytes, packetBudgetBytes)
 }
 
-/** The options with all defaults, as every part of a member reads them. */
+/** The validated options with all defaults applied. */
 export type MemberlistSettings = ReturnType<typeof checkOptions>
 
 /** Expands the short forms. Invalid options are kept, for validation to report. */
@@ -250,7 +250,7 @@ export function checkOptions(init: MemberlistInit) {
   return {
     name,
     transport,
-    // A simulated member does not speak for the process.
+    // A member with a custom `system`, as in simulations, emits no process warnings by default.
     logger: loggerOf(logger ?? (options.system ? false : undefined)),
     routing,
     incarnationStore,
@@ -260,7 +260,7 @@ export function checkOptions(init: MemberlistInit) {
     system: options.system ?? nodeSystem(),
     label: options.label ?? '',
     labelMode: options.labelMode ?? 'strict',
-    // Members of protocol version 1 encrypt in another way. The rest is read when it is needed, since it may change.
+    // Protocol version 1 uses encryption version 0. A proxy keeps the other properties live, since they can change at runtime.
     encryption:
       protocolVersion === 1
         ? new Proxy<Encryption>(encryption, { get: (it, key) => (key === 'version' ? 0 : Reflect.get(it, key)) })
@@ -283,7 +283,7 @@ export function checkOptions(init: MemberlistInit) {
     seedPort: options.seedPort,
     packetSizeBytes: packetSizeOf(options),
     waitingPackets: options.waitingPackets ?? WAITING_PACKETS_LIMIT,
-    /** Sentences about numbers that are allowed, and hardly do what they are for. */
+    /** Warnings about tuning values that are valid but unlikely to work as intended. */
     warnings: tuningWarnings(tuning, policy),
   }
 }

@@ -1,4 +1,6 @@
-/** What is wrong with this member as others see it, and what to do: they do not reach its address, or another one has its name. */
+/**
+ * Diagnoses problems that keep peers from seeing this member, such as an unreachable address or a name conflict, and suggests remedies.
+ */
 import { type ProblemFields, type ProblemLogger, ThrottledLogger } from '@hearsay/runtime'
 import { parseAddress, parseIp } from '@hearsay/wire'
 import type { NodeSystem } from './io/system.ts'
@@ -14,13 +16,13 @@ export interface MemberProblem {
   readonly message: string
 }
 
-/** Two living members have one name. */
+/** The warning code for two live members with the same name. */
 export const nameInUse: Pick<MemberProblem, 'code'> = { code: 'HEARSAY_NAME_IN_USE' }
 
-/** So long after the last proof that another living member has the name, that is still a problem. Proofs come with push/pulls. */
+/** How long a name conflict is reported after it was last confirmed. Push/pulls renew the confirmation. */
 const NAME_PROBLEM_MS = 5 * 60_000
 
-/** Remembers which other member has the name of this one. */
+/** Tracks whether another live member has the local member's name. */
 export class OwnName {
   readonly #clock: Pick<NodeSystem, 'now'>
   #other: { readonly message: string; readonly untilMs: number } | undefined
@@ -29,7 +31,7 @@ export class OwnName {
     this.#clock = clock
   }
 
-  /** Another member with this name has answered at `claimedBy`. */
+  /** Records that another member with this name responded at `claimedBy`. */
   shared({ name, address, claimedBy }: Pick<Member, 'name' | 'address'> & { readonly claimedBy: string }): void {
     const message =
       `the name ${name} is also used by the live member at ${claimedBy}, so some members reject this one at ${address}; ` +
@@ -43,7 +45,7 @@ export class OwnName {
   }
 }
 
-/** How the application sets up its transport: through the options of `createNode`, or by creating it for a `Memberlist`. */
+/** Remedy texts, depending on whether the transport is configured through `createNode` or created for a standalone `Memberlist`. */
 const transportRemedies = {
   node: {
     advertise: 'advertiseAddress, -memberlist.advertise-addr',
@@ -52,23 +54,23 @@ const transportRemedies = {
   standalone: { advertise: 'advertiseAddress of the transport', useTcp: 'use tcpTransport()' },
 }
 
-/** Knows whether others can reach the address that this member advertises. */
+/** Tracks whether peers can reach the address that this member advertises. */
 export class AdvertisedAddress {
   readonly #advertised: string
   readonly #ip: Uint8Array
   readonly #hostAddresses: (() => readonly string[]) | undefined
   readonly #warnings: ThrottledLogger
   readonly #remedies: typeof transportRemedies.node
-  /** Whether the host had the address at the start. Otherwise it belongs to a router or a load balancer. */
+  /** Whether the address was local to this host at startup. If not, it belongs to a router or a load balancer. */
   readonly #wasOfHost: boolean
-  /** Whether the host had an address at the start that others may reach. */
+  /** Whether the host had an externally reachable address at startup. */
   readonly #hadNetwork: boolean
   #reach: Reach = 'reached'
-  /** A member on another host that has connected, while this one advertises loopback. */
+  /** The endpoint of a member on another host that connected while this member advertises loopback. */
   #remote: string | undefined
   #warnedOf: MemberProblem['code'] | undefined
 
-  /** `advertised`: `ip:port`. */
+  /** `advertised` is the advertised address, as `ip:port`. */
   constructor(
     advertised: string,
     system: Pick<NodeSystem, 'now' | 'hostAddresses'>,
@@ -85,8 +87,8 @@ export class AdvertisedAddress {
   }
 
   /**
-   * Whether a member at an endpoint could not reach this one: it is on another host, and this one advertises loopback. Always false when the
-   * addresses of this host are unknown.
+   * Returns whether `endpoint` is on another host while this member advertises loopback, so that it cannot reach this member. Always
+   * false if the addresses of this host are unknown.
    */
   isOutOfReachFrom(endpoint: string): boolean {
     if (!isLoopback(this.#ip) || !this.#hostAddresses) return false
@@ -94,7 +96,7 @@ export class AdvertisedAddress {
     return other !== undefined && !isLoopback(other.ip) && !isOfHost(other.ip, this.#hostAddresses())
   }
 
-  /** Why members on other hosts are not joined. */
+  /** The message that explains why members on other hosts are not joined. */
   get loopbackProblem(): string {
     if (!this.#hadNetwork)
       return `this member advertises ${this.#advertised} because the machine had no network at startup; restart this process once the network is up`
@@ -104,20 +106,20 @@ export class AdvertisedAddress {
     )
   }
 
-  /** Somebody has connected. On another host, they hear of an address that leads each of them to its own host. */
+  /** Records an inbound connection. A peer on another host would receive a loopback address, which leads back to its own host. */
   connectedFrom(endpoint: string): void {
     if (this.#remote !== undefined || !this.isOutOfReachFrom(endpoint)) return
     this.#remote = endpoint
     this.check()
   }
 
-  /** What the machine has found out. */
+  /** Records the reachability reported by the state machine. */
   changed(reach: Reach): void {
     this.#reach = reach
     this.check()
   }
 
-  /** Warns if something is wrong that was not before. To be called when members do not answer: this machine may be the reason. */
+  /** Logs a warning if a new problem has appeared. Call it when a probe fails, since the cause may be on this host. */
   check(): void {
     const problem = this.problem
     const from = this.#remote && { from: this.#remote }
@@ -126,7 +128,7 @@ export class AdvertisedAddress {
     this.#warnedOf = problem?.code
   }
 
-  /** What is wrong now. */
+  /** The current problem with the advertised address, if any. */
   get problem(): MemberProblem | undefined {
     const advertised = this.#advertised
     if (this.#isGone)
@@ -168,7 +170,7 @@ export class AdvertisedAddress {
     return this.#wasOfHost && !isOfHost(this.#ip, this.#hostAddresses?.() ?? [])
   }
 
-  /** The addresses of this machine that others may reach. */
+  /** The addresses of this host, excluding loopback and IPv6 link-local ones. */
   get #outerAddresses(): readonly string[] {
     return (this.#hostAddresses?.() ?? []).filter((address) => {
       const ip = parseIp(address)
@@ -176,7 +178,7 @@ export class AdvertisedAddress {
     })
   }
 
-  /** The ones that it could advertise instead. */
+  /** A message fragment that lists the addresses this member could advertise instead. */
   get #others(): string {
     const found = this.#outerAddresses.filter((address) => !isOfHost(this.#ip, [address]))
     return found.length > 0 ? ` (this machine has ${found.slice(0, MAX_NAMED_ADDRESSES).join(', ')})` : ''

@@ -1,4 +1,6 @@
-/** Joining members that have each taken a free port of a range. Any port may be unused, so an address in the range stands for its whole host. */
+/**
+ * Joins members that each listen on a free port of a range. Any port may be unused, so an address in the range represents its whole host.
+ */
 import { droppable, unlessAborted } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
 import type { PortRange } from '@hearsay/transport'
@@ -7,9 +9,9 @@ import type { NodeSystem } from './io/system.ts'
 import type { SeedOutcome } from './protocol/inputs-effects.ts'
 import { type JoiningHost, type JoinResult, joinSeeds } from './seeds.ts'
 
-/** How long a port may be silent before the next one is contacted as well. Firewalls drop connections to unused ports without an answer. */
+/** How long to wait for a port before also contacting the next one. Firewalls may silently drop connections to unused ports. */
 const STAGGER_MS = 20
-/** How long a join waits for a first answer from a host that it does not depend on. Another program may hold a port and never answer. */
+/** How long a join waits for the first response from an optional host. Another program may hold a port and never respond. */
 const OPTIONAL_HOST_WAIT_MS = 1000
 /**
  * Pending connection attempts to the ports of a range. Above the limit, the remaining ports of a host are skipped once
@@ -19,26 +21,26 @@ export const MAX_PENDING_RANGE_CONTACTS = 256
 /** Distinct failure reasons reported for one host. */
 const MAX_NAMED_REASONS = 3
 
-/** The local member, as {@link PortRangeJoiner} needs it. */
+/** The local member's operations that {@link PortRangeJoiner} depends on. */
 export interface RangeMember {
   /** The advertised `ip:port`. */
   readonly address: string
   isOwnEndpoint(address: string): boolean
-  /** Whether another live member has an address. */
+  /** Returns whether a live peer has this address. */
   isLivePeer(address: string): boolean
-  /** Exchanges states with one address. Rejects when the member has left or is closed. */
+  /** Performs a push/pull with one address. Rejects if the member has left or is closed. */
   contact(address: string): Promise<SeedOutcome>
 }
 
 /**
- * A member listens before it contacts the range. So of any two that start together on one host, the later one finds the earlier one.
- * Unused ports are not remembered and not reported.
+ * Joins members by scanning a port range. A member listens before it scans, so of any two that start together on one host, the later one
+ * finds the earlier one. Unused ports are neither remembered nor reported.
  */
 export class PortRangeJoiner {
   readonly range: PortRange
   readonly #member: RangeMember
   readonly #system: NodeSystem
-  /** Scans that have no outcome yet, by host. */
+  /** Scans in flight, by host. */
   readonly #scans = new Map<string, Promise<SeedOutcome>>()
   #pendingContacts = 0
 
@@ -48,7 +50,10 @@ export class PortRangeJoiner {
     this.#system = system
   }
 
-  /** As {@link joinSeeds}, with the range on the host of each seed and on the own host. The rest of a range is contacted in the background. */
+  /**
+   * Like {@link joinSeeds}, but scans the port range on each seed's host and on the local host. Once a member responds, the rest of its
+   * range is scanned in the background.
+   */
   async join(seeds: readonly string[], host: JoiningHost, signal: AbortSignal | undefined): Promise<JoinResult> {
     const reached = new Set<string>()
     let includesSelf = false
@@ -68,22 +73,22 @@ export class PortRangeJoiner {
     return { ...result, reachedCount: reached.size, ...(includesSelf ? { includesSelf } : {}) }
   }
 
-  /** The other live members that the address of a seed stands for. */
+  /** Returns the addresses of the live peers that a seed address represents. */
   peersAt(address: string): readonly string[] {
     const addresses = this.#isInRange(address) ? this.#rangeAt(address) : [address]
     return addresses.filter((each) => this.#member.isLivePeer(each))
   }
 
-  /** Whether the address of a seed stands for a live member, which may be the local one. */
+  /** Returns whether a seed address represents a live member, which may be the local one. */
   isLive(address: string): boolean {
     if (this.#isInRange(address) ? this.#isOwnHost(address) : this.#member.isOwnEndpoint(address)) return true
     return this.peersAt(address).length > 0
   }
 
-  /** The addresses to retry for those of the seeds: the whole range of each host without a live member. */
+  /** Expands seed addresses into the addresses to retry: the whole range on each host without a live member. */
   retryAddresses(addresses: readonly string[]): readonly string[] {
     const missing = addresses.filter((address) => this.#isInRange(address) && !this.isLive(address))
-    // Only the first addresses are kept, and low ports are the most likely to be taken.
+    // Sort by port, because the list may be truncated and low ports are the most likely to be in use.
     const ranges = [...new Set(missing.flatMap((address) => this.#rangeAt(address)))].sort(
       (a, b) => portOf(a) - portOf(b),
     )
@@ -94,7 +99,7 @@ export class PortRangeJoiner {
     return this.#isOwnHost(address) ? this.#joinOwnHost() : this.#scan(address)
   }
 
-  /** Being alone on the own host is no failure. */
+  /** Scans the local host. Finding no other member there is not a failure. */
   async #joinOwnHost(): Promise<SeedOutcome> {
     const { address } = this.#member
     const outcome = await this.#unlessSilent(address, this.#scan(address))
@@ -102,7 +107,7 @@ export class PortRangeJoiner {
     return { address, ok: false, reason: `${address} is this member itself`, isSelf: true }
   }
 
-  /** A seed with a port of its own keeps its own outcome. */
+  /** Contacts a seed whose port is outside the range, and scans its host too. Only the direct contact determines the outcome. */
   async #joinOutsideRange(address: string, host: JoiningHost): Promise<SeedOutcome> {
     const scan = droppable(this.#scan(address))
     const outcome = await host.contact(address)
@@ -110,16 +115,16 @@ export class PortRangeJoiner {
     return outcome
   }
 
-  /** The outcome of a scan; `undefined` if it takes long and no member has shown up on the host. */
+  /** Returns the outcome of a scan, or `undefined` if the scan is slow and no member has appeared on the host. */
   async #unlessSilent(address: string, scan: Promise<SeedOutcome>): Promise<SeedOutcome | undefined> {
     await this.#waitAtMost(OPTIONAL_HOST_WAIT_MS, scan)
-    // A member that has answered may need long for its state.
+    // Keep waiting if a member has responded, since its state transfer may take a long time.
     const isSilent =
       this.#scans.get(this.#hostOf(address)) === scan && !this.#rangeAt(address).some(this.#member.isLivePeer)
     return isSilent ? undefined : scan
   }
 
-  /** Resolves with the first answer of a member on the host of an address, or else when all ports have failed. */
+  /** Scans the range on an address's host. Resolves with the first response from a member, or with a failure once all ports fail. */
   #scan(address: string): Promise<SeedOutcome> {
     const host = this.#hostOf(address)
     const running = this.#scans.get(host)
@@ -138,7 +143,7 @@ export class PortRangeJoiner {
     return scan
   }
 
-  /** Contacts the addresses in order. Resolves with the different reasons of those that failed. */
+  /** Contacts the addresses in order. Resolves with the distinct failure reasons. */
   async #contactAll(addresses: readonly string[], onMember: (outcome: SeedOutcome) => void): Promise<string[]> {
     const reasons = new Map<string, string>()
     const contacts: Promise<void>[] = []
@@ -177,7 +182,7 @@ export class PortRangeJoiner {
     return this.#member.isOwnEndpoint(`${ipOf(address)}:${portOf(this.#member.address)}`)
   }
 
-  /** Every address of the own host becomes the advertised one, under which its members are listed. */
+  /** Returns the host of an address. Any local address maps to the advertised one, under which this host's members are listed. */
   #hostOf(address: string): string {
     return ipOf(this.#isOwnHost(address) ? this.#member.address : address)
   }
@@ -189,14 +194,14 @@ export class PortRangeJoiner {
   }
 }
 
-/** An IPv6 address keeps its brackets. */
+/** Returns the IP part of `ip:port`. An IPv6 address keeps its brackets. */
 const ipOf = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1))
 
-/** Whether a member has answered: it was joined, or it knows another one with the local member's name. */
+/** Returns whether a member responded, either by accepting the join or by reporting a name conflict. */
 const isFromMember = (outcome: SeedOutcome): boolean => outcome.ok || outcome.nameHolder !== undefined
 
-/** Rejects with `ABORTED` when `signal` aborts. The work goes on. */
+/** Rejects with `ABORTED` when `signal` aborts, without cancelling `work`. */
 function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (!signal) return work
   return unlessAborted(droppable(work), signal).catch((error: unknown) => {

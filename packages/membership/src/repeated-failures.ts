@@ -1,7 +1,7 @@
-/** Notices members that are found dead again and again. */
+/** Detects flapping members, which are declared dead repeatedly. */
 import { OrderedMap } from '@hearsay/runtime'
 
-/** So many failures within this time are no accident. */
+/** Number of failures within {@link WITHIN_MS} that counts as flapping. */
 const FAILURES = 3
 const WITHIN_MS = 10 * 60_000
 /** Members tracked for flapping. Above the limit, the one with the oldest failure is evicted. */
@@ -11,7 +11,7 @@ export const MAX_FAILED_MEMBERS = 1024
 export class RepeatedFailures {
   readonly #byName = new OrderedMap<string, { readonly count: number; readonly sinceMs: number }>()
 
-  /** A member is dead. True if it has failed too often, once within {@link WITHIN_MS}. */
+  /** Records a failure. Returns true when the member reaches the flapping threshold, at most once per {@link WITHIN_MS}. */
   add(name: string, now: number): boolean {
     const known = this.#byName.get(name)
     const { count, sinceMs } = known && now - known.sinceMs < WITHIN_MS ? known : { count: 0, sinceMs: now }

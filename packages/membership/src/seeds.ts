@@ -1,4 +1,4 @@
-/** Seeds: which members to join, as a user writes it, and the addresses that this stands for. */
+/** Parses seeds, resolves them to addresses, joins them, and remembers them for rejoining. */
 
 import { unlessAborted } from '@hearsay/runtime'
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
@@ -20,7 +20,7 @@ export interface Resolver {
   cancel?(): void
 }
 
-/** Asks another resolver for each name once at a time: who asks meanwhile gets the same answer. */
+/** Wraps a resolver so that concurrent lookups of the same name share one query. */
 export class SharedLookups implements Resolver {
   readonly #resolver: Resolver
   readonly #underWay = new Map<string, Promise<unknown>>()
@@ -38,7 +38,7 @@ export class SharedLookups implements Resolver {
     return this.#once(`service ${name}`, () => this.#resolver.services(name))
   }
 
-  /** Ends the lookups for good. */
+  /** Cancels the lookups in flight and rejects all later ones. */
   cancel(): void {
     this.#isOver = true
     this.#resolver.cancel?.()
@@ -54,12 +54,12 @@ export class SharedLookups implements Resolver {
   }
 }
 
-/** A seed, taken apart. */
+/** A parsed seed. */
 export interface Seed {
   readonly text: string
   readonly kind: 'plain' | 'dns' | 'dnssrv' | 'dnssrvnoa'
   readonly host: string
-  /** Absent only for SRV kinds, whose records have one. */
+  /** The port, which may be `undefined` only for SRV seeds, whose records supply one. */
   readonly port: number | undefined
 }
 
@@ -80,7 +80,7 @@ export interface ResolvedSeed {
 
 const kinds = ['dns', 'dnssrv', 'dnssrvnoa'] as const
 
-/** Takes a seed apart: `host`, `host:port`, `name/host:port`, `dns+host:port`, `dnssrv+name[:port]`, `dnssrvnoa+name[:port]`. */
+/** Parses a seed: `host`, `host:port`, `name/host:port`, `dns+host:port`, `dnssrv+name[:port]` or `dnssrvnoa+name[:port]`. */
 export function parseSeed(text: string, defaultPort: number): Seed | BadSeed {
   const bad = (reason: string): BadSeed => ({ text, reason: `${text}: ${reason}` })
   const plus = text.indexOf('+')
@@ -138,7 +138,7 @@ async function lookUp(seed: Seed, resolver: Resolver): Promise<string[]> {
   const found = await Promise.allSettled(
     services.map(async ({ host, port }) => withPort(await hostAddresses(host, resolver), seed.port ?? port)),
   )
-  // A target without an address does not stand in the way of the others.
+  // An SRV target that fails to resolve does not affect the others.
   const addresses = found.flatMap((target) => (target.status === 'fulfilled' ? target.value : []))
   const failure = found.find((target) => target.status === 'rejected')
   if (addresses.length === 0 && failure) throw failure.reason
@@ -160,7 +160,7 @@ function literal(host: string, port: number): string | undefined {
   return parsed && formatAddress(parsed.ip, parsed.port)
 }
 
-/** Bare IPv6 has several colons and no port; otherwise what follows the last colon is one. */
+/** Splits the port off at the last colon. An unbracketed IPv6 address has several colons and no port. */
 function splitPort(text: string): { host: string; port: number | undefined; problem?: string } {
   const bracket = text.lastIndexOf(']')
   const colon = text.lastIndexOf(':')
@@ -211,27 +211,29 @@ export interface JoinResult {
   readonly includesSelf?: true
 }
 
-/** What a join needs. */
+/** The member operations that a join depends on. */
 export interface JoiningHost {
   readonly resolver: Resolver
-  /** The port of seeds that name none. */
+  /** The default port for seeds that do not specify one. */
   readonly defaultPort: number
-  /** The addresses of a seed were looked up. */
+  /** Called with the addresses of a seed after each lookup. */
   resolved(seed: string, addresses: readonly string[]): void
-  /** Exchanges states with one address, `ip:port`. Rejects: `ABORTED`, `CLOSED`, `NOT_STARTED`. */
+  /** Performs a push/pull with one `ip:port`. Rejects with `ABORTED`, `CLOSED` or `NOT_STARTED`. */
   contact(address: string): Promise<SeedOutcome>
   /** Whether a large state is in flight to or from an address. */
   isTransferringState?(address: string): boolean
 }
 
-/** A seed, with every address that it was ever found to stand for, and why the last lookup found none. */
+/** A seed, every address that it has resolved to during the join, and the reason if the latest lookup found none. */
 interface FoundSeed {
   readonly seed: string
   readonly addresses: Set<string>
   reason: string | undefined
 }
 
-/** Resolves with what became of each seed. Rejects with `ABORTED` when `signal` aborts before any answer, or as `contact` does. */
+/**
+ * Resolves with the outcome of each seed. Rejects with `ABORTED` if `signal` aborts before any response, or with an error from `contact`.
+ */
 export async function joinSeeds(
   seeds: readonly string[],
   host: JoiningHost,
@@ -267,14 +269,14 @@ export async function joinSeeds(
   return { seeds: results, joinedCount, reachedCount, ...(includesSelf && { includesSelf }) }
 }
 
-/** When one address knows another living member with this name, no other address counts as joined: it does not know of it yet. */
+/** Marks every address as failed if one of them reports a name conflict, since the others just have not detected it yet. */
 function refuseNameInUse(outcomes: Map<string, SeedOutcome>): void {
   const inUse = [...outcomes.values()].find((outcome) => !outcome.ok && outcome.nameHolder !== undefined)
   if (!inUse) return
   for (const [address, { ok }] of outcomes) if (ok) outcomes.set(address, { ...inUse, address })
 }
 
-/** Why a seed that was silent until the time was over was not joined. */
+/** The failure reason for a seed that did not respond before the timeout. */
 export const noAnswer = (seed: string): string =>
   `${seed} did not answer in time; start that member, or open its port for TCP`
 
@@ -291,16 +293,16 @@ function resultOf({ seed, addresses, reason }: FoundSeed, outcomes: ReadonlyMap<
   if (answers.length === 0) return { seed, ok: false, reason: (reason ?? noAnswer(seed)) + portHint(seed) }
   const inUse = answers.find((answer) => !answer.ok && answer.nameHolder !== undefined)
   if (inUse && !inUse.ok) return { seed, ok: false, reason: inUse.reason, nameHolder: inUse.nameHolder! }
-  // A name may stand for this member and for others. Then only these have failed.
+  // A name may resolve to this member and to others. Only the others count as failures.
   const failures = answers.flatMap((answer) => (answer.ok || answer.isSelf ? [] : answer.reason))
   if (failures.length === 0) return { seed, ok: false, reason: `${seed} is this member itself`, isSelf: true }
   const reasons = failures.join('; ')
-  // Reasons begin with the address, so a seed that is one need not be named again.
+  // Each reason begins with the address, so the seed is not repeated if it is that address.
   const [first] = addresses
   return { seed, ok: false, reason: (first === seed ? reasons : `${seed}: ${reasons}`) + portHint(seed) }
 }
 
-/** `::1:7946` is an address without a port, and was most likely meant to have one. */
+/** Returns a hint for a seed such as `::1:7946`, which parses as an IPv6 address but was most likely meant to include a port. */
 function portHint(seed: string): string {
   const [, host, port] = /^([\da-f:]*:[\da-f:]*):(\d{4,5})$/i.exec(seed) ?? []
   return port === undefined ? '' : `; if ${port} is its port, write [${host}]:${port}`
@@ -308,7 +310,7 @@ function portHint(seed: string): string {
 
 /** Contacts each address once, {@link JOIN_CONCURRENCY} at a time, {@link MAX_JOIN_BATCH} in a batch. */
 class Contacts {
-  /** Missing for addresses that had not answered when joining was called off. */
+  /** The outcome for each address. Addresses that had not responded when the join was aborted may have no entry. */
   readonly outcomes = new Map<string, SeedOutcome>()
   readonly #host: JoiningHost
   readonly #signal: AbortSignal | undefined
@@ -323,7 +325,7 @@ class Contacts {
     this.#signal = signal
   }
 
-  /** Resolves when the address has an outcome, or at once when it is for a later batch. */
+  /** Contacts an address and resolves when it has an outcome, or immediately if it is deferred to a later batch. */
   async make(address: string): Promise<void> {
     if (!this.#made.has(address)) {
       if (this.#made.size >= this.#limit) {
@@ -335,7 +337,7 @@ class Contacts {
     return this.#made.get(address)
   }
 
-  /** Whether there are addresses left for another batch, which then begins. */
+  /** Starts the next batch, and returns whether any addresses were deferred to it. */
   nextBatch(): boolean {
     const isCut = this.#isCut
     this.#isCut = false
@@ -361,31 +363,31 @@ class Contacts {
   }
 }
 
-/** Lookups come a little earlier at times, so that members that lost each other together do not ask together. */
+/** Fraction by which lookups are randomly advanced, so that members that lost contact at the same time do not query DNS together. */
 const JITTER = 0.2
 
 /** A remembered seed. */
 interface RememberedSeed {
   addresses: readonly string[]
-  /** Since when one of its addresses is missing among the live members, or it has none. */
+  /** The time since which the seed has had no addresses, or an address without a live member. */
   missingSinceMs: number | undefined
   nextLookupAt: number
-  /** A resolver that does not answer is not asked twice. */
+  /** Whether a lookup is in flight, so that an unresponsive resolver is not queried again. */
   isUnderWay: boolean
 }
 
-/** What a {@link SeedMemory} needs of its member. */
+/** The member operations that {@link SeedMemory} depends on. */
 interface SeedMemoryHost {
   /** Whether a live member has this address. */
   isLive(address: string): boolean
   lookUp(seed: string): Promise<ResolvedSeed>
-  /** Gets the addresses of all seeds. */
+  /** Receives the current addresses of all seeds. */
   onAddresses(addresses: readonly string[]): void
 }
 
 /**
- * Remembers the seeds of earlier joins, to find the cluster again. The addresses of a name change: each seed is looked up again and
- * again, soon while members are missing, and the machine gets the addresses.
+ * Remembers the seeds of earlier joins in order to rejoin the cluster. DNS records change, so each seed is resolved periodically, more
+ * often while members are missing, and the addresses are passed to the state machine.
  */
 export class SeedMemory {
   readonly #settings: Pick<MemberlistSettings, 'system' | 'tuning'>
@@ -418,7 +420,7 @@ export class SeedMemory {
     if (this.#seeds.size > 0 && !this.#disarm) this.#arm()
   }
 
-  /** The addresses of a seed were looked up. */
+  /** Records the resolved addresses of a seed. An empty result keeps the previous addresses. */
   resolved(seed: string, addresses: readonly string[]): void {
     const known = this.#seeds.get(seed)
     if (this.#stopped || !known || addresses.length === 0) return
@@ -471,7 +473,7 @@ export class SeedMemory {
     void this.#host.lookUp(text).then(({ addresses }) => {
       seed.isUnderWay = false
       if (addresses.length === 0) this.#counters.seedLookupFailures++
-      // An old address is better than none: the name server may be what is gone.
+      // A failed lookup keeps the previous addresses, since the name server itself may be down.
       this.resolved(text, addresses)
     })
   }

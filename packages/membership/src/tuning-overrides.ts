@@ -35,7 +35,7 @@ export const completeTuning = <Options extends { readonly tuning?: Tuning | unde
   (options?.tuning === undefined ? options : { ...options, tuning: tune(base, options.tuning, isRecord) }) as Options
 
 /**
- * Where containers move, a member that crashed is back within seconds at another address. Others accept the new address once the member
- * was dead for five probe intervals: by then it is not just slow.
+ * Lets a name move to a new address after five probe intervals. A rescheduled container returns within seconds at another address, and a
+ * member that has been dead for that long is not merely slow.
  */
 export const withMoves = (tuning: Tuning): Tuning => ({ ...tuning, deadNodeReclaimMs: 5 * tuning.probe.intervalMs })

@@ -1,4 +1,4 @@
-/** The option `zoneAwareRouting` of a node. */
+/** Validates and encodes a node's `zoneAwareRouting` option. */
 import { type Check, type Checks, checkOptions, must } from '@hearsay/runtime/internal'
 import { isZone, MAX_ZONE_BYTES, ZoneRole } from './protocol/gossip.ts'
 
@@ -12,7 +12,7 @@ const zoneChecks: Checks<ZoneOptions> = {
   role: (problems, value, path) => problems.choice(value, path, ['member', 'bridge']),
 }
 
-/** An empty zone is refused, and so is one that is missing. */
+/** Validates `zoneAwareRouting`. The zone is required and must not be empty. */
 export const checkZone: Check = (problems, value, path) =>
   checkOptions(problems, typeof value === 'object' && value !== null ? { zone: '', ...value } : value, zoneChecks, path)
 

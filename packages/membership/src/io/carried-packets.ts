@@ -1,4 +1,4 @@
-/** Lets packets travel on connections that stay open, where the transport would open a connection for each of them. */
+/** Sends packets over persistent connections when the transport would otherwise open a connection per packet. */
 import type { Address, CarriedPacketCounters, Lane, Transport } from '@hearsay/transport'
 
 /** Sends packets over persistent connections. `@hearsay/messaging` provides an implementation. */
@@ -22,12 +22,12 @@ export interface PacketEndpoint {
   resend(to: Address, packet: Uint8Array): void
 }
 
-/** What {@link CarriedPackets} needs of its member. */
+/** The member operations that {@link CarriedPackets} depends on. */
 export interface CarryingMember {
   readonly transport: Transport
   readonly probeTimeoutMs: number
   memberCount(): number
-  /** The name of the live member at an address. `undefined`: packets to it are not carried. */
+  /** Returns the name of the live member at an address, or `undefined` if packets to that address must use the transport. */
   recipientAt(address: Address): string | undefined
   onPacket(from: Address, packet: Uint8Array): void
 }
@@ -35,13 +35,13 @@ export interface CarryingMember {
 /** Addresses cached as reachable. Above the limit, the cache is cleared and addresses are verified again. */
 export const MAX_PROVEN_ADDRESSES = 4096
 
-/** Joins a carrier to a member, and keeps the packet counters of the transport complete. */
+/** Connects a carrier to a member, and adds the carried packets to the transport's counters. */
 export class CarriedPackets implements PacketEndpoint {
   readonly probeTimeoutMs: number
   readonly #carrier: PacketCarrier
   readonly #member: CarryingMember
   readonly #counters: CarriedPacketCounters
-  /** Addresses from which a ping was answered. */
+  /** Addresses verified by an ack. */
   readonly #proven = new Set<Address>()
 
   constructor(carrier: PacketCarrier, member: CarryingMember, counters: CarriedPacketCounters) {
@@ -51,9 +51,10 @@ export class CarriedPackets implements PacketEndpoint {
     this.#counters = counters
   }
 
-  /** Returns whether the carrier took the packet. */
+  /** Offers a packet to the carrier and returns whether it was accepted. */
   trySend(to: Address, packet: Uint8Array, lane: Lane, isPing: boolean): boolean {
-    // A connection that the member has opened says nothing about its address. If that is wrong, probes have to fail, so that it is reported.
+    // A connection opened by the peer does not verify its advertised address. If that address is unreachable, probes must fail so that
+    // the problem is reported.
     if (isPing && !this.#proven.has(to)) return false
     // The transport drops and counts a packet that exceeds its budget.
     if (packet.length > this.#member.transport.packetBudgetBytes) return false
@@ -63,7 +64,7 @@ export class CarriedPackets implements PacketEndpoint {
     return true
   }
 
-  /** An ack has arrived from an address. */
+  /** Marks an address as verified after an ack arrived from it. */
   answered(from: Address): void {
     if (this.#proven.size >= MAX_PROVEN_ADDRESSES) this.#proven.clear()
     this.#proven.add(from)

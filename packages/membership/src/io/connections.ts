@@ -1,6 +1,4 @@
-/**
- * Streams that two hearsay members keep open. Each begins as memberlist's `ping` on a stream, with one field that Go members ignore.
- */
+/** Persistent streams between hearsay members. The handshake is memberlist's stream `ping` with one extra field that Go members ignore. */
 
 import { unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
@@ -47,7 +45,7 @@ export interface ConnectionHandler {
 /** Bytes buffered for a connection before its `receive` is called. Above the limit, the connection is closed. */
 export const MAX_UNREAD_CONNECTION_BYTES = 4 * 1024 * 1024
 
-/** The connections of one member. */
+/** Opens, accepts and tracks the persistent connections of one member. */
 export class Connections {
   readonly #network: Network
   readonly #members: () => Machine
@@ -58,7 +56,7 @@ export class Connections {
   #seqNo = 0
   #stopped = false
 
-  /** Without the switch `peerConnections` there are none. */
+  /** Connections are disabled if the policy's `peerConnections` is false. */
   constructor(network: Network, members: () => Machine, listeners: Pick<EventListeners, 'failed'>, policy: Policy) {
     this.#network = network
     this.#members = members
@@ -66,13 +64,13 @@ export class Connections {
     this.#isOff = policy.peerConnections === false
   }
 
-  /** Takes what other members ask for from now on. */
+  /** Starts passing inbound connection requests to `handler`. */
   accept(handler: ConnectionHandler): void {
     this.#handler = handler
     if (!this.#isOff) this.#network.takeOver = (opening) => this.#accept(opening)
   }
 
-  /** Asks a live member for a connection. `undefined`: it answered, and did not agree. */
+  /** Opens a connection to a live member. Resolves with `undefined` if the member declines or connections are disabled. */
   async open(
     member: string,
     greeting: Uint8Array,
@@ -86,7 +84,7 @@ export class Connections {
     if (this.#isOff) return undefined
     const asked = this.#dial(member, to, hello)
     return (signal ? unlessAborted(asked, signal) : asked).catch((error: unknown) => {
-      // The handshake goes on, since Go members warn of a stream that ends before it says anything.
+      // Let the handshake finish, because Go members log a warning for a stream that closes without sending anything.
       asked.then(
         (late) => late?.stream.destroy(),
         () => {},
@@ -95,7 +93,7 @@ export class Connections {
     })
   }
 
-  /** Ends all of them. */
+  /** Closes all connections. */
   stop(): void {
     this.#stopped = true
     for (const stream of this.#open) stream.destroy()
@@ -185,7 +183,10 @@ export class Connections {
     })
   }
 
-  /** Agrees to a ping that asks for a connection, and returns who gets what follows. `undefined`: it is answered as any other. */
+  /**
+   * Accepts a ping that requests a connection and returns the handler for the rest of the stream. Returns `undefined` if the ping should
+   * be answered as an ordinary one.
+   */
   #accept({ ping, stream, rest, label }: Opening): StreamHandler | undefined {
     const { self } = this.#members()
     const { sourceNode: member, connection } = ping
@@ -205,7 +206,7 @@ export class Connections {
     return following
   }
 
-  /** Whether the sender can be the member that it says it is. Gossip about a new one may still be on its way. */
+  /** Returns whether the sender's claimed identity is plausible. Unknown names are allowed, since gossip about a new member may lag. */
   #mayConnect({ sourceNode, sourceAddress, sourcePort }: Ping): boolean {
     const known = this.#live(sourceNode)
     const isPossible =
@@ -234,21 +235,21 @@ export class Connections {
   }
 }
 
-/** The address that a ping names as its sender; `undefined` if that is no IP address. */
+/** Returns the source address in a ping, or `undefined` if it is not an IP address. */
 const sourceOf = ({ sourceAddress: ip, sourcePort }: Ping): string | undefined =>
   ip?.length === 4 || ip?.length === 16 ? formatAddress(ip, sourcePort) : undefined
 
 const failed = (reason: string, cause?: unknown): MemberlistError =>
   new MemberlistError('CONNECT_FAILED', reason, { cause })
 
-/** The bytes of a hello. Throws `INVALID_ARGUMENT`. */
+/** Validates and copies a hello. Throws `INVALID_ARGUMENT`. */
 function helloOf(value: unknown): Uint8Array {
   const hello = bytes(value, 'hello')
   if (hello.length > 0 && hello.length <= MAX_HELLO_BYTES) return hello.slice()
   throw new MemberlistError('INVALID_ARGUMENT', `hello must have 1 to ${MAX_HELLO_BYTES} bytes, not ${hello.length}`)
 }
 
-/** What follows the handshake on a stream. It is kept until `receive` is called. */
+/** The part of a stream after the handshake. Inbound data is buffered until `receive` is called. */
 class FollowingStream implements TransportStream, StreamHandler {
   readonly #stream: TransportStream
   readonly #notRead: () => void
@@ -313,7 +314,7 @@ class FollowingStream implements TransportStream, StreamHandler {
     this.#give((handler) => handler.onClose(error))
   }
 
-  /** In order: behind what still waits. */
+  /** Passes an event to the handler, or queues it if the handler is not set or earlier events are still queued. */
   #give(give: (handler: StreamHandler) => void): void {
     if (this.#handler && this.#waiting.length === 0) give(this.#handler)
     else this.#waiting.push(give)

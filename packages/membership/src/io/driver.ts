@@ -1,6 +1,6 @@
 /**
- * Drives a membership machine. Beyond the common loop it bounds how many packets are handled in one go, and reads all that
- * has arrived before the machine judges a member.
+ * Drives the membership state machine. In addition to the shared driver loop, it limits the packets handled per event loop turn, and
+ * drains pending input before the machine suspects a member or declares it dead.
  */
 import { Driver, type DriverSystem } from '@hearsay/runtime'
 import { type Deadline, isVerdict } from '../protocol/deadlines.ts'
@@ -57,11 +57,11 @@ export const PACKETS_PER_TURN = 256
 export const WAITING_PACKETS_LIMIT = 4096
 /** Bytes read from the sockets before a pending suspicion or death verdict proceeds. */
 export const DRAIN_LIMIT_BYTES = 16 * 1024 * 1024
-/** The sockets count as drained when so many rounds through the event loop brought nothing. */
+/** Number of consecutive event loop turns without input after which the sockets count as drained. */
 const QUIET_ROUNDS = 2
-/** Share of the probe timeout that draining may take. */
+/** Fraction of the probe timeout that draining may take. */
 const DRAIN_SHARE = 0.25
-/** Timers are ordinarily that imprecise; it says nothing about the process. */
+/** Timer delay below this threshold is normal jitter and is not reported as lag. */
 const ORDINARY_LAG_MS = 5
 
 const unwatched: DriverWatcher = {
@@ -90,7 +90,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
   readonly #drainsBeforeVerdicts: boolean
   readonly #probeTimeoutMs: number
   readonly #watcher: DriverWatcher
-  /** What had arrived by then has been handled. */
+  /** All input that arrived up to this time has been handled. */
   #drainedUpTo = Number.NEGATIVE_INFINITY
 
   /** Draining pending input delays a suspicion or death by at most a quarter of `probeTimeoutMs`. */
@@ -121,7 +121,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
   /** Limits the number of packets handled before yielding to the event loop. */
   protected override mayTake(input: Input): boolean {
     if (input.kind !== 'packet') return true
-    // Ask early, so that there is usually room again before it is used up.
+    // Schedule the refill early, so that the packet budget is usually restored before it runs out.
     if (this.#packetsLeft <= PACKETS_PER_TURN / 2) this.#refillLater()
     if (this.#packetsLeft === 0) return false
     this.#packetsLeft--
@@ -144,7 +144,7 @@ export class MembershipDriver extends Driver<Input, Effect> {
   }
 
   protected override fire(lateMs: number): void {
-    // The machine must know first how late it may have heard of things.
+    // Report the lag before firing deadlines, so that the machine knows that its inputs may be delayed.
     if (lateMs >= ORDINARY_LAG_MS) this.#tellLag(lateMs)
     this.#fireDue()
   }
@@ -184,11 +184,10 @@ export class MembershipDriver extends Driver<Input, Effect> {
     const spentMs = this.system.now() - drain.startedAt
     if (spentMs < this.#probeTimeoutMs * DRAIN_SHARE && receivedBytes - drain.startedBytes < DRAIN_LIMIT_BYTES)
       return this.system.afterIo(() => this.#drainRound(drain))
-    // Something that arrived is still unread. To the machine that is as if it had been away for a probe timeout, with
-    // which no probe is conclusive.
+    // Some input is still unread. Report a lag of at least one probe timeout, which makes the current probe inconclusive.
     this.#tellLag(Math.max(this.#probeTimeoutMs, spentMs))
     const now = this.system.now()
-    // Waiting here for the backlog would hold up gossip and probes, too. So only the suspicions wait.
+    // Waiting here for the backlog would also delay gossip and probes, so only suspicions are postponed.
     if (this.handler.hasBacklog) this.input({ kind: 'backlog' })
     this.#drained(now)
   }

@@ -1,13 +1,13 @@
 /**
- * Packets that expand to much, or to many messages. A datagram of 30 kB can expand to 39 MB, and one of 1.5 kB to 16,000 messages. A few
- * of them would keep a member from answering probes.
+ * Rate-limits packets that decompress to many bytes or messages. A 30 kB datagram can expand to 39 MB, and a 1.5 kB one to 16,000
+ * messages. A few of them would keep a member from answering probes.
  */
 import type { Address } from '@hearsay/transport'
 import { type Drop, type DropReason, decodePacket, type PacketMessage } from '@hearsay/wire'
 import type { System } from './driver.ts'
 import type { ReadingTurns } from './reading-turns.ts'
 
-/** Packets within these bounds are read at once. Members with UDP send at most 64 KiB, and all of them at most 255 messages. */
+/** Packets within these limits are decoded immediately. UDP members send at most 64 KiB, and no member sends over 255 messages. */
 export const PROMPT_LIMITS = { maxDecompressedBytes: 64 * 1024, maxMessages: 512 } as const
 /** Total decompressed size of large packets per second. dskit members send each other 15 packets of at most 10 MiB. */
 export const MAX_EXPANDED_BYTES = 192 * 1024 * 1024
@@ -16,24 +16,24 @@ export const MAX_WAITING_LARGE_PACKETS = 1024
 /** Total size, as received, of the large packets queued for decompression. */
 export const MAX_WAITING_LARGE_PACKET_BYTES = 64 * 1024 * 1024
 
-/** Why a packet was refused, or a part of it. */
+/** Why a packet, or part of it, was rejected. */
 export interface Refusal extends Omit<Drop, 'reason'> {
   readonly reason: DropReason | 'too-many-large-packets' | 'too-many-expanded-bytes' | 'too-many-pings'
 }
 
-/** What was read of a packet. */
+/** The messages decoded from a packet, and the parts that were dropped. */
 export interface ReadPacket {
   readonly messages: readonly PacketMessage[]
   readonly drops: readonly Refusal[]
 }
 
-/** A message costs about as much time as expanding so many bytes. */
+/** Processing one message takes about as long as decompressing this many bytes. */
 const MESSAGE_COST_BYTES = 256
 
-/** Each packet may take half of what is left of a second, so that smaller ones are read in spite of many large ones. */
+/** Fraction of the remaining budget that one packet may use, so that many large packets cannot starve smaller ones. */
 const SHARE = 0.5
 
-/** Reads large packets one by one, as long as they do not expand to too much together. */
+/** Decodes large packets one at a time, within a per-second budget of decompressed bytes. */
 export class LargePackets {
   readonly #system: System
   readonly #turns: ReadingTurns
@@ -55,7 +55,7 @@ export class LargePackets {
     this.#turns = turns
     this.#maxDecompressedBytes = maxDecompressedBytes
     this.#onRead = onRead
-    // A single packet may always expand to the full size.
+    // The budget must be large enough for one packet of the maximum decompressed size.
     this.#bytesPerSecond = Math.max(MAX_EXPANDED_BYTES, maxDecompressedBytes / SHARE)
     this.#expandableBytes = this.#bytesPerSecond
     this.#countedAt = system.now()

@@ -1,4 +1,6 @@
-/** Connects membership with whoever routes around broken links. It only observes probes and dials, and never changes their outcome. */
+/**
+ * Connects membership to the layer that routes around broken links. It only observes probes and dials, and never changes their outcome.
+ */
 import type { Address } from '@hearsay/transport'
 import { formatAddress, type IndirectPing } from '@hearsay/wire'
 
@@ -12,7 +14,7 @@ export interface LinkMonitor {
   brokenLinks(): readonly string[]
 }
 
-/** Broken links that a member names to an observer. */
+/** Maximum number of broken links that a member reports to an observer. */
 export const MAX_REPORTED_LINKS = 64
 
 export class LinkHints {

@@ -1,4 +1,4 @@
-/** What the files of the system say about names: `/etc/hosts` and `/etc/resolv.conf`. */
+/** Parses the system's name resolution files, `/etc/hosts` and `/etc/resolv.conf`. */
 
 /** DNS search domains tried for a name. Further ones are ignored. */
 export const MAX_SEARCH_DOMAINS = 32
@@ -21,8 +21,8 @@ export function addressesInHosts(text: string, host: string): readonly string[] 
 }
 
 /**
- * The full names that a name may stand for, in the order in which they are tried, by the text of `/etc/resolv.conf`. As in Go and glibc, a
- * name with fewer dots than `ndots` is tried with the search domains first.
+ * Returns the fully qualified candidates for a name in lookup order, given the text of `/etc/resolv.conf`. As in Go and glibc, a name
+ * with fewer dots than `ndots` is tried with the search domains first.
  */
 export function fullNames(text: string, name: string): readonly string[] {
   if (name.endsWith('.')) return [name]

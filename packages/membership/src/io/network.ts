@@ -1,4 +1,4 @@
-/** The network of a member: what arrives becomes inputs, and effects become packets and streams. */
+/** The network layer of a member: turns inbound traffic into inputs, and effects into packets and streams. */
 import { MAX_CLOCK_DIFFERENCE_MS, OwnClock, type ProblemFields, ThrottledLogger } from '@hearsay/runtime'
 import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import type { Address, StreamHandler, TransportDropReason, TransportHandler, TransportStream } from '@hearsay/transport'
@@ -29,7 +29,7 @@ import type { LinkHints } from './link-hints.ts'
 import { ReadingTurns } from './reading-turns.ts'
 import { type EffectOf, Streams } from './streams.ts'
 
-/** What the network needs of the settings of a member. */
+/** The member settings that the network layer uses. */
 export type NetworkSettings = Pick<
   MemberlistSettings,
   | 'transport'
@@ -43,13 +43,13 @@ export type NetworkSettings = Pick<
   | 'maxDecompressedBytes'
 > & { readonly tuning: Pick<MemberlistSettings['tuning'], 'streamTimeoutMs'> }
 
-/** A peer's ping that asks for a stream that stays open. */
+/** An inbound ping that requests a persistent stream. */
 export interface Opening {
   readonly ping: Ping
   readonly stream: TransportStream
-  /** What came behind the ping. */
+  /** Bytes received after the ping. */
   readonly rest: Uint8Array
-  /** The label that the peer has. */
+  /** The peer's cluster label. */
   readonly label: string
 }
 
@@ -57,16 +57,19 @@ export interface Opening {
 export class Network implements TransportHandler {
   readonly settings: NetworkSettings
   readonly counters: Counters
-  /** Takes what arrives. */
+  /** Submits an input to the state machine. */
   readonly input: (input: Input) => void
   readonly turns: ReadingTurns
   readonly streams: Streams
-  /** Asked about each ping that asks for a stream that stays open. Who gets what follows it; `undefined` to answer it as any other. */
+  /**
+   * Called for each ping that requests a persistent stream. Returns the handler for the rest of the stream, or `undefined` to answer it
+   * as an ordinary ping.
+   */
   takeOver: ((opening: Opening) => StreamHandler | undefined) | undefined
-  /** Is offered each packet before the transport. */
+  /** If set, each outbound packet is offered to this carrier before the transport. */
   carried: CarriedPackets | undefined
   links: LinkHints | undefined
-  /** Bytes that arrived since the start. Only changed here. */
+  /** Total bytes received since the start. Read-only outside this class. */
   receivedBytes = 0
   readonly #promptLimits: PacketLimits
   readonly #largePackets: LargePackets
@@ -95,13 +98,13 @@ export class Network implements TransportHandler {
     this.streams = new Streams(this)
   }
 
-  /** Grows with everything that arrives. */
+  /** A counter that increases with all inbound activity. */
   get activity(): number {
-    // Connections accepted and handshakes under way are known to the transport alone.
+    // Only the transport knows about accepted connections and handshakes in flight.
     return this.#activity + (this.settings.transport.activity?.() ?? 0)
   }
 
-  /** What label and encryption add to a packet. */
+  /** Bytes that the label and encryption add to a packet. */
   get overheadBytes(): number {
     return labelOverheadBytes(this.settings.label) + encryptionOverheadBytes(this.settings.encryption)
   }
@@ -113,7 +116,7 @@ export class Network implements TransportHandler {
     this.counters.packetBytesOut += packet.length
     for (const part of parts) this.counters.messagesOut.add(part.message.type)
     if (parts[0]?.message.type === 'indirect-ping') this.links?.sent(parts[0].message)
-    // A request to relay counts, too: the ack that it brings would be taken for proof of the relay's address.
+    // An indirect ping counts as a ping, because its ack would mark the relay's address as verified.
     const asksForAck = parts[0] !== undefined && isPing(parts[0].message)
     if (!this.carried?.trySend(to, packet, lane, asksForAck)) transport.send(to, packet, lane)
   }
@@ -142,7 +145,10 @@ export class Network implements TransportHandler {
     if (taken.length > 0) this.input({ kind: 'packet', from, messages: taken })
   }
 
-  /** Each ping is answered. A packet full of them would cause thousands of answers, to an address that may be forged. */
+  /**
+   * Limits the pings per packet. Every ping is acknowledged, so a packet full of them would send thousands of acks to a possibly forged
+   * address.
+   */
   #withFewPings(from: Address, messages: readonly PacketMessage[]): readonly PacketMessage[] {
     let count = 0
     for (const message of messages) if (isPing(message)) count++
@@ -166,19 +172,19 @@ export class Network implements TransportHandler {
     this.settings.logger?.warn(message, fields)
   }
 
-  /** Something arrived: so many bytes, a connection, or the end of one. */
+  /** Records inbound activity. `sizeBytes` is 0 for a new connection or the end of a stream. */
   received(sizeBytes: number): void {
     this.#activity++
     this.receivedBytes += sizeBytes
   }
 
-  /** Bytes from a peer could not be read. */
+  /** Counts and logs data from a peer that was rejected. */
   refused({ reason, offset, detail }: Refusal, peer: Address): void {
-    // Peers dial from a new port each time, so refusals and warnings are about their hosts.
+    // Peers dial from a new ephemeral port each time, so drops and warnings are grouped by host.
     const host = hostOf(peer)
     this.counters.drops.add(reason)
     this.counters.dropsByPeer.add(host, reason)
-    // Only an operator can mend settings that differ between members.
+    // A configuration mismatch is logged as a warning, because only an operator can fix it.
     const difference = differences[reason]
     if (difference) {
       const [what, code] = difference
@@ -186,7 +192,7 @@ export class Network implements TransportHandler {
     } else this.settings.logger?.debug('rejected data from a peer', { peer, reason, offset, detail })
   }
 
-  /** `label`: that of the request, in an answer. */
+  /** Encodes a stream message. For a reply, pass the label of the request as `label`. */
   encodeStreamMessage(message: StreamMessage, peer: Address, label: string = this.settings.label): Uint8Array {
     const { streamCompression, encryption, system } = this.settings
     const isPlain = message.type === 'push-pull' && isMarkedUncompressed(message.userState)
@@ -210,7 +216,7 @@ export class Network implements TransportHandler {
     return bytes
   }
 
-  /** A push/pull of a member that is hearsay, too, has the time on its clock. */
+  /** Checks for clock skew, using the timestamp that hearsay members include in a push/pull. */
   compareClocks(message: StreamMessage, peer: Address): void {
     if (message.type !== 'push-pull' || message.clock === undefined) return
     const aheadMs = this.settings.system.wallNow() - message.clock * 1000
@@ -222,16 +228,16 @@ export class Network implements TransportHandler {
 /** Pings answered per packet, including indirect pings. Members normally send one. */
 export const MAX_PINGS_PER_PACKET = 8
 
-/** Whether a packet has to wait for its turn. It was decoded with {@link PROMPT_LIMITS}. */
+/** Returns whether a packet exceeded {@link PROMPT_LIMITS} when decoded, and so must be queued as a large packet. */
 const isLarge = ({ drops }: DecodedPacket): boolean =>
   drops.some(({ reason }) => reason === 'too-large' || reason === 'too-many-messages')
 
 const isPing = ({ type }: PacketMessage): boolean => type === 'ping' || type === 'indirect-ping'
 
-/** The latest time that a push/pull can name: in 2106. */
+/** The largest timestamp that a push/pull can carry, in the year 2106. */
 const MAX_CLOCK_SECONDS = 0xffff_ffff
 
-/** Refusals that mean that a peer has other settings. */
+/** Warnings for the drop reasons that indicate a configuration mismatch with a peer. */
 const differences: Partial<Readonly<Record<Refusal['reason'], readonly [what: string, code: ProblemFields['code']]>>> =
   {
     'label-mismatch': [

@@ -1,17 +1,17 @@
-/** Lets the rest of the process run between large messages, since reading one of them can take a tenth of a second. */
+/** Yields to the event loop between large messages, since decoding one can take 100 ms. */
 import type { System } from './driver.ts'
 
-/** How long large messages are read in one go. The last one may take longer. */
+/** Time spent decoding large messages before yielding to the event loop. The last message may overrun it. */
 export const READING_TURN_MS = 10
 
-/** Something that arrived and can be read. */
+/** Inbound data that is ready to be decoded. */
 export interface Arrival {
-  /** Bytes that wait. */
+  /** Number of buffered bytes. */
   readonly sizeBytes: number
   read(): void
 }
 
-/** Reads at once, or later if much was read just now. Of those that wait, the smallest is read first. */
+/** Decodes inbound data immediately, or queues it if this turn's time budget is spent. The smallest queued item is decoded first. */
 export class ReadingTurns {
   readonly #system: System
   readonly #waiting = new Set<Arrival>()
@@ -27,7 +27,7 @@ export class ReadingTurns {
     else this.#waiting.add(arrival)
   }
 
-  /** It is not to be read any more. */
+  /** Removes an item from the queue without decoding it. */
   forget(arrival: Arrival): void {
     this.#waiting.delete(arrival)
   }

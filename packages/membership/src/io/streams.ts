@@ -1,5 +1,5 @@
 /**
- * The streams of a member: one request, at most one reply, then closed. Our streams have positive numbers, those of peers negative ones.
+ * The streams of a member. Each carries one request and at most one reply. Outbound streams have positive IDs, inbound ones negative IDs.
  */
 import { messageOf, textProperty } from '@hearsay/runtime/internal'
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
@@ -30,15 +30,15 @@ interface Incoming {
   readonly stream: TransportStream
   /** The label of the request, once it was read. */
   label?: string
-  /** Since when the peer is to send the rest of its request, or to read the answer. Undefined: it is our turn. */
+  /** When this member began waiting for the peer to finish its request or read the reply. `undefined` while the request is processed. */
   waitsSinceMs: number | undefined
   isPushPull: boolean
-  /** Whether the request is a push/pull that names no member, as those of observers do. */
+  /** Whether the request is a push/pull with an empty member list, as observers send. */
   isObserver?: boolean
-  /** Memory that the unfinished request takes. */
+  /** Bytes buffered for the incomplete request. */
   heldBytes: number
   timeout: TransferTimeout
-  /** Who gets what follows the request, if the stream stays open. */
+  /** The handler for the data after the request, if the stream is persistent. */
   next?: StreamHandler
 }
 
@@ -49,7 +49,7 @@ interface JoinTransfer {
   receivedBytes: number
 }
 
-/** The streams that are open. */
+/** Manages a member's open inbound and outbound streams. */
 export class Streams {
   readonly #network: Network
   readonly #settings: NetworkSettings
@@ -80,7 +80,7 @@ export class Streams {
     )
   }
 
-  /** Dials, sends, and reads the reply if there is to be one. */
+  /** Dials, sends the request, and reads the reply if one is expected. */
   open(effect: EffectOf<'open-stream'>): void {
     const abort = new AbortController()
     this.#outgoing.set(effect.exchange, abort)
@@ -93,7 +93,7 @@ export class Streams {
     )
   }
 
-  /** Answers a peer's request, or just closes it. */
+  /** Sends the reply to an inbound request, if there is one, and closes the stream. */
   close({ exchange, reply }: EffectOf<'close-stream'>): void {
     const incoming = this.#incoming.get(exchange)
     if (!incoming) return
@@ -112,7 +112,7 @@ export class Streams {
     incoming.stream.end()
   }
 
-  /** A peer dialled. */
+  /** Accepts an inbound stream and reads its request. */
   accept(stream: TransportStream): void {
     const exchange = this.#nextIncoming--
     const incoming: Incoming = {
@@ -150,7 +150,7 @@ export class Streams {
       const result = reader.next()
       this.#hold(incoming, result.kind === 'need-more' ? reader.heldBytes : 0)
       if (result.kind === 'need-more') {
-        // It counts from its first byte on: otherwise those that never finish would not be bounded.
+        // A push/pull counts towards the limit from its first byte. Otherwise the number of incomplete ones would be unbounded.
         if (reader.isPushPullUnderWay && !this.#admitPushPull(incoming)) answered = true
         return this.#boundMemory()
       }
@@ -168,7 +168,7 @@ export class Streams {
       onData: (chunk) => {
         this.#network.received(chunk.length)
         if (incoming.next) return incoming.next.onData(chunk)
-        // What follows another request is ignored.
+        // Data after the request is ignored unless the stream is persistent.
         if (answered) return
         incoming.timeout.received(chunk.length)
         reader.push(chunk)
@@ -219,7 +219,7 @@ export class Streams {
     this.#network.input({ kind: 'stream-request', exchange, from: incoming.stream.remote, message })
   }
 
-  /** Whether one more may be served; else its stream is closed. */
+  /** Admits an inbound push/pull, evicting a stalled one at the limit. If none can be evicted, closes the stream and returns false. */
   #admitPushPull(incoming: Incoming): boolean {
     if (incoming.isPushPull) return true
     if (this.#pushPulls >= MAX_INBOUND_PUSH_PULLS) {
@@ -236,10 +236,10 @@ export class Streams {
     return true
   }
 
-  /** The push/pull with the least progress, of those that wait for their peers for a while. */
+  /** Returns the push/pull with the least progress among those that have waited on their peer beyond the grace period. */
   #stalledPushPull(): Incoming | undefined {
     const latestMs = this.#settings.system.now() - PUSH_PULL_GRACE_MS
-    // One that is answered has all but ended.
+    // A push/pull whose reply has been written is nearly complete, so it is evicted last.
     const progress = ({ heldBytes }: Incoming): number => heldBytes || Number.POSITIVE_INFINITY
     return [...this.#incoming.values()]
       .filter(({ isPushPull, waitsSinceMs }) => isPushPull && waitsSinceMs !== undefined && waitsSinceMs <= latestMs)
@@ -249,7 +249,7 @@ export class Streams {
       )
   }
 
-  /** Closes a stream in favour of others. */
+  /** Evicts a stream to free capacity for others. */
   #giveUp(incoming: Incoming): void {
     this.#release(incoming)
     incoming.stream.destroy()
@@ -260,7 +260,7 @@ export class Streams {
     incoming.heldBytes = heldBytes
   }
 
-  /** Every stream has a bound of its own. This one is for all unfinished requests together; the largest has to go. */
+  /** Enforces the memory limit for all incomplete requests together by closing the largest. Each stream also has its own limit. */
   #boundMemory(): void {
     if (this.#heldBytes <= MAX_UNFINISHED_REQUEST_BYTES) return
     this.#counters.drops.add('too-many-unfinished-bytes')
@@ -274,7 +274,7 @@ export class Streams {
     this.#incoming.delete(exchange)
   }
 
-  /** Its memory and its place count no longer. */
+  /** Releases the stream's memory allowance and its push/pull slot. */
   #release(incoming: Incoming): void {
     this.#hold(incoming, 0)
     if (incoming.isPushPull) this.#pushPulls--
@@ -342,7 +342,8 @@ export class Streams {
     })
     const header = labelHeader(label)
     const request = this.#network.encodeStreamMessage(effect.message, effect.to)
-    // A state that is too large says at least that we are there; a message would only be lost.
+    // An oversized push/pull is still sent, since it shows the peer that this member exists. An oversized user message would only be
+    // lost.
     if (!effect.expectReply && isFrameTooLarge(request))
       return finish(() => {
         stream.destroy()
@@ -353,7 +354,7 @@ export class Streams {
     if (effect.message.type === 'push-pull') timeout.sent(request.length)
     if (header.length > 0) stream.write(header)
     stream.write(request)
-    // Nothing is read after a message without a reply: the end says that all of it was sent.
+    // No reply is read, so the stream's close confirms that the whole message was sent.
     if (!effect.expectReply) stream.end()
   }
 
@@ -380,16 +381,16 @@ export class Streams {
   }
 }
 
-/** Reads one message as this member is set up. */
+/** Creates a reader for one stream message, using this member's label, encryption and limits. */
 export function streamReader(settings: NetworkSettings, role: StreamRole): StreamReader {
   const { label, labelMode, encryption, maxDecompressedBytes } = settings
   const limits = { maxDecompressedBytes, maxNodeStates: MAX_RECEIVED_STATES }
   return new StreamReader({ role, label, labelMode, encryption, limits })
 }
 
-/** What it most likely means that a peer's answer cannot be read. */
+/** The most likely cause of an undecodable reply, by drop reason. */
 const meanings: Readonly<Partial<Record<DropReason, string>>> = {
-  // A member that refuses what it was sent says nothing at all.
+  // A member that rejects a request closes the connection without replying.
   empty: 'closed the connection without replying; it may use a different cluster label, encryption keys or transport',
   'not-encrypted': 'does not encrypt, but this member requires encryption; configure the same encryption keys on both',
   encrypted: 'encrypts, but this member has no key; configure the same encryption keys on both',
@@ -398,9 +399,9 @@ const meanings: Readonly<Partial<Record<DropReason, string>>> = {
   'unknown-type': 'did not reply with the memberlist protocol; another program may be listening there; check the port',
 }
 
-/** What a peer causes that closes a connection before it has read everything, as Go's members do with what they refuse. */
+/** Returns whether the peer closed the connection with data unread, as Go members do when they reject a request. */
 const isReset = (error: Error | undefined): boolean => ['ECONNRESET', 'EPIPE'].includes(String(Object(error).code))
 
-/** One sentence that begins with the peer's address. */
+/** Describes an undecodable reply in one sentence that begins with the peer's address. */
 export const unreadableAnswer = (peer: string, { reason, detail }: Drop): string =>
   `${peer} ${meanings[reason] ?? `sent a reply that cannot be decoded: ${detail}`}`

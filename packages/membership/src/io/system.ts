@@ -23,10 +23,10 @@ export interface NodeSystem extends System {
   readonly hostAddresses?: () => readonly string[]
 }
 
-/** Random bits are fetched for so many numbers at once: one call for each would take six times as long. */
+/** Random numbers generated per call to the system. One call per number would take six times as long. */
 const POOLED_NUMBERS = 1024
 
-/** Numbers from 0 to below 1 in steps of 2^-53, from a cryptographic generator. */
+/** Returns a cryptographic generator of uniform numbers in [0, 1), with a resolution of 2^-53. */
 function randomNumbers(): () => number {
   const words = new Uint32Array(2 * POOLED_NUMBERS)
   let left = 0
@@ -41,34 +41,34 @@ function randomNumbers(): () => number {
   }
 }
 
-/** Keys for hashes of names, so that a peer cannot choose names that collide. */
+/** Returns random keys for hashing names, so that a peer cannot choose names that collide. */
 export const secretKeys = (count: number): Int32Array => randomFillSync(new Int32Array(count))
 
-/** Where names are looked up. */
+/** The sources used to resolve names. */
 export interface NameSources {
-  /** Default: those of the system. */
+  /** DNS servers. Default: those of the system. */
   readonly servers?: readonly string[]
-  /** Default `/etc/resolv.conf`. */
+  /** Path of the resolver configuration. Default `/etc/resolv.conf`. */
   readonly resolvConf?: string
-  /** Default `/etc/hosts`. */
+  /** Path of the hosts file. Default `/etc/hosts`. */
   readonly hosts?: string
 }
 
-/** How long the first try of a query may take, in milliseconds; the second may take twice as long. */
+/** Timeout for the first attempt of a DNS query, in milliseconds. The second attempt may take twice as long. */
 const QUERY_TIMEOUT_MS = 2000
 const QUERY_TRIES = 2
 
-/** Another query would not be answered either. */
+/** Returns whether a query timed out or was cancelled, in which case further queries are pointless. */
 const isSilent = (error: unknown): boolean => ['ETIMEOUT', 'ECANCELLED'].includes((error as { code: string }).code)
 
 const lookUpAll = (host: string) => untraced(() => lookup(host, { all: true }))
 
-/** False if the permission model of Node.js is enabled and hides the file. */
+/** Returns false if the Node.js permission model denies reading the file. */
 const mayRead = (path: string): boolean => process.permission?.has('fs.read', path) ?? true
 
 /**
- * Looks names up in `/etc/hosts` and DNS. The system's own function comes last: it knows further sources, but it cannot be called off, and
- * while a name server is silent, it blocks the lookups of the whole process.
+ * Resolves names through `/etc/hosts` and DNS. `dns.lookup` is the last resort: it consults further sources, but it cannot be cancelled,
+ * and an unresponsive name server makes it block all lookups in the process.
  */
 export function nameResolver({
   servers,
@@ -79,7 +79,9 @@ export function nameResolver({
   let cancelCount = 0
   const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '')
 
-  /** Asks for each full name until one is there. The servers are read from the system's configuration each time, since it may change. */
+  /**
+   * Queries each fully qualified candidate until one resolves. The system's DNS configuration is reread each time, since it may change.
+   */
   async function query<T>(
     name: string,
     before: number,
@@ -113,7 +115,7 @@ export function nameResolver({
       const known = addressesInHosts(await read(hosts), host)
       if (known.length > 0) return known
       if (host === 'localhost') return ['127.0.0.1', '::1']
-      // The system's function still applies the files that this process may not read.
+      // `dns.lookup` still honours the files that this process is not permitted to read.
       if (!servers && !(mayRead(hosts) && mayRead(resolvConf)))
         return (await lookUpAll(host)).map(({ address }) => address)
       const ask = async (from: NameServers, name: string): Promise<string[]> => {

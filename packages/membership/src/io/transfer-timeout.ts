@@ -1,7 +1,7 @@
 /** The timeout of a stream, which allows for large messages on slow links. */
 import type { NodeSystem } from './system.ts'
 
-/** A transfer of fewer bytes gets no extra time. */
+/** Minimum size of a transfer for which the timeout is extended. */
 export const LARGE_TRANSFER_BYTES = 64 * 1024
 /** Lowest throughput that still counts as progress: 0.8 Mbit/s. */
 const SLOWEST_BYTES_PER_MS = 100
@@ -11,7 +11,7 @@ export class TransferTimeout {
   readonly #system: Pick<NodeSystem, 'arm'>
   readonly #timeoutMs: number
   readonly #onExpired: () => void
-  /** Both since the timer was last set. */
+  /** Bytes sent and received since the timer was last armed. */
   #sentBytes = 0
   #receivedBytes = 0
   #disarm: () => void

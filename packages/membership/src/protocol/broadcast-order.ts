@@ -1,29 +1,29 @@
-/** Keeps queued broadcasts that were sent equally often in order: longest first, then newest. */
+/** Orders queued broadcasts that have the same transmit count: longest first, then newest. */
 import { PagedMap } from './member-index.ts'
 
-/** What an item needs to be in a tier. Its size must not change while it is in one. */
+/** An item of a {@link TransmitTier}. Its size must not change while it is in a tier. */
 export interface Sized<Item> extends Aged<Item> {
   readonly sizeBytes: number
-  /** The tier that holds it. Only tiers set it. */
+  /** The tier that contains the item. Set only by the tier. */
   tier: object | undefined
 }
 
-/** Each size below this has its own list. Larger items do not fit a UDP packet, and there are few. */
+/** Each size below this limit has its own list. Larger items do not fit in a UDP packet and are rare. */
 const SMALL_BYTES = 2048
 const WORD_BITS = 32
 
-/** Items that were sent equally often. All operations take constant time, except for large items. */
+/** The items with the same transmit count. All operations take constant time, except on large items. */
 export class TransmitTier<Item extends Sized<Item>> {
-  /** One bit for each small size that is present: 64 words are enough to find the longest item that fits. */
+  /** Bitmap of the small sizes present, so that finding the longest item that fits scans at most 64 words. */
   readonly #sizes = new Uint32Array(SMALL_BYTES / WORD_BITS)
-  /** By size. Empty lists are kept, since sizes repeat. */
+  /** Lists of small items, by size. Empty lists are kept, since sizes repeat. */
   readonly #small = new PagedMap<AgeList<Item>>()
-  /** In order. */
+  /** Large items, in sending order. */
   readonly #large: Item[] = []
-  /** Only changed here. */
+  /** Number of items. Read-only outside this class. */
   size = 0
 
-  /** The item must be in no tier. */
+  /** Inserts an item, which must not be in any tier. */
   insert(item: Item): void {
     const { sizeBytes } = item
     this.size++
@@ -38,7 +38,7 @@ export class TransmitTier<Item extends Sized<Item>> {
     this.#sizes[sizeBytes >>> 5]! |= 1 << (sizeBytes & 31)
   }
 
-  /** False if it is not in this tier. */
+  /** Removes an item. Returns false if it is not in this tier. */
   remove(item: Item): boolean {
     if (item.tier !== this) return false
     const { sizeBytes } = item
@@ -65,7 +65,7 @@ export class TransmitTier<Item extends Sized<Item>> {
     return sizeBytes < 0 ? undefined : this.#small.get(sizeBytes)!.newest
   }
 
-  /** Items that are longer than `sizeBytes`, in order. The tier must not change meanwhile. */
+  /** Yields the items longer than `sizeBytes`, in sending order. The tier must not change during iteration. */
   *longer(sizeBytes: number): Generator<Item, void> {
     for (const item of this.#large) {
       if (item.sizeBytes <= sizeBytes) return
@@ -88,7 +88,7 @@ export class TransmitTier<Item extends Sized<Item>> {
     yield* this.longer(-1)
   }
 
-  /** Where a large item with this size and id is, or belongs. */
+  /** Returns the index or insertion point of the large item with this size and ID. */
   #largeAt(sizeBytes: number, id: number): number {
     let low = 0
     for (let high = this.#large.length; low < high; ) {
@@ -114,7 +114,7 @@ export class TransmitTier<Item extends Sized<Item>> {
   }
 }
 
-/** What an item needs to be in an {@link AgeList}. Only the list changes the links. */
+/** An item of an {@link AgeList}. Only the list modifies the links. */
 export interface Aged<Item> {
   readonly id: number
   /** The next newer item; `undefined` for the newest, and while the item is in no list. */
@@ -122,7 +122,7 @@ export interface Aged<Item> {
   older: Item | undefined
 }
 
-/** How many steps a search goes from a remembered position. */
+/** Maximum number of steps searched from a cached position. */
 const NEAR = 4
 
 /**
@@ -132,11 +132,11 @@ const NEAR = 4
 export class AgeList<Item extends Aged<Item>> {
   newest: Item | undefined
   oldest: Item | undefined
-  /** The two latest items that were inserted between others. */
+  /** The two most recent insertions in the middle of the list, used as starting points for searches. */
   #latest: Item | undefined
   #beforeLatest: Item | undefined
 
-  /** The item must be in no list, and its id must be unique. */
+  /** Inserts an item. It must not be in any list, and its ID must be unique. */
   insert(item: Item): void {
     const { newest, oldest } = this
     if (newest === undefined) this.newest = this.oldest = item
@@ -158,7 +158,7 @@ export class AgeList<Item extends Aged<Item>> {
     }
   }
 
-  /** The item must be in this list. */
+  /** Removes an item, which must be in this list. */
   remove(item: Item): void {
     const { newer, older } = item
     if (newer === undefined) this.newest = older
@@ -174,7 +174,7 @@ export class AgeList<Item extends Aged<Item>> {
     for (let at = this.newest; at !== undefined; at = at.older) yield at
   }
 
-  /** The newest item that is older than `id`. There must be one, and a newer one. */
+  /** Returns the newest item older than `id`. The list must contain both an older and a newer item. */
   #olderThan(id: number): Item {
     const latest = this.#latest
     const near = latest && search(latest, id, NEAR)

@@ -1,7 +1,6 @@
 /**
- * The queue of broadcasts: membership messages and payloads of the application that wait to be gossiped. Those that were sent
- * least often come first, then the longest, then the newest. Each item leaves the queue for exactly one reason, which its owner
- * is told.
+ * The broadcast queue, which holds membership messages and application payloads waiting to be gossiped. Items are ordered by fewest
+ * transmissions, then longest, then newest. Each item leaves the queue for exactly one reason, which is reported to its owner.
  */
 import { MAX_STREAM_USER_BYTES, Part } from '@hearsay/wire'
 import { TransmitTier } from './broadcast-order.ts'
@@ -40,7 +39,7 @@ export interface Broadcast {
   readonly onFinished?: (end: BroadcastEnd) => void
 }
 
-/** An item in the queue. Only the queue changes it, and only while it is in no lane. Membership messages have no key and no names. */
+/** A queued item. Only the queue modifies it, and only while it is not in a lane. Membership messages have an empty key and no names. */
 export interface QueuedItem {
   readonly class: BroadcastClass
   /** The member that a membership message is about; {@link NO_PEER} for a payload. */
@@ -68,14 +67,14 @@ const classes = ['control', 'local', 'relayed', 'user'] as const
 
 const noNames: readonly string[] = []
 
-/** How often items of each class are sent. */
+/** The transmit limit for each broadcast class. */
 export type TransmitLimits = Readonly<Record<BroadcastClass, number>>
 
-/** `multiplier × ⌈log10(n + 1)⌉` */
+/** Returns the transmit limit for `n` members: `multiplier × ⌈log10(n + 1)⌉`. */
 export const transmitLimit = (multiplier: number, n: number): number =>
   multiplier * (n <= 0 ? 0 : String(Math.floor(n)).length)
 
-/** One queue for all classes. */
+/** The gossip queue for all broadcast classes. */
 export class BroadcastQueue {
   readonly #lanes: Readonly<Record<BroadcastClass, BroadcastLane>> = {
     control: new BroadcastLane(),
@@ -85,14 +84,14 @@ export class BroadcastQueue {
   }
   /** Membership messages, by the member that they are about. */
   readonly #byPeer = new PagedMap<QueuedItem>()
-  // Never reset: ids decide the order of items, and have to be unique.
+  // Never reset, because IDs determine the order of items and must be unique.
   #nextId = 1
   #itemCount = 0
-  /** No item in the queue is larger. */
+  /** Upper bound on the size of any queued item. */
   #largestBytes = 0
-  /** What other classes are owed, since control items used their share. At most one packet. */
+  /** Packet space owed to the other classes because control items used their share. At most one packet. */
   #owedBytes = 0
-  /** What the local member says about itself. */
+  /** The local member's queued message about itself. */
   #own: QueuedItem | undefined
 
   /** Queues a membership message, in place of an earlier one about the same member. */
@@ -106,7 +105,7 @@ export class BroadcastQueue {
       this.#prune('control')
       return item
     }
-    // Changing the item is faster than replacing it.
+    // Updating the existing item in place is faster than replacing it.
     if (there === this.#own) this.#own = undefined
     const finished = there.onFinished
     lane.take(there)
@@ -122,12 +121,12 @@ export class BroadcastQueue {
     return there
   }
 
-  /** As {@link control}, for the local member: the message goes first in every packet until it was sent often enough. */
+  /** Like {@link control}, but for the local member: the message goes first in every packet until it reaches its transmit limit. */
   own(self: PeerIndex, part: Part, onFinished?: (end: BroadcastEnd) => void): void {
     this.#own = this.control(self, part, onFinished)
   }
 
-  /** Queues a payload of the application. One that is too large for any member is pruned at once. */
+  /** Queues an application payload. A payload too large for any member to accept is pruned immediately. */
   payload(broadcast: Broadcast): void {
     const { key, names, version, onFinished } = broadcast
     if (broadcast.payload.length > MAX_STREAM_USER_BYTES) return onFinished?.('pruned')
@@ -142,9 +141,8 @@ export class BroadcastQueue {
   }
 
   /**
-   * Takes at most `maxParts` items that fit into `budgetBytes`; each needs `overheadBytes` more than its size. While both
-   * control and other items wait, the others get `userShare` of the budget. If none of them is small enough, they get more in
-   * the next packets.
+   * Selects at most `maxParts` items that fit in `budgetBytes`, each with `overheadBytes` of framing. While both control and other items
+   * are queued, the others get `userShare` of the budget. If none of them fits, their share carries over to later packets.
    */
   fill(
     budgetBytes: number,
@@ -157,8 +155,8 @@ export class BroadcastQueue {
   }
 
   /**
-   * As {@link fill}, for several packets to one member. None has an item of another. There is a further one only as long as the others
-   * have less than `burstBytes`, and all together have at most `maxParts`.
+   * Like {@link fill}, but fills several packets for one member without repeating an item. Packets are added while their total size is
+   * below `burstBytes`. `maxParts` applies to all packets together.
    */
   fillSeveral(
     burstBytes: number,
@@ -181,15 +179,15 @@ export class BroadcastQueue {
     return packets
   }
 
-  /** Takes the items of one packet out of their lanes, and adds them to `taken`. */
+  /** Removes the items for one packet from their lanes and appends them to `taken`. */
   #take(taken: QueuedItem[], budgetBytes: number, overheadBytes: number, maxParts: number, userShare: number): Part[] {
-    // Kept separately: a callback at the end of an item may replace the part of another one.
+    // Collect the parts separately, because one item's `onFinished` callback may replace another item's part.
     const parts: Part[] = []
     let left = budgetBytes
     const take = (name: BroadcastClass, allowance: number): void => {
       const lane = this.#lanes[name]
       let room = Math.min(allowance, left)
-      // Items go back to the lane only when the packets are full, so that no member gets one twice.
+      // Items return to the lane only after all packets are filled, so that no member receives an item twice.
       for (let transmits = 0, tiers = lane.tierCount; transmits < tiers; transmits++)
         while (taken.length < maxParts && room > overheadBytes) {
           const item = lane.takeFitting(transmits, room - overheadBytes)
@@ -203,7 +201,7 @@ export class BroadcastQueue {
     const { control, local, relayed, user } = this.#lanes
     const othersWait = local.items + relayed.items + user.items > 0
     this.#owedBytes = othersWait ? Math.min(budgetBytes, this.#owedBytes + Math.ceil(budgetBytes * userShare)) : 0
-    // First, so that many messages about others cannot delay a refutation.
+    // The local member's own message goes first, so that messages about other members cannot delay a refutation.
     if (this.#own && taken[0] !== this.#own && this.#own.sizeBytes + overheadBytes <= left) {
       if (control.take(this.#own)) {
         taken.push(this.#own)
@@ -221,12 +219,12 @@ export class BroadcastQueue {
     return parts
   }
 
-  /** False when all items fit into `budgetBytes`, which is the usual case. */
+  /** Returns whether an item may exceed `budgetBytes`. It is usually false, which lets callers skip the search. */
   mayHoldOversize(budgetBytes: number): boolean {
     return this.#largestBytes > budgetBytes
   }
 
-  /** Takes one item that is too large for a packet, to be sent on a stream. */
+  /** Selects one item that is too large for a packet, to be sent on a stream. */
   takeOversize(budgetBytes: number, limits: TransmitLimits, exclude: ReadonlySet<number>): QueuedItem | undefined {
     for (const lane of classes) {
       const item = this.#lanes[lane].longer(budgetBytes, exclude)
@@ -243,13 +241,13 @@ export class BroadcastQueue {
     return this.#byPeer.get(peer)?.part
   }
 
-  /** Removes the message about a member. Necessary before its record is removed, since the index is used again. */
+  /** Removes the queued message about a member. Must be called before its record is removed, because the index is reused. */
   dropControl(peer: PeerIndex): void {
     const item = this.#byPeer.get(peer)
     if (item) this.#finish(item, 'pruned')
   }
 
-  /** Ends every item. */
+  /** Removes every item and reports it as `stopped`. */
   stop(): void {
     for (const lane of classes) for (const item of this.#lanes[lane].all()) this.#finish(item, 'stopped')
   }
@@ -275,7 +273,7 @@ export class BroadcastQueue {
   ): QueuedItem {
     this.#itemCount++
     this.#largestBytes = Math.max(this.#largestBytes, part.sizeBytes)
-    // What neighbours in a list read comes first, so that it shares a cache line.
+    // The fields read during list traversal come first, so that they share a cache line.
     return {
       newer: undefined,
       older: undefined,
@@ -293,7 +291,7 @@ export class BroadcastQueue {
     }
   }
 
-  /** Puts items back that are to be sent again, then reports the others as finished. */
+  /** Requeues the items that are below their transmit limit, then reports the rest as finished. */
   #transmitted(items: readonly QueuedItem[], limits: TransmitLimits): void {
     for (const item of items) {
       item.transmits++
@@ -339,12 +337,12 @@ export interface QueueDepth {
 
 /** The items of one class, in the order in which they are sent. */
 export class BroadcastLane {
-  /** By how often their items were sent. */
+  /** Tiers indexed by transmit count. */
   readonly #tiers: (TransmitTier<QueuedItem> | undefined)[] = []
   readonly #spares: TransmitTier<QueuedItem>[] = []
-  /** The payloads in this lane, and those that are just being put into a packet. */
+  /** Index of the payloads in this lane, including those currently being added to a packet. */
   readonly payloads = new Supersession()
-  /** Only changed here. */
+  /** Number of items. Read-only outside this class. */
   items = 0
   bytes = 0
 
@@ -421,7 +419,7 @@ type OneOrMore = QueuedItem | Set<QueuedItem>
 
 /** Finds the queued payloads of one class that a newer one replaces. */
 export class Supersession {
-  /** By key, then by first name: an item can be replaced only by one that contains its first name. */
+  /** Payloads by key, then by first name: an item can be replaced only by one that contains its first name. */
   readonly #byKey = new Map<string, Map<string | undefined, OneOrMore>>()
 
   add(item: QueuedItem): void {
@@ -446,7 +444,7 @@ export class Supersession {
     if (ofKey?.size === 0) this.#byKey.delete(item.key)
   }
 
-  /** In the order of sending. They have the same key, are not newer, and contain no names that the newer one lacks. */
+  /** Returns the items that `newer` supersedes, in sending order: those with the same key, no higher version and a subset of its names. */
   supersededBy(newer: Pick<QueuedItem, 'key' | 'names' | 'version'>): readonly QueuedItem[] {
     const ofKey = this.#byKey.get(newer.key)
     if (ofKey === undefined) return none
@@ -459,7 +457,7 @@ export class Supersession {
   }
 }
 
-/** Adds items that the newer one replaces. `names`: its names, if it has several. */
+/** Appends the items that `newer` supersedes to `found`. `names` is the set of its names, if it has several. */
 function collect(
   there: OneOrMore | undefined,
   newer: Pick<QueuedItem, 'names' | 'version'>,

@@ -1,18 +1,18 @@
-/** Notices that two clusters become one, which may be a mistake: without labels, one member that knows both is enough. */
+/** Detects the merge of two clusters, which may be accidental: without labels, one member that knows both is enough to cause it. */
 import { startedAtMs } from './clock-incarnation.ts'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import { indices, isLive } from './members.ts'
 
-/** Two clusters hear of each other within this time, after which it is judged what has happened. */
+/** Time for two merging clusters to discover each other's members. The merge is evaluated at the end of this window. */
 const MEETING_MS = 2000
-/** Younger members may be unknown since they have just joined. */
+/** Minimum age of a member that counts towards a merge. A younger one may be unknown only because it has just joined. */
 const ESTABLISHED_MS = 2000
-/** Members of one cluster may take so long to find each other, where names of new members are slow to resolve. */
+/** Time that members of a starting cluster may need to find each other when new DNS names are slow to resolve. */
 const STARTING_MS = 60_000
-/** After a partition, members that joined the other side meanwhile may be heard of so much later than the lost ones. */
+/** After a partition heals, members that joined the other side may be discovered up to this long after the lost members. */
 const HEALING_MS = 60_000
-/** In a large cluster, news of a few new members may be late. Another cluster is at least this share of all. */
+/** Minimum fraction of live members that counts as another cluster. In a large cluster, gossip about a few new members may lag. */
 const LEAST_SHARE = 0.25
 /** Member names listed in a cluster merge warning. */
 const MAX_NAMED = 5
@@ -27,13 +27,13 @@ export interface OtherCluster {
 }
 
 /**
- * In one cluster everybody knows those that have been there for a while, and after a partition the lost ones are remembered. So several old
- * members that nobody here has heard of are another cluster. The age of members that run memberlist is unknown, and they do not count.
- * Who joined during a partition cannot tell the other side from another cluster.
+ * Detects cluster merges. Within one cluster, every member knows all established members, and members lost in a partition are remembered.
+ * Several established but unknown members therefore indicate another cluster. Go members are not counted, because their age is unknown. A
+ * member that joined during a partition cannot distinguish the other side from another cluster.
  */
 export class ClusterMerges {
   readonly #context: Context
-  /** Old members that are new here, since {@link #sinceMs}. */
+  /** Number of established members discovered since {@link #sinceMs}. */
   #count = 0
   #oldCount = 0
   #names: string[] = []
@@ -44,7 +44,7 @@ export class ClusterMerges {
     this.#context = context
   }
 
-  /** A member joins that was never heard of. */
+  /** Records the join of a previously unknown member. */
   joined(name: string, incarnation: number, now: number): void {
     if (!this.#isOlder(incarnation, ESTABLISHED_MS, now)) return
     if (this.#sinceMs === NEVER) this.#begin(now)
@@ -53,12 +53,12 @@ export class ClusterMerges {
     if (this.#names.length < MAX_NAMED) this.#names.push(name)
   }
 
-  /** A lost member is back. */
+  /** Records the return of a lost member. */
   returned(now: number): void {
     this.#returnedAt = now
   }
 
-  /** The clusters had their time to meet. */
+  /** Ends the observation window and reports a merge if there was one. */
   expire(): void {
     const [memberCount, oldCount, members, sinceMs] = [this.#count, this.#oldCount, this.#names, this.#sinceMs]
     this.stop()

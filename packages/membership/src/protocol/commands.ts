@@ -1,4 +1,4 @@
-/** What the application asks for: leaving, coming back, new metadata, messages and pings. Each request settles exactly once. */
+/** Handles application commands: leave, rejoin, metadata updates, messages and pings. Each request settles exactly once. */
 import type { BroadcastEnd } from './broadcast-queue.ts'
 import type { Context } from './context.ts'
 import { DeadlineHeap, deadlineOrder, type Timed } from './deadlines.ts'
@@ -10,12 +10,12 @@ import { type AddressChanges, leaveRecipients } from './name-conflict.ts'
 import type { PushPulls } from './push-pull.ts'
 import { MAX_INCARNATION, MAX_META_BYTES } from './tuning.ts'
 
-/** A request that waits until its announcement was gossiped. */
+/** A request that is pending until its announcement has been gossiped. */
 interface Announcement extends Timed {
   readonly request: RequestId
   readonly type: 'leave' | 'update-meta'
   readonly untilMs: number
-  /** There were no other members when it began. Then it is checked early whether there are any. */
+  /** Whether there were no other members when the request began. If so, an early deadline checks again for members. */
   readonly wasAlone: boolean
 }
 
@@ -37,18 +37,18 @@ const isExhausted: Outcome = {
   reason: `the incarnation has reached its maximum (${MAX_INCARNATION}), so peers would ignore further updates from this member`,
 }
 
-/** Requests of the application that take time. */
+/** Tracks application commands that complete asynchronously. */
 export class Commands {
   readonly #context: Context
   readonly #localMember: LocalMember
   readonly #addressChanges: AddressChanges
   readonly #pushPulls: PushPulls
   readonly #leaveNotices: LeaveNotices
-  /** How the leave message ended; `undefined` before that. */
+  /** How the gossip of the leave message ended, or `undefined` if it has not ended yet. */
   #leaveResult: 'transmitted' | 'superseded' | undefined
   readonly #announcements = new Map<RequestId, Announcement>()
   readonly #pings = new Map<number, PendingPing>()
-  /** By stream. */
+  /** Pending reliable sends, by stream ID. */
   readonly #sends = new Map<number, RequestId>()
   readonly #deadlines: DeadlineHeap<Announcement | PendingPing>
 
@@ -61,13 +61,13 @@ export class Commands {
     this.#deadlines = new DeadlineHeap(context.deadlines, deadlineOrder.api)
   }
 
-  /** Leaves once, however often it is called. Each request waits within its own time. */
+  /** Leaves the cluster. Repeated calls share one announcement, but each has its own timeout. */
   leave(request: RequestId, timeoutMs: number, now: number): void {
     const isFirst = !this.#localMember.hasLeft
     if (isFirst) this.#leaveResult = undefined
     if (this.#leaveResult && !this.#leaveNotices.isPending)
       return this.#settle(request, { type: 'leave', result: this.#leaveResult })
-    // A member that exchanges states with this one just now must learn that it leaves. It has one probe timeout to show up.
+    // A peer in the middle of a push/pull with this member must learn of the leave, so wait one probe timeout for it to appear.
     const wasAlone = this.#isAlone
     const waitMs = wasAlone ? Math.min(timeoutMs, this.#context.tuning.probe.timeoutMs) : timeoutMs
     this.#await({ request, type: 'leave', untilMs: now + timeoutMs, wasAlone }, now + waitMs)
@@ -142,7 +142,7 @@ export class Commands {
     out.sendWithBroadcasts(address, this.#context.ping(node, seqNo), 'probe')
   }
 
-  /** True if the ack answers a ping of the application, or a leave message. */
+  /** Handles an ack. Returns true if it acknowledges an application ping or a leave message. */
   acked(seqNo: number, now: number): boolean {
     const ping = this.#pings.get(seqNo)
     if (!ping) return this.#leaveNotices.confirm(seqNo)
@@ -152,7 +152,7 @@ export class Commands {
     return true
   }
 
-  /** A stream without a reply ended. */
+  /** Settles the reliable send that used this stream. */
   streamEnded(
     exchange: number,
     failure?: { readonly reason: string; readonly isTooLarge?: boolean | undefined },
@@ -164,18 +164,18 @@ export class Commands {
     this.#settle(request, { type: 'send', result, ...(failure ? { reason: failure.reason } : {}) })
   }
 
-  /** To be called when there are fewer live members. */
+  /** Called when the number of live members decreases. */
   membersLost(): void {
     this.#leaveNotices.dropGone()
     this.settleIfAlone()
   }
 
-  /** Members have not confirmed the leave message in time. */
+  /** Handles the timeout for members that have not acknowledged the leave message. */
   expireLeaveNotices(now: number): void {
     this.#leaveNotices.expire(now)
   }
 
-  /** Without other members, no announcement has to wait for gossip. */
+  /** Settles pending announcements with `no-peers` if there are no other members to gossip to. */
   settleIfAlone(): void {
     if (this.#announcements.size === 0 || !this.#isAlone) return
     const isExchanging = this.#pushPulls.isUnderWay
@@ -183,7 +183,7 @@ export class Commands {
       if (!isExchanging || !wasAlone) this.#announced(request, 'no-peers')
   }
 
-  /** The first request has waited long enough. */
+  /** Handles the earliest request deadline, if it is due. */
   expire(now: number): void {
     if (this.#deadlines.nextAt > now) return
     const waiting = this.#deadlines.shift()!
@@ -220,7 +220,7 @@ export class Commands {
     this.#settleLeaves()
   }
 
-  /** A leave is done when its gossip has ended and no member has to be told directly. */
+  /** Settles leave requests once the gossip has ended and no direct leave notice is pending. */
   #settleLeaves(): void {
     if (!this.#leaveResult || this.#leaveNotices.isPending) return
     for (const { request, type } of [...this.#announcements.values()])

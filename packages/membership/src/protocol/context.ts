@@ -1,4 +1,4 @@
-/** What a machine is made from, and what its parts share. */
+/** The options of the state machine, and the context that its components share. */
 import { given, type Some } from '@hearsay/runtime'
 import { formatAddress, type Ping, type Versions } from '@hearsay/wire'
 import type { MachineHooks } from '../delegates.ts'
@@ -49,7 +49,7 @@ export interface MachineOptions {
   /** Limits the targets of gossip and periodic push/pulls. Default: all members. */
   readonly routing?: Routing | undefined
   readonly policy?: Some<Policy> | undefined
-  /** Only for experiments. */
+  /** Protocol variants, used only in experiments. */
   readonly research?: Some<Research> | undefined
   /** Creates the member table, which must contain the local member. Default: {@link PeerColumns}. */
   readonly table?: ((self: PeerRecord) => PeerTable) | undefined
@@ -60,10 +60,10 @@ export interface MachineOptions {
   readonly announce?: boolean | undefined
 }
 
-/** What never changes about the local member. */
+/** The immutable properties of the local member. */
 export type Identity = Omit<MachineOptions['self'], 'meta'>
 
-/** What the parts of a machine share. */
+/** The state and services shared by the components of a state machine. */
 export interface Context {
   readonly tuning: Tuning
   readonly policy: Policy
@@ -73,19 +73,19 @@ export interface Context {
   readonly wallOffsetMs: () => number
   readonly table: PeerTable
   readonly self: Identity
-  /** Whether an endpoint, `ip:port` in canonical form, leads to the local member. */
+  /** Returns whether a canonical `ip:port` endpoint belongs to the local member. */
   isOwnEndpoint(endpoint: string): boolean
-  /** The port that port 0 in a message stands for. */
+  /** The port that replaces port 0 in a message. */
   readonly bindPort: number
-  /** Whether an address may take part; `undefined` when all may. */
+  /** Returns whether an address is allowed in the cluster. Unset if all addresses are allowed. */
   readonly isAllowed: ((ip: Uint8Array) => boolean) | undefined
   isAuthenticated(): boolean
   readonly routing: Routing | undefined
-  /** Whether the application wants to know of answered pings. */
+  /** Whether to emit `ping-complete` effects for acknowledged probes. */
   readonly tellsPings: boolean
-  /** Whether the member at an endpoint needs no state of the application in periodic push/pulls. */
+  /** Returns whether application state can be omitted from periodic push/pulls with the member at an endpoint. */
   keepsUp(endpoint: string): boolean
-  /** Whether a join exchanges the application's state with each seed, not with one of each cluster. */
+  /** Returns whether a join exchanges application state with every seed instead of one seed per cluster. */
   needsState(): boolean
   readonly queue: BroadcastQueue
   readonly out: Outbox
@@ -93,11 +93,11 @@ export interface Context {
   readonly reachability: Reachability
   readonly suspicions: Suspicions
   readonly deadlines: Deadlines
-  /** A sequence number that was not used recently. */
+  /** Returns a sequence number that has not been used recently. */
   nextSeqNo(): number
-  /** The number of a new outgoing stream. */
+  /** Allocates the ID of a new outbound stream. */
   nextExchange(): number
-  /** A ping from the local member. */
+  /** Creates a ping from the local member. */
   ping(node: string, seqNo: number): Ping
 }
 
@@ -120,11 +120,11 @@ export function makeContext(options: MachineOptions): Context {
   const research = options.research ? { ...noResearch, ...given(options.research) } : noResearch
   const policy = completePolicy(options.policy)
   const deadlines = new Deadlines()
-  // The start is random, since an attacker could guess numbers that begin at 1. Signed, since engines store such numbers inline.
+  // Start at a random value so that an attacker cannot guess sequence numbers. It is kept signed so that the engine stores it unboxed.
   let seqNo = Math.floor(random() * 2 ** 32) | 0
   let exchange = 0
   const out = new Outbox(options.packet, table, queue, tuning.gossip, policy)
-  // What every ping needs comes first, so that it shares few cache lines.
+  // The fields used by every ping come first, so that they occupy few cache lines.
   return {
     out,
     table,

@@ -1,4 +1,4 @@
-/** What the machine waits for: the next time of each kind of deadline, and heaps for kinds with many entries. */
+/** The state machine's deadlines: the next expiry of each kind, and heaps for kinds with many entries. */
 
 /** The kinds of deadlines. Deadlines that expire at the same time fire in this order. */
 export const deadlineOrder = {
@@ -35,7 +35,7 @@ export interface Deadline {
   readonly reason: DeadlineReason
 }
 
-/** Whether a missing answer counts at this deadline. Everything that has arrived must be read before. */
+/** Returns whether this deadline treats a missing response as a failure. If so, all pending input must be read before it fires. */
 export const isVerdict = (reason: DeadlineReason): boolean =>
   reason === 'probe-deadline' ||
   reason === 'suspicion' ||
@@ -48,13 +48,13 @@ export const isVerdict = (reason: DeadlineReason): boolean =>
 export const NEVER = Number.POSITIVE_INFINITY
 const reasons = Object.keys(deadlineOrder) as DeadlineReason[]
 
-/** All deadlines of a machine. Each part sets its own when it changes, so that no part has to be asked. */
+/** All deadlines of a state machine. Each component updates its own deadline when it changes, so none has to be polled. */
 export class Deadlines {
   readonly #times = reasons.map(() => NEVER)
   #isNextKnown = true
   #next: Deadline | undefined
 
-  /** {@link NEVER} for none. */
+  /** Sets the deadline of one kind. Pass {@link NEVER} to clear it. */
   set(kind: DeadlineKind, at: number): void {
     if (this.#times[kind] === at) return
     this.#times[kind] = at
@@ -77,22 +77,22 @@ export class Deadlines {
 
 /** An entry of a {@link DeadlineHeap}. Only the heap changes it while it is in one. */
 export interface Timed {
-  /** Monotonic milliseconds. */
+  /** Expiry time in monotonic milliseconds. */
   at: number
-  /** Set when it enters a heap. */
+  /** Insertion order, which breaks ties. Set when the entry is added to a heap. */
   order: number
-  /** Where it is in the heap; -1 when it is in none. */
+  /** Index of the entry in the heap, or -1 if it is not in one. */
   position: number
 }
 
-/** A binary heap whose entries know their positions. Entries with equal times leave in the order in which they came. */
+/** An indexed binary min-heap. Entries with equal times are removed in insertion order. */
 export class DeadlineHeap<Entry extends Timed> {
   readonly #entries: Entry[] = []
   readonly #deadlines: Deadlines | undefined
   readonly #kind: DeadlineKind
   #nextOrder = 0
 
-  /** With `deadlines`, the time of the first entry is the deadline of that kind. */
+  /** If `deadlines` is given, the heap keeps the deadline of `kind` equal to the time of its first entry. */
   constructor(deadlines?: Deadlines, kind: DeadlineKind = 0) {
     this.#deadlines = deadlines
     this.#kind = kind
@@ -107,7 +107,7 @@ export class DeadlineHeap<Entry extends Timed> {
     return this.#entries[0]
   }
 
-  /** The entry must be in no heap. */
+  /** Adds an entry, which must not be in any heap. */
   add(entry: Entry): void {
     entry.order = this.#nextOrder++
     entry.position = this.#entries.length
@@ -116,7 +116,7 @@ export class DeadlineHeap<Entry extends Timed> {
     this.#changed()
   }
 
-  /** Does nothing when the entry is in no heap. */
+  /** Changes an entry's time. Does nothing if the entry is not in a heap. */
   move(entry: Entry, at: number): void {
     if (entry.position < 0 || entry.at === at) return
     entry.at = at
@@ -125,7 +125,7 @@ export class DeadlineHeap<Entry extends Timed> {
     this.#changed()
   }
 
-  /** Does nothing when the entry is in no heap. */
+  /** Removes an entry. Does nothing if the entry is not in a heap. */
   remove(entry: Entry): void {
     if (entry.position < 0) return
     const last = this.#entries.pop()!

@@ -26,8 +26,9 @@ const CHECKSUM_PROTOCOL = 5
 export const MAX_BURST_BYTES = 20 * 1024
 
 /**
- * In clusters up to this size members get gossip in turns, and each broadcast is sent to all of them. With memberlist's four random targets, one
- * of twenty changes misses one of eight members, which then waits for a push/pull. From ten members on, broadcasts are sent twice as often.
+ * Largest cluster in which gossip targets are chosen round-robin and every broadcast is sent to all members. With memberlist's four
+ * random targets, one change in twenty misses one of eight members, which must then wait for a push/pull. From ten members on, the
+ * transmit limit doubles.
  */
 const SMALL_CLUSTER = 9
 
@@ -41,7 +42,7 @@ export interface PacketSpace {
   readonly overheadBytes: () => number
 }
 
-/** Never pushed to. */
+/** Shared empty effect list. It must never be modified. */
 const nothing: Effect[] = []
 
 /** Collects the effects of one input in order, and puts messages into packets. */
@@ -53,7 +54,7 @@ export class Outbox {
   readonly #gossip: Tuning['gossip']
   readonly #policy: Policy
 
-  /** With `promptGossip` a broadcast is sent to as many members as there are, in small clusters. */
+  /** With `promptGossip`, the transmit limit in small clusters is raised so that a broadcast reaches every member. */
   constructor(space: PacketSpace, table: PeerTable, queue: BroadcastQueue, gossip: Tuning['gossip'], policy: Policy) {
     this.#space = space
     this.#table = table
@@ -70,7 +71,7 @@ export class Outbox {
   }
 
   push(effect: Effect): void {
-    // Most inputs have one effect, and pushing to an array makes room for many.
+    // Most inputs have one effect, and pushing to an empty array would allocate capacity for many.
     if (this.#effects === nothing) this.#effects = [effect]
     else this.#effects.push(effect)
   }
@@ -86,11 +87,11 @@ export class Outbox {
     this.push({ kind: 'event', event })
   }
 
-  /** How often broadcasts are sent now; it depends on the number of members. */
+  /** The current transmit limits, which depend on the cluster size. */
   get limits(): TransmitLimits {
     const { retransmitMultiplier } = this.#gossip
     const relayed = transmitLimit(retransmitMultiplier, this.#table.liveCount)
-    // Some more than there are others, since packets with probes may go to members that have it.
+    // Slightly more than the number of peers, since broadcasts piggybacked on probes may go to members that already have them.
     const all = this.#policy.promptGossip && this.#table.size <= SMALL_CLUSTER ? this.#table.liveCount + 2 : 0
     const own = Math.max(relayed, all)
     const control = Math.max(transmitLimit(retransmitMultiplier, this.#table.size), all)
@@ -119,7 +120,7 @@ export class Outbox {
   /** Sends a message, with as many broadcasts as fit. A `companion` is always sent, if necessary in its own packet. */
   sendWithBroadcasts(to: string, message: PacketMessage, lane: 'probe' | 'gossip', companion?: PacketMessage): void {
     const takesChecksum = this.#takesChecksum(this.#table.findEndpoint(to))
-    // Memberlist looks for the recipient by its IP address as if that were its name, and seldom finds it.
+    // memberlist looks up the recipient by using its IP address as the name, which rarely matches.
     const checksum = this.#policy.checkedProbes ? takesChecksum : this.#takesChecksum(this.#table.find(ipOf(to)))
     const base = new Part(message)
     const parts = [base]
@@ -137,15 +138,15 @@ export class Outbox {
     this.#packet(to, checksum, parts, lane)
   }
 
-  /** Sends broadcasts, if there are any that fit: one packet, or with `gossipBursts` some more when many wait. */
+  /** Sends the queued broadcasts that fit: one packet, or several if `gossipBursts` is enabled and the queue is long. */
   gossip(to: string, peer: PeerIndex): void {
     const checksum = this.#takesChecksum(peer)
     for (const parts of this.#takeRound(checksum)) this.#packet(to, checksum, parts, 'gossip')
   }
 
   /**
-   * Sends a dead member its accusation in place of broadcasts. The broadcasts count as sent: a member that is cut off would otherwise keep
-   * its verdicts on all others, and spread them when it is back.
+   * Sends a dead member its own dead message instead of broadcasts. The broadcasts still count as transmitted: otherwise a partitioned
+   * member would retain its dead messages about all peers, and spread them when the partition heals.
    */
   accuse(to: string, peer: PeerIndex): void {
     const table = this.#table
@@ -166,7 +167,7 @@ export class Outbox {
     return this.#queue.fill(room, PART_BYTES, maxParts, this.#gossip.userShare, this.limits)
   }
 
-  /** Bytes for parts and their lengths. */
+  /** Returns the bytes available in a packet for parts and their length prefixes. */
   #room(checksum: boolean, packetBytes = this.#space.fillBytes ?? this.#space.budgetBytes): number {
     return packetBytes - this.#space.overheadBytes() - COMPOUND_BYTES - (checksum ? CHECKSUM_BYTES : 0)
   }
@@ -179,7 +180,7 @@ export class Outbox {
       for (const part of parts) if (isLarge(part)) this.push({ kind: 'send-packet', to, parts: [part], checksum, lane })
   }
 
-  /** Members that are not known get no checksum: they may not understand it. */
+  /** Returns whether a member supports checksums. Unknown members are assumed not to. */
   #takesChecksum(peer: PeerIndex): boolean {
     return peer !== NO_PEER && (this.#table.versions(peer)?.protocolMax ?? 0) >= CHECKSUM_PROTOCOL
   }
@@ -190,20 +191,20 @@ const ipOf = (endpoint: string): string => endpoint.slice(0, endpoint.lastIndexO
 
 const isLarge = (part: Part): boolean => part.sizeBytes > MAX_PART_BYTES
 
-/** Delay of the first round after a quiet time: changes that arrive together are sent together. */
+/** Delay before the first gossip round after an idle period, so that changes that arrive together are batched. */
 export const PROMPT_GOSSIP_MS = 5
 
 /**
- * Sends broadcasts in rounds at multiples of the interval; rounds without broadcasts are skipped. With `promptGossip` the first
- * round after a quiet time comes at once, and the next one is skipped if it would follow within half an interval. So there are
- * no more rounds than without it, but a change needs only milliseconds for each hop.
+ * Sends broadcasts in rounds at multiples of the interval, skipping rounds with nothing to send. With `promptGossip`, the first round
+ * after an idle period runs almost immediately, and the next is skipped if it would follow within half an interval. The number of rounds
+ * does not increase, but a change takes only milliseconds per hop.
  */
 export class Gossip {
   readonly #context: Context
-  /** The time of one round; all others are multiples of the interval away. */
+  /** The time of one regular round. All others are offset from it by multiples of the interval. */
   #phaseMs = NEVER
   #tickAt = NEVER
-  /** Half an interval after the latest round; there is no other round before. */
+  /** Earliest time for the next round: half an interval after the latest one. */
   #notBeforeMs = 0
   #rounds = 0
   /** The latest round in which each member was a target, in a small cluster. */
@@ -225,14 +226,14 @@ export class Gossip {
     this.#tickNext(NEVER)
   }
 
-  /** Plans a round if there is none. To be called while the queue is not empty. */
+  /** Schedules a round unless one is already scheduled. Call it whenever the queue is not empty. */
   wake(now: number): void {
     if (this.#tickAt !== NEVER || this.#phaseMs === NEVER) return
     const isPrompt = this.#context.policy.promptGossip && now >= this.#notBeforeMs
     this.#tickNext(isPrompt ? now + PROMPT_GOSSIP_MS : this.#roundAfter(now))
   }
 
-  /** One round. Each target gets its own packets from the queue. */
+  /** Runs one gossip round. Packets are filled from the queue separately for each target. */
   tick(now: number): void {
     const { tuning, policy, queue, table, out } = this.#context
     for (const target of this.#targets(now)) {
@@ -262,7 +263,7 @@ export class Gossip {
     return targets
   }
 
-  /** Live members, and for a while dead ones: a member that was wrongly declared dead learns of it this way. */
+  /** Returns whether a member is a gossip target. Recently dead members are included, so that they can refute a false declaration. */
   #isTarget(peer: PeerIndex, now: number): boolean {
     const { table, tuning } = this.#context
     if (peer === table.selfIndex) return false
@@ -273,7 +274,10 @@ export class Gossip {
     )
   }
 
-  /** Broadcasts that are larger than a packet go to the same targets, each on a stream. Streams take no membership message: it goes alone in a packet. */
+  /**
+   * Sends each broadcast that exceeds the packet size on its own stream. Streams cannot carry membership messages, so an oversized one is
+   * sent alone in a packet.
+   */
   #sendOversize(to: string, isWithheld: boolean): void {
     const { queue, out, tuning } = this.#context
     if (!queue.mayHoldOversize(out.maxGossipedPartBytes)) return
@@ -303,7 +307,7 @@ export class Gossip {
     this.#context.deadlines.set(deadlineOrder.gossip, at)
   }
 
-  /** The next regular round. Missed ones are not made up for. */
+  /** Returns the time of the next regular round. Missed rounds are skipped. */
   #roundAfter(now: number): number {
     const { intervalMs } = this.#context.tuning.gossip
     const phaseMs = this.#phaseMs
@@ -328,7 +332,7 @@ export interface Routing {
   choose(table: PeerTable, random: () => number): RoundChoice
 }
 
-/** The targets of a round: as {@link pickPeers}, within what the routing allows. */
+/** Selects the targets of a round like {@link pickPeers}, subject to the routing restrictions. */
 export function pickForRound(
   table: PeerTable,
   count: number,
@@ -344,9 +348,9 @@ export function pickForRound(
   return [...first, ...pickPeers(table, count - first.length, rest, random)]
 }
 
-/** Tables of this size or smaller are always read completely. */
+/** Tables up to this size are always scanned in full instead of sampled. */
 const SMALL_TABLE = 16
-/** Random draws for each wanted member, before the table is read completely. */
+/** Random draws per requested member before falling back to a full scan. */
 const DRAWS_EACH = 8
 
 /**
@@ -496,7 +500,7 @@ export class ZoneRouting implements Routing {
       return noRestriction
     }
     return {
-      // Dead members also get gossip for a while; their latest metadata count.
+      // Recently dead members also receive gossip. Their zone comes from their last known metadata.
       isCandidate: (peer) => this.#isReachable(places.get(peer) ?? decodeZoneMeta(table.meta(peer))),
       preferred: this.#preferred(table, places, random),
     }
@@ -507,7 +511,7 @@ export class ZoneRouting implements Routing {
     return this.#own.role === ZoneRole.bridge && role === ZoneRole.bridge
   }
 
-  /** For a bridge, a bridge of another zone. */
+  /** If the local member is a bridge, returns a random alive bridge of another zone. Otherwise returns `NO_PEER`. */
   #preferred(table: PeerTable, places: ReadonlyMap<PeerIndex, ZonePlace>, random: () => number): PeerIndex {
     if (this.#own.role !== ZoneRole.bridge) return NO_PEER
     const bridges = [...places].filter(

@@ -1,4 +1,4 @@
-/** The inputs that the machine takes, and the effects that it asks the driver for. Received messages are decoded before. */
+/** The inputs of the state machine, and the effects that it returns to the driver. Inbound messages are already decoded. */
 import type { PacketMessage, Part, PushPull, StreamMessage } from '@hearsay/wire'
 import type { MessageSource } from '../delegates.ts'
 import type { Broadcast } from './broadcast-queue.ts'
@@ -30,35 +30,37 @@ export type Input =
     }
   /** The reply on an outgoing stream. */
   | { readonly kind: 'stream-reply'; readonly exchange: ExchangeId; readonly message: StreamMessage }
-  /** An outgoing stream got no usable reply. `contacted`: it was connected. `isTooLarge`: the message was too large to be sent. */
+  /**
+   * An outbound stream got no usable reply. `contacted` is true if it connected, and `isTooLarge` if the message was too large to send.
+   */
   | {
       readonly kind: 'stream-failed'
       readonly exchange: ExchangeId
       readonly contacted: boolean
       readonly reason: string
       readonly isTooLarge?: boolean
-      /** Nothing listens at the address, or a firewall rejects the connection. */
+      /** Whether the connection was refused, because nothing listens at the address or a firewall rejected it. */
       readonly isRefused?: boolean
     }
   /** A message on a stream without a reply was handed to the operating system. */
   | { readonly kind: 'stream-done'; readonly exchange: ExchangeId }
-  /** The next deadline is due. Each input handles one; the driver asks for the next. */
+  /** The next deadline is due. Each such input handles one deadline, after which the driver queries the next. */
   | { readonly kind: 'deadline' }
-  /** The event loop was late by so many milliseconds. */
+  /** The event loop was delayed by `lagMs`. */
   | { readonly kind: 'lag'; readonly lagMs: number }
-  /** Packets have arrived that cannot be read before the deadlines that are due. A refutation may be among them. */
+  /** Queued packets cannot be read before the due deadlines fire. They may include a refutation. */
   | { readonly kind: 'backlog' }
-  /** Members that the application no longer hears from. They are probed at once. */
+  /** Requests an immediate probe of members from which the application has stopped receiving traffic. */
   | { readonly kind: 'check-members'; readonly names: readonly string[] }
-  /** The application's answer to a `merge-ask`. */
+  /** The application's response to a `merge-ask` effect. */
   | { readonly kind: 'merge-answer'; readonly ask: number; readonly accept: boolean }
   | Command
-  /** End everything. There are no effects. */
+  /** Stops the state machine. Produces no effects. */
   | { readonly kind: 'stop' }
 
 /** The result for one address of a join. */
 export type SeedOutcome =
-  /** `confirmed`: the other side has this member as alive. */
+  /** `confirmed` is true if the peer lists this member as alive. */
   | { readonly address: string; readonly ok: true; readonly confirmed: boolean }
   | {
       readonly address: string
@@ -95,13 +97,13 @@ export type Command =
   /** Performs a push/pull with each of these endpoints. */
   | { readonly kind: 'join'; readonly request: RequestId; readonly addresses: readonly string[] }
   | { readonly kind: 'leave'; readonly request: RequestId; readonly timeoutMs: number }
-  /** Come back after `leave`. */
+  /** Rejoins the cluster after `leave`. */
   | { readonly kind: 'rejoin'; readonly request: RequestId }
   /** Endpoints to contact as long as they are not among the live members. */
   | { readonly kind: 'set-seeds'; readonly addresses: readonly string[] }
-  /** Exchange states with random members. */
+  /** Starts push/pulls with `count` random members. */
   | { readonly kind: 'push-pull'; readonly count: number }
-  /** Exchange states with a member, if it is alive or suspect. */
+  /** Starts a push/pull with a member, if it is alive or suspect. */
   | { readonly kind: 'exchange'; readonly node: string }
   | { readonly kind: 'update-meta'; readonly request: RequestId; readonly meta: Uint8Array; readonly timeoutMs: number }
   | { readonly kind: 'broadcast'; readonly item: Broadcast }
@@ -127,7 +129,7 @@ export interface IncarnationClaim {
 
 /** The effects of the state machine, which the driver performs in order. */
 export type Effect =
-  /** Send these parts in one packet. They fit, with label and encryption. */
+  /** Sends these parts in one packet. They are guaranteed to fit, including label and encryption overhead. */
   | {
       readonly kind: 'send-packet'
       readonly to: string
@@ -148,13 +150,13 @@ export type Effect =
   /** Send the reply on an incoming stream, if there is one, and close it. */
   | { readonly kind: 'close-stream'; readonly exchange: ExchangeId; readonly reply: StreamMessage | undefined }
   | { readonly kind: 'event'; readonly event: MemberEvent }
-  /** Two living members have one name: the one at `address`, and the one at `claimedBy`. */
+  /** Two live members have the same name: one at `address` and one at `claimedBy`. */
   | { readonly kind: 'name-in-use'; readonly name: string; readonly address: string; readonly claimedBy: string }
   /** A member has declared the local one dead. The claim may have been refuted already. */
   | { readonly kind: 'declared-dead'; readonly by: string; readonly incarnation: number }
-  /** Two clusters have become one. */
+  /** Two clusters have merged. */
   | { readonly kind: 'clusters-merged'; readonly other: OtherCluster }
-  /** Whether others reach the local member has changed. */
+  /** The local member's reachability has changed. */
   | { readonly kind: 'reach'; readonly reach: Reach }
   /** A probe was answered directly and in time. */
   | { readonly kind: 'ping-complete'; readonly member: Member; readonly rttMs: number; readonly payload: Uint8Array }
@@ -168,7 +170,7 @@ export type Effect =
       readonly source: MessageSource
     }
   | { readonly kind: 'settle'; readonly request: RequestId; readonly outcome: Outcome }
-  /** A message was ignored, or as many as `times` says. */
+  /** A message was ignored. `times` is the count if there were several. */
   | {
       readonly kind: 'ignored'
       readonly reason: IgnoreReason

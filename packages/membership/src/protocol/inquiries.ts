@@ -1,16 +1,16 @@
-/** Finds out who listens at an address, without revealing the local cluster. */
+/** Identifies the process at an address without revealing the local cluster. */
 import { formatAddress, type NodeState, type PushPull, type StreamMessage } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { StateNumber } from './members.ts'
 import { portOf } from './status-changes.ts'
 
-/** The members that the process at an address knows; `undefined` when it sent none. */
+/** Receives the state of the process at the address, or `undefined` if it returned none. */
 type OnAnswer = (state: PushPull | undefined, now: number) => void
 
 /**
- * The address of a former member may belong to another cluster by now, and memberlist merges whatever state it receives. An inquiry is a
- * push/pull without members and without the application's state, and its reply is not merged. A ping with the expected name would be
- * cheaper, but memberlist logs a warning for each ping that names another member.
+ * Queries an address before it is joined. A former member's address may now belong to another cluster, and memberlist merges any state
+ * that it receives. An inquiry is therefore a push/pull with no members and no application state, whose reply is not merged. A ping with
+ * the expected name would be cheaper, but memberlist logs a warning for each ping addressed to another name.
  */
 export class Inquiries {
   readonly #context: Context
@@ -28,7 +28,7 @@ export class Inquiries {
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs: tuning.streamTimeoutMs })
   }
 
-  /** Takes the reply on a stream, or `undefined` when the stream failed. True if the stream belongs to an inquiry. */
+  /** Handles the end of a stream. `reply` is `undefined` if it failed. Returns true if the stream belongs to an inquiry. */
   ended(exchange: number, reply: StreamMessage | undefined, now: number): boolean {
     const onAnswer = this.#inFlight.get(exchange)
     this.#inFlight.delete(exchange)
@@ -37,8 +37,8 @@ export class Inquiries {
   }
 
   /**
-   * The entry of a member in the state that came from an endpoint, if that member sent the state. A sender lists itself as alive or left,
-   * at its own address. The name alone is no proof, since two clusters may both have an `ingester-0`.
+   * Returns the named member's entry in a state received from `endpoint`, if that member is the sender. A sender lists itself as alive or
+   * left at its own address. The name alone is not sufficient, since two clusters may both have an `ingester-0`.
    */
   senderEntry(state: PushPull, name: string, endpoint: string): NodeState | undefined {
     for (const entry of state.nodes) {

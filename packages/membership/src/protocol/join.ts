@@ -1,4 +1,4 @@
-/** Joins a cluster by push/pulls with given addresses, and finds members again that were lost, for example after a partition. */
+/** Joins a cluster through push/pulls with given addresses, and reconnects to lost members, for example after a partition. */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Ping, PushPull } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -53,10 +53,11 @@ export function join(
 }
 
 /**
- * The other side sends its state before it merges the local one, so its first reply cannot show that it accepted this member. So there is
- * a second exchange, which is a join again, so that the application there can decide. The first one tells which cluster the other side
- * belongs to; the application's state, which may be large, is exchanged in the second one, with one member of each cluster. When the other
- * side has the name at another address, it is first found out whether a member still lives there.
+ * Joins through one address, in up to two push/pulls. The peer sends its state before merging the local one, so only a second exchange
+ * can confirm that it accepted this member. That exchange is also a join, so that the peer's application can veto it.
+ *
+ * The first exchange identifies the peer's cluster. The application state, which may be large, is transferred in the second, with only
+ * one member per cluster. If the peer lists this member's name at another address, that address is first checked for a live member.
  */
 function contact(
   context: Context,
@@ -86,7 +87,7 @@ function contact(
       const membersOnly = first.ok && first.isStateKnown && !context.needsState()
       if (!confirmedJoin || (first.ok && first.sawUs && membersOnly)) return settle(first)
       const onSecondEnd = (second: ExchangeEnd): void => {
-        // Without the application's state the member has not joined.
+        // The join fails if the exchange that should have transferred the application state failed.
         const end = second.ok || !membersOnly ? second : first
         unlessInUse(end, () => settle(end))
       }
@@ -95,7 +96,7 @@ function contact(
   pushPulls.begin({ to, join: true, membersOnly: confirmedJoin, onEnd })
 }
 
-/** Times between attempts vary by a fifth. */
+/** Random variation of the delay between rejoin attempts, as a fraction of it. */
 const JITTER = 0.2
 /** Failed members remembered for rejoining, as a multiple of the peak member count. */
 const CONTACTS_PER_MEMBER = 2
@@ -106,13 +107,13 @@ export interface RejoinCounts {
   readonly successes: number
 }
 
-/** How often at most a member without others joins one that pings it. */
+/** Minimum interval between attempts by an isolated member to join the sender of a ping. */
 const JOIN_SENDER_EVERY_MS = 2000
 
-/** Now and then contacts a member that failed. */
+/** Periodically tries to reconnect to failed members. */
 export class Rejoins {
   readonly counts = { attempts: 0, successes: 0 }
-  /** Members that failed and are still looked for. */
+  /** Failed members that are still candidates for reconnection. */
   readonly contacts: FailedContacts
   readonly #context: Context
   readonly #pushPulls: PushPulls
@@ -128,10 +129,10 @@ export class Rejoins {
     this.contacts = new FailedContacts(context.table)
   }
 
-  /** A member was declared dead. */
+  /** Records a member that was declared dead, for later reconnection. */
   failed(peer: PeerIndex, now: number): void {
     const { table, tuning, self } = this.#context
-    // At the local address, it was an earlier run of the local member with another name.
+    // A dead member at the local address is a previous process of the local member under another name.
     if (tuning.rejoin.intervalMs <= 0 || table.isAt(peer, self.address, self.port)) return
     this.#largestCount = Math.max(this.#largestCount, table.liveCount + 1)
     this.contacts.add(peer, now, CONTACTS_PER_MEMBER * this.#largestCount) // mutant: look-for-the-lost
@@ -139,8 +140,8 @@ export class Rejoins {
   }
 
   /**
-   * Joins the sender of a ping to this member, if there are no other members or none has sent its state yet. This member has then
-   * restarted after a crash, and the others have not noticed, since it answers their pings: they would not look for it.
+   * Joins the sender of a ping addressed to this member, if this member is alone or has not yet received any peer's state. That means
+   * that it restarted after a crash. Its peers have not noticed, because it acknowledges their pings, so they would never reconnect.
    */
   pingedBy(ping: Ping, from: string, now: number): void {
     const { policy, self, table, tuning } = this.#context
@@ -152,13 +153,13 @@ export class Rejoins {
     this.attempt(sender)
   }
 
-  /** Joins through an address, and counts the attempt and its success. `onEnd` learns whether a member answered. */
+  /** Joins through an address, and counts the attempt and its success. `onEnd` receives whether a member responded. */
   attempt(to: string, onEnd?: (hasAnswered: boolean) => void): void {
     this.counts.attempts++
     this.#join(to, onEnd)
   }
 
-  /** As {@link attempt}, but sends nothing about this cluster unless `mayJoin` accepts the members that are known at the address. */
+  /** Like {@link attempt}, but reveals nothing about this cluster unless `mayJoin` accepts the member list at the address. */
   attemptIf(
     to: string,
     mayJoin: (state: PushPull, now: number) => boolean,
@@ -180,9 +181,9 @@ export class Rejoins {
     this.#pushPulls.begin({ to, join: true, onEnd: count })
   }
 
-  /** Plans an attempt if one is necessary. To be called when there are fewer members, or the local member is back. */
+  /** Schedules a rejoin attempt if one is needed. Call it when the member count drops or the local member rejoins. */
   wake(now: number): void {
-    // At a random time, so that members that lost the same ones do not look for them together.
+    // Randomize the delay, so that members that lost the same peers do not all reconnect at once.
     const pauseMs = this.#pauseMs(now)
     if (this.#isNeeded && this.#tickAt > now + pauseMs) this.#tickNext(now + pauseMs * this.#context.random())
   }
@@ -193,9 +194,9 @@ export class Rejoins {
     this.#tickNext(NEVER)
     if (!this.#isNeeded) return
     this.#tickNext(now + this.#pauseMs(now) * (1 - JITTER + 2 * JITTER * random()))
-    // Those that failed lately are more likely to be back than those that have been gone for hours.
+    // Recently failed members are more likely to be back than those that failed hours ago.
     const contacts = this.contacts.latest(now - SOON_FOR_MS)
-    // All members do this, so that in a large cluster each one does it rarely.
+    // Every member makes these attempts, so each one's probability falls as the cluster grows.
     if (random() >= contacts.length / Math.max(1, table.liveCount)) return
     this.#contact(contacts[Math.floor(random() * contacts.length)]!)
   }
@@ -232,10 +233,10 @@ export class Rejoins {
   }
 }
 
-/** Members that failed, also after their records are removed. Those that are back stay until `removeOutdated`. */
+/** Remembers failed members, even after their records are reaped. Members that have rejoined stay listed until `removeOutdated`. */
 export class FailedContacts {
   readonly #table: PeerTable
-  /** In order of failure. The endpoint is in the record as long as there is one. */
+  /** Failed members in order of failure. `endpoint` is set only once the member's record has been removed. */
   readonly #byName = new OrderedMap<string, { readonly sinceMs: number; endpoint: string | undefined }>()
 
   constructor(table: PeerTable) {
@@ -260,7 +261,7 @@ export class FailedContacts {
     this.#byName.delete(name)
   }
 
-  /** The record of a member is about to be removed: keeps its endpoint. */
+  /** Saves a dead member's endpoint before its record is removed. */
   beforeRemoval(peer: PeerIndex): void {
     const name = this.#table.name(peer)
     const contact = this.#byName.get(name)
@@ -277,12 +278,12 @@ export class FailedContacts {
     }
   }
 
-  /** When the last one of them failed. */
+  /** The time of the most recent failure. */
   get lastSinceMs(): number {
     return this.#byName.newest?.[1].sinceMs ?? Number.NEGATIVE_INFINITY
   }
 
-  /** The names of those that failed since a time, in order of failure; all if there are none. */
+  /** Returns the names of the members that failed since `sinceMs`, in order of failure, or all names if none did. */
   latest(sinceMs: number): readonly string[] {
     const all = [...this.#byName]
     const first = all.findIndex(([, contact]) => contact.sinceMs >= sinceMs)

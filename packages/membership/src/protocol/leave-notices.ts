@@ -1,22 +1,23 @@
-/** Tells members directly that the local one leaves: in a packet, and on a stream where no packet gets through. */
+/** Notifies peers directly that the local member is leaving: by packet, or over a stream if packets do not get through. */
 import type { Dead } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import { isLivePeer, NO_PEER } from './members.ts'
 import type { PushPulls } from './push-pull.ts'
 
-/** Shortest wait for the streams. A longer probe interval replaces it, since it stands for a slower network. */
+/** Minimum timeout for the stream phase. A longer probe interval is used instead, since it indicates a slower network. */
 const MIN_STREAM_WAIT_MS = 1000
 
 /**
- * Without UDP, members stay in the cluster through pings on streams, but get no gossip, and would take a leave for a crash. So each leave
- * message comes with a ping. A member that does not acknowledge it gets a push/pull, the only way to tell memberlist of a leave on a stream.
+ * Sends the leave message directly and tracks its acknowledgement. Where UDP is blocked, members stay in the cluster through stream pings
+ * but receive no gossip, so they would mistake a leave for a crash. Each leave message is therefore sent with a ping. A member that does
+ * not acknowledge it gets a push/pull, the only way to announce a leave to memberlist over a stream.
  */
 export class LeaveNotices {
   readonly #context: Context
   readonly #pushPulls: PushPulls
   readonly #onDone: () => void
-  /** Endpoints that may not know of the leave yet, by the sequence number of their ping. */
+  /** Endpoints that have not acknowledged the leave, by the sequence number of their ping. */
   readonly #unconfirmed = new Map<number, string>()
   #phase: 'packets' | 'streams' = 'packets'
 
@@ -27,7 +28,7 @@ export class LeaveNotices {
     this.#onDone = onDone
   }
 
-  /** Whether a member may still have to be told. */
+  /** Whether any member has yet to acknowledge the leave. */
   get isPending(): boolean {
     return this.#unconfirmed.size > 0
   }
@@ -43,13 +44,13 @@ export class LeaveNotices {
     for (const to of endpoints) {
       const seqNo = this.#context.nextSeqNo()
       this.#unconfirmed.set(seqNo, to)
-      // Without a name, since a member that is alone joins whoever pings it by name.
+      // The ping has no target name, because an isolated member joins any sender that pings it by name.
       out.send(to, [message, this.#context.ping('', seqNo)], 'probe')
     }
     if (this.isPending) deadlines.set(deadlineOrder['leave-notice'], now + tuning.probe.timeoutMs)
   }
 
-  /** True if the sequence number is that of a leave message that was not confirmed before. */
+  /** Handles an ack. Returns true if its sequence number belongs to a leave message that was still unacknowledged. */
   confirm(seqNo: number): boolean {
     if (!this.#unconfirmed.delete(seqNo)) return false
     if (!this.isPending) this.#finish()
@@ -65,7 +66,7 @@ export class LeaveNotices {
     }
   }
 
-  /** The time for acks, or then that for streams, is over. */
+  /** Handles the timeout of the current phase: falls back from packets to streams, or gives up after the stream phase. */
   expire(now: number): void {
     if (this.#phase === 'streams') return this.#finish()
     const { tuning, deadlines } = this.#context

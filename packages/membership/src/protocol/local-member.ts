@@ -8,17 +8,17 @@ import { MAX_INCARNATION } from './tuning.ts'
 
 /** Announces the local member. */
 export class LocalMember {
-  /** Messages about this member that it refuted since the start. Only changed here. */
+  /** Number of messages about this member that it has refuted since the start. Read-only outside this class. */
   refutations = 0
   readonly #context: Context
   #hasLeft = false
-  /** Pings that carried the latest statement. At first there is nothing new to tell. */
+  /** Number of pings that have carried the latest statement. Initially infinite, because there is nothing to announce. */
   #introductions = Number.POSITIVE_INFINITY
   #onLeft: ((end: BroadcastEnd) => void) | undefined
-  /** The leave message may be repeated at another incarnation; only the end of the latest one counts. */
+  /** The latest leave message. It may be repeated with a higher incarnation, and only the latest one's completion is reported. */
   #leaveMessage: Part | undefined
 
-  /** Deaths at lower incarnations are those of an earlier process, or are known. */
+  /** Dead messages below this incarnation concern a previous process or have already been reported. */
   #firstUnknownDeath: number
 
   constructor(context: Context) {
@@ -36,26 +36,26 @@ export class LocalMember {
     return table.incarnation(table.selfIndex)
   }
 
-  /** Whether the last incarnation is reached. Others would ignore whatever comes after it. */
+  /** Whether the incarnation has reached its maximum. Peers would ignore any further update. */
   get isExhausted(): boolean {
     return this.incarnation >= MAX_INCARNATION
   }
 
-  /** Notes that this member was declared dead at an incarnation. Returns whether that is news about this process. */
+  /** Records that this member was declared dead at an incarnation. Returns true if that concerns this process and was not yet known. */
   isNewDeath(incarnation: number): boolean {
     if (incarnation < this.#firstUnknownDeath || incarnation > this.incarnation) return false
     this.#firstUnknownDeath = incarnation + 1
     return true
   }
 
-  /** The first announcement, at the start. */
+  /** Queues the initial alive message at startup. */
   announce(): void {
     const { table, out } = this.#context
     this.#queue(new Part(this.statement()))
     out.event('join', table.selfIndex, { source: 'self' })
   }
 
-  /** Announces metadata with the next incarnation. There is an event only if they changed. */
+  /** Announces metadata with the next incarnation. Emits an event only if the metadata changed. */
   updateMeta(meta: Uint8Array, onFinished: (end: BroadcastEnd) => void): void {
     const { table, out } = this.#context
     const isNew = !table.hasMeta(table.selfIndex, meta)
@@ -65,7 +65,7 @@ export class LocalMember {
     if (isNew) out.event('update', table.selfIndex, { source: 'self' })
   }
 
-  /** Contradicts a message about this member, with an incarnation above both. */
+  /** Refutes a message about this member with an incarnation above both the claimed and the current one. */
   refute(claimed: number): void {
     const { out, health } = this.#context
     if (this.isExhausted) return out.ignored('incarnation-exhausted')
@@ -86,7 +86,7 @@ export class LocalMember {
     return message
   }
 
-  /** Comes back after `leave`, with the next incarnation, so that others accept it at once. */
+  /** Rejoins after `leave` with the next incarnation, so that peers accept the member immediately. */
   rejoin(now: number): void {
     const { out, table } = this.#context
     this.#hasLeft = false
@@ -108,7 +108,7 @@ export class LocalMember {
     this.#queueLeaveMessage()
   }
 
-  /** What others should know: that the member is alive, with its metadata, or that it has left. */
+  /** Returns the member's current message about itself: an alive message with its metadata, or its leave message. */
   statement(): Alive | Dead {
     const { self, table } = this.#context
     const { incarnation } = this
@@ -127,19 +127,19 @@ export class LocalMember {
     }
   }
 
-  /** As {@link statement}; `undefined` while it is queued, since then it goes with every packet anyway. */
+  /** Like {@link statement}, but returns `undefined` while the statement is queued, since every packet then carries it anyway. */
   unqueuedStatement(): Alive | Dead | undefined {
     const { table, queue, policy } = this.#context
     return policy.ownNewsFirst && queue.about(table.selfIndex) ? undefined : this.statement()
   }
 
   /**
-   * As {@link unqueuedStatement}, for the next member that is pinged, until each was pinged once since the latest change: gossip
-   * may have missed some of them, and without push/pulls they would never know.
+   * Returns the statement to piggyback on the next ping, until every member has been pinged since the latest change. Gossip may have
+   * missed some members, and without push/pulls they would never receive the change. See {@link unqueuedStatement}.
    */
   introduction(): Alive | Dead | undefined {
     const { table, policy } = this.#context
-    // Twice as many pings as a round has are sure to contain a complete round.
+    // Any sequence of pings twice as long as a probe round contains a complete round.
     if (!policy.ownNewsFirst || this.#introductions >= 2 * Math.min(table.liveCount - 1, MAX_WHOLE_ROUND))
       return undefined
     const statement = this.unqueuedStatement()
@@ -172,8 +172,8 @@ export class LocalMember {
 }
 
 /**
- * Tells whether an endpoint, `ip:port` in canonical form, leads to the local member: the advertised one, the bound one, and,
- * if it is bound to all addresses, the same port at each address of this host.
+ * Returns a predicate for whether a canonical `ip:port` belongs to the local member: its advertised address, its bound address, or, if it
+ * listens on all interfaces, its port on any address of this host.
  */
 export function ownEndpoints(
   { advertised, bound }: Pick<Listening, 'advertised' | 'bound'>,
@@ -189,7 +189,7 @@ export function ownEndpoints(
   }
 }
 
-/** Whether an IP address is one of those of this host. */
+/** Returns whether an IP address belongs to this host. */
 export function isOfHost(ip: Uint8Array, hostAddresses: readonly string[]): boolean {
   const wanted = formatAddress(ip, 0)
   return hostAddresses.some((address) => {

@@ -28,7 +28,7 @@ const nothing: readonly Effect[] = []
 
 /** The membership protocol of one member, as a state machine without I/O. */
 export class Machine {
-  // What every input needs comes first, so that it shares few cache lines.
+  // The fields used by every input come first, so that they occupy few cache lines.
   readonly #context: Context
   #phase: 'created' | 'running' | 'stopped' = 'created'
   #liveCount = 0
@@ -85,7 +85,7 @@ export class Machine {
     this.#commands = new Commands(context, this.#localMember, this.#addressChanges, this.#pushPulls)
   }
 
-  /** Takes one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
+  /** Handles one input and returns its effects, in order. `now` is in monotonic milliseconds and never decreases. */
   handle(input: Input, now: number): readonly Effect[] {
     if (this.#phase === 'stopped' || (this.#phase === 'created' && input.kind !== 'start')) return nothing
     this.#take(input, now)
@@ -323,7 +323,10 @@ export class Machine {
     }
   }
 
-  /** With `hearings`, pings come last, so that the ack can refute an accusation from the same packet. */
+  /**
+   * Handles the messages of a packet. With `hearings`, pings are handled last, so that the ack can refute an accusation in the same
+   * packet.
+   */
   #packet(messages: readonly PacketMessage[], from: string, now: number): void {
     const pingsLast = messages.length > 1 && this.#context.policy.hearings
     let isAccused = false
@@ -337,7 +340,10 @@ export class Machine {
       for (const message of messages) if (message.type === 'ping') this.#pinged(message, from, isAccused, now)
   }
 
-  /** Dead members get no gossip that names this member. One that accuses it knows it already, and needs the refutation. */
+  /**
+   * Sends a refutation directly to an accuser that is recorded as dead. Dead members receive no gossip about this member, but an accuser
+   * already knows of it and needs the refutation.
+   */
   #answerDeadAccuser(from: string): void {
     const { table, policy, out } = this.#context
     const peer = policy.guardedGossip ? table.findEndpoint(from) : NO_PEER

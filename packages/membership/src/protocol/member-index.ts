@@ -1,19 +1,19 @@
-/** The parts of `PeerColumns` that find records and hold addresses: by name, by endpoint, by index. */
+/** The building blocks of `PeerColumns`: indexes by name and by endpoint, and the address column. */
 import { formatAddress } from '@hearsay/wire'
 
 const NONE = -1
 const INITIAL_CHAINS = 64
-/** Code units at the end of a name that are hashed at first: most names differ there. */
+/** Number of trailing code units of a name that are hashed initially. Most names differ at the end. */
 const INITIAL_REACH = 8
-/** When a chain is longer than this, more of each name has to be hashed. */
+/** Chain length above which more code units of each name are hashed. */
 const CROWDED_CHAIN = 16
-/** One for each code unit of the longest name that a member may have, and one more. */
+/** Number of hash keys: one per code unit of the longest valid member name, plus one. */
 export const NAME_KEYS = 256
 
 /**
- * Names of records, and the record of a name. It takes half the memory of an array and a map. A chained hash table with a
- * multilinear hash: each position in a name has a secret key, so that an attacker cannot invent names that share a chain
- * (Dietzfelbinger 1996, for up to 2^17 chains). It hashes as much of the names as is needed to tell them apart.
+ * Maps record indices to names and back, in half the memory of an array and a `Map`. It is a chained hash table with a multilinear hash:
+ * each position in a name has a secret key, so that an attacker cannot construct colliding names (Dietzfelbinger 1996, for up to 2^17
+ * chains). It hashes only as much of each name as is needed to keep the chains short.
  */
 export class NameIndex {
   readonly #keys: Int32Array
@@ -27,7 +27,7 @@ export class NameIndex {
   #reach = INITIAL_REACH
   #size = 0
 
-  /** `keys`: {@link NAME_KEYS} of them, of 32 random bits each. */
+  /** `keys` must contain {@link NAME_KEYS} random 32-bit values. */
   constructor(keys: Int32Array) {
     this.#keys = keys
   }
@@ -36,16 +36,16 @@ export class NameIndex {
     return this.#size
   }
 
-  /** How many names share a chain with that of an index in use, itself included. */
+  /** Returns the length of the chain that contains `index`, which must be in use. */
   chainLength(index: number): number {
     let length = 0
     for (let at = this.#heads[this.#hashes[index]! >>> this.#shift]!; at !== NONE; at = this.#next[at]!) length++
     return length
   }
 
-  /** Makes room for indices below `capacity`. */
+  /** Grows the storage to hold indices below `capacity`. */
   resize(capacity: number): void {
-    // An array that grows by itself takes up to half as much more.
+    // Allocate the exact size, because automatic array growth over-allocates by up to 50%.
     const names = new Array<string>(capacity).fill('')
     for (let index = 0; index < this.#names.length; index++) names[index] = this.#names[index]!
     this.#names = names
@@ -65,7 +65,7 @@ export class NameIndex {
     return index
   }
 
-  /** Neither the index nor the name may be in use. */
+  /** Adds a name. Neither the index nor the name may already be in use. */
   add(index: number, name: string): void {
     if (++this.#size > this.#heads.length) this.#relink(this.#heads.length * 2)
     this.#names[index] = name
@@ -77,7 +77,7 @@ export class NameIndex {
     }
   }
 
-  /** The index must be in use. */
+  /** Removes the name at an index, which must be in use. */
   remove(index: number): void {
     const chain = this.#hashes[index]! >>> this.#shift
     const next = this.#next[index]!
@@ -96,7 +96,7 @@ export class NameIndex {
     const { length } = name
     const count = Math.min(length, this.#reach)
     let hash = keys[0]!
-    // Adding 1 makes names different that differ only in leading zeros.
+    // Adding 1 distinguishes names that differ only in leading NUL characters.
     for (let key = 1; key <= count; key++) hash = (hash + Math.imul(keys[key]!, name.charCodeAt(length - key) + 1)) | 0
     return hash
   }
@@ -134,7 +134,7 @@ export class EndpointIndex {
   readonly #hashOf: (index: number) => number
   /** The first index of each chain. The length is a power of two. */
   #heads = new Int32Array(INITIAL_HEADS).fill(NONE)
-  /** By index: its neighbours in the chain. */
+  /** Doubly linked chain pointers, by record index. */
   #next = new Int32Array(0)
   #previous = new Int32Array(0)
   #count = 0
@@ -144,21 +144,22 @@ export class EndpointIndex {
     this.#hashOf = hashOf
   }
 
-  /** The index must not be in use. */
+  /** Adds a record. Its index must not be in use. */
   add(index: number): void {
     if (index >= this.#next.length) this.#widen(roomFor(index))
     if (++this.#count > this.#heads.length) this.#grow()
     this.#link(index)
   }
 
-  /** The record must still have the endpoint with which it was added. */
+  /** Removes a record, which must still have the endpoint that it was added with. */
   remove(index: number): void {
     this.#unlink(index)
     this.#count--
   }
 
   /**
-   * The first record with this hash that matches, among {@link MAX_CHAIN_STEPS}, or -1. The next search examines it first.
+   * Returns the first matching record with this hash within {@link MAX_CHAIN_STEPS} steps, or -1. A match moves to the front of its
+   * chain.
    */
   find(hash: number, matches: (index: number) => boolean): number {
     let index = this.#heads[hash & (this.#heads.length - 1)]!
@@ -190,7 +191,7 @@ export class EndpointIndex {
     else this.#heads[this.#hashOf(index) & (this.#heads.length - 1)] = next
   }
 
-  /** Doubles the number of chains. Each is moved from its end, so that the order stays the same. */
+  /** Doubles the number of chains. Each chain is relinked from its tail, which preserves the order. */
   #grow(): void {
     const old = this.#heads
     this.#heads = new Int32Array(old.length * 2).fill(NONE)
@@ -220,17 +221,17 @@ const MAPPED_PREFIX_BYTES = 12
 export class AddressColumn {
   #lengths: Uint8Array = new Uint8Array(0)
   #short: Uint8Array = new Uint8Array(0)
-  /** Empty while all addresses have 4 bytes. */
+  /** Storage for 16-byte addresses. Not allocated while all addresses have 4 bytes. */
   #long: Uint8Array = new Uint8Array(0)
 
-  /** Makes room for indices below `capacity`. */
+  /** Grows the storage to hold indices below `capacity`. */
   resize(capacity: number): void {
     this.#lengths = grown(this.#lengths, new Uint8Array(capacity))
     this.#short = grown(this.#short, new Uint8Array(capacity * SHORT_BYTES))
     if (this.#long.length > 0) this.#long = grown(this.#long, new Uint8Array(capacity * LONG_BYTES))
   }
 
-  /** Valid until the next `set`. */
+  /** Returns a view of the address, valid until the next `set`. */
   get(index: number): Uint8Array {
     const start = this.#startOf(index)
     return this.#bytesOf(index).subarray(start, start + this.#lengths[index]!)
@@ -303,21 +304,21 @@ function hashBytes(bytes: Uint8Array, start: number, end: number, port: number):
   return Math.imul(hash ^ (port >>> 8), 0x01000193) >>> 0
 }
 
-/** How many of the first bytes only mark an IPv4 address that is mapped into IPv6. */
+/** Returns the length of the IPv4-mapped IPv6 prefix, or 0 if the address has none. */
 function mappedPrefix(bytes: Uint8Array, start: number, length: number): number {
   if (length !== LONG_BYTES || bytes[start + 10] !== 0xff || bytes[start + 11] !== 0xff) return 0
   for (let at = 0; at < 10; at++) if (bytes[start + at] !== 0) return 0
   return MAPPED_PREFIX_BYTES
 }
 
-/** Arrays grow by an eighth and are not doubled: unused memory counts more than copying. */
+/** Arrays grow by an eighth instead of doubling, because unused memory matters more here than the cost of copying. */
 const GROWTH = 1.125
 const SPARE = 16
 
 /** The capacity of an array that has to hold `count` items. */
 export const roomFor = (count: number): number => Math.ceil(count * GROWTH) + SPARE
 
-/** Copies an array into a larger one, and returns that. */
+/** Copies an array into a larger one and returns the larger one. */
 export function grown<Column extends Uint8Array | Uint16Array | Uint32Array | Int32Array | Float32Array | Float64Array>(
   from: Column,
   into: Column,
@@ -333,7 +334,7 @@ export function mixed(word: number): number {
   return (bits ^ (bits >>> 16)) >>> 0
 }
 
-/** 32 keys share a page. */
+/** Each page holds 32 keys. */
 const PAGE_SHIFT = 5
 const PAGE_KEYS = 1 << PAGE_SHIFT
 const PAGE_MASK = PAGE_KEYS - 1

@@ -1,4 +1,4 @@
-/** The table of members: one array for each field, no object for each member. */
+/** The member table, stored as one array per field instead of one object per member. */
 import { type NodeState, type NodeStates, parseAddress, type Versions } from '@hearsay/wire'
 import { secretKeys } from '../io/system.ts'
 import {
@@ -65,7 +65,7 @@ export class PeerColumns implements PeerTable {
   #liveCount = 0
   #liveHash = 0
 
-  /** `nameKeys`: secret keys for the hash of names. */
+  /** `nameKeys` are the secret keys of the name hash. */
   constructor(self: PeerRecord, nameKeys: Int32Array = secretKeys(NAME_KEYS)) {
     this.#names = new NameIndex(nameKeys)
     this.selfIndex = this.add(self)
@@ -278,7 +278,7 @@ export class PeerColumns implements PeerTable {
 
 const INITIAL_BYTES = 1024
 
-/** Metadata of all records in one array: an object for each would take more memory than its content. At most 65,535 bytes each. */
+/** Stores the metadata of all records in one buffer, since an object per record would outweigh its content. At most 65,535 bytes each. */
 export class MetaColumn {
   #offsets: Uint32Array<ArrayBuffer> = new Uint32Array(0)
   #lengths: Uint16Array<ArrayBuffer> = new Uint16Array(0)
@@ -286,13 +286,13 @@ export class MetaColumn {
   #end = 0
   #garbage = 0
 
-  /** Makes room for indices below `capacity`. */
+  /** Grows the storage to hold indices below `capacity`. */
   resize(capacity: number): void {
     this.#offsets = grown(this.#offsets, new Uint32Array(capacity))
     this.#lengths = grown(this.#lengths, new Uint16Array(capacity))
   }
 
-  /** Valid until the next `set`. */
+  /** Returns a view of the metadata, valid until the next `set`. */
   get(index: number): Uint8Array {
     const length = this.#lengths[index]!
     if (length === 0) return noBytes
@@ -329,7 +329,7 @@ export class MetaColumn {
     this.#bytes = target
   }
 
-  /** Copies what is still in use. */
+  /** Copies the live metadata into `target`, dropping the garbage. */
   #compact(target: Uint8Array): void {
     let end = 0
     for (let index = 0; index < this.#lengths.length; index++) {
@@ -347,21 +347,18 @@ export class MetaColumn {
 export const MAX_VERSION_KINDS = 65_535
 
 /**
- * Protocol versions by number. A cluster has a handful of different ones; each is kept once, for as long as a record uses it.
- * Number 0: none were received.
+ * Interns protocol version combinations. A cluster has only a few, so each is stored once under a number and reference-counted. Number 0
+ * means that no versions were received.
  */
 export class VersionPool {
   readonly #kinds: (Versions | null)[] = [null]
-  /** By number: how many records use it. */
+  /** Reference counts, by number. */
   readonly #counts: number[] = [0]
   readonly #free: number[] = []
   readonly #numbers = new Map<number, number>()
   #latest = 0
 
-  /**
-   * Counts one more record that uses these versions, and returns their number. Beyond {@link MAX_VERSION_KINDS} different
-   * ones it returns 0.
-   */
+  /** Adds a reference to these versions and returns their number. Returns 0 beyond {@link MAX_VERSION_KINDS} distinct combinations. */
   put(versions: Versions | null): number {
     if (versions === null) return 0
     const latest = this.#kinds[this.#latest]
@@ -375,7 +372,7 @@ export class VersionPool {
     return this.#latest
   }
 
-  /** Counts one record less. */
+  /** Releases one reference, and frees the number after the last one. */
   drop(number: number): void {
     if (number === 0 || --this.#counts[number]! > 0) return
     this.#numbers.delete(keyOf(this.#kinds[number]!))
@@ -397,7 +394,7 @@ export class VersionPool {
   }
 }
 
-/** The six bytes as one integer. */
+/** Packs the six version bytes into one integer. */
 const keyOf = (versions: Versions): number =>
   ((versions.protocolMin * 256 + versions.protocolMax) * 256 + versions.protocolCurrent) * 2 ** 24 +
   (versions.delegateMin * 256 + versions.delegateMax) * 256 +

@@ -1,4 +1,4 @@
-/** What is known about members: the types, and the table that holds one record for each name. */
+/** Types that describe members, and the interface of the table that holds one record per name. */
 import { formatAddress, type NodeState, type NodeStates, PackedStates, type Versions } from '@hearsay/wire'
 import { mixed } from './member-index.ts'
 
@@ -70,9 +70,9 @@ export type PeerIndex = number
 /** Sentinel index meaning "no record". */
 export const NO_PEER: PeerIndex = -1
 
-/** How a push/pull writes the status of a member. */
+/** The wire encoding of a member's status in a push/pull. */
 export const StateNumber = { alive: 0, suspect: 1, dead: 2, left: 3 } as const
-/** By {@link StateNumber}. */
+/** Member statuses, indexed by {@link StateNumber}. */
 export const statuses: readonly MemberStatus[] = ['alive', 'suspect', 'dead', 'left']
 
 /** A member record to add to a {@link PeerTable}. */
@@ -165,15 +165,15 @@ export const isLive = (table: PeerTable, index: PeerIndex): boolean => {
   return status === 'alive' || status === 'suspect'
 }
 
-/** Whether it is another member, and alive or suspect. */
+/** Returns whether a record is an alive or suspect member other than the local one. */
 export const isLivePeer = (table: PeerTable, index: PeerIndex): boolean =>
   index !== table.selfIndex && isLive(table, index)
 
-/** Whether it is another member, and alive. */
+/** Returns whether a record is an alive member other than the local one. */
 export const isAlivePeer = (table: PeerTable, index: PeerIndex): boolean =>
   index !== table.selfIndex && table.status(index) === 'alive'
 
-/** What a member would be like after a received message, for the application to decide. */
+/** Builds the `Member` that a received message describes, for the application to accept or veto. */
 export const memberOf = (
   { name, address, port, meta, incarnation, versions }: Omit<NodeState, 'state'>,
   status: MemberStatus,
@@ -203,7 +203,7 @@ export function* indices(table: PeerTable): Generator<PeerIndex, void> {
   for (let index = 0; index < table.capacity; index++) if (table.has(index)) yield index
 }
 
-/** The sorted numbers hold a 32-bit position, multiplied by this, plus an index. */
+/** Multiplier that packs a 32-bit circle position and a record index into one sortable number: `position * INDICES + index`. */
 const INDICES = 2 ** 21
 
 /**
@@ -246,7 +246,7 @@ export class Circle {
   }
 }
 
-/** All records, encoded: thousands of objects would have to be kept until they are written. */
+/** Encodes all records immediately, to avoid retaining thousands of objects until the state is written. */
 export function packed(table: PeerTable): PackedStates {
   const states = new PackedStates(table.size)
   for (let peer = 0; peer < table.capacity; peer++) if (table.has(peer)) states.add(record(table, peer))

@@ -1,7 +1,4 @@
-/**
- * What is checked before a received state is merged: whether the protocol versions of all members are compatible, and whether the
- * application accepts the members that come with a join.
- */
+/** Checks that run before a received state is merged: protocol version compatibility, and the application's approval of a join. */
 import type { NodeState, PushPull, Versions } from '@hearsay/wire'
 import type { Outbox } from './gossip.ts'
 import { memberOf, StateNumber, statuses } from './members.ts'
@@ -16,7 +13,7 @@ const noVersions: Versions = {
   delegateCurrent: 0,
 }
 
-/** For one protocol: the range that all alive members understand, and the range of what they speak. */
+/** For one protocol, the version range that all alive members support and the range of versions that they currently use. */
 class Common {
   min = 0
   max = 255
@@ -30,18 +27,18 @@ class Common {
     this.#highestCurrent = Math.max(this.#highestCurrent, current)
   }
 
-  /** Whether all alive members understand this version. */
+  /** Returns whether all alive members support this version. */
   includes(current: number): boolean {
     return current >= this.min && current <= this.max
   }
 
-  /** Whether a member with these versions understands all members here, and they understand it. */
+  /** Returns whether a member with these versions and all alive members are mutually compatible. */
   fits(min: number, max: number, current: number): boolean {
     return this.includes(current) && this.#lowestCurrent >= min && this.#highestCurrent <= max
   }
 }
 
-/** What all alive members understand. */
+/** Computes the version ranges that all alive members support. */
 function commonOf(alive: Iterable<Versions | null>): { readonly protocol: Common; readonly delegate: Common } {
   const protocol = new Common()
   const delegate = new Common()
@@ -63,8 +60,8 @@ export interface Disagreement {
 }
 
 /**
- * Compares the versions in a received state with those of the alive members here. What each member speaks must lie in the range
- * that all others understand. Dead and left members do not count.
+ * Compares the versions in a received state with those of the locally known alive members. Each member's current version must be in the
+ * range that all others support. Dead and left members are ignored.
  */
 export function disagreement(remote: Iterable<NodeState>, alive: Iterable<Versions | null>): Disagreement {
   const offenders = new Set<NodeState>()
@@ -72,7 +69,7 @@ export function disagreement(remote: Iterable<NodeState>, alive: Iterable<Versio
   let common: ReturnType<typeof commonOf> | undefined
   for (const node of remote) {
     if (node.state !== StateNumber.alive && node.state !== StateNumber.suspect) continue
-    // Only when it is needed: most states bring nothing new.
+    // Computed lazily, because most states contain no new entries.
     common ??= commonOf(alive)
     const { protocolMin, protocolMax, protocolCurrent, delegateMin, delegateMax, delegateCurrent } =
       node.versions ?? noVersions
@@ -93,8 +90,8 @@ export function disagreement(remote: Iterable<NodeState>, alive: Iterable<Versio
 type SpokenVersions = { readonly isAlive: boolean; readonly versions: Versions | null }
 
 /**
- * memberlist's check: all members on both sides must lie in the range of the alive ones, even if they are dead. Returns the reason
- * for the first that does not.
+ * memberlist's version check: every member on both sides, even a dead one, must be in the range that the alive members support. Returns
+ * the reason for the first violation.
  */
 export function strictDisagreement(remote: Iterable<NodeState>, local: readonly SpokenVersions[]): string | undefined {
   const all: (SpokenVersions & { readonly name?: string })[] = [
@@ -120,12 +117,12 @@ export interface HeldMerge {
   readonly remote: PushPull
   readonly join: boolean
   readonly from: string
-  /** Whether it is the reply to an exchange that began here. Then `from` is the endpoint of a member. */
+  /** Whether the state is the reply to a locally initiated push/pull. If so, `from` is a member's endpoint. */
   readonly isAnswer: boolean
   readonly onEnd: ((end: ExchangeEnd) => void) | undefined
 }
 
-/** States that wait until the application has accepted their members. */
+/** Holds received states until the application has approved or vetoed their members. */
 export class HeldMerges {
   readonly #out: Outbox
   readonly #held = new Map<number, HeldMerge>()
@@ -135,7 +132,7 @@ export class HeldMerges {
     this.#out = out
   }
 
-  /** Asks the application. False when too many states wait. */
+  /** Requests the application's decision. Returns false if too many states are already pending. */
   ask(merge: HeldMerge): boolean {
     if (this.#held.size >= MAX_HELD_MERGES) {
       this.#out.ignored('too-many-merges', merge.from)

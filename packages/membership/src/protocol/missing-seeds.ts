@@ -9,36 +9,39 @@ import { isLivePeer, NO_PEER, StateNumber } from './members.ts'
 
 /** Time between the first attempts to contact a seed that is missing, and between lookups of its name. */
 export const SOON_MS = 2000
-/** How long after a seed was missed first it is tried that often. Then `tuning.rejoin.intervalMs` counts. */
+/** How long a missing seed is retried every {@link SOON_MS}. After that, `tuning.rejoin.intervalMs` applies. */
 export const SOON_FOR_MS = 5 * 60_000
-/** Attempts are rarer with more members than this, who all try, and with more missing seeds. */
+/** Number of members or missing seeds above which the retry interval grows in proportion, since every member retries every seed. */
 const SHARED_BY = 8
-/** Times vary by a fifth, so that members that miss the same seed do not contact it together. */
+/** Random variation of the retry interval, so that members missing the same seed do not all contact it at once. */
 const JITTER = 0.2
 /** How long a seed may have been gone before it was declared dead. */
 const UNNOTICED_MS = 60_000
 /** Seed addresses remembered for rejoining. */
 export const MAX_REJOIN_SEEDS = 256
 
-/** Time between two attempts to find a member that has been missing for `missingForMs`; `count`: of members that try, or are missing. */
+/**
+ * Returns the retry interval for a member that has been missing for `missingForMs`. `count` is the number of members that are retrying or
+ * missing.
+ */
 export const attemptPauseMs = (intervalMs: number, missingForMs: number, count: number): number =>
   missingForMs >= SOON_FOR_MS ? intervalMs : Math.min(intervalMs, SOON_MS * Math.max(1, count / SHARED_BY))
 
-/** What is known of one address. */
+/** The retry state of one seed address. */
 interface Seed {
-  /** Since when it is missing; `undefined` while a live member has this address. */
+  /** When the seed went missing, or `undefined` while a live member has this address. */
   missingSinceMs: number | undefined
   nextAt: number
   isUnderWay: boolean
-  /** It answered the last attempt, but no member has its address, as behind a load balancer. */
+  /** Whether the address responded to the last attempt although no member advertises it, as with a load balancer. */
   hasAnswered: boolean
-  /** The last member that had this address. */
+  /** The name of the last member that had this address. */
   name?: string
 }
 
 /**
- * A seed that left, failed or moved may be back under any name, and may know nobody: then only those who have it as a seed can bring
- * it back into the cluster. But its address may also go to a member of another cluster, which must not be joined.
+ * Retries seeds that are not live members. A seed that left, failed or moved may return under any name and with no known peers, so only
+ * members that list it as a seed can bring it back. Its address may also be reused by another cluster, which must not be joined.
  */
 export class MissingSeeds {
   readonly #context: Context
@@ -53,7 +56,7 @@ export class MissingSeeds {
     this.#rejoins = rejoins
   }
 
-  /** The first {@link MAX_REJOIN_SEEDS} addresses count. */
+  /** Replaces the seed addresses. Only the first {@link MAX_REJOIN_SEEDS} are used. */
   set(addresses: readonly string[], now: number): void {
     const fresh = (): Seed => ({ missingSinceMs: undefined, nextAt: NEVER, isUnderWay: false, hasAnswered: false })
     const kept = addresses.slice(0, MAX_REJOIN_SEEDS).filter((address) => !this.#context.isOwnEndpoint(address))
@@ -61,7 +64,7 @@ export class MissingSeeds {
     this.wake(now)
   }
 
-  /** Looks which seeds are missing. To be called when there are fewer members, or the local member is back. */
+  /** Schedules an immediate check for missing seeds. Call it when the member count drops or the local member rejoins. */
   wake(now: number): void {
     if (this.#isNeeded) this.#tickNext(Math.min(this.#tickAt, now))
   }
@@ -71,7 +74,7 @@ export class MissingSeeds {
     if (!this.#isNeeded) return
     const { intervalMs } = this.#context.tuning.rejoin
     const missing = [...this.#seeds].filter(([address, seed]) => this.#isMissing(address, seed))
-    // A member may take the place of another within one input, so there is a look now and then without a reason.
+    // Also check periodically, because one member can replace another within a single input without changing the member count.
     let nextAt = now + intervalMs
     for (const [address, seed] of missing) {
       if (seed.missingSinceMs === undefined) {
@@ -110,7 +113,7 @@ export class MissingSeeds {
       seed.isUnderWay = false
       seed.hasAnswered = hasAnswered
     }
-    // A member that is alone has no cluster to merge, and its seeds say where it belongs.
+    // An isolated member has no cluster that could be merged by mistake, so it trusts its seeds.
     if (seed.name === undefined || table.liveCount === 1) return this.#rejoins.attempt(address, onEnd)
     const mayJoin = (state: PushPull, answeredAt: number): boolean => {
       const isForeign = this.#isOtherCluster(state, address, seed.missingSinceMs ?? answeredAt, seed.name)
@@ -121,8 +124,8 @@ export class MissingSeeds {
   }
 
   /**
-   * Whether the state at the address of a former member is that of another cluster: it has no member in common with this one, and has others
-   * besides the sender. Members that started after the seed went missing do not count, since they may have joined the restarted seed.
+   * Returns whether the state at a former member's address belongs to another cluster: it shares no member with this one and has members
+   * besides the sender. Members that started after the seed went missing are ignored, since they may have joined the restarted seed.
    */
   #isOtherCluster(state: PushPull, address: string, missingSinceMs: number, formerName: string | undefined): boolean {
     const { table, wallOffsetMs } = this.#context

@@ -1,7 +1,7 @@
 /**
- * One name at two addresses. When a member is said to have left and its name is announced from another address, the old address
- * is asked before the name moves. When the local member restarted at a new address, it finds out whether its previous address
- * is still in use, and if not, leaves in the name of its earlier run, so that others accept the new address.
+ * Handles one name appearing at two addresses. If a member is recorded as left and its name is announced from another address, the old
+ * address is pinged before the name moves. If the local member has restarted at a new address, it checks whether its previous address is
+ * still in use. If not, it sends a leave message on behalf of its previous process, so that peers accept the new address.
  */
 import { type Dead, formatAddress, type PacketMessage, type Ping } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -27,11 +27,11 @@ export interface AddressChange extends Timed {
   readonly endpoint: string
   readonly source: Evidence['source']
   readonly seqNo: number
-  /** The highest incarnation that was known when the old address was asked. */
+  /** The highest incarnation known when the old address was pinged. */
   readonly evidence: number
 }
 
-/** Address changes that wait for an answer from the old address. */
+/** Tracks address changes that are waiting for an ack from the old address. */
 export class AddressChanges {
   readonly #context: Context
   readonly #byName = new Map<string, AddressChange>()
@@ -43,8 +43,8 @@ export class AddressChanges {
   }
 
   /**
-   * Asks at the old address, once for each name. Returns a copy of the message; `undefined` when too many changes wait, when
-   * another address waits for the same name, or when the message is not newer than the one that waits.
+   * Pings the old address, once per name, and returns a copy of the message. Returns `undefined` if too many changes are pending, if
+   * another address is pending for the same name, or if the message is not newer than the pending one.
    */
   ask(
     peer: PeerIndex,
@@ -74,14 +74,14 @@ export class AddressChanges {
     return copy
   }
 
-  /** The old address answered, so the member is still there. Returns the change, which must not happen. */
+  /** Handles an ack from the old address, which shows that the member is still there. Returns the cancelled change, if any. */
   acked(seqNo: number): AddressChange | undefined {
     const change = [...this.#byName.values()].find((each) => each.seqNo === seqNo)
     if (change) this.#end(change)
     return change
   }
 
-  /** Returns a change for which no answer came in time, so that it may happen. */
+  /** Returns a change whose ping timed out, and which may therefore be applied. */
   expire(now: number): AddressChange | undefined {
     const change = this.#deadlines.first
     if (!change || change.at > now) return undefined
@@ -89,7 +89,7 @@ export class AddressChanges {
     return change
   }
 
-  /** The endpoints that wait, which most likely belong to members. */
+  /** Returns the new endpoints of the pending changes, which most likely belong to members. */
   newEndpoints(): string[] {
     return Array.from(this.#byName.values(), ({ endpoint }) => endpoint)
   }
@@ -105,13 +105,13 @@ export class AddressChanges {
   }
 }
 
-/** A ping with the leave message that is in question. A member that is still there refutes it with its answer. */
+/** Builds a ping plus the disputed leave message. A member that is still running refutes the leave in its ack. */
 const askWhetherGone = (context: Context, node: string, incarnation: number, seqNo: number): [Ping, Dead] => [
   context.ping(node, seqNo),
   { type: 'dead', incarnation, node, from: node },
 ]
 
-/** The endpoints that get leave messages directly: alive members, and those that wait for an address change. */
+/** Returns the endpoints that receive leave messages directly: alive members, and those with a pending address change. */
 export function leaveRecipients({ table, random }: Context, changes: AddressChanges): string[] {
   const isAlive = (peer: PeerIndex): boolean => isAlivePeer(table, peer)
   const members = pickPeers(table, MAX_DIRECT_LEAVE_MESSAGES, isAlive, random).map((peer) => table.endpoint(peer))
@@ -119,18 +119,20 @@ export function leaveRecipients({ table, random }: Context, changes: AddressChan
 }
 
 function sendLeaveMessages(context: Context, changes: AddressChanges, ...messages: PacketMessage[]): void {
-  // Sent like probes: where each packet needs a connection, few gossip packets can be sent at once.
+  // Use the probe lane: if each packet needs its own connection, the gossip lane sends only a few at a time.
   for (const endpoint of leaveRecipients(context, changes)) context.out.send(endpoint, messages, 'probe')
 }
 
-/** Two living members have one name. */
+/** Reports that two live members have the same name. */
 export const warnOfTwoMembers = ({ table, out }: Context, peer: PeerIndex, claimedBy: string): void =>
   out.push({ kind: 'name-in-use', name: table.name(peer), address: table.endpoint(peer), claimedBy })
 
 /** Names claimed from a new address while the current holder's liveness is being checked. */
 export const MAX_NAME_CLAIMS = 256
 
-/** Claims to the names of other members. Only an answer of the member after the claim shows that there are two. */
+/**
+ * Tracks conflicting claims to the names of other members. A conflict is confirmed only if the current holder responds after the claim.
+ */
 export class NameClaims {
   readonly #context: Context
   readonly #byName = new Map<string, string>()
@@ -143,7 +145,7 @@ export class NameClaims {
     if (this.#byName.size < MAX_NAME_CLAIMS || this.#byName.has(name)) this.#byName.set(name, endpoint)
   }
 
-  /** The member of the record has answered, or is dead. */
+  /** Resolves the claim to a member's name once that member has responded or been declared dead. */
   settle(peer: PeerIndex, isAlive: boolean): void {
     if (this.#byName.size === 0) return
     const { table } = this.#context
@@ -154,19 +156,19 @@ export class NameClaims {
   }
 }
 
-/** How often the previous address is asked, since packets may be lost. */
+/** Number of pings sent to the previous address, since packets may be lost. */
 const QUESTIONS = 3
-/** How often the leave message is sent. A member that misses it keeps the old address until it forgets dead members. */
+/** Number of times the leave message is sent. A member that misses it keeps the old address until it reaps the dead record. */
 const LEAVE_MESSAGES = 3
 /** Other restarted members that are notified directly. */
 const MAX_RESTARTED_MEMBERS = 1024
 
-/** Gets the address of another living member with the local member's name; `undefined` when there is none. */
+/** Receives the address of another live member with the local member's name, or `undefined` if there is none. */
 type HolderListener = (holder: string | undefined) => void
 
 /**
- * Finds out whether another address with the local member's name is still in use, and leaves in its name if not. A join waits for
- * the result.
+ * Checks whether another address with the local member's name is still in use, and if not, sends a leave message on its behalf. A join
+ * waits for the result.
  */
 export class PreviousAddress {
   readonly #context: Context
@@ -182,9 +184,12 @@ export class PreviousAddress {
   #messagesLeft = LEAVE_MESSAGES
   /** Joins that wait for the result. */
   #listeners: HolderListener[] = []
-  /** Whether a member answered at another address before. It is not accused again, since it would have to refute that each time. */
+  /**
+   * Whether a member has responded at another address before. If so, it is pinged without a leave message, which it would have to refute
+   * each time.
+   */
   #wasInUse = false
-  /** A later address with the local member's name, and the ping that shows whether a member is there. */
+  /** A further address seen with the local member's name, and the ping that checks it. */
   #other = { endpoint: '', seqNo: -1, askAgainAt: Number.NEGATIVE_INFINITY }
   /** Endpoints of other members that also came back at new addresses. */
   readonly #restarted = new Set<string>()
@@ -196,8 +201,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Others say that the local member is at another address; `isAccused`: and suspect or dead. True when this is known to be outdated,
-   * and others were told.
+   * Handles a report that the local member is at another address. `isAccused` is true if it is listed there as suspect or dead. Returns
+   * true if the report is known to be stale and peers have already been notified.
    */
   heardOf(
     { address, port, incarnation }: Pick<CompleteAlive, 'address' | 'port' | 'incarnation'>,
@@ -210,7 +215,7 @@ export class PreviousAddress {
       this.#askOther(formatAddress(address, port), now)
       return false
     }
-    // Otherwise a forged message could use up the incarnations.
+    // Ignore incarnations near the maximum, or a forged message could exhaust this member's incarnations.
     if (incarnation >= ACCUSATION_CEILING) return false
     // There may have been several previous addresses.
     this.#incarnation = Math.max(this.#incarnation, incarnation)
@@ -225,8 +230,8 @@ export class PreviousAddress {
   }
 
   /**
-   * Another member was announced from a new address. If it crashed together with the local member, it was not known yet when the
-   * leave messages were sent, and has the local member at its previous address.
+   * Records another member that was announced from a new address. If it crashed together with the local member, it was unknown when the
+   * leave messages were sent, and still lists the local member at its previous address.
    */
   metRestarted(endpoint: string): void {
     if ((this.#state !== 'asked' && this.#state !== 'gone') || this.#localMember.hasLeft) return
@@ -235,7 +240,7 @@ export class PreviousAddress {
     if (this.#state === 'gone') this.#tell(endpoint)
   }
 
-  /** True if the ack came from another address, which is in use then. */
+  /** Handles an ack. Returns true if it came from another address with this member's name, which is therefore in use. */
   acked(seqNo: number): boolean {
     if (seqNo === this.#other.seqNo) {
       warnOfTwoMembers(this.#context, this.#context.table.selfIndex, this.#other.endpoint)
@@ -245,7 +250,7 @@ export class PreviousAddress {
     const endpoint = formatAddress(this.#address, this.#port)
     if (this.#state !== 'in-use') {
       warnOfTwoMembers(this.#context, this.#context.table.selfIndex, endpoint)
-      // Others do not pass on what they do not believe, so the other member may not know of this one.
+      // Peers do not forward alive messages that they reject, so the other member may not know of this one.
       if (!this.#localMember.hasLeft) this.#context.out.send(endpoint, [this.#localMember.statement()], 'probe')
     }
     this.#state = 'in-use'
@@ -255,24 +260,26 @@ export class PreviousAddress {
     return true
   }
 
-  /** A join begins: a member that had the name may be gone by now. */
+  /** Called when a join starts. Forgets a known conflict, since the other member may be gone by now. */
   joins(): void {
     if (this.#state === 'in-use') this.#reset()
   }
 
-  /** Calls back when it is known whether another living member has the local member's name, at once if nobody is being asked. */
+  /**
+   * Calls `listener` once it is known whether another live member has the local member's name, or immediately if no check is in flight.
+   */
   whenKnown(listener: HolderListener): void {
     if (this.#state === 'asked') this.#listeners.push(listener)
     else listener(this.#state === 'in-use' ? formatAddress(this.#address, this.#port) : undefined)
   }
 
-  /** No answer yet, or the leave message is due again. */
+  /** Handles the deadline: repeats the unanswered ping, or sends the next leave message. */
   expire(now: number): void {
     if (this.#localMember.hasLeft || this.#localMember.isExhausted) return this.#reset()
     if (this.#questionsLeft > 0) return this.#ask(now)
     if (this.#state === 'gone') return this.#sendLeaveMessages(now)
     if (this.#localMember.incarnation <= this.#incarnation + LEAVE_MESSAGES) {
-      // First, members that know the new address must have it with an incarnation above those of the leave messages.
+      // First raise the incarnation above those of the leave messages, so that members that know the new address ignore them.
       this.#localMember.announceAbove(this.#incarnation + LEAVE_MESSAGES)
       return this.#wait(now)
     }
@@ -289,7 +296,7 @@ export class PreviousAddress {
     for (const listener of this.#listeners.splice(0)) listener(holder)
   }
 
-  /** Asks at a further address, without consequences for what is announced. */
+  /** Pings a further address that uses the local member's name. The result does not affect what this member announces. */
   #askOther(endpoint: string, now: number): void {
     if (now < this.#other.askAgainAt) return
     const { out, self, tuning } = this.#context
@@ -299,12 +306,12 @@ export class PreviousAddress {
   }
 
   #sendLeaveMessages(now: number): void {
-    // Each with a higher incarnation: members that have the address as dead ignore the same incarnation.
+    // Raise the incarnation each time, because members that list the address as dead ignore a repeated one.
     this.#incarnation++
     sendLeaveMessages(this.#context, this.#changes, ...this.#leaveMessages())
     this.#localMember.announceAbove(this.#incarnation)
     for (const endpoint of this.#restarted) this.#tell(endpoint)
-    // Now others accept the local member.
+    // Peers now accept the local member, so pending joins can continue.
     this.#settle(undefined)
     if (--this.#messagesLeft > 0) this.#wait(now)
     else this.stop()
@@ -314,7 +321,10 @@ export class PreviousAddress {
     this.#context.out.send(endpoint, [...this.#leaveMessages(), this.#localMember.statement()], 'probe')
   }
 
-  /** In memberlist a dead member cannot leave, and its name stays taken. So it is announced as alive first, and then leaves. */
+  /**
+   * Builds the leave messages. memberlist ignores a leave from a dead member and keeps its name reserved, so an accused member is
+   * announced as alive first.
+   */
   #leaveMessages(): PacketMessage[] {
     const { name: node, versions } = this.#context.self
     const incarnation = this.#incarnation
@@ -323,7 +333,7 @@ export class PreviousAddress {
     return [{ type: 'alive', incarnation, node, address: this.#address, port: this.#port, meta: null, versions }, leave]
   }
 
-  /** A member that leaves needs no address. If it comes back, it starts again. */
+  /** Abandons the check, for example because the local member has left. A later report starts a new one. */
   #reset(): void {
     this.#state = 'unknown'
     this.#incarnation = 0
@@ -351,7 +361,7 @@ export class PreviousAddress {
     deadlines.set(deadlineOrder['previous-address'], now + tuning.probe.timeoutMs / QUESTIONS)
   }
 
-  /** Other members may reach an address that the local member does not. */
+  /** Pings the previous address indirectly, since other members may reach it when the local member cannot. */
   #askThroughOthers(): void {
     const { out, table, tuning, random, self } = this.#context
     const ping = this.#context.ping(self.name, this.#seqNo)

@@ -1,6 +1,7 @@
 /**
- * The two behaviours of a member: `faithful` does everything as memberlist v0.7.0, `improved` corrects weaknesses of it that
- * other members can notice. Each switch is one correction; docs/reference/differences.md describes them, and those without a switch.
+ * The two protocol policies. `faithful` behaves like memberlist v0.7.0, and `improved` corrects those of its weaknesses that are visible
+ * to other members. Each switch enables one correction. docs/reference/differences.md describes them, and the differences that have no
+ * switch.
  */
 import { given, type Some } from '@hearsay/runtime'
 
@@ -112,7 +113,7 @@ export const faithful: Policy = {
   ...Object.fromEntries(Object.keys(improved).map((name) => [name, false])),
 }
 
-/** Adds the switches of {@link improved} that are not given. A complete policy is returned as it is, so that machines can share it. */
+/** Fills in missing switches from {@link improved}. A complete policy is returned unchanged, so that state machines can share it. */
 export const completePolicy = (policy: Some<Policy> = improved): Policy =>
   Object.keys(improved).every((name) => policy[name as keyof Policy] !== undefined)
     ? (policy as Policy)
@@ -125,7 +126,7 @@ export interface Research {
    * missing nacks count at most once, and it can reach the multiplier itself.
    */
   readonly localHealth: 'memberlist' | 'paper' | 'off'
-  /** The suspicion timeout is the minimum from the start. */
+  /** Whether the suspicion timeout starts at its minimum. */
   readonly fixedSuspicion: boolean
   /** Whether a ping to a suspect carries the accusation (Lifeguard's buddy system). */
   readonly buddy: boolean
@@ -134,11 +135,11 @@ export interface Research {
    * 2.
    */
   readonly expectedConfirmations: number | undefined
-  /** All members probe at multiples of the interval. */
+  /** Whether all members probe in phase, at multiples of the interval. */
   readonly synchronousPhases: boolean
 }
 
-/** The behaviour without experiments. */
+/** The default research switches, with no experiment enabled. */
 export const noResearch: Research = {
   localHealth: 'memberlist',
   fixedSuspicion: false,

@@ -12,7 +12,7 @@ export const MAX_URGENT_PROBES = 16
 /** A member to be probed. */
 export interface ProbeTarget {
   readonly index: PeerIndex
-  /** If it does not answer, its suspicion needs no confirmations and gets the shortest timeout. */
+  /** Whether a failed probe starts a suspicion with the minimum timeout, without waiting for confirmations. */
   readonly isDecisive: boolean
 }
 
@@ -21,9 +21,9 @@ export class ProbeTargets {
   readonly #context: Context
   readonly #order: RandomOrder
   readonly #schedule: ProbeSchedule | undefined
-  /** Names of members to be probed early. Most of the time there are none. */
+  /** Names of the members to probe early, or `undefined` in the usual case that there are none. */
   #urgent: Set<string> | undefined
-  /** Members that were added to them since the latest regular probe. */
+  /** Number of members added to `#urgent` since the latest regular probe. */
   #urgentAdded = 0
   #wasUrgent = false
 
@@ -35,7 +35,7 @@ export class ProbeTargets {
       this.#schedule = new ProbeSchedule({ table, intervalMs: tuning.probe.intervalMs, wallOffsetMs })
   }
 
-  /** A probe is due or skipped. Returns the time of the next one; `undefined` without a schedule. */
+  /** Advances the schedule when a probe is due or skipped. Returns the time of the next probe, or `undefined` if there is no schedule. */
   plan(now: number): number | undefined {
     return this.#schedule?.next(now)
   }
@@ -44,7 +44,7 @@ export class ProbeTargets {
     return this.#urgent !== undefined
   }
 
-  /** Has a member probed early; false if it is not to be. */
+  /** Queues a member for an early probe. Returns false if it is not a live peer or the limit is reached. */
   addUrgent(index: PeerIndex): boolean {
     const { table } = this.#context
     if (!isLivePeer(table, index)) return false
@@ -56,8 +56,8 @@ export class ProbeTargets {
   }
 
   /**
-   * The next target. `isRegular`: it is time for a regular probe; otherwise only urgent members count. Two regular probes in a row
-   * never go to urgent members: forged messages can make members urgent, and must not keep others from being probed.
+   * Returns the next target. Unless `isRegular` is true, only urgent members are considered. Two consecutive regular probes never both go
+   * to urgent members, so that forged messages, which can make members urgent, cannot starve the others.
    */
   next(isRegular: boolean): ProbeTarget | undefined {
     const urgent = isRegular && this.#wasUrgent ? undefined : this.#nextUrgent()
@@ -68,7 +68,10 @@ export class ProbeTargets {
     return index === NO_PEER ? undefined : { index, isDecisive: false }
   }
 
-  /** Without `trueStagger`, dead members and the end of a pass can cost a probe, as in memberlist. */
+  /**
+   * Returns the next target in random order. Without `trueStagger`, dead members and the end of a pass can skip a probe, as in
+   * memberlist.
+   */
   #nextInOrder(): PeerIndex {
     const { table, policy } = this.#context
     for (let checked = 0, passes = 0; passes < 2; ) {
@@ -101,7 +104,7 @@ export class ProbeTargets {
 
 /** Peer count up to which a probe round has one interval per peer. */
 export const MAX_WHOLE_ROUND = 64
-/** Intervals of a round with more others. Short rounds limit the effect of tables that differ. */
+/** Intervals per round above {@link MAX_WHOLE_ROUND} peers. Short rounds limit the effect of member tables that differ. */
 const ROUND_INTERVALS = 16
 
 /** What a {@link ProbeSchedule} depends on. */
@@ -109,40 +112,40 @@ export interface ScheduleOptions {
   readonly table: PeerTable
   /** The probe interval. */
   readonly intervalMs: number
-  /** Unix time minus monotonic time, in milliseconds. Called each time, since wall clocks are corrected now and then. */
+  /** Unix time minus monotonic time, in milliseconds. Called each time, since the wall clock can be adjusted. */
   readonly wallOffsetMs: () => number
 }
 
 /**
- * A schedule on which members agree without messages: each calculates it from the wall clock and the live members. In the first
- * interval of a round each member probes the next one in the circle, in the second interval the one after that, and so on. So
- * every member is probed once in each interval, at its own time and by another member each time. A crash is noticed after half an
- * interval on average and one at most; with random targets it takes one on average, and nearly five in the worst of 100 cases.
- * Members whose tables or clocks differ probe random members in effect.
+ * A probe schedule that members agree on without communicating: each derives it from the wall clock and the live members. In the first
+ * interval of a round, each member probes its successor in the circle, in the second interval the next one, and so on. Every member is
+ * thus probed once per interval, at a fixed phase and by a different member each time. A crash is detected after half an interval on
+ * average and one at most. With random targets it takes one on average, and nearly five at the 99th percentile. Members whose tables or
+ * clocks differ effectively probe at random.
  *
- * A member that waits for an answer may skip probes. When a round contains all members, the one that was not probed for the
- * longest time comes next, so that none waits for a whole round more.
+ * A member may skip probes while it waits for an ack. If a round covers all members, the least recently probed one then goes next, so
+ * that none has to wait for another full round.
  */
 export class ProbeSchedule {
   readonly #options: ScheduleOptions
-  /** Numbers of intervals since 1970: of the latest probe and of the next one. */
+  /** Interval numbers, counted from the Unix epoch, of the latest probe and of the next one. */
   #latest = 0
   #planned: number | undefined
-  /** Probes that were due since the latest one that took place. */
+  /** Number of probes that have come due since the last one that was sent. */
   #due = 0
   #target: PeerIndex = NO_PEER
   /** The members after the local one in the circle of this round. */
   #following: readonly PeerIndex[] = []
   #round = -1
   #liveHash = 0
-  /** Empty when a round does not contain all members. */
+  /** Members by time since their last probe. Empty if a round does not cover all members. */
   readonly #waiting = new LongestWaiting()
 
   constructor(options: ScheduleOptions) {
     this.#options = options
   }
 
-  /** The planned probe is due or skipped: plans the next one and returns its time. Both times are monotonic. */
+  /** Called when the scheduled probe is due or skipped. Schedules the next one and returns its monotonic time. */
   next(now: number): number {
     const { intervalMs, wallOffsetMs } = this.#options
     const offsetMs = wallOffsetMs()
@@ -154,7 +157,7 @@ export class ProbeSchedule {
       this.#latest = this.#planned
       this.#target = this.#at(this.#latest)
       const following = this.#planned + 1
-      // Intervals that passed while the process or the clock jumped are skipped. A timer may be early, hence the 2.
+      // Skip the intervals missed during a process pause or a clock jump. The margin of 2 allows for a timer that fires early.
       this.#planned = following >= current && following <= current + 2 ? following : current + 1
     }
     return timeOf(this.#planned)
@@ -171,13 +174,13 @@ export class ProbeSchedule {
     return target
   }
 
-  /** When in an interval a member is probed, from 0 to below 1. */
+  /** Returns the phase at which a member is probed, as a fraction of the interval in [0, 1). */
   #phaseOf(index: PeerIndex): number {
     const { table } = this.#options
     return mixed(table.placeHash(index === NO_PEER ? table.selfIndex : index)) / 2 ** 32
   }
 
-  /** The target in an interval. */
+  /** Returns the probe target for an interval number. */
   #at(interval: number): PeerIndex {
     const { table } = this.#options
     const others = table.liveCount - Number(isLive(table, table.selfIndex))
@@ -200,11 +203,11 @@ export class ProbeSchedule {
 
 /** Members of a small cluster in the order in which they were last probed. */
 class LongestWaiting {
-  /** The number of the latest probe of each, the earliest first. */
+  /** The number of each member's latest probe, least recently probed first. */
   readonly #probes = new Map<PeerIndex, number>()
   #count = 0
 
-  /** Replaces the members. New ones wait from now on. */
+  /** Replaces the set of members. New members count as just probed. */
   keep(members: readonly PeerIndex[]): void {
     const kept = new Set(members)
     for (const member of this.#probes.keys()) if (!kept.has(member)) this.#probes.delete(member)
@@ -213,19 +216,19 @@ class LongestWaiting {
 
   probed(member: PeerIndex): void {
     this.#count++
-    // Deleted first, so that it moves to the end.
+    // Delete before setting, so that the member moves to the end of the map's order.
     this.#probes.delete(member)
     this.#probes.set(member, this.#count)
   }
 
-  /** The member that has waited longest. */
+  /** The least recently probed member. */
   get first(): PeerIndex | undefined {
     return this.#probes.keys().next().value
   }
 
   /**
-   * Whether a member will wait for more than two rounds unless the next probe goes to the first. This does not happen when all
-   * probes take place: the first of one round may be the last of the next.
+   * Whether some member would go unprobed for more than two rounds unless {@link first} is probed next. This cannot happen unless probes
+   * are skipped: at worst, a member is first in one round and last in the next.
    */
   get isLate(): boolean {
     let probesLeft = 2 * this.#probes.size - 1
@@ -234,7 +237,7 @@ class LongestWaiting {
   }
 }
 
-/** Fewer bits give so few permutations that some members of a small table would come first more often than others. */
+/** Minimum Feistel half-width. Fewer bits give too few permutations, which would bias the order in small tables. */
 const MIN_HALF_BITS = 3
 
 /**

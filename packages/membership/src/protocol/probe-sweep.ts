@@ -1,6 +1,6 @@
 /**
- * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one member at a time, ever
- * more slowly because its relays are silent, and nobody is left to confirm its suspicions.
+ * Probes many members at once. When most members fail together, the regular detector takes minutes: it probes one member at a time, slows
+ * down as its relays stop responding, and has no members left to confirm its suspicions.
  */
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
@@ -11,13 +11,13 @@ import type { StatusChanges } from './status-changes.ts'
 
 /** Members that are probed at once after signs of a mass failure. Among more, they are chosen at random. */
 export const MAX_SWEEP_TARGETS = 128
-/** With so many other members that answer, a single crash is left to the regular detector. */
+/** Number of responsive peers at which a single crash is left to the regular failure detector. */
 export const ENOUGH_WITNESSES = 2
 
 interface Target {
   readonly name: string
   readonly endpoint: string
-  /** When the sweep began, so that an accusation cannot hit a process that has started since. */
+  /** The target's incarnation when the sweep began, so that an accusation cannot affect a process that has started since. */
   readonly incarnation: number
   readonly seqNo: number
   readonly relays: string[]
@@ -29,15 +29,15 @@ interface Target {
 interface Sweep {
   readonly targets: readonly Target[]
   readonly startedAtMs: number
-  /** Whether silence is enough for a suspicion. It is only if the caller has other evidence against each target. */
+  /** Whether a missing response is enough to suspect a target. True only if the caller has other evidence against each target. */
   readonly suspectsSilent: boolean
   phase: 'direct' | 'stream' | 'indirect'
   hasLagged: boolean
 }
 
 /**
- * One sweep at a time. It pings each target directly, then over a stream, then through members that have answered. So a member behind a
- * firewall that rejects one link is reached through a survivor. A sweep never changes the local health score.
+ * Runs one probe sweep at a time. Each target is pinged directly, then over a stream, then indirectly through members that responded, so
+ * that a firewall rejecting one link does not cause a suspicion. A sweep never changes the local health score.
  */
 export class ProbeSweeps {
   readonly #context: Context
@@ -51,33 +51,33 @@ export class ProbeSweeps {
     this.#localMember = localMember
   }
 
-  /** Looks for members whose process has ended. Their suspicions need no confirmations. */
+  /** Starts a sweep for members whose process has exited. The resulting suspicions need no confirmations. */
   findCrashed(now: number): void {
     this.#begin(() => true, false, now)
   }
 
-  /** Probes members that the application no longer hears from, and suspects those that do not answer. */
+  /** Probes members from which the application has stopped receiving traffic, and suspects those that do not respond. */
   check(names: readonly string[], now: number): void {
     const { table } = this.#context
     const wanted = new Set(names)
     this.#begin((peer) => wanted.has(table.name(peer)), true, now)
   }
 
-  /** True if the ack belongs to the sweep. */
+  /** Handles an ack. Returns true if it belongs to the sweep. */
   acked(seqNo: number): boolean {
     const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo)
     if (target) target.outcome = 'answered'
     return target !== undefined
   }
 
-  /** True if the nack belongs to the sweep. */
+  /** Handles a nack. Returns true if it belongs to the sweep. */
   nacked(seqNo: number): boolean {
     const target = this.#sweep?.targets.find((each) => each.seqNo === seqNo && each.nackCount < each.relays.length)
     if (target) target.nackCount++
     return target !== undefined
   }
 
-  /** A stream brought an ack with `seqNo`, or failed. True if it belongs to the sweep. */
+  /** Handles the end of a stream ping. `seqNo` is that of its ack, if any. Returns true if the stream belongs to the sweep. */
   streamEnded(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
     const target = this.#sweep?.targets.find((each) => each.exchange === exchange)
     if (!target) return false
@@ -86,12 +86,12 @@ export class ProbeSweeps {
     return true
   }
 
-  /** This process was busy for so long, and may have missed answers. */
+  /** Records event loop lag. A long lag makes the sweep inconclusive, since acks may have been missed. */
   lagged(lagMs: number): void {
     if (this.#sweep && lagMs > this.#context.tuning.probe.timeoutMs / 2) this.#sweep.hasLagged = true
   }
 
-  /** The time of the current phase is over. */
+  /** Handles the timeout of the current phase: starts the next phase, or evaluates the sweep. */
   expire(now: number): void {
     const sweep = this.#sweep
     if (!sweep) return
@@ -137,7 +137,7 @@ export class ProbeSweeps {
     for (const target of targets) this.#ping(target)
   }
 
-  /** Without gossip, whose few transmissions would be spent on the dead. */
+  /** Pings a target without piggybacked gossip, whose limited transmissions would be wasted on dead members. */
   #ping({ name, endpoint, seqNo }: Target): void {
     this.#context.out.send(endpoint, [this.#context.ping(name, seqNo)], 'probe')
   }
@@ -189,7 +189,7 @@ export class ProbeSweeps {
     }
   }
 
-  /** {@link NO_PEER} if the target has died, left or moved since the sweep began. */
+  /** Returns the target's record, or {@link NO_PEER} if it has died, left or moved since the sweep began. */
   #peerOf({ name, endpoint }: Target): PeerIndex {
     const { table } = this.#context
     const peer = table.find(name)

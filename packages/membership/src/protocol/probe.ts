@@ -1,6 +1,6 @@
 /**
- * The failure detector. It probes one member at a time: with a direct ping, then through other members, then over a stream. A
- * member that does not answer in time becomes suspect. Also here: answers to pings, and pings on behalf of other members.
+ * The failure detector. It probes one member at a time: with a direct ping, then through other members and over a stream. A member that
+ * does not respond in time becomes suspect. This file also acknowledges pings and relays indirect pings.
  */
 import { type Ack, type Bytes, formatAddress, type IndirectPing, isAddressText, type Ping } from '@hearsay/wire'
 import type { Context } from './context.ts'
@@ -15,12 +15,12 @@ import { portOf, type StatusChanges } from './status-changes.ts'
 import { lacksConfirmers } from './suspicion.ts'
 import { MAX_RELAYS } from './tuning.ts'
 
-/** A relay's nack takes at most two probe timeouts, and this share of one on the way. */
+/** Allowance for the network delay of a nack, as a fraction of the probe timeout, on top of two probe timeouts. */
 const NACK_GRACE = 0.2
 
 const noBytes = new Uint8Array(0)
 
-/** Counts nacks. */
+/** The nacks expected and received for one probe. */
 interface ExpectedNacks {
   readonly seqNo: number
   expectedNacks: number
@@ -32,7 +32,7 @@ interface Probe extends ExpectedNacks {
   /** Index of the target when the probe began. */
   readonly index: PeerIndex
   readonly name: string
-  /** The target's incarnation when the probe began. If it refuted something since, the accusation must be outdated. */
+  /** The target's incarnation when the probe began, so that the accusation is stale if the target has refuted one since. */
   readonly incarnation: number
   readonly isDecisive: boolean
   readonly startedAtMs: number
@@ -40,7 +40,7 @@ interface Probe extends ExpectedNacks {
   readonly deadlineMs: number
   phase: 'direct' | 'indirect'
   relays: readonly string[]
-  /** The stream on which the target was pinged, and whether it answered there. */
+  /** The ID of the fallback stream ping, and whether the target acknowledged it. */
   exchange: number | undefined
   streamContact: boolean
   isRefused: boolean
@@ -51,7 +51,7 @@ interface Settlement extends ExpectedNacks {
   readonly at: number
 }
 
-/** Probes one member after the other. */
+/** Probes members one at a time. */
 export class FailureDetector {
   readonly #context: Context
   readonly #changes: StatusChanges
@@ -89,7 +89,7 @@ export class FailureDetector {
     this.#plan()
   }
 
-  /** A regular probe is due. While another one is in progress it has to wait; only one can wait. */
+  /** Starts the regular probe that is due. If a probe is still in flight, the new one is deferred; at most one is deferred. */
   tick(now: number): void {
     const { intervalMs } = this.#context.tuning.probe
     this.#tickNext(this.#targets.plan(now) ?? Math.max(this.#tickAt + intervalMs, now + intervalMs / 2))
@@ -97,12 +97,12 @@ export class FailureDetector {
     else this.#begin(now, true)
   }
 
-  /** Probes a member before its turn, since another one claims its name or address. */
+  /** Probes a member ahead of schedule, because another member claims its name or address. */
   probeSoon(index: PeerIndex, now: number): void {
     if (this.#tickAt !== NEVER && this.#targets.addUrgent(index) && !this.#probe) this.#begin(now, false)
   }
 
-  /** No direct answer came in time: asks other members, and tries a stream. */
+  /** Handles the timeout of the direct ping by sending indirect pings and a fallback ping over a stream. */
   goIndirect(now: number): void {
     const probe = this.#probe
     if (!probe) return
@@ -110,7 +110,7 @@ export class FailureDetector {
     this.#plan()
     const { table, tuning, out, policy } = this.#context
     const target = this.#targetOf(probe)
-    // Go relays add gossip to their pings, which must not go to the address of a member that is gone by now.
+    // Go relays piggyback gossip on their pings, and gossip must not go to the address of a member that is no longer live.
     if (target < 0 || (policy.guardedGossip && !isLive(table, target))) return
     this.#askRelays(probe, target)
     if (!tuning.probe.streamFallback || (table.versions(target)?.protocolMax ?? 0) < 3) return
@@ -125,7 +125,7 @@ export class FailureDetector {
     })
   }
 
-  /** True if the ack answers the current probe, directly or through a relay. */
+  /** Handles an ack. Returns true if it acknowledges the current probe, directly or through a relay. */
   acked(seqNo: number, payload: Bytes, now: number): boolean {
     const probe = this.#probe
     if (!probe || probe.seqNo !== seqNo) return false
@@ -148,7 +148,7 @@ export class FailureDetector {
     return true
   }
 
-  /** A relay did not reach the target. Each relay counts once. */
+  /** Handles a nack from a relay that could not reach the target, counting each relay once. Returns true if it was expected. */
   nacked(seqNo: number, from: string): boolean {
     const waiting = [this.#probe, ...this.#settlements].find((each) => each?.seqNo === seqNo)
     if (!waiting || waiting.nackedBy.size >= waiting.expectedNacks) return false
@@ -156,7 +156,7 @@ export class FailureDetector {
     return true
   }
 
-  /** The ping over a stream was answered, or failed. True if the stream belongs to the current probe. */
+  /** Handles the result of a fallback stream ping. Returns true if the stream belongs to the current probe. */
   streamAnswered(exchange: number, seqNo: number | undefined, isRefused = false): boolean {
     if (this.#probe?.exchange !== exchange) return false
     if (seqNo === this.#probe.seqNo) this.#probe.streamContact = true
@@ -164,12 +164,12 @@ export class FailureDetector {
     return true
   }
 
-  /** This process was busy for so long. */
+  /** Records event loop lag during the current probe. */
   lagged(lagMs: number): void {
     this.#lagMs = Math.max(this.#lagMs, lagMs)
   }
 
-  /** No ack came in time. */
+  /** Handles the end of a probe that received no ack by packet. */
   expire(now: number): void {
     const probe = this.#probe
     if (!probe) return
@@ -179,9 +179,9 @@ export class FailureDetector {
       return this.#finish(-1, now)
     }
     if (this.#suggestsMassCrash(probe)) this.#sweeps.findCrashed(now)
-    // An answer may have been missed while this process was busy. So the target is not suspected, but the score rises.
+    // An ack may have been missed while the event loop was blocked, so raise the health score instead of suspecting the target.
     if (policy.lagAwareness && this.#lagMs > tuning.probe.timeoutMs / 2) {
-      // A claim asks for an early probe only once. Without another, a dead member would get the longest suspicion.
+      // A conflicting claim triggers only one early probe. Repeat it, or a dead member would get the maximum suspicion timeout.
       const target = probe.isDecisive ? this.#targetOf(probe) : -1
       if (target >= 0) this.#targets.addUrgent(target)
       return this.#finish(1, now)
@@ -208,7 +208,7 @@ export class FailureDetector {
     this.#finish(health.costOfFailure(expectedNacks, nackedBy.size), now)
   }
 
-  /** The nacks of a failed probe had their time, and are counted. */
+  /** Applies a failed probe's missing nacks to the health score once their grace period has ended. */
   settle(): void {
     const settlement = this.#settlements.shift()
     this.#plan()
@@ -252,7 +252,10 @@ export class FailureDetector {
     else out.send(to, [ping, { type: 'suspect', incarnation, node: name, from: self.name }], 'probe')
   }
 
-  /** The target's process has ended, and relays are silent or scarce. The smallest clusters wait for no confirmations anyway. */
+  /**
+   * Returns whether the target refused the connection while too few relays sent nacks. Always false in the smallest clusters, whose
+   * suspicions need no confirmations anyway.
+   */
   #suggestsMassCrash(probe: Probe): boolean {
     return (
       probe.isRefused &&
@@ -284,7 +287,7 @@ export class FailureDetector {
     this.#probe = undefined
     this.#plan()
     this.#addToScore(scoreChange)
-    // A regular probe that is due right now is the one that waits, not another one.
+    // If a regular probe is due right now, merge it with the deferred one instead of running both.
     if (this.#tickMissed && this.#tickAt <= now)
       this.#tickNext(this.#targets.plan(now) ?? this.#tickAt + this.#context.tuning.probe.intervalMs)
     if (this.#tickMissed || this.#targets.hasUrgent) this.#begin(now, this.#tickMissed)
@@ -309,14 +312,14 @@ export class FailureDetector {
     if (health.apply(change)) out.push({ kind: 'health', score: health.score })
   }
 
-  /** Where the target's record is now. Its index may belong to another member since. */
+  /** Returns the current index of the target's record. Its original index may have been reused for another member. */
   #targetOf({ index, name }: Probe): PeerIndex {
     const { table } = this.#context
     return table.has(index) && table.name(index) === name ? index : table.find(name)
   }
 }
 
-/** Answers a ping. `isAccused`: an accusation of the local member came with it. `payload`: what the application adds to acks. */
+/** Acknowledges a ping. `isAccused` is true if the packet also accused the local member. `payload` supplies the ack's application data. */
 export function answerPing(
   context: Context,
   localMember: LocalMember,
@@ -336,8 +339,8 @@ export function answerPing(
 }
 
 /**
- * Where the answer to a request goes: to the address that the request names, if that is trusted, otherwise to its sender.
- * `undefined` when the request names something that is no address.
+ * Returns the reply address for a request: its stated source address if that is trusted, otherwise its sender. Returns `undefined` if the
+ * stated address is malformed.
  */
 export function replyAddress(
   { policy, table }: Context,
@@ -347,14 +350,14 @@ export function replyAddress(
   const { sourceAddress, sourcePort } = request
   if (sourceAddress === null || sourceAddress.length === 0 || sourcePort === 0) return from
   if (sourceAddress.length !== 4 && sourceAddress.length !== 16) return undefined
-  // The usual case, and the fastest.
+  // Fast path for the usual case, in which the stated address is the sender's.
   if (isAddressText(from, sourceAddress, sourcePort)) return from
   const named = formatAddress(sourceAddress, sourcePort)
   if (!policy.verifyReplyAddress || hostOf(named) === hostOf(from)) return named
   return table.findEndpoint(named) === NO_PEER ? from : named
 }
 
-/** When a relay sends a nack, as a share of the time that it has. */
+/** When a relay sends its nack, as a fraction of the time available. */
 const NACK_SHARE = 0.8
 
 interface Relay extends Timed {
@@ -362,7 +365,7 @@ interface Relay extends Timed {
   readonly originSeqNo: number
   readonly origin: string
   readonly expiresAtMs: number
-  /** A nack is still to be sent. */
+  /** Whether a nack still has to be sent. */
   owesNack: boolean
 }
 
@@ -381,12 +384,12 @@ export class Relays {
     return this.#bySeqNo.size
   }
 
-  /** Pings the target. The answer goes to `origin`. */
+  /** Pings the target of an indirect ping. The ack or nack is sent to `origin`. */
   start(request: IndirectPing, origin: string, now: number): void {
     const { out, tuning, table, policy } = this.#context
     if (request.target === null || (request.target.length !== 4 && request.target.length !== 16))
       return out.ignored('address-length', origin)
-    // Otherwise a stranger could have this member send packets to any address.
+    // Without this check, an unauthenticated sender could make this member send packets to any address.
     if (this.#context.isAllowed?.(request.target) === false && !this.#context.isAuthenticated())
       return out.ignored('address-not-allowed', origin)
     if (this.#bySeqNo.size >= MAX_RELAYS) return out.ignored('too-many-relays', origin)
@@ -412,7 +415,7 @@ export class Relays {
     else out.sendWithBroadcasts(to, ping, 'probe')
   }
 
-  /** The target answered: tells the origin, without the payload. True if the ack belongs to a relay. */
+  /** Forwards the target's ack to the origin, without its payload. Returns true if the ack belongs to a relayed ping. */
   acked(seqNo: number): boolean {
     const relay = this.#bySeqNo.get(seqNo)
     if (!relay) return false
@@ -422,7 +425,7 @@ export class Relays {
     return true
   }
 
-  /** Sends the nack that is due, or ends the relay. A late ack between the two is still passed on. */
+  /** Sends the nack that is due, or ends the relayed ping. An ack that arrives between the two is still forwarded. */
   expire(now: number): void {
     const relay = this.#deadlines.first
     if (!relay || relay.at > now) return
@@ -444,7 +447,7 @@ export class Relays {
     this.#bySeqNo.delete(relay.seqNo)
   }
 
-  /** Early enough to arrive before the origin's probe ends. memberlist waits for the whole timeout. */
+  /** Delay before a nack, short enough for it to arrive before the origin's probe ends. memberlist waits for the whole timeout. */
   get #nackAfterMs(): number {
     const { policy, tuning } = this.#context
     const { timeoutMs, intervalMs } = tuning.probe

@@ -18,7 +18,7 @@ import { indices, isAlivePeer, isLivePeer, NO_PEER, nameAt, type PeerIndex, Stat
 import { disagreement, type HeldMerge, HeldMerges, strictDisagreement } from './merge-checks.ts'
 import { portOf, type StatusChanges } from './status-changes.ts'
 
-/** In larger clusters, periodic exchanges become rarer. */
+/** Cluster size above which the push/pull interval is scaled up. */
 const SCALE_THRESHOLD = 32
 
 /** The period in a cluster of `n` records: doubled above 32, tripled above 64, and so on. */
@@ -28,41 +28,41 @@ export function scaledIntervalMs(intervalMs: number, n: number): number {
   return intervalMs * factor
 }
 
-/** The result of an exchange that began here. */
+/** The result of a locally initiated push/pull. */
 export type ExchangeEnd =
   /**
-   * `remote`: the received state. `sawUs`: it has the local member as alive, with its address. `isStateKnown`: the application's state of
-   * its cluster comes, or has just come, from another member.
+   * `remote` is the received state. `sawUs` is true if it lists the local member as alive at its address. `isStateKnown` is true if the
+   * application state of that cluster is being, or has just been, fetched from another member.
    */
   | { readonly ok: true; readonly sawUs: boolean; readonly isStateKnown: boolean; readonly remote: PushPull }
   | { readonly ok: false; readonly reason: string }
 
-/** An exchange that began here. */
+/** A locally initiated push/pull. */
 interface Exchange {
   readonly to: string
   readonly join: boolean
   readonly onEnd: ((end: ExchangeEnd) => void) | undefined
-  /** The next periodic exchange is one period after the end of this one. */
+  /** Whether this is a periodic push/pull. The next one is then scheduled one period after this one ends. */
   readonly isPeriodic: boolean
 }
 
-/** How to begin an exchange. `membersOnly`: neither side needs the application's state of the other. */
+/** Options for starting a push/pull. With `membersOnly`, neither side sends application state. */
 type ExchangeOptions = Pick<Exchange, 'to'> & Partial<Exchange> & { readonly membersOnly?: boolean }
 
 /** How long after a join the application's state is not fetched again from another member of the same cluster. */
 const STATE_KNOWN_MS = 2000
 
-/** The last exchange of a join that had the application's state. */
+/** The latest join push/pull that included application state. */
 interface StateSource {
   readonly exchange: number
   readonly to: string
-  /** Until when other members of its cluster need not be asked. */
+  /** Time until which the state need not be fetched from other members of the same cluster. */
   knownUntil: number
-  /** Another member was not asked, since this one answers. */
+  /** Whether the fetch from another member was skipped in favour of this one. */
   isReliedOn: boolean
 }
 
-/** Begins and answers exchanges. */
+/** Initiates and serves push/pulls. */
 export class PushPulls {
   readonly catchUp: CatchUp
   /** Whether the local member has ever received the state of another one. */
@@ -78,7 +78,7 @@ export class PushPulls {
   /** In memberlist, the random delay at the start comes before the first period. */
   #isFirstDelay = false
 
-  /** `asksBeforeMerge`: ask the application before members are merged that come with a join. */
+  /** `asksBeforeMerge` is true if the application must approve the members of a join before they are merged. */
   constructor(
     context: Context,
     changes: StatusChanges,
@@ -98,13 +98,13 @@ export class PushPulls {
       repeats: (peer, address, port, incarnation) => changes.isRepeated(peer, address, port, incarnation),
     }
     this.catchUp = new CatchUp(context, (to) => {
-      // Gossip and periodic exchanges bring the application's state. It may be large, and this one looks for members.
+      // Catch-up only looks for members. The application state may be large, and arrives through gossip and periodic push/pulls.
       for (const partner of to === undefined ? this.#partners(1, undefined) : [to])
         this.begin({ to: partner, membersOnly: true })
     })
   }
 
-  /** Whether an exchange that began here has not ended. */
+  /** Whether a locally initiated push/pull is in flight. */
   get isUnderWay(): boolean {
     return this.#exchanges.size > 0
   }
@@ -123,7 +123,7 @@ export class PushPulls {
     this.#held.stop()
   }
 
-  /** The periodic exchange is due. */
+  /** Starts the periodic push/pulls that are due. */
   tick(now: number): void {
     const { tuning, routing } = this.#context
     this.#tickNext(now + this.#periodMs())
@@ -138,7 +138,7 @@ export class PushPulls {
     for (const to of this.#partners(count, undefined)) this.begin({ to })
   }
 
-  /** Exchanges states with a member, unless it is not live, or such an exchange is under way. */
+  /** Starts a push/pull with a member, unless it is not live or one with it is already in flight. */
   exchangeWith(name: string): void {
     const { table } = this.#context
     const peer = table.find(name)
@@ -160,13 +160,13 @@ export class PushPulls {
     out.push({ kind: 'open-stream', exchange, to, message, expectReply: true, timeoutMs })
   }
 
-  /** Answers a request. The reply is made before the request is merged, so that it does not repeat what came with it. */
+  /** Serves an inbound push/pull. The reply is built before the request is merged, so that it does not echo the request's entries. */
   serve(exchange: number, from: string, request: PushPull, now: number): void {
     this.#context.out.push({ kind: 'close-stream', exchange, reply: this.#state(request.join, request.membersOnly) })
     this.#admit({ remote: request, join: request.join, from, isAnswer: false, onEnd: undefined }, now)
   }
 
-  /** True if the stream belongs to an exchange that began here. */
+  /** Handles a stream reply. Returns true if the stream belongs to a locally initiated push/pull. */
   replied(exchange: number, message: StreamMessage, now: number): boolean {
     const ours = this.#take(exchange, now)
     if (!ours) return false
@@ -179,7 +179,7 @@ export class PushPulls {
     return true
   }
 
-  /** True if the stream belongs to an exchange that began here. */
+  /** Handles a stream failure. Returns true if the stream belongs to a locally initiated push/pull. */
   failed(exchange: number, reason: string, now: number): boolean {
     const ours = this.#take(exchange, now)
     this.#missState(exchange)
@@ -187,7 +187,7 @@ export class PushPulls {
     return ours !== undefined
   }
 
-  /** If an exchange that failed was to bring the application's state, another member is asked for it. */
+  /** Fetches the application state from another member if a join relied on the push/pull that failed. */
   #missState(exchange: number): void {
     const source = this.#stateSource
     if (source?.exchange !== exchange) return
@@ -195,7 +195,7 @@ export class PushPulls {
     if (source.isReliedOn) this.syncWith(1)
   }
 
-  /** The application has decided on members that came with a join. */
+  /** Applies the application's decision on the members of a join. */
   decided(ask: number, accept: boolean, now: number): void {
     const held = this.#held.take(ask)
     if (!held) return
@@ -221,7 +221,7 @@ export class PushPulls {
     return { type: 'push-pull', join, nodes, userState: this.#localState(join) }
   }
 
-  /** Whether the application's state of the cluster of these members comes, or has just come, from another one. */
+  /** Returns whether the application state of the remote cluster is being, or has just been, fetched from another of its members. */
   #isStateKnown(remote: PushPull, now: number): boolean {
     const source = this.#stateSource
     if (source === undefined || now > source.knownUntil) return false
@@ -234,7 +234,7 @@ export class PushPulls {
     return false
   }
 
-  /** Merges a state if the versions are compatible and the application does not have to be asked first. */
+  /** Merges a state if its versions are compatible, or holds it if the application must approve it first. */
   #admit(merge: HeldMerge, now: number): void {
     const { table, policy } = this.#context
     const asks = merge.join && this.#asksBeforeMerge
@@ -259,7 +259,7 @@ export class PushPulls {
 
   #merge(merge: HeldMerge, now: number): void {
     const { remote, join, from, isAnswer, onEnd } = merge
-    // Who joins here sends its state next.
+    // A peer that is joining through this member sends its application state in its next push/pull.
     if (!remote.membersOnly || (join && !isAnswer)) this.hasMerged = true
     const { out, table, self, policy, reachability } = this.#context
     const states = remote.nodes
@@ -269,10 +269,10 @@ export class PushPulls {
     let offenders = none
     if (policy.lenientVersions) {
       const { reason } = disagreement(kindsOf(nodes, states), this.#aliveVersions())
-      // With a join all versions must be compatible. Later, only the entries that are not are left out.
+      // A join requires all versions to be compatible. Other push/pulls only skip the incompatible entries.
       if (reason !== undefined && join) return this.#refuse(merge, 'versions-disagree', reason)
       if (reason !== undefined) {
-        // Encoded states make new objects for each reading.
+        // Materialize the entries, because an encoded state creates new objects on each iteration.
         nodes = Array.from(nodes)
         offenders = disagreement(nodes, this.#aliveVersions()).offenders
       }
@@ -301,7 +301,7 @@ export class PushPulls {
     }
     if (isAnswer && !isListed) reachability.notListed(now)
     if (policy.catchUp) {
-      // A member that joins here is expected to be new.
+      // The peer that is joining through this member is expected to be new, so it is not counted.
       const found = Math.max(0, table.liveCount - liveBefore - Number(join && !isAnswer))
       this.catchUp.learned({ found, contested, from: isAnswer ? from : undefined }, now)
     }
@@ -312,7 +312,7 @@ export class PushPulls {
     onEnd?.({ ok: true, sawUs, isStateKnown: this.#isStateKnown(remote, now), remote })
   }
 
-  /** Whether an entry with the local member's name has it as alive, with its address. */
+  /** Returns whether an entry with the local member's name lists it as alive at its current address. */
   #isLocalMember(node: NodeState | undefined): boolean {
     const { table } = this.#context
     if (node?.state !== StateNumber.alive) return false
@@ -377,7 +377,7 @@ export class PushPulls {
 const none: ReadonlySet<NodeState> = new Set()
 const noBytes = new Uint8Array(0)
 
-/** Entries that together have all versions of the given ones. An encoded state may know a few that are enough. */
+/** Returns entries that cover every version combination in `entries`. An encoded state may provide a small sufficient subset. */
 const kindsOf = (entries: Iterable<NodeState>, states: NodeStates): Iterable<NodeState> =>
   entries === states ? (states.kinds ?? entries) : entries
 
@@ -387,24 +387,24 @@ function entryOf({ nodes }: PushPull, name: string): NodeState | undefined {
   return undefined
 }
 
-/** Delay between an exchange that found members and the next one. It doubles up to the longest. */
+/** Delay between a push/pull that found members and the next one. It doubles up to {@link LONGEST_GAP_MS}. */
 const FIRST_GAP_MS = 500
 const LONGEST_GAP_MS = 2000
-/** Delays vary by a quarter, so that members that learned something together do not ask together. */
+/** Random variation of the catch-up delay, so that members that learn of a change together do not start push/pulls together. */
 const JITTER = 0.25
-/** Catching up ends after this many exchanges that found no members: the partner of the first may have missed the same. */
+/** Catch-up ends after this many push/pulls that find no members. One is not enough, since that peer may lack the same members. */
 const FRUITLESS_EXCHANGES = 2
-/** This many new members, and this share of all, start it as well: some others may have been missed. */
+/** Catch-up also starts after this many new members, if they are at least {@link WAVE_SHARE} of all, since others may have been missed. */
 export const WAVE_MEMBERS = 8
 const WAVE_SHARE = 0.1
 
-/** What an exchange found. */
+/** What a push/pull revealed about the cluster. */
 export interface Findings {
-  /** Members that were not known to be alive, without a partner that joined. */
+  /** Number of members not previously known to be alive, excluding a peer that is joining. */
   readonly found: number
-  /** Members that are alive there and dead here. They have to refute that first. */
+  /** Number of members that the peer lists as alive but are dead locally. They must refute that before they count as found. */
   readonly contested: number
-  /** The partner; `undefined` when it began the exchange. */
+  /** The peer's endpoint, or `undefined` if the peer initiated the push/pull. */
   readonly from: string | undefined
 }
 
@@ -418,23 +418,23 @@ export class CatchUp {
   #gapMs = FIRST_GAP_MS
   #isDue = false
   #to: string | undefined
-  /** Further exchanges, if none of them finds members. */
+  /** Number of push/pulls remaining if none of them finds members. */
   #left = 0
-  /** Live members when an exchange last found none, or fewer if some were lost since. */
+  /** The live member count when a push/pull last found no members, lowered if members have been lost since. */
   knownCount = 1
 
-  /** `exchange` begins an exchange, with a random member if no endpoint is given. */
+  /** `exchange` starts a push/pull, with a random member if no endpoint is given. */
   constructor(context: Context, exchange: (to: string | undefined) => void) {
     this.#context = context
     this.#exchange = exchange
   }
 
-  /** To be called after every merge. */
+  /** Updates the catch-up schedule. Call it after every merge. */
   learned({ found, contested, from }: Findings, now: number): void {
     if (contested > 0 && from !== undefined) this.#to = from
-    // Contested members alone do not keep it going: some may be unreachable only from here.
+    // Contested members alone do not prolong catch-up, since some may be unreachable only from this member.
     if (found > 0 || (contested > 0 && this.#left === 0)) return this.#begin(now)
-    // While the next exchange is due, another one without result means little: a join exchanges states twice in a row.
+    // Ignore an empty result while the next push/pull is already scheduled, because a join performs two in a row.
     if (from === undefined || this.#isDue) return
     this.knownCount = this.#context.table.liveCount
     if (--this.#left <= 0) return this.stop()
@@ -465,7 +465,7 @@ export class CatchUp {
   }
 
   #begin(now: number): void {
-    // Without periodic exchanges, only joins exchange states.
+    // If periodic push/pulls are disabled, catch-up is disabled too.
     if (this.#context.tuning.pushPull.intervalMs <= 0) return
     this.#left = FRUITLESS_EXCHANGES
     this.#arm(now)

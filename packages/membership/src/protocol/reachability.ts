@@ -1,4 +1,4 @@
-/** Finds out whether other members know the local one, and reach it at the address that it announces. */
+/** Detects whether peers know the local member and can reach it at its advertised address. */
 import type { Outbox } from './gossip.ts'
 
 /**
@@ -8,19 +8,20 @@ import type { Outbox } from './gossip.ts'
  */
 export type Reach = 'reached' | 'no-packets' | 'unreachable' | 'unknown'
 
-/** So many signs in a row say that something is wrong: a few packets may be lost. */
+/** Consecutive signs of unreachability required before reporting a problem, since a few packets may be lost. */
 export const UNREACHED_SIGNS = 3
-/** And no ping came for so many probe intervals since the first sign, in each of which one should have come. */
+/** Probe intervals without a ping, counted from the first sign, required before reporting a problem. One ping is expected per interval. */
 export const UNREACHED_INTERVALS = 10
 
 /**
- * Others ping every member at the address that it announces. So a ping shows that all is well. When none comes, while other members answer on
- * streams, and say that this one is suspect or dead or do not know it, something is wrong.
+ * Tracks the local member's reachability. Peers ping every member at its advertised address, so an inbound ping proves that it is
+ * reachable. A problem is reported if no ping arrives while peers respond on streams and list this member as suspect or dead, or not at
+ * all.
  */
 export class Reachability {
   readonly #out: Outbox
   readonly #silentMs: number
-  /** Since the last ping. */
+  /** Signs of unreachability since the last ping. */
   #signs = 0
   #firstSignAt = 0
   #isConnectedTo = false
@@ -32,7 +33,7 @@ export class Reachability {
     this.#silentMs = UNREACHED_INTERVALS * probeIntervalMs
   }
 
-  /** Another member pinged this one in a packet. */
+  /** Records a ping that arrived by packet, which proves reachability. */
   pinged(): void {
     this.#signs = 0
     this.#isConnectedTo = false
@@ -40,19 +41,19 @@ export class Reachability {
     this.#tell('reached')
   }
 
-  /** Another member pinged this one on a stream, as they do when a packet was not answered. */
+  /** Records a ping that arrived on a stream, which peers send when a packet goes unacknowledged. */
   pingedOnStream(now: number): void {
     this.#isConnectedTo = true
     this.missed(now)
   }
 
-  /** Another member has this one as suspect or dead, or answers it on streams only. */
+  /** Records that a peer lists this member as suspect or dead, or responds to it only on streams. */
   missed(now: number): void {
     this.#isListed = true
     this.#sign(now)
   }
 
-  /** Another member has sent its list, without this one. Most do so once, when it joins. */
+  /** Records a peer's member list that lacks this member. That normally happens once per peer, during the join. */
   notListed(now: number): void {
     this.#sign(now)
   }

@@ -1,13 +1,13 @@
-/** Removes the records of dead and left members after a while, and remembers for longer what they must outbid to come back. */
+/** Reaps the records of dead and left members, and keeps tombstones with the incarnation that they must exceed to rejoin. */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Dead } from '@hearsay/wire'
 import type { Context } from './context.ts'
 import { deadlineOrder, NEVER } from './deadlines.ts'
 import { isLive, type PeerIndex } from './members.ts'
 
-/** A record is kept for longer than `gossip.toTheDeadMs`, not exactly as long. */
+/** Margin that keeps a record strictly longer than `gossip.toTheDeadMs`. */
 const LONGER_MS = 1
-/** How much longer than the record a tombstone is kept. */
+/** Lifetime of a tombstone, as a multiple of `gossip.toTheDeadMs`. */
 const TOMBSTONE_FACTOR = 10
 /** Tombstones of removed members. Above the limit, the oldest is evicted. */
 export const MAX_TOMBSTONES = 65_536
@@ -15,7 +15,7 @@ export const MAX_TOMBSTONES = 65_536
 /** What is remembered of a member after its record was removed, so that an outdated alive message does not bring it back. */
 export interface Tombstone {
   readonly endpoint: string
-  /** Highest incarnation of any message about it. */
+  /** Highest incarnation seen in any message about the member. */
   readonly evidence: number
   readonly hasLeft: boolean
   readonly untilMs: number
@@ -23,11 +23,11 @@ export interface Tombstone {
 
 /** Removes old records. */
 export class Reaper {
-  /** By name, in order of `untilMs`. */
+  /** Tombstones by member name, in order of `untilMs`. */
   readonly tombstones = new OrderedMap<string, Tombstone>()
   readonly #context: Context
   readonly #beforeRemoval: (peer: PeerIndex) => void
-  /** When records are to be removed, unless their members are back. In order of time. */
+  /** Removal time of each dead or left record, in ascending order. Members that have rejoined by then are kept. */
   readonly #removals = new Map<PeerIndex, number>()
   #notBefore = Number.NEGATIVE_INFINITY
   #nextAt = NEVER
@@ -37,7 +37,7 @@ export class Reaper {
     this.#beforeRemoval = beforeRemoval
   }
 
-  /** A member became dead or left. */
+  /** Schedules the removal of a member that has died or left. */
   note(peer: PeerIndex, now: number): void {
     const at = now + this.#context.tuning.gossip.toTheDeadMs + LONGER_MS
     this.#removals.delete(peer)
@@ -90,7 +90,7 @@ export class Reaper {
   }
 }
 
-/** Remembers something about a name. Drops what is over, and the oldest if there is too much. `untilMs` must never decrease. */
+/** Stores an entry under a name, then evicts expired entries and the oldest ones above the limit. `untilMs` must never decrease. */
 export function remember<Entry extends { readonly untilMs: number }>(
   entries: OrderedMap<string, Entry>,
   name: string,
@@ -104,7 +104,7 @@ export function remember<Entry extends { readonly untilMs: number }>(
   }
 }
 
-/** The message that made a tombstone, for its member to refute. */
+/** Reconstructs the dead or leave message behind a tombstone, so that its member can refute it. */
 export const deadMessageOf = (name: string, { evidence, hasLeft }: Tombstone, accuser: string): Dead => ({
   type: 'dead',
   incarnation: evidence,

@@ -1,6 +1,6 @@
 /**
- * Decides what an alive, suspect or dead message changes. It updates the record of the member, passes the message on, and tells
- * the application. The messages come from gossip, push/pulls and the local failure detector.
+ * Applies alive, suspect and dead messages: updates the member's record, rebroadcasts the message and notifies the application. The
+ * messages come from gossip, push/pulls and the local failure detector.
  */
 import {
   type Alive,
@@ -43,11 +43,11 @@ export interface StatusChangeParts {
   readonly addressChanges: AddressChanges
   readonly previousAddress: PreviousAddress
   readonly clusterMerges: ClusterMerges
-  /** Whether a member failed, and is looked for. It may have no record any more. */
+  /** Returns whether a member has failed and is a candidate for reconnection. Its record may already have been reaped. */
   readonly isLost: (name: string) => boolean
-  /** A member was declared dead. */
+  /** Called when a member is declared dead. */
   readonly onFailed: (peer: PeerIndex, now: number) => void
-  /** Has a member probed soon, since another one claims its name or address. */
+  /** Schedules an early probe of a member whose name or address is claimed by another. */
   readonly probeSoon: (peer: PeerIndex, now: number) => void
   /** The application's veto on alive messages. */
   readonly mayJoin: ((candidate: Member) => boolean) | undefined
@@ -55,7 +55,7 @@ export interface StatusChangeParts {
 
 const noBytes = new Uint8Array(0)
 
-/** The port that a port in a message stands for. With protocol 1 all members use the same one. */
+/** Returns the effective port for a port in a message. Port 0 means the local port, as does every port in protocol version 1. */
 export const portOf = ({ bindPort, self }: Context, port: number): number =>
   port === 0 || self.versions.protocolCurrent < 2 ? bindPort : port
 
@@ -64,7 +64,7 @@ export class StatusChanges {
   readonly #context: Context
   readonly #parts: StatusChangeParts
   readonly #reminders: Reminders
-  /** Apart, so that a claim to a name keeps no accusation from its member. */
+  /** Rate-limited separately from `#reminders`, so that a name claim cannot suppress the reminder of an accusation. */
   readonly #claimReminders: Reminders
   readonly #claims: NameClaims
   readonly #suspicionTimes: ReturnType<typeof suspicionTimetable>
@@ -100,7 +100,7 @@ export class StatusChanges {
     this.#accept(peer, message, source, now)
   }
 
-  /** Whether {@link alive} would only ignore it as `stale-alive`. Most entries of a push/pull are like that. */
+  /** Returns whether {@link alive} would just ignore this entry as `stale-alive`, as it does most entries of a push/pull. */
   isRepeated(peer: PeerIndex, address: Uint8Array, port: number, incarnation: number): boolean {
     const { table } = this.#context
     return (
@@ -113,8 +113,8 @@ export class StatusChanges {
   }
 
   /**
-   * `isDecisive`: the suspicion needs no confirmations, since the member was asked directly whether it is still there. `probe`:
-   * the failed probe of the local member.
+   * Applies a suspect message. If `isDecisive` is true, the suspicion needs no confirmations, because the member was checked directly.
+   * `probe` describes the local member's failed probe, if that is the cause.
    */
   suspect(message: Suspect, source: Source, now: number, from?: string, isDecisive = false, probe?: FailedProbe): void {
     const { table, out, queue, suspicions, policy } = this.#context
@@ -140,7 +140,7 @@ export class StatusChanges {
     out.event('suspect', peer, { source, accuser: message.from, ...(probe ? { probe } : {}), ...sender(from) })
   }
 
-  /** A member failed, or leaves: then the message is in its own name. */
+  /** Applies a dead message. A message sent in the member's own name is a graceful leave. */
   dead(message: Dead, source: Source, now: number, from?: string): void {
     const { table, out, queue, suspicions } = this.#context
     const peer = this.#accused(message, source, from)
@@ -163,12 +163,12 @@ export class StatusChanges {
     out.event(left ? 'leave' : 'fail', peer, evidence)
   }
 
-  /** A member has answered a probe. */
+  /** Records that a member has acknowledged a probe. */
   answered(peer: PeerIndex): void {
     this.#claims.settle(peer, true)
   }
 
-  /** The timeout of a suspicion ran out: declares the suspect dead. */
+  /** Declares the suspect dead when its suspicion times out. */
   expireSuspicion(now: number): void {
     const { suspicions, table, self } = this.#context
     const peer = suspicions.first?.peer
@@ -178,7 +178,7 @@ export class StatusChanges {
     this.dead({ type: 'dead', incarnation, node: table.name(peer), from: self.name }, 'suspicion-timeout', now)
   }
 
-  /** No answer came from the old address of a member that left: its name moves to the new address. */
+  /** Moves the name of a member that left to its new address, after the ping to the old address has timed out. */
   changeAddress(now: number): void {
     const { table, out } = this.#context
     const change = this.#parts.addressChanges.expire(now)
@@ -187,13 +187,13 @@ export class StatusChanges {
     const peer = table.find(message.node)
     const port = portOf(this.#context, message.port)
     if (peer === NO_PEER) return this.#newMember(message, port, source, now)
-    // An accusation came meanwhile, most likely another leave message. The member refutes it if it is at the new address.
+    // An accusation arrived during the check, most likely another leave message. The member refutes it if it is at the new address.
     const latest = table.evidence(peer)
     if (latest > evidence && latest >= message.incarnation) out.ignored('stale-alive')
     else if (this.#mayMove(peer, now)) this.#move(peer, message, port, source, now)
   }
 
-  /** An ack came from the old address, so the name does not move. True if the ack answers such a question. */
+  /** Cancels an address change when the old address responds. Returns true if the ack belongs to such a check. */
   keepAddress(seqNo: number): boolean {
     const { table, out, queue } = this.#context
     const change = this.#parts.addressChanges.acked(seqNo)
@@ -208,7 +208,9 @@ export class StatusChanges {
     return true
   }
 
-  /** Others say that a member with the local member's name is suspect or dead. At another address, that is an earlier run. */
+  /**
+   * Handles a push/pull entry that lists the local member's name as suspect or dead. At another address, it refers to a previous process.
+   */
   accusedElsewhere({ address, port, incarnation }: NodeState, now: number): void {
     const { table, isAllowed } = this.#context
     if (this.#parts.localMember.hasLeft || (address?.length !== 4 && address?.length !== 16)) return
@@ -249,7 +251,7 @@ export class StatusChanges {
     this.#accept(peer, message, source, now)
   }
 
-  /** A known name was announced from another address. */
+  /** Handles an alive message that announces a known name from another address. */
   #otherAddress(
     peer: PeerIndex,
     message: CompleteAlive,
@@ -265,7 +267,7 @@ export class StatusChanges {
       out.event('conflict', peer, { source }, endpoint)
       out.ignored('address-conflict', from)
       if (!policy.provenTakeover) warnOfTwoMembers(this.#context, peer, endpoint)
-      // An older message is most likely from an earlier run of the member.
+      // An older message most likely comes from the member's previous process, so only a newer one is checked.
       else if (message.incarnation > table.incarnation(peer)) {
         this.#claims.add(message.node, endpoint)
         this.#parts.probeSoon(peer, now)
@@ -277,8 +279,8 @@ export class StatusChanges {
     if (policy.provenTakeover && message.incarnation === 0) return out.ignored('incarnation-zero', from)
     if (policy.provenTakeover && table.status(peer) === 'left' && !this.#context.isAuthenticated()) {
       const asked = this.#parts.addressChanges.ask(peer, message, endpoint, source, now)
-      // Passed on at once, so that other members ask at the same time and not one after the other.
-      // Not among Go members: they would believe it unchecked, or log a conflict.
+      // Rebroadcast immediately, so that other members check the old address in parallel. Skip this if there are Go members, which would
+      // accept the change unchecked or log a conflict.
       if (!asked) out.ignored('address-change-pending', from)
       else if (!this.#isAmongGoMembers()) queue.control(peer, new Part(asked))
       return
@@ -286,19 +288,25 @@ export class StatusChanges {
     this.#move(peer, message, port, source, now)
   }
 
-  /** Hearsay's members are recognized by their incarnations, unless the cluster does not derive those from the clock. */
+  /**
+   * Returns whether a live Go member is known. hearsay members are recognized by their clock-based incarnations, so this is always false
+   * if the local member's incarnation is not clock-based.
+   */
   #isAmongGoMembers(): boolean {
     const { table } = this.#context
     const isOfHearsay = (peer: PeerIndex): boolean => startedAtMs(table.incarnation(peer)) !== undefined
     return isOfHearsay(table.selfIndex) && [...indices(table)].some((peer) => isLive(table, peer) && !isOfHearsay(peer))
   }
 
-  /** Members do not pass on what they do not believe, so that two with one name would not hear of each other. */
+  /**
+   * Forwards a conflicting claim to the name's current holder. Rejected claims are not gossiped, so the holder would not receive it
+   * otherwise.
+   */
   #tellOfNamesake(peer: PeerIndex, message: CompleteAlive, now: number): void {
     const { table, policy } = this.#context
-    // Another cluster may have the address of a dead member, and would take the claim for a new member.
+    // Another cluster may have reused a dead member's address, and would treat the claim as a new member.
     if (policy.guardedGossip && !isLive(table, peer)) return
-    // memberlist would only log it.
+    // Skip Go members, which would only log the conflict.
     if (startedAtMs(table.incarnation(peer)) === undefined) return
     const copy = { ...message, address: message.address.slice(), meta: null }
     this.#claimReminders.send(copy, table.endpoint(peer), now)
@@ -321,7 +329,7 @@ export class StatusChanges {
     // The member at the new address may have a lower incarnation.
     table.setEvidence(peer, message.incarnation)
     this.#accept(peer, message, source, now)
-    // Accusations of the earlier member are still gossiped, and would hit this one. It is told what it has to refute.
+    // Accusations against the name's previous holder are still being gossiped and would apply to the new one, so send it one to refute.
     if (policy.provenTakeover && message.incarnation <= evidence) {
       const from = left ? message.node : self.name
       out.send(table.endpoint(peer), [{ type: 'dead', incarnation: evidence, node: message.node, from }], 'gossip')
@@ -332,7 +340,7 @@ export class StatusChanges {
     const { table, out, queue, suspicions, policy } = this.#context
     const before = table.status(peer)
     const isBack = before === 'dead' || before === 'left'
-    // A new record is dead as well, since the beginning of time.
+    // A new record also starts as dead, but with a `statusSinceMs` of -Infinity, which excludes it here.
     if (before === 'dead' && table.statusSinceMs(peer) >= 0) this.#parts.clusterMerges.returned(now)
     const neighbour = isBack && policy.provenTakeover ? table.findAt(table.address(peer), table.port(peer)) : NO_PEER
     const suspicion = before === 'suspect' ? suspicions.end(peer) : undefined // mutant: refuted
@@ -356,7 +364,7 @@ export class StatusChanges {
         out.event('alive', peer, suspicion ? suspected(suspicion.accuser, source, suspicion, now) : { source })
       if (newVersions || newMeta) out.event('update', peer, { source })
     }
-    // With two names at one address, one of them belongs to an earlier run.
+    // If two names share an address, one of them belongs to a previous process.
     if (neighbour !== NO_PEER && neighbour !== peer) this.#parts.probeSoon(neighbour, now)
   }
 
@@ -402,7 +410,7 @@ export class StatusChanges {
   #accusedSelf({ type, incarnation, from: by }: Suspect | Dead, now: number, from?: string): void {
     const { localMember } = this.#parts
     const { out, reachability, self } = this.#context
-    // After a pause the suspicion is read and refuted first, so the verdict that followed it is stale, and still news.
+    // After a pause, the suspicion is read and refuted first. The dead message that follows is then stale, but must still be reported.
     const isVerdict = type === 'dead' && by !== self.name && !localMember.hasLeft
     if (isVerdict && localMember.isNewDeath(incarnation)) out.push({ kind: 'declared-dead', by, incarnation })
     if (localMember.hasLeft || incarnation < localMember.incarnation)
@@ -418,7 +426,7 @@ export class StatusChanges {
       out.ignored(cause, from)
       return NO_PEER
     }
-    // Results of the local failure detector count at any incarnation, otherwise a member there could never be declared dead.
+    // Results of the local failure detector apply at any incarnation. Otherwise a member above the ceiling could never be declared dead.
     const isReceived = source === 'gossip' || source === 'push-pull'
     if (policy.incarnationCeiling && isReceived && message.incarnation >= ACCUSATION_CEILING) {
       this.#ignoreAtCeiling(message, from)
@@ -446,7 +454,7 @@ export class StatusChanges {
     if (policy.evidenceMemory && incarnation > table.evidence(peer)) table.setEvidence(peer, incarnation)
   }
 
-  /** Tells a member that is alive what it has to refute. */
+  /** Sends a running member the accusation recorded against it, so that it can refute it. */
   #remind(peer: PeerIndex, now: number): void {
     const { table, self } = this.#context
     const node = table.name(peer)
@@ -460,7 +468,7 @@ export class StatusChanges {
 
 const sender = (from: string | undefined): Pick<Evidence, 'receivedFrom'> => (from ? { receivedFrom: from } : {})
 
-/** The evidence at the end of a suspicion. */
+/** Builds the evidence for the event that ends a suspicion. */
 const suspected = (accuser: string, source: Source, suspicion: Suspicion | undefined, now: number): Evidence =>
   suspicion === undefined
     ? { source, accuser }
@@ -518,5 +526,5 @@ function flawOf({ address, versions, meta, node }: Alive): string | undefined {
 
 const isComplete = (message: Alive): message is CompleteAlive => flawOf(message) === undefined
 
-/** A code unit takes at most 4 bytes, so that short names need no count. */
+/** Returns whether a name exceeds the byte limit. A code unit takes at most 4 bytes, so short names need not be measured. */
 const isTooLong = (name: string): boolean => name.length > MAX_NAME_BYTES / 4 && nameSize(name) > MAX_NAME_BYTES

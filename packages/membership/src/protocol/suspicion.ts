@@ -1,7 +1,7 @@
 /**
- * Suspicions as Lifeguard has them. A suspect is declared dead when its timeout runs out; the timeout shrinks from its
- * maximum to its minimum as other members confirm the suspicion. Before that, the suspect is probed again, since gossip may
- * not have reached it. Also here: the local health score, and reminders of accusations that a live member has to refute.
+ * Lifeguard's suspicion mechanism. A suspect is declared dead when its timeout expires, and the timeout shrinks from its maximum to its
+ * minimum as other members confirm the suspicion. The suspect is probed again before that, since gossip may not have reached it. This
+ * file also contains the local health score, and reminders of accusations that a live member must refute.
  */
 import { OrderedMap } from '@hearsay/runtime'
 import type { Alive, Dead, Suspect } from '@hearsay/wire'
@@ -15,7 +15,7 @@ import type { Tuning } from './tuning.ts'
 
 /** The timeouts of one suspicion, fixed when it begins. */
 export interface SuspicionTimes {
-  /** Confirmations that take the timeout down to its minimum; 0: the minimum from the start. */
+  /** Number of confirmations that reduce the timeout to its minimum. With 0, it starts at the minimum. */
   readonly expectedConfirmations: number
   readonly minMs: number
   readonly maxMs: number
@@ -37,7 +37,7 @@ export function lacksConfirmers({ table, tuning, research }: Context, suspect: P
   return missing > 0
 }
 
-/** The timeouts in a cluster of `n` records. `isDecisive`: the minimum from the start. */
+/** Returns the suspicion timeouts for a cluster of `n` records. If `isDecisive` is true, the timeout starts at the minimum. */
 export function suspicionTimes(
   tuning: Tuning,
   n: number,
@@ -52,7 +52,7 @@ export function suspicionTimes(
   return { expectedConfirmations: isFixed ? 0 : Math.max(0, wanted), minMs, maxMs: maxTimeoutMultiplier * minMs }
 }
 
-/** The whole timeout after `confirmations`. */
+/** Returns the total suspicion timeout after `confirmations` confirmations. */
 export function suspicionTimeoutMs(
   { expectedConfirmations: k, minMs, maxMs }: SuspicionTimes,
   confirmations: number,
@@ -62,10 +62,7 @@ export function suspicionTimeoutMs(
   return Math.max(minMs, Math.floor(maxMs - fraction * (maxMs - minMs)))
 }
 
-/**
- * As {@link suspicionTimes}. The result is the same object as long as the arguments stay the same: thousands of suspicions may
- * keep it.
- */
+/** Returns a memoized {@link suspicionTimes}, so that thousands of suspicions can share one result object. */
 export function suspicionTimetable(
   tuning: Tuning,
   research: Pick<Research, 'fixedSuspicion' | 'expectedConfirmations'>,
@@ -84,7 +81,7 @@ export interface Suspicion extends Timed {
   readonly accuser: string
   readonly startedAtMs: number
   readonly times: SuspicionTimes
-  /** In order of arrival, without the first accuser. */
+  /** Members that confirmed the suspicion, in order of arrival, excluding the first accuser. */
   confirmedBy: readonly string[]
   /** When the suspect is probed next. */
   probe: SuspectProbe | undefined
@@ -94,7 +91,9 @@ interface SuspectProbe extends Timed {
   readonly suspicion: Suspicion
 }
 
-/** When a suspect is probed, as a share of the shortest timeout: gossip has had its time, and an answer has as much left. */
+/**
+ * When a suspect is probed again, as a fraction of the minimum timeout. This leaves equal time for gossip before and a refutation after.
+ */
 const PROBE_SHARE = 0.5
 
 const none: readonly string[] = []
@@ -136,11 +135,11 @@ export class Suspicions {
     }
     this.#byPeer.set(peer, suspicion)
     this.#timeouts.add(suspicion)
-    // All suspects, however many: with a limit, invented names could keep live members from being probed.
+    // Probe every suspect. With a limit, forged names could keep live members from being probed.
     if (this.#probesSuspects) this.#planProbe(suspicion, now)
   }
 
-  /** Counts a confirmation; false when it adds nothing. */
+  /** Records a confirmation. Returns false if it is a duplicate or no more are needed. */
   confirm(suspicion: Suspicion, accuser: string): boolean {
     const { confirmedBy, times } = suspicion
     if (
@@ -155,7 +154,7 @@ export class Suspicions {
     return true
   }
 
-  /** Reduces the timeout to its minimum, whatever others say. */
+  /** Reduces the timeout to its minimum, regardless of confirmations. */
   hasten(suspicion: Suspicion): void {
     this.#timeouts.move(suspicion, Math.min(suspicion.at, suspicion.startedAtMs + suspicion.times.minMs))
   }
@@ -178,7 +177,7 @@ export class Suspicions {
     return suspicion
   }
 
-  /** Takes a suspect that is to be probed now. It is probed again after the same time: the first packet may have been lost. */
+  /** Returns a suspect whose probe is due, and schedules another probe in case the packet is lost. */
   nextToProbe(now: number): PeerIndex | undefined {
     if (this.#probes.nextAt > now) return undefined
     const { suspicion } = this.#probes.shift()!
@@ -202,8 +201,8 @@ export class Suspicions {
 }
 
 /**
- * Probes the next suspect directly before it is declared dead. The ping has the accusation, at the highest incarnation that is known:
- * others would ignore a refutation below it. All these pings share `seqNo`, since only the refutation counts, not the ack.
+ * Probes the next suspect directly before it is declared dead. The ping carries the accusation at the highest known incarnation, because
+ * peers would ignore a refutation below that. All these pings share `seqNo`, since only the refutation matters, not the ack.
  */
 export function probeSuspect(context: Context, seqNo: number, now: number): void {
   const { suspicions, table, self, out } = context
@@ -217,17 +216,17 @@ export function probeSuspect(context: Context, seqNo: number, now: number): void
 /** Time between reminders, as a share of `gossip.toTheDeadMs`: each refutation costs the accused some of its health score. */
 const REMINDER_SHARE = 1 / 3
 
-/** Tells members what others say of them: that they are suspect, dead or left, which they have to refute, or at another address. */
+/** Notifies members of claims about them: accusations that they must refute, and announcements of their name at another address. */
 export class Reminders {
   readonly #context: Context
-  /** Until when each name gets no other reminder. */
+  /** For each name, the time until which further reminders are suppressed. */
   readonly #reminded = new OrderedMap<string, { readonly untilMs: number }>()
 
   constructor(context: Context) {
     this.#context = context
   }
 
-  /** Sends it only to the member itself: gossiped, an accusation that is no longer true would be believed by others. */
+  /** Sends a claim only to the member that it concerns. If it were gossiped, peers would accept an accusation that no longer holds. */
   send(claim: Suspect | Dead | Alive, endpoint: string, now: number): void {
     const { policy, tuning, out } = this.#context
     const { node } = claim
@@ -237,7 +236,7 @@ export class Reminders {
   }
 }
 
-/** Lifeguard's local health score: how far the local member distrusts itself. 0 is healthy. */
+/** Lifeguard's local health score, which estimates how degraded the local member is. 0 is healthy. */
 export class LocalHealth {
   readonly #maxScore: number
   readonly #kind: Research['localHealth']
@@ -260,12 +259,12 @@ export class LocalHealth {
     return this.#score !== before
   }
 
-  /** Makes a duration longer when the score is high. */
+  /** Multiplies a duration by the health score plus one. */
   scale(durationMs: number): number {
     return durationMs * (this.#score + 1)
   }
 
-  /** How long a direct answer may take. Only in the Lifeguard paper the score changes that. */
+  /** Returns the timeout for a direct ack. The score scales it only in the Lifeguard paper's variant. */
   probeTimeoutMs(timeoutMs: number): number {
     return this.#kind === 'paper' ? this.scale(timeoutMs) : timeoutMs
   }

@@ -1,4 +1,4 @@
-/** Intervals, timeouts and limits of the protocol: the ones that can be set, with presets and checks, and the fixed ones. */
+/** Intervals, timeouts and limits of the protocol: the configurable ones with their presets and validation, and the fixed ones. */
 import type { OptionProblems, ProblemFields } from '@hearsay/runtime'
 import { type Check, type Checks, checkOptions, count, flag, group, number, required } from '@hearsay/runtime/internal'
 import type { Policy } from './policy.ts'
@@ -119,7 +119,7 @@ export const mimir: Tuning = {
   deadNodeReclaimMs: 0,
 }
 
-/** A tuning is complete: it has no defaults of its own. */
+/** Marks every option as required, because a `Tuning` has no defaults of its own. */
 const complete = <Options>(checks: Checks<Options>): Checks<Options> =>
   Object.fromEntries(Object.entries<Check>(checks).map(([name, check]) => [name, required(check)])) as Checks<Options>
 
@@ -141,7 +141,7 @@ const rejoinChecks = complete<Tuning['rejoin']>({ intervalMs: number(0), forgetA
 
 const checks = complete<Tuning>({
   probe: group(probeChecks, (problems, { intervalMs = 0, timeoutMs = 0 }, path) => {
-    // Otherwise a probe ends before other members are asked.
+    // The timeout must be below the interval, or a probe would end before its indirect pings are sent.
     const wanted = `must be below probe.intervalMs (${intervalMs}), not ${timeoutMs}`
     problems.require(intervalMs === 0 || timeoutMs < intervalMs, `${path}.timeoutMs`, wanted)
   }),
@@ -149,7 +149,7 @@ const checks = complete<Tuning>({
   gossip: group(gossipChecks),
   pushPull: group(complete<Tuning['pushPull']>({ intervalMs: number(0), nodes: count(1) })),
   rejoin: group(rejoinChecks, (problems, { intervalMs = 0, forgetAfterMs = 0 }, path) => {
-    // Otherwise members are forgotten before the first attempt to find them.
+    // A shorter `forgetAfterMs` would drop failed members before the first attempt to reconnect.
     const wanted = `must not be below rejoin.intervalMs (${intervalMs}), unless it is 0, not ${forgetAfterMs}`
     problems.require(forgetAfterMs === 0 || forgetAfterMs >= intervalMs, `${path}.forgetAfterMs`, wanted)
   }),
@@ -157,7 +157,7 @@ const checks = complete<Tuning>({
   deadNodeReclaimMs: number(0),
 })
 
-/** Adds everything that is wrong with a tuning to the problems, each with its path. */
+/** Validates a tuning and records every problem with its path. */
 export function checkTuning(tuning: unknown, problems: OptionProblems): void {
   checkOptions(problems, tuning, checks, 'tuning')
 }
@@ -215,7 +215,7 @@ export const MAX_RELAYS = 256
  * passed.
  */
 export const MAX_INBOUND_PUSH_PULLS = 127
-/** How long a peer may take to send, or to read, before its push/pull may have to make room for another. */
+/** How long a peer may take to send or read before its push/pull can be evicted for another. */
 export const PUSH_PULL_GRACE_MS = 250
 /**
  * Total bytes buffered for incomplete stream requests. Above the limit, the stream with the largest request is closed.
