@@ -11,10 +11,10 @@ afterEach(() => vi.restoreAllMocks())
 const transport = memoryNetwork()
 
 it.each<[options: object, sentence: string]>([
-  [{ port: 7946 }, 'port: no such option; there are bindPort, bindPortRange, advertisePort, '],
-  [{ nodeName: 'a' }, 'nodeName: no such option; there are name, join, '],
+  [{ port: 7946 }, 'port: no such option; did you mean bindPort or bindPortRange or advertisePort?'],
+  [{ nodeName: 'a' }, 'nodeName: no such option; did you mean name?'],
   [{ joinTimeout: 5 }, 'joinTimeout: no such option; did you mean joinTimeoutMs?'],
-  [{ seeds: ['a'] }, 'seeds: no such option; there are rejoinSeeds, join, '],
+  [{ seeds: ['a'] }, 'seeds: no such option; did you mean join?'],
   [{ tuning: { probe: { interval: 1000 } } }, 'tuning.probe.interval: no such option; did you mean intervalMs?'],
   [{ join: '10.0.0.1:7946' }, 'join: must be a list of seeds, such as ["10.0.0.1:7946"], not "10.0.0.1:7946"'],
   [{ join: [7946] }, 'join: a seed must be a string such as "10.0.0.1:7946"'],

@@ -389,7 +389,7 @@ describe('wrong use', () => {
   })
 
   it.each([
-    [{ wait: 0 }, 'wait: no such option; there are waitMs, signal'],
+    [{ wait: 0 }, 'wait: no such option; did you mean waitMs?'],
     [{ waitMs: '5' }, 'waitMs must be a number of at least 0, not "5"'],
     [{ signal: new AbortController() }, 'signal must be an AbortSignal, not an object'],
     [null, 'options must be an object, not null'],

@@ -137,10 +137,17 @@ export const NO_SUCH_OPTION = 'no such option'
 
 /** What to write in place of a name that is none of the known ones. */
 function noSuchOption(name: string, known: readonly string[]): string {
-  const meant = nearest(known, name, Math.floor(name.length / 3))
-  if (meant !== undefined) return `${NO_SUCH_OPTION}; did you mean ${meant}?`
-  const contains = (long: string, short: string) => long.toLowerCase().includes(short.toLowerCase())
-  const isLike = (candidate: string) => contains(candidate, name) || contains(name, candidate)
-  const [like, others] = [known.filter(isLike), known.filter((candidate) => !isLike(candidate))]
-  return `${NO_SUCH_OPTION}; there are ${[...like, ...others].join(', ')}`
+  const synonym = known.find((candidate) => candidate === synonyms.get(name))
+  const meant = synonym ?? nearest(known, name, Math.floor(name.length / 3))
+  const isLike = (candidate: string) =>
+    wordsOf(candidate).includes(wordsOf(name)) || wordsOf(name).includes(wordsOf(candidate))
+  const suggestions = meant === undefined ? known.filter(isLike) : [meant]
+  if (suggestions.length === 0) return `${NO_SUCH_OPTION}; there are ${known.join(', ')}`
+  return `${NO_SUCH_OPTION}; did you mean ${suggestions.join(' or ')}?`
 }
+
+/** Maps names that are common in other libraries to the equivalent option. */
+const synonyms: ReadonlyMap<string, string> = new Map([['seeds', 'join']])
+
+/** Splits a camelCase name into lower-case words with spaces around them, so that `includes` matches whole words only. */
+const wordsOf = (name: string): string => ` ${name.replace(/([a-z\d])([A-Z])/g, '$1 $2').toLowerCase()} `
