@@ -1,6 +1,6 @@
 # Keeps a pull request open that turns the changesets into versions and changelogs. When that is merged, the packages are published with
 # provenance: the registry shows which commit and which run of this file they are from. This workflow is a trusted publisher of each package, so that
-# there is no token to keep. The first release needs one: docs/first-release.md.
+# there is no token to keep. The first release needs one: see CONTRIBUTING.md.
 name: Release
 on:
   push: { branches: [main] }

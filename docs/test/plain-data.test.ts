@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import { decodeValue, encodeValue, type PlainValue } from '../../packages/kv/src/index.ts'
 import { decodeBody, encodeBody } from '../../packages/messaging/src/index.ts'
 
-const page = readFileSync(join(import.meta.dirname, '..', 'shared-state.md'), 'utf8')
+const page = readFileSync(join(import.meta.dirname, '..', 'reference', 'store.md'), 'utf8')
 const rows = page
   .split('\n## Plain data\n')[1]!
   .split('\n## ')[0]!

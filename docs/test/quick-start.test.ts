@@ -16,7 +16,13 @@ const { freePort }: { freePort(): Promise<number> } = await import(
 )
 const patiently = { timeout: 60_000, interval: 50 }
 
-it('the server invalidates the cache of another replica, and leaves on SIGTERM', async () => {
+interface Reply {
+  readonly members: readonly string[]
+  readonly likes: number
+  readonly owner: string
+}
+
+it('the README’s replicas share members, a counter and a ring when the second starts first, and leave on SIGTERM', async () => {
   let page = readFileSync(join(root, 'README.md'), 'utf8')
   // Other programs may use the ports of the page.
   const ports = new Map<string, number>()
@@ -33,8 +39,8 @@ it('the server invalidates the cache of another replica, and leaves on SIGTERM',
   })
 
   const commands = Array.from(page.matchAll(/^(.+) node server\.mjs &$/gm), ([, variables]) => variables!)
-  const call = async (port: string, method = 'GET'): Promise<string> =>
-    (await fetch(`http://127.0.0.1:${ports.get(port)}/users/1`, { method })).text()
+  const call = async (port: string, method = 'GET'): Promise<Reply> =>
+    JSON.parse(await (await fetch(`http://127.0.0.1:${ports.get(port)}/cats`, { method })).text())
   const start = async (variables: string, port: string): Promise<ChildProcess> => {
     const env = Object.fromEntries(variables.split(' ').map((variable) => variable.split('=')))
     const child = spawn(process.execPath, ['server.mjs'], { cwd: folder, env, stdio: ['ignore', 'ignore', 'inherit'] })
@@ -42,14 +48,15 @@ it('the server invalidates the cache of another replica, and leaves on SIGTERM',
     await vi.waitFor(() => call(port), patiently)
     return child
   }
-  await start(commands[0]!, '3000')
   const second = await start(commands[1]!, '3001')
+  await start(commands[0]!, '3000')
 
-  const cached = await call('3001')
-  expect(cached).toContain('/users/1 was rendered at')
-  expect(await call('3001')).toBe(cached)
-  await call('3000', 'DELETE')
-  await expect.poll(() => call('3001'), patiently).not.toBe(cached)
+  // No polling: the replica that starts last has joined the other before it serves.
+  const members = ['a is alive', 'b is alive']
+  const owner = expect.stringMatching(/^[ab]$/)
+  const reply = await call('3000', 'POST')
+  expect(reply).toEqual({ members, likes: 1, owner })
+  await expect.poll(() => call('3001'), patiently).toEqual(reply)
 
   const witness = await createNode({ bindAddress: '127.0.0.1', bindPort: 0, join: [`127.0.0.1:${ports.get('7947')}`] })
   onTestFinished(() => witness.close())

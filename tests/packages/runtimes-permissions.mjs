@@ -55,9 +55,8 @@ export async function checkQuickStart(processes, { online }) {
 
   const first = await serve(a)
   const second = await serve({ ...b, SEEDS: `localhost:${a.GOSSIP_PORT}` })
-  const cached = await request(a)
-  await request(b, 'DELETE')
-  await first.until(async () => (await request(a)) !== cached)
+  await request(b, 'POST')
+  await first.until(async () => (await request(a))?.includes('"likes":1,'))
   assert.equal(await second.terminate(), 0, second.output)
   assert.doesNotMatch(first.output + second.output, /HEARSAY_/)
 

@@ -11,6 +11,7 @@ const page = (text, link) => ({ text, link: `/${link}` })
 const manual = [
   page('Getting started', 'getting-started'),
   page('Install', 'install'),
+  page('Which call do I use?', 'which-call'),
   page('Recipes', 'recipes'),
   page('Members', 'members'),
   page('Shared state', 'shared-state'),
@@ -31,11 +32,14 @@ const operation = [
   page('Troubleshooting', 'troubleshooting'),
   page('Mimir, Loki, Tempo, Serf', 'go-programs'),
   page('Compatibility', 'compatibility'),
+  page('Upgrading', 'upgrading'),
 ]
 const reference = [
   page('Options', 'reference/options'),
   page('hearsayd settings', 'reference/configuration'),
   page('Errors and warnings', 'reference/errors'),
+  page('Message delivery', 'reference/delivery'),
+  page('Store semantics', 'reference/store'),
   page('All reference pages', 'reference/'),
   { text: 'API reference', link: '/api/', target: '_blank' },
 ]
