@@ -4,7 +4,7 @@ import { shared, usual } from '../../vitest.shared.ts'
 
 requireHistory()
 
-// Real servers on loopback. The tests wait for them, and for pauses to end, most of the time.
+// These tests run real servers on loopback, and spend most of their time waiting for servers and pauses.
 export default defineConfig({
   ...shared,
   test: {

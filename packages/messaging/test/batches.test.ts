@@ -1,4 +1,4 @@
-/** Encrypted batches, against the format as `node:crypto` reads it. */
+/** Checks the format of encrypted batches by decrypting them with `node:crypto`. */
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { Keyring } from '@hearsay/wire'

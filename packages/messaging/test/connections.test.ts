@@ -1,4 +1,4 @@
-// Goal: what the other side does has a counted outcome, and memory stays within its bounds. Method: batches by hand into the state machine.
+// Goal: every peer fault is counted, and memory stays bounded. Method: handwritten batches are fed into the state machine.
 import { describe, expect, it } from 'vitest'
 import { Connections, MAX_CONNECTIONS_PER_MEMBER } from '../src/sessions/connections.ts'
 import type { ConnectionsEffect } from '../src/sessions/inputs-effects.ts'
@@ -29,7 +29,7 @@ class Alone {
     return this.do({ kind: 'opened', connection, member: 'b', run, attempt })
   }
 
-  /** What is written to `b`, as frames. */
+  /** Flushes, and returns the frames written to `b`. */
   flush() {
     const written = this.do({ kind: 'flush' }).flatMap((effect) => (effect.kind === 'write' ? effect.batches : []))
     return written.flatMap((bytes) => singly(readFrames(bytes)!.frames))
@@ -108,7 +108,7 @@ describe('a connection', () => {
 })
 
 describe('a member that confirms nothing', () => {
-  /** When a connection with an unconfirmed message is given up, if it is looked after every `stepMs`. */
+  /** Returns the time after which a connection with an unacknowledged message is closed. */
   const endsAfterMs = (sizeBytes: number) => {
     const each = new Alone()
     each.open(1)
@@ -213,7 +213,7 @@ describe('what waits for a connection', () => {
     expect(send('after')).toEqual([{ kind: 'connect', member: 'b', attempt: 2 }])
     // The first attempt ends only now.
     expect(each.do({ kind: 'not-opened', member: 'b', attempt: 1, problem: 'unreachable', detail: '' })).toEqual([])
-    // The member returns, and gossip knows it only now.
+    // The member returns, and membership reports it only now.
     expect(each.do({ kind: 'restarted', member: 'b' })).toEqual([{ kind: 'connect', member: 'b', attempt: 3 }])
     each.open(1, { attempt: 3 })
     expect(each.flush()).toEqual([message('x')])

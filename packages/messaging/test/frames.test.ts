@@ -1,4 +1,4 @@
-// A batch has the frames that were written to it, also when its buffer had to grow.
+// Goal: a batch decodes to the frames that were written to it, even after its buffer has grown.
 import { describe, expect, it } from 'vitest'
 import { BatchWriter, type Frame, readFrames } from '../src/wire/frames.ts'
 import { singly } from './members.ts'

@@ -1,4 +1,4 @@
-/** Members that are connected in memory, by streams that can be cut, stalled and looked at. */
+/** Members connected by in-memory streams that tests can break, stall and inspect. */
 import type { StreamHandler, TransportStream } from '@hearsay/transport'
 import { Keyring } from '@hearsay/wire'
 import { type Body, Messaging, type MessagingHost, type MessagingOptions } from '../src/index.ts'
@@ -15,7 +15,7 @@ interface Link {
 interface Member {
   readonly host: MessagingHost
   readonly messaging: Messaging
-  /** Who sent what. */
+  /** The received messages, with their senders. */
   readonly received: (readonly [from: string, text: string])[]
 }
 
@@ -150,13 +150,13 @@ export class Members {
   }
 }
 
-/** Messages one by one, as they are sent. */
+/** Yields the individual messages of a batch. */
 export function* each(messages: ReceivedMessages): Generator<MessageFrame> {
   for (let body = messages.next(); body; body = messages.next())
     yield { kind: 'message', format: messages.format, body }
 }
 
-/** Frames that were read, with each message by itself. */
+/** Expands `messages` frames into individual message frames. */
 export const singly = (frames: readonly (ReceivedFrame | ChunkFrame)[]): readonly (Frame | ChunkFrame)[] =>
   frames.flatMap((frame): readonly (Frame | ChunkFrame)[] =>
     frame.kind === 'messages' ? [...each(new ReceivedMessages('', '', frame))] : [frame],

@@ -152,7 +152,7 @@ describe('messages', () => {
       )
     await new Promise((resolve) => setTimeout(resolve, 30))
     expect(taken).toBe(0)
-    // Beyond one unconfirmed batch, nothing is written.
+    // Nothing is written beyond one unacknowledged batch.
     const written = members.links[0]!.written.reduce((sum, bytes) => sum + bytes.length, 0)
     expect(written).toBeLessThan(3 * part.length)
     members.links[0]!.far.stalled = false

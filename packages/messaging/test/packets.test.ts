@@ -1,5 +1,5 @@
-// Goal: packets of membership use a healthy connection, and no unhealthy one loses or delays a probe. Method: members in memory, on a
-// clock that only the test moves.
+// Goal: membership packets use a healthy connection, and an unhealthy one never loses or delays a probe. Method: in-memory members with a
+// fake clock.
 import type { Lane } from '@hearsay/transport'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import type { Messaging, MessagingHost, MessagingSystem } from '../src/index.ts'
@@ -65,7 +65,7 @@ class Cluster {
     return pair
   }
 
-  /** From now on nothing arrives on the first connection, and neither side is told. */
+  /** Silently drops all further data on the first connection, without notifying either side. */
   dropSilently(isDropped = true): void {
     const { near, far } = this.members.links[0]!
     for (const end of [near, far]) {

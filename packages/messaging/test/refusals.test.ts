@@ -1,5 +1,5 @@
-// Goal: whatever a member or an application does wrong has a counted outcome or an error with a stable code, and others are not disturbed.
-// Method: members in memory, with bytes put onto their streams by hand.
+// Goal: every fault of a peer or an application is counted or yields a stable error code, and does not affect other members. Method:
+// in-memory members, with handwritten bytes injected into their streams.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { MAX_HANDLED_BYTES } from '../src/calls/handlers.ts'
 import { MAX_REQUESTS_PER_MEMBER } from '../src/calls/request-slots.ts'
@@ -104,7 +104,7 @@ describe('a handler', () => {
   it('that never ends keeps a bounded number of requests', async () => {
     b.handle('never', never)
     const part = text('x'.repeat(MAX_HANDLED_BYTES / 16))
-    // Half of the memory for handlers, less what each call takes beside its body.
+    // Fills half of the handlers' memory limit, allowing for each call's overhead.
     for (let index = 0; index < 8; index++) void b.request('b', 'never', part).catch(() => {})
     const code = await a.request('b', 'never', part).catch((error) => error.code)
     expect(code).toBe('TOO_MANY_REQUESTS')

@@ -1,10 +1,10 @@
-// Goal: what another member says about its subscriptions, or fails to say, takes bounded memory.
+// Goal: a publisher's memory stays bounded whatever subscription updates another member sends or withholds.
 import { expect, it } from 'vitest'
 import { Counters } from '../src/telemetry/metrics.ts'
 import { Routes } from '../src/topics/routes.ts'
 import { decodeUpdate, Interest, ReplyFlag, TopicWriter, UpdateFlag } from '../src/topics/wire.ts'
 
-/** A publisher whose only other member, `b`, has not sent its subscriptions yet. Time stands still. */
+/** A publisher with a frozen clock, whose only other member, `b`, has not sent its subscriptions yet. */
 function publisher() {
   const sent: Uint8Array[] = []
   const routes = new Routes(

@@ -1,4 +1,4 @@
-// Goal: listeners of topics cannot block the event loop for long, and a damaged frame is no silent loss.
+// Goal: topic listeners cannot block the event loop for long, and a malformed frame never causes a silent loss.
 import { expect, it } from 'vitest'
 import { Counters } from '../src/telemetry/metrics.ts'
 import { Subscriptions } from '../src/topics/subscriptions.ts'

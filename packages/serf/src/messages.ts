@@ -141,7 +141,7 @@ export interface Kind<T> {
   write(out: ByteWriter, value: T): void
 }
 
-/** Lets one of the `put` functions write at most `room` bytes. */
+/** Reserves `room` bytes, and lets one of the `put` functions write into them. */
 function put(out: ByteWriter, room: number, write: (target: Uint8Array, at: number) => number): void {
   const target = out.claim(room)
   out.seek(write(target, out.size))
@@ -166,7 +166,7 @@ export const bool: Kind<boolean> = {
   write: (out, value) => put(out, SCALAR_ROOM_BYTES, (target, at) => putBool(target, at, value)),
 }
 
-/** Views when they are read. Empty ones are written as nil. */
+/** A byte string. Decoded values are views of the input, and empty values are encoded as nil. */
 export const bytes: Kind<Uint8Array> = {
   zero: new Uint8Array(0),
   read: (from) => readBytes(from) ?? bytes.zero,
@@ -174,7 +174,7 @@ export const bytes: Kind<Uint8Array> = {
     put(out, SCALAR_ROOM_BYTES + value.length, (target, at) => putBytes(target, at, value.length === 0 ? null : value)),
 }
 
-/** `empty`: how an empty list is written. */
+/** A list type. `empty` selects how an empty list is encoded. */
 export const list = <T>(of: Kind<T>, empty: 'nil' | 'list' = 'list'): Kind<readonly T[]> => ({
   zero: [],
   read: (from) => Array.from({ length: from.count(readArrayHeader(from)) }, () => of.read(from)),
@@ -204,7 +204,7 @@ export const mapOf = <T>(of: Kind<T>): Kind<ReadonlyMap<string, T>> => ({
 const writeHeader = (out: ByteWriter, kind: 'map' | 'array', length: number): void =>
   put(out, SCALAR_ROOM_BYTES, (target, at) => putContainerHeader(target, at, kind, length))
 
-/** For each property its name in Go and its type. */
+/** Maps each property to its Go field name and type. */
 export type Fields<T> = { readonly [Name in keyof T]: readonly [string, Kind<T[Name]>] }
 
 /** A struct of Go. Fields are written in the order of their names, and read in any order. Unknown ones are skipped. */
@@ -235,7 +235,7 @@ export function record<T extends object>(fields: Fields<T>): Kind<T> {
   }
 }
 
-/** A type byte, and a value behind it. */
+/** Encodes a type byte followed by a value. */
 export function encodeTyped<T>(typeByte: number, kind: Kind<T>, value: T): Uint8Array {
   const out = new ByteWriter()
   out.u8(typeByte)
@@ -243,7 +243,7 @@ export function encodeTyped<T>(typeByte: number, kind: Kind<T>, value: T): Uint8
   return out.finish()
 }
 
-/** The value behind the type byte; `undefined` when it cannot be read. */
+/** Decodes the value after the type byte. Returns `undefined` if it is malformed. */
 export function decodeTyped<T>(kind: Kind<T>, from: Uint8Array): T | undefined {
   try {
     return kind.read(new SerfReader(from, 1))
@@ -296,7 +296,7 @@ const kinds = {
 }
 const types = Object.keys(kinds) as readonly (keyof typeof kinds)[]
 
-/** Answers about name conflicts, requests for keys, and their answers. */
+/** The type bytes of name conflict responses, key requests and key responses. */
 const otherTypes = [6, 7, 8]
 const RELAY = 9
 const relayHeader = record({ to: ['DestName', text] })
@@ -313,7 +313,7 @@ const relayTo = record({
   to: ['DestName', text],
 })
 
-/** An answer for the sender of a query, for a member that passes it on. */
+/** Wraps a query response in a relay message addressed to the query's sender. */
 export function encodeRelay({ source, address, port }: Query, answer: Uint8Array): Uint8Array {
   const header = encodeTyped(RELAY, relayTo, { address: { ip: address, port, zone: '' }, to: source })
   return concatBytes([header, answer])

@@ -41,7 +41,7 @@ function matches(expression: string, value: string): boolean {
 /** A keyring operation that an operator starts with `serf keys`. */
 export interface KeyRequest {
   readonly action: 'install' | 'use' | 'remove' | 'list'
-  /** Empty for `list`. */
+  /** The key to install, use or remove. Empty for `list`. */
   readonly key: Uint8Array
 }
 
@@ -66,7 +66,7 @@ const response = record({
   primary: ['PrimaryKey', text],
 })
 
-/** `name`: the name of the query without its prefix. `undefined`: the query is not about keys, or cannot be read. */
+/** Decodes a key request. `name` is the query name without its prefix. Returns `undefined` for any other query, or a malformed one. */
 export function readKeyRequest(name: string, payload: Uint8Array): KeyRequest | undefined {
   if (!Object.hasOwn(actions, name) || payload[0] !== KEY_REQUEST) return undefined
   const key = decodeTyped(request, payload)?.key.slice()

@@ -1,4 +1,4 @@
-/** A node in a cluster of Serf agents: their events and queries, and the tags that they show. */
+/** Integrates a node into a cluster of Serf agents, with user events, queries and tags. */
 import type { Member, Memberlist, SpreadResult } from '@hearsay/membership'
 import { demandListener } from '@hearsay/membership/internal'
 import { ListenerList, type ProblemLogger } from '@hearsay/runtime'
@@ -43,7 +43,7 @@ export interface SerfNode {
   updateTags(tags: Tags): Promise<SpreadResult>
 }
 
-/** Members with this protocol version of memberlist or a later one relay answers. */
+/** The minimum memberlist protocol version of a member that can relay query responses. */
 const RELAY_PROTOCOL = 5
 
 /** Connects Serf's layer with membership. */
@@ -55,7 +55,7 @@ export class SerfMember implements SerfNode {
   readonly #random: () => number
   #tags: Tags
 
-  /** To be made before the memberlist starts. */
+  /** Must be constructed before the memberlist starts. */
   constructor(memberlist: Memberlist, { tags = {}, gossipVerifyIncoming, logger }: Settings, random: () => number) {
     this.#random = random
     this.#memberlist = memberlist
@@ -105,12 +105,12 @@ export class SerfMember implements SerfNode {
     })
   }
 
-  /** Tells agents that this member is about to leave; resolves when they know. */
+  /** Broadcasts a leave intent, and resolves when it has been gossiped. */
   announceLeave(): Promise<void> {
     return this.#serf.leave()
   }
 
-  /** Random live members that know how to relay. */
+  /** Picks random live members that support relaying. */
   #relays(count: number, source: string): readonly string[] {
     const able = this.#memberlist
       .members()
@@ -123,7 +123,7 @@ export class SerfMember implements SerfNode {
     return Array.from({ length: count }, () => able.splice(Math.floor(this.#random() * able.length), 1)[0]!)
   }
 
-  /** An answer that gets lost is only logged: the member that asked may ask again. */
+  /** Sends a query response. A failure is only logged, because the sender can repeat the query. */
   #send(to: string, payload: Uint8Array): void {
     this.#memberlist.send(to, payload, { reliable: false }).catch((error: Error) => {
       this.#logger?.debug('a query response could not be sent', { to, error: error.message })
@@ -144,8 +144,8 @@ export class SerfMember implements SerfNode {
 }
 
 /**
- * Changes the keys as `serf keys` asks every member to, since a member that missed it would be cut off. Refused without encryption, and where
- * messages need not be encrypted, since anybody could then ask for it.
+ * Applies a `serf keys` request, because a member that missed a key change would be partitioned. The request is rejected if encryption is
+ * disabled or unencrypted messages are accepted, because it would then be unauthenticated.
  */
 export function changeKeys(
   keyring: Keyring,

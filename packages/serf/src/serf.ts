@@ -160,7 +160,7 @@ export class Serf {
     return undefined
   }
 
-  /** Returns whether the message has to be sent on to other members. */
+  /** Processes a message, and returns whether it must be rebroadcast. */
   #handle(message: SerfMessage): boolean {
     switch (message.type) {
       case 'join':
@@ -245,8 +245,8 @@ export class Serf {
 
   #state(): SharedState {
     const present = [...(this.#host?.memberNames() ?? []), this.#options.name]
-    // A member that is about to leave is still there. Its time has to be listed as that of a leave, since agents would take it for the
-    // time of a join, ignore the leave, and show the member as failed.
+    // A leaving member is still in the member list, but must be reported as left. Otherwise agents would treat its time as that of a join,
+    // ignore the leave intent, and show the member as failed.
     const left = this.#intents.leaving()
     const statusTimes = new Map(present.map((name) => [name, this.#intents.timeOf(name)]))
     // The receiver adds one to get the time of the leave.
@@ -264,7 +264,7 @@ export class Serf {
   #merge(bytes: Uint8Array, isOurJoin: boolean): void {
     const state = this.#read(bytes)
     if (state?.type !== 'state') return
-    // These are the times of the next messages.
+    // The state holds each clock's next time, so the last time used is one less.
     this.#clock.witness(state.time - 1)
     this.#eventClock.witness(state.eventTime - 1)
     this.#queryClock.witness(state.queryTime - 1)
@@ -288,7 +288,7 @@ export class Serf {
     this.#broadcast(intent, encodeMessage(intent))
   }
 
-  /** `payload`: the bytes of the message. */
+  /** Queues a message for gossip. `payload` is its encoded form. */
   #broadcast(message: SerfMessage, payload: Uint8Array, onFinished?: () => void): void {
     if (!this.#host) throw new SerfError('NO_HOST', 'call memberlist.use(serf.delegate()) first')
     // A newer intent about a member replaces an older one in the queue.
@@ -372,7 +372,7 @@ class Recent<T> {
     this.#since = Math.max(this.#since, time)
   }
 
-  /** Remembers a new item. Returns whether it is new. `now`: the clock, which has witnessed `time`. */
+  /** Records an item, and returns whether it is new. `now` is the Lamport clock after witnessing `time`. */
   isNews(item: T, time: number, now: number): boolean {
     if (time < this.#since || time + MAX_REMEMBERED_TIMES < now) return false
     const known = this.#byTime.get(time) ?? []
@@ -383,7 +383,7 @@ class Recent<T> {
     return true
   }
 
-  /** Oldest first. */
+  /** Returns the recorded items, oldest first. */
   entries(): readonly { readonly time: number; readonly events: readonly T[] }[] {
     return [...this.#byTime].sort(([a], [b]) => a - b).map(([time, events]) => ({ time, events }))
   }
@@ -402,7 +402,7 @@ class LamportClock {
     return this.now++
   }
 
-  /** Another member has used this time. */
+  /** Advances the clock past a time received from another member. */
   witness(time: number): void {
     if (time >= this.now) this.now = time + 1
   }

@@ -1,4 +1,4 @@
-// Invalid and damaged messages are refused with a reason, and cost little.
+// Goal: invalid and corrupted messages are rejected with a reason, at a bounded cost.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -19,7 +19,7 @@ describe('garbage', () => {
     expect(reasonOf(42)).toBe('malformed')
     expect(reasonOf(1)).toBe('truncated')
     expect(reasonOf(1, 0xa0)).toBe('malformed')
-    // A time above what can be counted, and one below 0.
+    // A Lamport time above the safe integer range, and a negative one.
     expect(reasonOf(1, 0x81, 0xa5, ...Buffer.from('LTime'), 0xcf, ...new Array(8).fill(0xff))).toBe('malformed')
     expect(reasonOf(1, 0x81, 0xa5, ...Buffer.from('LTime'), 0xd0, 0x80)).toBe('malformed')
   })

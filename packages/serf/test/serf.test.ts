@@ -8,7 +8,7 @@ import { Serf, type SerfBroadcast } from '../src/serf.ts'
 import type { Tags } from '../src/tags.ts'
 import { recorded } from './recordings.ts'
 
-/** A member, what it queued, sent and heard. Others are alive as `others` says. */
+/** Creates a member that records what it queues, sends and receives. `others` lists the other live members. */
 function member(
   name: string,
   others: readonly string[] = ['other'],
@@ -51,7 +51,7 @@ const leave = (node: string, time: number): Uint8Array => encodeMessage({ type: 
 describe('joining', () => {
   it('is announced once, with a later time than any intent about the name', () => {
     const us = member('serf-2')
-    // An agent that remembers a former self of ours as left.
+    // The agent's state lists this member's previous process as left.
     us.delegate.mergeRemoteState(recorded('state').bytes, true, { member: 'serf-1' })
     const before = recorded('state').told.left
     expect(before).toContain('serf-2')
@@ -119,7 +119,7 @@ describe('leaving', () => {
     expect(us.state()).toMatchObject({ left: ['gone'], time: 4 })
     here.pop()
     expect(us.state()).toMatchObject({ left: ['gone'], time: 4 })
-    // Agents add one.
+    // Agents add one to get the time of the leave.
     expect(us.state().statusTimes.get('gone')).toBe(2)
   })
 })
@@ -214,7 +214,7 @@ describe('queries', () => {
     expect([sent.length, codes]).toEqual([2, ['RESPONSE_TOO_LARGE']])
   })
 
-  // The sentence is that of an agent, which shows it beside the keys.
+  // The message text matches that of a Serf agent, which displays it next to the keys.
   it('for more keys than fit into a packet are answered with the first ones, and say so', () => {
     const sent: Uint8Array[] = []
     const serf = new Serf({
@@ -255,7 +255,7 @@ describe('intents', () => {
   it('about ever new members take no longer than about the first ones', () => {
     const us = member('us')
     let count = 0
-    /** CPU time to read as many intents as are remembered at most. Unlike elapsed time, other processes do not add to it. */
+    /** CPU time to process as many intents as the table holds. Unlike elapsed time, it is not affected by other processes. */
     const round = () => {
       const messages = Array.from({ length: 65_536 }, () => join(`serf-${++count}`, 1))
       const before = process.cpuUsage()

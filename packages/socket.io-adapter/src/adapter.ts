@@ -1,6 +1,5 @@
 /**
- * The adapter of one namespace. Whatever concerns the clients of this server happens at once, so that the application's next call cannot
- * overtake it.
+ * The adapter of one namespace. Operations on local clients run synchronously, so that the application's next call cannot overtake them.
  */
 import {
   Adapter,
@@ -30,7 +29,7 @@ interface EventPacket {
 /** An event whose JSON encoding is shared by the clients of all servers. */
 class EncodedEvent {
   readonly type = PacketType.EVENT
-  /** Socket.IO sets it. */
+  /** The namespace, which Socket.IO sets. */
   nsp = '/'
   readonly payload: Payload
 
@@ -38,7 +37,7 @@ class EncodedEvent {
     this.payload = payload
   }
 
-  /** Read by listeners of outgoing packets. */
+  /** The decoded arguments, which are read by listeners of outgoing packets. */
   get data(): unknown[] {
     return this.payload.data
   }
@@ -57,7 +56,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     this.#server = server
     this.#answers = new Answers(this, namespace)
     const { encoder } = namespace.server
-    // The base class encodes with it what clients get.
+    // The base class encodes packets for clients with this encoder, which reuses the shared encoding.
     const once: SocketIoServer['encoder'] = {
       encode: (packet) => (packet instanceof EncodedEvent ? packet.payload.encode('json') : encoder.encode(packet)),
     }
@@ -77,7 +76,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     this.#server.remove(this.#namespace.name, this)
   }
 
-  /** Socket.IO compares it with the number of servers that {@link broadcastWithAck} has asked, so both are taken in the same order. */
+  /** Socket.IO compares this count with the servers that {@link broadcastWithAck} sent to, so both are evaluated in outbox order. */
   override serverCount(): Promise<number> {
     const { outbox, link } = this.#server
     return new Promise((resolve) => outbox.inOrder(() => resolve(1 + link.questions.othersOf(outbox).length)))
@@ -130,7 +129,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
           )
         },
         onPart: (part) => this.#server.callBack(() => onAck('tagged' in part ? fromTagged(part.tagged) : part.packet)),
-        // A server that has gone had as many clients as have acknowledged.
+        // For a server that is gone, the client count is the number of acknowledgements received from it.
         onEnd: (answer, partCount) =>
           this.#server.callBack(() => onClientCount(Number(answer?.clientCount ?? partCount))),
       })
@@ -177,7 +176,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return new Set(sockets.flatMap(({ rooms }) => [...rooms]))
   }
 
-  /** Throws synchronously for what cannot be encoded, because Socket.IO does not await it. */
+  /** Throws synchronously for arguments that cannot be encoded, because Socket.IO does not await the result. */
   override serverSideEmit(packet: unknown[]): Promise<void> {
     const callback = packet.at(-1)
     if (typeof callback !== 'function') {
@@ -205,7 +204,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return ((await this.#server.recovery?.restore(this.#namespace.name, pid, offset)) ?? null) as Session
   }
 
-  /** Socket.IO calls it when a socket has passed the middlewares, among other times. */
+  /** Socket.IO calls this method when a socket has passed the middlewares, among other times. */
   override addAll(id: string, rooms: Set<string>): void {
     void super.addAll(id, rooms)
     const { recovery } = this.#server
@@ -240,7 +239,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     return Promise.resolve('')
   }
 
-  /** Required by the base class, which never gets a question: {@link answer} takes them. */
+  /** Required by the base class, but never called, because {@link answer} handles all requests. */
   protected override doPublishResponse(): Promise<void> {
     return Promise.resolve()
   }
@@ -259,7 +258,7 @@ export class HearsayAdapter extends ClusterAdapter implements Receiver {
     if (!options.flags?.local) this.#server.outbox.send(this.#values(type, { opts: plainOptions(options), ...data }))
   }
 
-  /** The answers of all live servers, and their parts. */
+  /** Sends a request to all live servers, and collects their responses, including partial ones. */
   #ask(
     type: MessageType,
     data: object,

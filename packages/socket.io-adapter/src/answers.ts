@@ -1,4 +1,4 @@
-/** How a namespace answers the questions of other servers. */
+/** Handles the requests that other servers send to a namespace. */
 import { nodeClock } from '@hearsay/runtime'
 import { Adapter, type BroadcastOptions, type ClusterMessage, MessageType } from 'socket.io-adapter'
 import { PacketType } from 'socket.io-parser'
@@ -11,7 +11,7 @@ import { fromTagged, toTagged } from './tagged-values.ts'
 /** How long a server waits for the answers of others, unless the call has a timeout. */
 export const DEFAULT_TIMEOUT_MS = 5000
 
-/** Time that a question stays open beyond its timeout, so that the asker sees the timeout first. */
+/** Time that a request stays open beyond its timeout, so that the requesting server times out first. */
 const EXPIRY_MARGIN_MS = 1000
 
 /** Maximum number of sockets in one message of a `fetchSockets` response. The response is split because it may exceed the message size limit. */
@@ -23,7 +23,7 @@ export type PlainOptions = Extract<ClusterMessage, { readonly type: MessageType.
 export class Answers {
   readonly #adapter: Adapter
   readonly #namespace: SocketIoNamespace
-  /** A function that ends each open question. */
+  /** For each open request, a function that expires it. */
   readonly #open = new Set<() => void>()
 
   constructor(adapter: Adapter, namespace: SocketIoNamespace) {
@@ -46,7 +46,10 @@ export class Answers {
     for (const end of [...this.#open]) end()
   }
 
-  /** Each acknowledgement is a part. The count comes last, so that the asker knows what to expect if this server dies before. */
+  /**
+   * Broadcasts to local clients, and returns each acknowledgement as a partial response. The client count is sent last, so that the
+   * requester never waits for missing acknowledgements if this server dies.
+   */
   #askClients(data: { readonly opts: PlainOptions; readonly packet: unknown }, reply: Reply, encoding: Encoding): void {
     const sent = data.packet as { readonly data?: unknown; readonly tagged?: unknown }
     const packet: { type: PacketType; data: unknown; id?: number } = {
@@ -79,7 +82,7 @@ export class Answers {
     this.#namespace._onServerSideEmit([...args, (packet: unknown) => end({ packet })])
   }
 
-  /** Returns a function that sends the answer, once. Without a call, the question expires after its timeout. */
+  /** Returns a function that sends the response at most once. If it is not called, the request expires after its timeout. */
   #keepOpen(reply: Reply, timeoutMs: number | undefined, onExpiry?: () => void): (answer: Answer) => void {
     const end = (answer?: Answer): void => {
       if (!this.#open.delete(expire)) return

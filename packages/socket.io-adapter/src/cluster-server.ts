@@ -1,4 +1,4 @@
-/** A Socket.IO server of this process among the others: it joins them, and passes what they send to its namespaces. */
+/** A local Socket.IO server as a cluster participant: it joins the other servers, and dispatches their messages to its namespaces. */
 import type { RequestContext } from '@hearsay/node'
 import { loggerOf, nodeClock, ThrottledLogger } from '@hearsay/runtime'
 import { guarded, stackOf } from '@hearsay/runtime/internal'
@@ -28,11 +28,11 @@ export interface Receiver {
 /** The state of reading one body. */
 interface Reading {
   readonly context: RequestContext
-  /** `undefined` for a body of the first release. */
+  /** The body's header, or `undefined` for a body in the legacy format. */
   readonly header: Header | undefined
   /** The sequence number of the next broadcast. */
   next: number
-  /** The result of a request of the first release. */
+  /** The response to a request in the legacy format. */
   result?: Promise<Uint8Array>
 }
 
@@ -42,7 +42,7 @@ export class ClusterServer {
   /** Resolves when the other servers know this one, and this one knows them. Never rejects. */
   readonly ready: Promise<void>
   readonly number: number
-  /** Only with `connectionStateRecovery`. */
+  /** The recovery state, present only with `connectionStateRecovery`. */
   readonly recovery: Recovery | undefined
   readonly #io: SocketIoServer
   readonly #warnings: ThrottledLogger
@@ -94,7 +94,7 @@ export class ClusterServer {
     this.#namespaces.delete(namespace)
     if (this.#namespaces.size > 0) return
     this.#isClosed = true
-    // The node may be closed next, and there is no time left to wait for the start.
+    // Sends held messages now, without waiting for start-up, because the node may be closed next.
     this.outbox.release()
     this.outbox.flush()
     for (const cleanUp of this.#cleanUps) cleanUp()
@@ -147,7 +147,7 @@ export class ClusterServer {
     for (const receiver of [...this.#namespaces.values()]) receiver.reconnectClients(nodeClock.wallNow() - agoMs)
   }
 
-  /** Takes the messages of a body in order. One that throws does not stop the others; the node logs the first error. */
+  /** Processes the messages of a body in order. An exception does not stop the rest; the node logs the first error. */
   #receive(body: Uint8Array, context: RequestContext): Uint8Array | Promise<Uint8Array> {
     const messages = decode(body)
     const header = headerOf(messages[0])
@@ -180,14 +180,14 @@ export class ClusterServer {
       if (!header) this.recovery?.onUnnumberedEvent(context.from)
       else if (this.recovery) {
         offset = this.recovery.record(header.sender, sequence, target, payload)
-        // The event came with the copy of another server's log, and recovered clients have got it from there.
+        // The event was already in the log copied from another server, and recovered clients have received it from there.
         if (offset === undefined) return
       }
     }
     this.#namespaces.get(target.nsp)?.deliver(payload, target.options, offset)
   }
 
-  /** Values are the number of the sender and a message. */
+  /** Processes a values message, which consists of the sender's server number and the content. */
   #takeValues([askerNumber, content]: readonly unknown[], reading: Reading): void {
     const { context, header } = reading
     const message = Object(content)
@@ -204,7 +204,7 @@ export class ClusterServer {
     else if (header) this.#answer(message, replyTo(this, context.from, requestId))
     else {
       const { reply, result } = legacyReplyTo(this, context, { askerNumber: Number(askerNumber), nsp, type, requestId })
-      // Only the last question of a body can be answered.
+      // Only the last legacy request in a body can be answered.
       reading.result?.catch(() => {})
       reading.result = result
       this.#answer(message, reply)

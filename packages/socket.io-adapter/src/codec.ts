@@ -1,6 +1,6 @@
 /**
- * What a server sends to others, as bytes. Values are in Socket.IO's own encoding. A packet for clients is encoded once, and every server hands
- * it to its clients as it is. Each part follows its kind in one byte, and its length in four.
+ * The binary format of messages between servers. Values use Socket.IO's own encoding. A client packet is encoded once, and every server
+ * forwards it to its clients unchanged. Each part is prefixed with a one-byte kind and a four-byte length.
  */
 import type { BroadcastFlags, BroadcastOptions } from 'socket.io-adapter'
 import { Decoder, Encoder, type Packet, PacketType } from 'socket.io-parser'
@@ -8,7 +8,7 @@ import { Decoder, Encoder, type Packet, PacketType } from 'socket.io-parser'
 /** Maximum number of binary attachments in one message between servers. Each fetched socket may contribute several. */
 export const MAX_ATTACHMENTS = 1_048_576
 
-/** A text, and then its binary values. */
+/** An encoded packet: its text, followed by its binary attachments. */
 export type EncodedPacket = readonly (string | Buffer)[]
 
 /** The clients that get a packet. */
@@ -21,7 +21,7 @@ export type Message =
   | { readonly kind: 'values'; readonly values: readonly unknown[] }
   | { readonly kind: 'packet'; readonly target: Target; readonly packet: EncodedPacket }
 
-/** A target holds for all packets that follow it. */
+/** The kinds of parts. A target applies to all packets that follow it. */
 const PartKind = { values: 0, valueBytes: 1, target: 2, packet: 3, packetBytes: 4 } as const
 const HEADER_BYTES = 5
 const FIRST_BYTES = 1024
@@ -52,7 +52,7 @@ export function decodePacket(parts: EncodedPacket): Packet {
   return packets[0]!
 }
 
-/** Gathers messages that travel together. */
+/** Batches messages into one body. */
 export class BodyWriter {
   #bytes = Buffer.allocUnsafe(FIRST_BYTES)
   #length = 0
@@ -81,7 +81,7 @@ export class BodyWriter {
     return this
   }
 
-  /** The writer must not be used afterwards. */
+  /** Returns the body. The writer must not be used afterwards. */
   finish(): Buffer {
     return this.#bytes.subarray(0, this.#length)
   }
@@ -105,7 +105,7 @@ export class BodyWriter {
 
 export const encode = (values: readonly unknown[]): Buffer => new BodyWriter().addValues(values).finish()
 
-/** All messages of a body, to which their binary values refer. Throws for everything that {@link BodyWriter} does not make. */
+/** Decodes all messages of a body. Binary values are views of the body. Throws for malformed input. */
 export function decode(body: Uint8Array): readonly Message[] {
   const messages: { readonly target: Target | undefined; readonly parts: (string | Buffer)[] }[] = []
   const bytes = bytesOf(body)
@@ -145,6 +145,6 @@ function demand<T>(before: T | undefined): T {
   return before
 }
 
-/** Throws for what is no bytes, such as a `Blob`. */
+/** Returns a `Buffer` view of binary data. Throws for other values, such as a `Blob`. */
 const bytesOf = (part: ArrayBuffer | ArrayBufferView): Buffer =>
   ArrayBuffer.isView(part) ? Buffer.from(part.buffer, part.byteOffset, part.byteLength) : Buffer.from(part)

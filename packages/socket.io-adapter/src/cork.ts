@@ -1,22 +1,22 @@
 /**
- * One call of the operating system for all packets that go to a client together. Engine.IO makes one for each packet, which takes more time
- * than everything else that a broadcast costs.
+ * Coalesces the packets that are flushed to a client together into one write system call. Engine.IO makes one call per packet, which
+ * dominates the cost of a broadcast.
  */
 import type { Writable } from 'node:stream'
 
-/** What we use of Engine.IO's server, a documented event. */
+/** The subset of Engine.IO's server that is used: one documented event. */
 export interface Engine {
   on(event: 'flush', listener: (client: EngineClient, packets: readonly unknown[]) => void): unknown
 }
 
 interface EngineClient {
-  /** `socket` is one of `ws`, if the client uses WebSocket. `_socket` is its connection, which Engine.IO writes to as well. */
+  /** For a WebSocket client, `socket` is the `ws` socket and `_socket` its TCP connection, which Engine.IO also writes to. */
   readonly transport: { readonly socket?: { readonly _socket?: Partial<Writable> | null } | null }
 }
 
 const corked = new WeakSet<Engine>()
 
-/** May be called again. */
+/** Enables write coalescing for an engine. Repeated calls have no effect. */
 export function corkPackets(engine: Engine): void {
   if (corked.has(engine)) return
   corked.add(engine)

@@ -19,7 +19,7 @@ export function createAdapter(
 ): (namespace: Namespace) => ClusterAdapter {
   assertAdapterArguments(node, options)
   const servers = new WeakMap<object, ClusterServer>()
-  // Socket.IO calls it with `new`.
+  // Not an arrow function, because Socket.IO calls it with `new`.
   return function adapter(given) {
     const namespace = given as SocketIoNamespace
     let server = servers.get(namespace.server)

@@ -1,6 +1,6 @@
 /**
- * The Socket.IO servers of a cluster that share a key. A member publishes its servers in the store. Because the store takes a moment, it also
- * tells other members directly with a `hello`, which counts until the store has caught up.
+ * The Socket.IO servers of a cluster that share a key. A member publishes its servers in the store. Because replication takes time, it
+ * also notifies other members directly with a `hello`, which overrides the store until the store has caught up.
  */
 import { nodeClock } from '@hearsay/runtime'
 import { type ClusterNode, canResume, codeOf, notifyRetained } from './cluster-node.ts'
@@ -32,7 +32,7 @@ export class Directory {
   readonly #epoch: string
   readonly #local = new Map<number, LocalServer>()
   #revision = 0
-  /** The listings behind {@link live}, by member. */
+  /** The listings from which {@link live} is derived, by member. */
   #listings = new Map<string, Listing>()
   readonly #hellos = new Map<string, Expiring>()
   readonly #away = new Map<string, Expiring>()
@@ -74,19 +74,19 @@ export class Directory {
     if (!this.#local.delete(number)) return Promise.resolve()
     const published = this.#publish()
     const others = this.all.filter(({ member, format }) => member !== this.#node.name && format !== 'legacy')
-    // A member that misses this learns the same from the store.
+    // A member that misses this notification sees the removal in the store.
     for (const member of new Set(others.map(({ member }) => member)))
       notifyRetained(this.#node, member, `${this.#key}/hello`, this.#ownListing()).catch(() => {})
     return published
   }
 
-  /** Makes every live member know the servers of this one, and learns theirs. Resolves with the members that did not answer in time. */
+  /** Exchanges server listings with every live member. Resolves with the members that did not respond in time. */
   async introduce(): Promise<readonly string[]> {
     const startedAt = nodeClock.now()
     const limit = new AbortController()
-    // Half of the time, so that one silent member leaves time to greet the others.
+    // Uses half of the timeout, so that one unresponsive member leaves time to send hellos to the others.
     const disarm = nodeClock.arm(MAX_START_MS / 2, () => limit.abort())
-    // The members that a failed announcement did not reach fail the greeting as well, and are reported then.
+    // Errors are ignored: members that the announcement did not reach also fail the hello, and are reported then.
     await this.#node.announce?.({ signal: limit.signal }).catch(() => {})
     disarm()
     return this.#greetAll(Math.max(MAX_START_MS / 2, MAX_START_MS - (nodeClock.now() - startedAt)))
@@ -122,7 +122,7 @@ export class Directory {
     const listing = parseListing(member, body)
     const known = this.#hellos.get(member)?.listing
     if (member === this.#node.name || (known && isAtLeast(known, listing))) return
-    // An emitter, or a member whose last server has already vanished from the store.
+    // The sender is an emitter, or a member whose last server has already been removed from the store.
     if (listing.servers.length === 0 && !this.#listings.has(member)) return this.forget(member)
     this.#keep(this.#hellos, member, listing, HELLO_VALID_MS)
     this.#update()
@@ -172,7 +172,7 @@ export class Directory {
     if (canResume(this.#node))
       for (const [member, listing] of vanished) {
         this.#keep(this.#away, member, listing, MAX_AWAY_MS)
-        // A listing also vanishes when its last server closes. Only the member itself can tell the difference.
+        // A listing also disappears when its last server closes. Only a hello to the member can distinguish that from its death.
         void this.#greet(member, MAX_START_MS)
       }
     this.live = [...listings.values()].flatMap(({ servers }) => servers)

@@ -27,7 +27,7 @@ const RESERVED_EVENTS: ReadonlySet<unknown> = new Set([
   'removeListener',
 ])
 
-/** An emitter has no number, because nobody answers it. */
+/** The server number of an emitter, which needs none because it receives no responses. */
 const NO_NUMBER = 0
 
 /** A selection of clients in one namespace. Each method that narrows it returns a new one. */

@@ -1,4 +1,7 @@
-/** What all servers and emitters with the same node and key share. It lasts as long as the node, so that a closed server can still send. */
+/**
+ * The state shared by all servers and emitters with the same node and key. It lives as long as the node, so that a closed server can still
+ * send.
+ */
 import { randomBytes } from 'node:crypto'
 import { processWide } from '@hearsay/runtime/internal'
 import type { ClusterNode } from './cluster-node.ts'

@@ -7,17 +7,20 @@ import type { Encoding } from './payload.ts'
 /** Maximum number of Socket.IO servers on one member. Additional servers are ignored. */
 export const MAX_SERVERS_OF_MEMBER = 64
 
-/** What a server can read. `legacy` is the protocol of the first release: JSON, no sequence numbers, and a request for each question. */
+/**
+ * The format that a server can read. `legacy` is the first release's protocol: JSON, no sequence numbers, and a node request for each
+ * query.
+ */
 export type Format = Encoding | 'legacy'
 
 /** A server of this member. */
 export interface LocalServer {
-  /** Unique among the open servers of the member, and part of the name of its handler. */
+  /** The server's number, which is unique among the member's open servers and is part of its handler name. */
   readonly number: number
-  /** Unique in the cluster, also across restarts. */
+  /** The server's ID, which is unique in the cluster, even across restarts. */
   readonly id: string
   readonly format: Format
-  /** Whether it has `connectionStateRecovery`. */
+  /** Whether the server has `connectionStateRecovery` enabled. */
   readonly recovers: boolean
 }
 
@@ -44,7 +47,7 @@ export const publishedForm = (
   { epoch, revision, servers: servers.map(({ id, format, recovers }) => [id, format, recovers]) },
 ]
 
-/** Never throws: a value that is no listing has no servers. */
+/** Parses a published listing. Never throws: an invalid value yields no servers. */
 export function parseListing(member: string, value: unknown): Listing {
   const items: readonly unknown[] = Array.isArray(value) ? value : []
   const { epoch, revision, servers: details } = Object(items.at(-1)) as Partial<Details>

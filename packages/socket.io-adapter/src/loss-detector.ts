@@ -1,6 +1,6 @@
 /**
- * Notices that broadcasts of another server or of an emitter did not reach this server. There are three signs: a `gap` event of the node, a
- * header that skips sequence numbers, and other servers that have got more from a sender that has since gone.
+ * Detects broadcasts from another server or an emitter that did not reach this server. There are three signals: a `gap` event from the
+ * node, a header that skips sequence numbers, and other servers that received more from a sender that has since stopped.
  */
 import { nodeClock } from '@hearsay/runtime'
 import { pause } from '@hearsay/runtime/internal'
@@ -12,7 +12,7 @@ import type { Reply, Responder } from './replies.ts'
 /** Maximum number of senders tracked for gap detection. The least recently active sender is evicted first. */
 export const MAX_TRACKED_SENDERS = 4096
 
-/** Allowance for the travel time of a header, so that a broadcast from just before the start of this server is not taken for a loss. */
+/** Allowance for a header's transit time, so that a broadcast from just before this server started is not mistaken for a loss. */
 const TRAVEL_MS = 500
 
 /** Time for the connections to come back after this member was declared dead, and again for retained messages to arrive. */
@@ -22,7 +22,7 @@ interface Position {
   readonly member: string
   /** The sequence number of the sender's next broadcast. */
   readonly next: number
-  /** When its last broadcast arrived, if one has. */
+  /** When the sender's last broadcast arrived, if any. */
   readonly heardAt: number | undefined
 }
 
@@ -35,7 +35,7 @@ type LossListener = (member: string, agoMs: number) => void
 export class LossDetector {
   readonly #server: Responder
   readonly #onLoss: LossListener
-  /** By sender, in the order of their last batches. */
+  /** The position of each sender, least recently active first. */
   readonly #positions = new Map<string, Position>()
   readonly #stopped = new AbortController()
   #startedAt: number | undefined
@@ -46,7 +46,7 @@ export class LossDetector {
     this.#onLoss = onLoss
   }
 
-  /** Called when the server begins to accept clients. Nobody is affected by earlier losses. */
+  /** Called when the server starts accepting clients. Earlier losses affect no client. */
   start(): void {
     this.#startedAt = nodeClock.now()
     const { node } = this.#server.link
@@ -63,7 +63,7 @@ export class LossDetector {
     node.off?.('rejoin', this.#onRejoin)
   }
 
-  /** Reports a loss if a sender is further than this server has seen. */
+  /** Reports a loss if a sender's sequence number is ahead of what this server has received. */
   check(member: string, { sender, next, idleMs }: Omit<Header, 'encoding'>): void {
     if (this.#startedAt === undefined) return
     const known = this.#positions.get(sender)
@@ -105,7 +105,9 @@ export class LossDetector {
     })
   }
 
-  /** What a sender retained for this server is lost when the sender stops, and it cannot say so any more. */
+  /**
+   * Compares positions with the other servers. A sender that has stopped has lost its retained messages, and cannot report that itself.
+   */
   async #compareWithOthers(): Promise<void> {
     const { link, outbox, number } = this.#server
     const { signal } = this.#stopped

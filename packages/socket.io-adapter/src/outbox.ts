@@ -12,7 +12,7 @@ const BATCH_BYTES = 262_144
 /** Longest time that a batch waits for the acknowledgement of earlier ones. Waiting makes batches larger under load. */
 const GATHERING_MS = 1
 
-/** Delay before a server that missed a batch is sent a header, from which it learns of the loss. */
+/** Delay before a server that missed a batch is sent a header, from which it detects the loss. */
 const LOSS_NOTICE_MS = 1000
 
 /** Maximum size of one event between servers: the message size limit, minus space for the header and room names. */
@@ -31,11 +31,11 @@ export interface Header {
   /** The sequence number of the next broadcast. Volatile broadcasts and those with an acknowledgement have none. */
   readonly next: number
   readonly encoding: Encoding
-  /** Only for a receiver that may have missed broadcasts: the time since the last one. */
+  /** The time since the last broadcast, sent only to a receiver that may have missed broadcasts. */
   readonly idleMs?: number
 }
 
-/** Encodes a message for the servers of one format. `undefined`: they do not get it. */
+/** Encodes a message for the servers of one format, or returns `undefined` to skip them. */
 export type Outgoing = (format: Format) => EncodedPacket | undefined
 
 export class Outbox {
@@ -48,14 +48,14 @@ export class Outbox {
   #formats: readonly Format[] = []
   readonly #batches = new Map<Format, BodyWriter>()
   readonly #unacknowledged = new Set<Promise<unknown>>()
-  /** Servers that are due to be told of a loss, by id. */
+  /** The ids of the servers with a scheduled loss notice. */
   readonly #behind = new Set<string>()
-  /** The last sequence number that was given out. */
+  /** The last sequence number assigned. */
   #lastSequence = 0
   /** The last sequence number that was added to a batch. It lags behind while messages are held. */
   #lastBatched = 0
   #lastBroadcastAt: number | undefined
-  /** `undefined` once the outbox is released. */
+  /** The operations held during start-up, or `undefined` once the outbox is released. */
   #held: (() => void)[] | undefined = []
   #heldBytes = 0
 
@@ -72,7 +72,7 @@ export class Outbox {
     this.#warnings.warn('start', text, { code: 'HEARSAY_SOCKET_IO_UNREACHED', members: missed })
   }
 
-  /** Sends the messages that were held, and later ones at once. */
+  /** Sends the held messages, and stops holding later ones. */
   release(): void {
     const held = this.#held ?? []
     this.#held = undefined
@@ -85,7 +85,7 @@ export class Outbox {
       }
   }
 
-  /** Calls back in order with the messages: at once, or at the release. */
+  /** Runs a callback in order with the messages: immediately, or when the outbox is released. */
   inOrder(run: () => void, sizeBytes = 0): void {
     if (!this.#held) return run()
     this.#held.push(run)
@@ -93,7 +93,7 @@ export class Outbox {
     if (this.#heldBytes > MAX_HELD_BYTES) this.release()
   }
 
-  /** Like {@link inOrder}, with a payload that keeps its present value until the call. */
+  /** Like {@link inOrder}, but snapshots the payload if the callback is deferred. */
   withPayload(payload: Payload, run: (payload: Payload) => void): void {
     if (!this.#held) return run(payload)
     const copy = payload.snapshot()
@@ -171,7 +171,7 @@ export class Outbox {
     await Promise.all(this.#unacknowledged)
   }
 
-  /** Takes over changes of the directory. A server that is new to this outbox learns whether it has missed a broadcast. */
+  /** Applies directory changes. Each new server is sent the current position, so that it can detect missed broadcasts. */
   refresh(): void {
     const { all } = this.#link.directory
     if (all === this.#listed || this.#held) return
@@ -193,7 +193,7 @@ export class Outbox {
     const formats = this.#formats
     if (formats.length === 0) return
     const encoded = formats.map((format) => outgoing(format))
-    // A batch must not be refused because one message makes it too large.
+    // Flushes before a large message, so that the combined batch does not exceed the size limit.
     if (encoded.some((parts) => parts && isLarge(parts))) this.flush()
     const isFirst = this.#batches.size === 0
     let isFull = false
@@ -205,7 +205,7 @@ export class Outbox {
       isFull ||= batch.length >= BATCH_BYTES
     }
     if (isFull) this.flush()
-    // Volatile events do not wait for others: of those that arrive together, a client gets only the first.
+    // Volatile events are not delayed for batching, because a client receives only the first of those that arrive together.
     else if (isVolatile || (isFirst && this.#unacknowledged.size === 0)) nodeClock.afterIo(() => this.flush())
     else if (isFirst) nodeClock.arm(GATHERING_MS, () => this.flush())
   }
@@ -228,7 +228,7 @@ export class Outbox {
     void this.#notify(peer, encode([header]))
   }
 
-  /** Never rejects. */
+  /** Sends a body to one server, and logs any failure. Never rejects. */
   async #notify(peer: Peer, body: Uint8Array): Promise<void> {
     const { node, directory } = this.#link
     try {

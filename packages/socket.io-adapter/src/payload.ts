@@ -9,7 +9,7 @@ import { fromTagged, toTagged } from './tagged-values.ts'
  */
 export type Encoding = 'json' | 'tagged'
 
-/** Each encoding is computed at most once. */
+/** An event's name and arguments, with each encoding computed at most once. */
 export class Payload {
   readonly #nsp: string
   #data: unknown[] | undefined

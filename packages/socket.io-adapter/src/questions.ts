@@ -1,6 +1,6 @@
 /**
- * Messages that each live server answers. A question travels with the broadcasts, and its answers are notifications, so that an unanswered
- * question occupies none of the node's request slots.
+ * Scatter-gather requests ("questions") to all live servers. A question is sent in order with the broadcasts, and its responses are
+ * notifications, so that an unanswered question occupies none of the node's request slots.
  */
 import { nodeClock } from '@hearsay/runtime'
 import { type ClusterNode, codeOf, isGone } from './cluster-node.ts'
@@ -9,7 +9,7 @@ import type { Directory } from './directory.ts'
 import type { Format, Peer } from './listing.ts'
 import type { Outbox } from './outbox.ts'
 
-/** Interval between checks that a server with open questions still runs. Membership takes seconds to notice a crash. */
+/** Interval between pings to a server with pending requests. Membership takes seconds to detect a crash. */
 const PING_INTERVAL_MS = 200
 
 /** Time after which a ping is repeated. */
@@ -18,7 +18,7 @@ const PING_TIMEOUT_MS = 5000
 /** The content of an answer, or of one of its parts. */
 export type Answer = Readonly<Record<string, unknown>>
 
-/** What a server sends to the member that asked. */
+/** A response from a server to the requesting member. */
 export interface ReplyMessage {
   readonly requestId: string
   /** The number of the server that answers. */
@@ -30,17 +30,17 @@ export interface ReplyMessage {
 export interface Question {
   readonly requestId: string
   readonly timeoutMs: number
-  /** The servers that get the question. Default: all others. */
+  /** Selects the servers that receive the request. Default: all others. */
   readonly to?: (peer: Peer) => boolean
   encode(format: Format): EncodedPacket
   onPart?(part: Answer): void
-  /** `answer` is `undefined` if the server has gone or lacks the namespace. */
+  /** Called when a server finishes. `answer` is `undefined` if the server is gone or lacks the namespace. */
   onEnd?(answer: Answer | undefined, partCount: number): void
 }
 
 interface Open {
   readonly question: Question
-  /** By {@link addressOf}. */
+  /** The servers that have not responded, keyed by {@link addressOf}. */
   readonly waiting: Map<string, { readonly peer: Peer; partCount: number }>
   settle(address: string, answer: Answer | undefined, error?: unknown): void
 }
@@ -73,14 +73,14 @@ export class Questions {
     return `${this.#epoch}-${++this.#count}`
   }
 
-  /** The servers that a question of `outbox` waits for. */
+  /** Returns the servers whose responses a request from `outbox` awaits. */
   othersOf(outbox: Outbox): readonly Peer[] {
     return this.#live.filter(({ id }) => id !== outbox.id)
   }
 
   /**
-   * Sends a question, and resolves when each server has answered or gone: with `null`, or with an error that says how many have answered.
-   * Throws if the question cannot be encoded. Only for callbacks of `outbox.inOrder`, unless the question has `to`.
+   * Sends a request, and resolves when each server has responded or is gone: with `null`, or with an error that states how many responded.
+   * Throws if the request cannot be encoded. Must be called from a callback of `outbox.inOrder`, unless the request has `to`.
    */
   ask(outbox: Outbox, question: Question): Promise<Error | null> {
     const { requestId, timeoutMs, to } = question
@@ -124,7 +124,7 @@ export class Questions {
     })
   }
 
-  /** Takes an answer, or a part of one. Late ones are ignored. */
+  /** Processes a response or a partial response. Late responses are ignored. */
   receive(member: string, { requestId, number, kind, answer }: ReplyMessage): void {
     const address = addressOf({ member, number })
     const open = this.#open.get(requestId)

@@ -1,4 +1,4 @@
-/** The two ways in which a server answers a question. */
+/** Sends responses to other servers, in the current protocol or the legacy one. */
 import type { RequestContext } from '@hearsay/node'
 import { whenAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
@@ -9,12 +9,12 @@ import type { Link } from './link.ts'
 import type { Outbox } from './outbox.ts'
 import type { Answer, ReplyMessage } from './questions.ts'
 
-/** The way back to the server that asked. No method throws. */
+/** The response channel to the requesting server. No method throws. */
 export interface Reply {
-  /** Whether the asker runs the first release, which takes only client acknowledgements in parts, and only JSON. */
+  /** Whether the requester runs the first release, which accepts only JSON, and partial responses only for client acknowledgements. */
   readonly isLegacy: boolean
   part(answer: Answer): void
-  /** Without an answer, the asker treats this server as absent. */
+  /** Ends the response. Without an answer, the requester treats this server as absent. */
   end(answer?: Answer): void
   fail(error: unknown): void
 }
@@ -26,7 +26,7 @@ export interface Responder {
   readonly number: number
 }
 
-/** Answers with notifications. */
+/** Creates a reply that is sent as notifications. */
 export function replyTo(responder: Responder, member: string, requestId: string): Reply {
   const { link, number } = responder
   const send = (kind: ReplyMessage['kind'], answer: Answer | undefined): void => {
@@ -44,7 +44,7 @@ export function replyTo(responder: Responder, member: string, requestId: string)
   return { isLegacy: false, part: (answer) => send('part', answer), end: (answer) => send('end', answer), fail }
 }
 
-/** A question of the first release. */
+/** A request in the legacy format of the first release. */
 export interface LegacyQuestion {
   readonly askerNumber: number
   readonly nsp: string

@@ -10,7 +10,7 @@ export const NO_RESULT: Uint8Array = encode([])
 export class Slots {
   readonly #node: ClusterNode
   readonly #directory: Directory
-  /** By number, minus one. `undefined`: the server has closed. */
+  /** The receivers, indexed by server number minus one. The entry of a closed server is `undefined`. */
   readonly #receivers: (RequestHandler<Uint8Array> | undefined)[] = []
 
   constructor(node: ClusterNode, directory: Directory) {

@@ -4,12 +4,12 @@ import type { Engine } from './cork.ts'
 
 export interface SocketIoServer {
   readonly encoder: { encode(packet: object): EncodedPacket }
-  /** Older versions set it after the first namespace is created. */
+  /** The server options. Older versions set them after the first namespace is created. */
   readonly opts?: {
     readonly parser?: unknown
     readonly connectionStateRecovery?: { readonly maxDisconnectionDuration: number }
   }
-  /** Set once the server listens. */
+  /** The Engine.IO server, which is set once the server listens. */
   readonly engine?: Engine
 }
 

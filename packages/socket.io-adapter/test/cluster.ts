@@ -9,7 +9,7 @@ import { type AdapterOptions, type ClusterNode, createAdapter } from '../src/ind
 
 const WAIT = { timeout: 20_000, interval: 5 }
 
-/** Deaths, and the end of a cut, are known sooner than by default. */
+/** Shortens failure detection and partition recovery. */
 const tuning = { probe: { intervalMs: 200, timeoutMs: 100 }, pushPull: { intervalMs: 1000 } }
 
 /** Members without Socket.IO, in one cluster. */
@@ -31,7 +31,7 @@ export class Nodes {
     return node
   }
 
-  /** Ends it without a goodbye. */
+  /** Stops a node without leaving the cluster, as in a crash. */
   async kill(node: HearsayNode): Promise<void> {
     this.all.splice(this.all.indexOf(node), 1)
     await node.close()

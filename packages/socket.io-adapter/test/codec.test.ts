@@ -1,4 +1,4 @@
-// Goal: values arrive as clients of Socket.IO see them, and damaged bytes do no harm. Method: JSON as the second way, and bytes cut and changed.
+// Goal: values round-trip as in Socket.IO, and corrupted input fails safely. Method: comparison with JSON; truncated and mutated bytes.
 import fc from 'fast-check'
 import { PacketType } from 'socket.io-parser'
 import { expect, it } from 'vitest'

@@ -1,5 +1,5 @@
-// Goal: packets that go to a client together take one call of the operating system. Method: a real server of Engine.IO, and the calls that the
-// connection of its client makes.
+// Goal: packets flushed to a client together use one write system call. Method: a real Engine.IO server, counting the writes on its
+// client's connection.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
@@ -34,7 +34,7 @@ it('writes what goes to a client together at once, and loses nothing', async () 
   const numbers = Array.from({ length: 100 }, (_, number) => number)
   for (const number of numbers) server.emit('news', number)
   await expect.poll(() => heard).toEqual(numbers)
-  // The first goes alone.
+  // The first packet is written separately.
   expect(calls).toBe(2)
   client.disconnect()
   await server.close()

@@ -1,4 +1,4 @@
-// Goal: nobody waits for a server that has died or cannot be reached, and no message of another member ends a server.
+// Goal: no call waits for a dead or unreachable server, and no message from another member crashes a server.
 import type { Server } from 'socket.io'
 import { MessageType } from 'socket.io-adapter'
 import { io as connect } from 'socket.io-client'
@@ -69,7 +69,7 @@ it('goes on after a listener that throws, and whatever else another member sends
   await expect(send(encode([1, packet]))).rejects.toThrow('a mistake of the application')
   expect(failures()).toBe(1)
 
-  // A packet for clients is read only for such listeners.
+  // A client packet is decoded only if there is a listener for outgoing packets.
   socket.onAnyOutgoing(() => {})
   const everybody = { nsp: '/', options: { rooms: new Set<string>() } }
   await expect(send(new BodyWriter().addPacket(everybody, ['no packet']).finish())).rejects.toThrow(
@@ -93,6 +93,6 @@ it('goes on after a listener that throws, and whatever else another member sends
   ]
   await Promise.allSettled(messages.map(send))
   expect(failures()).toBeGreaterThan(5)
-  // One of them has disconnected all clients, as a member may.
+  // One of the messages was a valid command to disconnect all clients.
   expect(await server.fetchSockets()).toEqual([])
 })

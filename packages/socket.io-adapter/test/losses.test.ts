@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { type ClusterNode, Emitter } from '../src/index.ts'
 import { cluster, once, settled, site } from './cluster.ts'
 
-/** The members that the first release required. */
+/** Restricts a node to the properties that the first release required. */
 const narrow = (node: HearsayNode): ClusterNode => ({
   name: node.name,
   handle: node.handle.bind(node),

@@ -12,7 +12,7 @@ afterAll(() => nodes.close())
 
 it('connects servers of the oldest version and of the newest', async () => {
   const newest = await site(await nodes.add())
-  // Its types cannot be imported.
+  // The types of the oldest version cannot be imported.
   const { Server: OldestServer } = await import('socket.io-oldest' as string)
   const httpServer = createServer()
   const oldest: Server = new OldestServer(httpServer, { adapter: createAdapter(await nodes.add()) })

@@ -1,5 +1,5 @@
-// Goal: clients of the server that acts see what they see without other servers, in the same order. Method: the same steps with Socket.IO's own
-// adapter for a single server.
+// Goal: local clients receive the same events in the same order as on a single server. Method: the same steps with Socket.IO's built-in
+// adapter.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Server, type Socket as ServerSocket } from 'socket.io'
@@ -13,7 +13,7 @@ afterAll(() => nodes.close())
 
 type Steps = (server: Server, socket: ServerSocket) => void
 
-/** What a client gets until `end`, and what the server tells listeners of outgoing packets. */
+/** Returns the events that a client receives before `end`, and those reported to listeners of outgoing packets. */
 async function seen(steps: Steps, options: ConstructorParameters<typeof Server>[0] = {}, transports = ['websocket']) {
   const httpServer = createServer()
   const server = new Server(httpServer, options as object)

@@ -84,7 +84,7 @@ it('keeps the order of everything that one server does', async () => {
   socket.on('news', (number) => heard.push(number))
   const left = once(socket, 'disconnect')
   for (let number = 0; number < count; number++) {
-    // Only who is in the room of a number gets it.
+    // Each number is sent only to the clients in its room.
     servers[0]!.socketsJoin(`room ${number}`)
     servers[0]!.to(`room ${number}`).emit('news', number)
     servers[0]!.socketsLeave(`room ${number}`)

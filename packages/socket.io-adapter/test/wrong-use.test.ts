@@ -1,4 +1,4 @@
-// Goal: each wrong use ends in a sentence that says what to do.
+// Goal: each misuse fails with a message that says how to fix it.
 import { Server } from 'socket.io'
 import { afterAll, expect, it } from 'vitest'
 import { createAdapter, Emitter } from '../src/index.ts'

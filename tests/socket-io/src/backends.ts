@@ -25,13 +25,13 @@ export type AnyEmitter = Omit<hearsay.Emitter, 'flush'>
 
 /** What connects one process to the others: a node, or Redis clients. */
 export interface Connection {
-  /** Only of a node. */
+  /** The node's address. Absent for the Redis backends. */
   readonly address?: string
   /** The codes of the adapter's warnings. */
   readonly warnings: readonly string[]
   adapter(): ServerOptions['adapter']
   emitter(): AnyEmitter
-  /** Waits until the Redis adapters have subscribed. Ours needs no such help. */
+  /** Waits until the Redis adapters have subscribed. Resolves immediately for hearsay. */
   subscribed(): Promise<void>
   /** Calls back when another member is declared dead. */
   onDeath?(listener: () => void): void

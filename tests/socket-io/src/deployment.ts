@@ -130,7 +130,7 @@ async function run<T>(backend: Backend, redisPort: number, scenario: Scenario<T>
 /** The same outcome with both adapters. */
 export const both = <T>(outcome: T): Outcomes<T> => ({ ours: outcome, theirs: outcome })
 
-/** Waits until the clients have everything that a sender has emitted: an event of one sender does not overtake an earlier one. */
+/** Waits until the clients have received everything that a sender has emitted, relying on per-sender ordering. */
 export async function flush(sender: { emit(name: string): unknown }, clients: readonly Client[]): Promise<void> {
   const heard = clients.map((client) => client.next('flush'))
   await sender.emit('flush')

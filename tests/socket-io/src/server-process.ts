@@ -43,7 +43,7 @@ const resolveOursIn = (resolveDir: string): Plugin => ({
 
 export class ServerProcess {
   readonly url: string
-  /** Only of a node. */
+  /** The node's address, or `undefined` for the Redis backends. */
   readonly address: string | undefined
   readonly #child: ChildProcess
   readonly #calls = new Map<number, (value: unknown, error?: string) => void>()

@@ -30,7 +30,7 @@ class Attachment {
 
 const nested = (depth: number): unknown => (depth === 0 ? 'leaf' : { child: nested(depth - 1) })
 
-/** Each call makes a new value. */
+/** Factories for test values. Each call returns a new value. */
 export const VALUES: Readonly<Record<string, () => unknown>> = {
   text: () => 'é 😀 "quoted" \\ \u0000 ]',
   'empty text': () => '',

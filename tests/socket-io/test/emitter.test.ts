@@ -1,4 +1,4 @@
-// Goal: the emitter does what `@socket.io/redis-emitter` does, and is no server. Method: the same calls on both.
+// Goal: the emitter behaves like `@socket.io/redis-emitter`, and does not count as a server. Method: the same calls on both.
 import { expect, it } from 'vitest'
 import { both, comparisonWith, flush } from '../src/deployment.ts'
 

@@ -58,7 +58,7 @@ it('reaches the first client of a new server from every other server', async () 
         }),
       )
       const client = await deployment.client(site)
-      // The Redis adapter and ours both answer after what they have emitted.
+      // In both adapters, a response is ordered after the server's earlier events.
       await site.io.fetchSockets()
       await flush(site.io, [client])
       heard.push(client.events.length)

@@ -68,7 +68,7 @@ it.concurrent('makes clients reconnect, unrecovered, when their paused server ha
     const disconnected = client.next('disconnect')
     paused.pause()
     await expect.poll(() => hasSeenDeath(first)).toBe(true)
-    // A server that starts now has never seen the paused one, and keeps nothing for it.
+    // A server that starts now has never seen the paused one, and retains nothing for it.
     const newcomer = await deployment.process(options)
     await newcomer.emit('missed')
     paused.resume()

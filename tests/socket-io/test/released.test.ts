@@ -1,4 +1,4 @@
-// Goal: a rolling update from the released adapter works. Method: a process of the released commit beside two of today, in both directions.
+// Goal: a rolling upgrade from a released adapter works. Method: one released server and two current ones, tested in both directions.
 import { expect, it } from 'vitest'
 import { flush, withHearsay } from '../src/deployment.ts'
 

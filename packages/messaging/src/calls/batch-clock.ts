@@ -18,7 +18,7 @@ export class BatchClock {
     this.#isCurrent = false
   }
 
-  /** Call it when work of unknown duration has run since the last reading. */
+  /** Discards the cached reading. Call it after work of unknown duration. */
   invalidate(): void {
     this.#isCurrent = false
   }

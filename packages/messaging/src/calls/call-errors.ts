@@ -44,7 +44,7 @@ export function failureError(member: string, name: string, { code, cause, messag
   const text = `${shown(name)} at ${member} failed: ${message}`
   if (known !== 'HANDLER_FAILED') return new MessagingError(known, text)
   const thrown = Object.assign(new Error(message), cause === '' ? {} : { code: cause })
-  // Where this copy was made helps nobody.
+  // A local stack trace would be misleading, so the stack names the remote handler instead.
   thrown.stack = `${thrown}\n    at the handler of ${shown(name)} (${member})`
   return new MessagingError(known, text, { cause: thrown })
 }
@@ -93,7 +93,7 @@ export function sendError(member: string, problem: SendProblem, detail: string, 
 export const abortedBy = (signal: AbortSignal): MessagingError =>
   new MessagingError('ABORTED', 'the operation was aborted', { cause: signal.reason })
 
-/** Why a body is refused. */
+/** The error message for a body that exceeds the size limit. */
 export const tooLong = ({ length }: { readonly length: number }): string =>
   `the body is too large: ${length} bytes, and the limit is ${MAX_BODY_BYTES} (20 MiB). Split it into smaller messages.`
 

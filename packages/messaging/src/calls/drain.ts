@@ -24,16 +24,19 @@ export interface DrainHost {
   topics(): TopicsPort | undefined
   /** Queues the open batch of messages, so that no later call joins it. */
   endBatch(): void
-  /** Makes a member hold back its messages and notifications. */
+  /** Pauses the messages and notifications from a member. */
   pauseSender(member: string): void
   isClosed(): boolean
 }
 
 export class Drain {
   readonly #host: DrainHost
-  /** The requests of other members that are handled. `callbacks`: only while a request of this member, which may depend on them, is in flight. */
+  /**
+   * Which remote requests are accepted. With `callbacks`, they are accepted only while a local request, which may depend on them, is in
+   * flight.
+   */
   admits: 'all' | 'callbacks' | 'none' = 'all'
-  /** Set by {@link endLocalCalls}. */
+  /** The error for calls to the local member. Set by {@link endLocalCalls}. */
   localError: MessagingError | undefined
   /** Whether a handler or listener was waited for. */
   hasAwaitedCallbacks = false
@@ -59,7 +62,7 @@ export class Drain {
     const end = (): void => ended.abort()
     leaving.then(end, end)
     let kind: CallbackKind | undefined
-    // Repeated, since a callback may await the result later than it calls.
+    // Polls, because a callback may start awaiting the result some time after the call.
     while (kind === undefined && !ended.signal.aborted) {
       await pause(this.#host.system, POLL_MS, ended.signal, false)
       kind = awaitingCallback()
@@ -90,7 +93,7 @@ export class Drain {
       endBatch()
       const { local, remote } = requests.markInFlight()()
       const isAnswered = remote === 0 && local <= this.#blocked.handler
-      // What waited for a schema reaches the local listeners only now.
+      // Messages that were waiting for schema validation may reach the local listeners only at this stage.
       if (topics()?.hasListenersBeyond(this.#blocked.listener)) return true
       return !isAnswered || topics()?.isFlushed === false || connections.unacknowledged().length > 0
     }, signal)

@@ -1,28 +1,28 @@
 /**
- * Consecutive messages of one turn for the same recipients. They are queued together and share one promise, since every further step costs
- * more time and memory than a small message.
+ * Batches consecutive messages of one event loop turn for the same recipients. A batch is queued as a unit and shares one promise, because
+ * per-message bookkeeping costs more time and memory than a small message.
  */
 
 import { MAX_GATHERED_BYTES } from '../sessions/outbox.ts'
 import type { Body } from '../wire/bodies.ts'
 import { Format, type MessagesFrame, messageBytes, requestBytes, writeMessage, writeRequest } from '../wire/frames.ts'
 
-/** Only calls of one kind are gathered, since each kind has its own result. */
+/** A batch contains calls of only one kind, because each kind has its own result type. */
 export type GroupKind = 'send' | 'notify' | 'retained' | 'broadcast'
 
 export interface Group {
   readonly kind: GroupKind
-  /** Empty for a broadcast. */
+  /** The recipient's name, or an empty string for a broadcast. */
   readonly member: string
-  /** False while a recipient may turn out to be a Go program, which needs each message of bytes by itself. */
+  /** Whether byte messages may be batched. False while a recipient could be a Go program, which needs each message separately. */
   readonly takesBytes: boolean
   readonly promise: Promise<unknown>
-  /** Queues the messages. The frame is lent for the call. */
+  /** Queues the messages. The frame is borrowed: valid only during the call. */
   send(frame: MessagesFrame): void
 }
 
 export class GatheredMessages {
-  /** For all groups, since what was gathered is copied when it goes on. */
+  /** The buffer is reused for every batch, because a batch is copied when it is queued. */
   #bytes: Uint8Array | undefined
   #length = 0
   #count = 0
@@ -32,7 +32,7 @@ export class GatheredMessages {
     return this.#group === undefined
   }
 
-  /** Begins a group with a message, or with a notification for the handler `name`. Returns false if it cannot be gathered. */
+  /** Starts a batch with a message, or with a notification for the handler `name`. Returns false if it cannot be batched. */
   begin(group: Group, name: string | undefined, body: Body): boolean {
     this.#bytes ??= Buffer.allocUnsafeSlow(MAX_GATHERED_BYTES)
     this.#length = 0
@@ -42,14 +42,14 @@ export class GatheredMessages {
     return true
   }
 
-  /** Adds to the group, and returns its promise. `undefined`: it is of another kind or for another member, or there is no room. */
+  /** Appends to the open batch and returns its promise, or `undefined` if the kind or member differs or the batch is full. */
   add(kind: GroupKind, member: string, name: string | undefined, body: Body): Promise<unknown> | undefined {
     const group = this.#group
     if (group === undefined || group.kind !== kind || group.member !== member) return undefined
     return this.#write(group, name, body) ? group.promise : undefined
   }
 
-  /** Queues what was gathered. */
+  /** Queues the open batch. */
   send(): void {
     const group = this.#group
     this.#group = undefined
@@ -58,7 +58,7 @@ export class GatheredMessages {
 
   #write({ takesBytes }: Group, name: string | undefined, { format, bytes: body }: Body): boolean {
     const sizeBytes = name === undefined ? messageBytes(body) : requestBytes(name, body)
-    // The room that a segment needs beyond the frames keeps a full group from counting as a large frame.
+    // Reserves space for a segment's overhead, so that a full batch is not treated as a large frame.
     if (this.#length + sizeBytes > MAX_GATHERED_BYTES - 16 || (format === Format.bytes && !takesBytes)) return false
     this.#length =
       name === undefined

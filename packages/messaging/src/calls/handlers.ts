@@ -48,8 +48,8 @@ export interface UnfinishedCalls {
 }
 
 /**
- * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as remains free (at most half), so a stuck
- * handler leaves room for the others. Its further requests are rejected.
+ * Memory limit for the unfinished calls of all handlers, including aborted calls. One handler may use only as much as remains free (at
+ * most half), so a stuck handler leaves capacity for the others. Its further requests are rejected.
  */
 export const MAX_HANDLED_BYTES = 256 * 1024 * 1024
 /** Memory limit for a handler's unfinished calls, above which notifications for it are queued. */
@@ -96,7 +96,7 @@ export class Answering implements RequestContext {
     return this.#ringKey
   }
 
-  /** Made when it is first read: most handlers do not look at it. */
+  /** The signal is created lazily, because most handlers never read it. */
   get signal(): AbortSignal {
     this.#abort ??= new AbortController()
     if (this.#isAborted) this.#abort.abort()
@@ -110,7 +110,7 @@ export class Answering implements RequestContext {
   }
 }
 
-/** Why there is no answer. */
+/** The failure that is returned in place of an answer. */
 export class Refusal implements HandlerError {
   readonly code: string
   readonly cause: string
@@ -131,20 +131,20 @@ interface Registered {
   count: number
   finishedCount: number
   sizeBytes: number
-  /** It has refused a request for lack of memory, and has finished no call since. */
+  /** Whether the handler has rejected a request for lack of memory and has finished no call since. */
   isOverloaded: boolean
-  /** Set by the first call. */
+  /** The handler's latency histogram, created on the first call. */
   histogram: RequestHistogram | undefined
 }
 
-/** What handlers need of the connections. `Source` is the session in which a request arrived. */
+/** The interface that handlers use to reach the connections. `Source` is the session in which a request arrived. */
 export interface HandlersHost<Source> {
   answer(source: Source, frame: AnswerFrame | FailureFrame): void
-  /** The caller learns nothing of a notification that failed, and not where a handler has a fault. */
+  /** Reports a failure that the caller cannot see in full: a failed notification, or an unexpected exception with its stack. */
   failed(failure: HandlerFailure): void
-  /** A handler begins to refuse requests. */
+  /** Called when a handler starts rejecting requests. */
   overloaded(calls: UnfinishedCalls): void
-  /** A call has finished after its handler returned, so there may be room for a notification. */
+  /** Called when an asynchronous call finishes, which may free capacity for a queued notification. */
   finished(): void
   /** Whether the member is leaving, and handles no more requests of other members. */
   refusesRequests(): boolean
@@ -156,7 +156,7 @@ export interface HandlersHost<Source> {
 export class Handlers<Source extends { readonly member: string; readonly sender?: object }> {
   readonly #host: HandlersHost<Source>
   readonly #registered = new Map<string, Registered>()
-  /** Those with unfinished calls, whether they are still registered or not. */
+  /** Handlers with unfinished calls, including handlers that have been removed. */
   readonly #busy = new Set<Registered>()
   readonly #answering = new Map<Source, Map<number, Answering>>()
   #sizeBytes = 0
@@ -248,7 +248,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     const running = this.#answering.get(source) ?? new Map<number, Answering>()
     this.#answering.set(source, running.set(id, context))
     void outcome.then((answer) => {
-      // Otherwise the request was cancelled, or its session has failed.
+      // No answer is sent if the request was cancelled or its session has failed.
       if (this.#end(source, id, context)) this.#send(source, id, answer)
     })
   }
@@ -272,7 +272,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     for (const source of Array.from(this.#answering.keys())) this.lost(source)
   }
 
-  /** Never throws or rejects. `name` is as it arrives from another member. */
+  /** Invokes a handler, and never throws or rejects. `name` must be normalized as if it had been decoded from the wire. */
   call(name: string, body: Body, context: Answering): Outcome | Promise<Outcome> {
     if (context.ringKey && !this.#host.ownsKey(context.ringKey)) return this.#notOwner()
     const registered = this.#registered.get(name)
@@ -287,7 +287,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
       registered.isOverloaded = true
       return this.#refuse(call, 'TOO_MANY_REQUESTS', `${registered.count} earlier calls have not finished`)
     }
-    // The handler may call others on this member.
+    // The handler may call other local handlers, which must not reuse the cached clock reading.
     clock.invalidate()
     try {
       const answer = detached(registered.handler, body, context)
@@ -347,7 +347,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
     if (isInstance(error, KeyMoved)) return this.#notOwner()
     if (isInstance(error, InvalidBody)) return this.#refuse(call, 'BODY_INVALID', error.message)
     const [code, name, message] = (['code', 'name', 'message'] as const).map((key) => textProperty(error, key))
-    // It has stopped as its signal told it to.
+    // The handler stopped in response to its abort signal.
     if (name === 'AbortError' && call.context.signal.aborted) {
       this.#measure(call, true)
       return new Refusal('ABORTED', '', String(message))
@@ -392,7 +392,7 @@ export class Handlers<Source extends { readonly member: string; readonly sender?
 interface Call {
   readonly name: string
   readonly context: Answering
-  /** `undefined` for a system request. */
+  /** The latency histogram, or `undefined` for a system request. */
   readonly histogram: RequestHistogram | undefined
   readonly startMs: number
 }

@@ -1,6 +1,6 @@
 /**
- * Frames that were acknowledged and that the application cannot take yet, in order for each sender. When they take too much memory their
- * senders are paused. Nothing is dropped.
+ * Buffers acknowledged frames that the application cannot accept yet, in order for each sender. Senders are paused when the buffer uses
+ * too much memory, so that no frame has to be dropped.
  */
 import { Fifo } from '@hearsay/runtime'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
@@ -10,22 +10,22 @@ import { Flow, frameRoom, type ReceivedFrame, withOwnBody } from '../wire/frames
 /** Senders are paused while the frames that wait for the application take more memory than this. */
 export const PAUSE_BYTES = 4 * 1024 * 1024
 /**
- * The same while this member is paused itself. Its application may be waiting to send before it reads on, and so may the other one. The inbox
- * then takes more than a full send queue, which ends the deadlock.
+ * The pause threshold while this member is itself paused. Two applications may each be waiting to send before they read again. Accepting
+ * more than a full send queue breaks that deadlock.
  */
 export const MUTUAL_PAUSE_BYTES = 1.5 * MAX_WAITING_BYTES
 /** Memory limit of the inbox if senders ignore backpressure. Further frames are dropped and reported as a gap. */
 export const MAX_INBOX_BYTES = 512 * 1024 * 1024
-/** When the application has taken nothing of a paused sender for this long, the calls of that sender fail instead of waiting. */
+/** When the application has consumed nothing from a paused sender for this long, that sender's calls fail instead of waiting. */
 export const CONSUMER_STALL_MS = 30_000
 /** Estimated memory of a waiting frame, beside its bytes. */
 const ENTRY_BYTES = 320
 
 /** `Source` is the session in which a frame arrived. */
 export interface InboxHost<Source> {
-  /** Hands a frame to the application. Returns false if it cannot take it now. */
+  /** Delivers a frame to the application. Returns false if the application cannot accept it now. */
   deliver(source: Source, frame: ReceivedFrame): boolean
-  /** A number that changes whenever the consumer of a frame has finished something, even if it has no room yet. */
+  /** A counter that changes whenever the frame's consumer finishes some work, even if it has no free capacity yet. */
   progress(frame: ReceivedFrame): number
   /** The consumer of a frame has made no progress for {@link CONSUMER_STALL_MS}. */
   stalled(frame: ReceivedFrame): void
@@ -39,7 +39,7 @@ interface Entry<Source> {
   readonly source: Source
   readonly frame: ReceivedFrame
   readonly sizeBytes: number
-  /** Its place in the order of arrival. */
+  /** The entry's position in arrival order. */
   readonly number: number
 }
 
@@ -71,7 +71,7 @@ export class Inbox<Source extends { readonly member: string }> {
     return this.#sizeBytes
   }
 
-  /** Returns a function that tells whether any frame that waits now still does. */
+  /** Returns a function that reports whether any of the currently queued frames is still queued. */
   markWaiting(): () => boolean {
     const last = this.#lastNumber
     return () => Array.from(this.#backlogs.values()).some(({ entries }) => entries.first!.number <= last)
@@ -81,14 +81,14 @@ export class Inbox<Source extends { readonly member: string }> {
     return this.#backlogs.get(member)?.flow ?? Flow.open
   }
 
-  /** For each sender, the frame that the application has not taken for a long time. */
+  /** Returns the first queued frame of each sender whose consumer has stalled. */
   stalled(): ReceivedFrame[] {
     return Array.from(this.#backlogs.values()).flatMap(({ isStalled, entries }) =>
       isStalled ? [entries.first!.frame] : [],
     )
   }
 
-  /** Delivers a frame, or keeps it behind the earlier ones of its sender. Returns false if it was dropped. */
+  /** Delivers a frame, or queues it after its sender's earlier frames. Returns false if it was dropped. */
   add(source: Source, frame: ReceivedFrame): boolean {
     const { member } = source
     if (!this.#backlogs.has(member) && this.#host.deliver(source, frame)) return true
@@ -115,7 +115,7 @@ export class Inbox<Source extends { readonly member: string }> {
     return true
   }
 
-  /** Delivers what the application can take now. Senders take turns. */
+  /** Delivers as many frames as the application accepts, round-robin across senders. */
   drain(): void {
     if (this.#isDraining || this.isEmpty) return
     this.#isDraining = true
@@ -131,7 +131,7 @@ export class Inbox<Source extends { readonly member: string }> {
     for (const [member, backlog] of this.#backlogs) this.#updateFlow(member, backlog)
   }
 
-  /** Forgets the waiting requests of a session, which their caller has given up. */
+  /** Drops the queued requests of a session whose caller has abandoned them. */
   dropRequests(source: Source): void {
     const backlog = this.#backlogs.get(source.member)
     if (!backlog) return
@@ -143,7 +143,7 @@ export class Inbox<Source extends { readonly member: string }> {
     this.#removeIfEmpty(source.member, backlog)
   }
 
-  /** Removes and returns everything that waits. */
+  /** Removes and returns all queued frames. */
   close(): readonly Pick<Entry<Source>, 'source' | 'frame'>[] {
     this.#disarm?.()
     const all: Entry<Source>[] = []
@@ -162,7 +162,7 @@ export class Inbox<Source extends { readonly member: string }> {
     backlog.progressAtMs = this.#host.system.now()
     this.#sizeBytes -= entry.sizeBytes
     if (this.#removeIfEmpty(member, backlog)) return true
-    // To the end of the line, in case the application takes only one frame at a time.
+    // Moves the sender to the back, for fairness when the application accepts only one frame at a time.
     this.#backlogs.delete(member)
     this.#backlogs.set(member, backlog)
     return true
@@ -177,7 +177,7 @@ export class Inbox<Source extends { readonly member: string }> {
 
   #updateFlow(member: string, backlog: Backlog<Source>): void {
     const { system } = this.#host
-    // Resuming at half the limit saves a frame for each message.
+    // Hysteresis: resuming at half the limit avoids sending a flow frame for each message.
     const share = backlog.flow === Flow.open ? 1 : 0.5
     const isFull =
       this.#sizeBytes > share * PAUSE_BYTES &&

@@ -73,12 +73,14 @@ export class Messaging {
   readonly #localTurns: LocalTurns
   readonly #retained: RetainedCalls
   readonly #clock: BatchClock
-  /** `undefined`: the packets of membership need no connections. */
+  /** Carries membership packets, or is `undefined` if the transport sends them without connections. */
   readonly #packets: PacketCarrier | undefined
   readonly #gathered = new GatheredMessages()
-  /** The frames of the batch that is being read. The application gets them when the machine is ready for what it sends in turn. */
+  /**
+   * The frames of the current batch. They are delivered after the state machine returns, so that it can process the application's sends.
+   */
   #arrived: FramesEffect | undefined
-  /** What is sent meanwhile waits for its turn. */
+  /** Whether an effect is being performed. Inputs are queued during that time. */
   #isPerforming = false
   #topics: TopicsPort | undefined
   #clocks: ClocksPort | undefined
@@ -262,7 +264,7 @@ export class Messaging {
     this.#streams.offerClocks()
   }
 
-  /** Writes a clock frame immediately, or drops it if no connection to the member can take it. */
+  /** Writes a clock frame immediately, or drops it if the member has no suitable connection. */
   sendClock(member: string, frame: ClockFrame): void {
     this.#input({ kind: 'clock', member, frame })
   }
@@ -405,12 +407,12 @@ export class Messaging {
     return this.#machine.hasSessions(member)
   }
 
-  /** What is known of the last process of a member that was connected, if it has sessions. */
+  /** Returns the state of the member's most recently connected process, if that process supports sessions. */
   process(member: string): RemoteProcess | undefined {
     return this.#machine.peer(member)?.process
   }
 
-  /** Notes that a member sends messages, although none may come here. */
+  /** Marks a member as a sender of messages, even if none is addressed to this member. */
   noteSender(member: string): void {
     const session = this.#machine.peer(member)?.session
     if (session) session.hasSent = true
@@ -504,7 +506,7 @@ export class Messaging {
     this.#clocks?.close()
     this.#packets?.close()
     this.#streams.close()
-    // In its turn: whoever sent something before is told, too.
+    // Queued after earlier sends, so that their calls are rejected too.
     this.#driver.input({ kind: 'shut-down' })
   }
 
@@ -544,7 +546,7 @@ export class Messaging {
     this.#input({ kind: 'send', member, frame, call: watched, isRetained: true, isShared, isTopic })
   }
 
-  /** Writes what waits when the current turn is over. */
+  /** Schedules a flush for the end of the current event loop turn. */
   #flushSoon(): void {
     if (this.#isFlushAsked) return
     this.#isFlushAsked = true
@@ -605,7 +607,7 @@ export class Messaging {
     void (this.#receiver.receiveLocal(received, address) ?? this.#localTurns.next()).then(() => call.resolve())
   }
 
-  /** The frame goes on after an abort, and the call has ended. */
+  /** Wraps a call so that an abort rejects it. The frame is still sent. */
   #abortable(call: Call, signal: AbortSignal): Call | RetainedCall {
     const stopListening = whenAborted(signal, () => this.#fail(call, abortedBy(signal)))
     const unlessAborted = (settle: () => void): void => {
@@ -630,7 +632,7 @@ export class Messaging {
     else this.#input({ kind: 'send', member, frame: kept, call, isRetained: false, isShared: false, isTopic: false })
   }
 
-  /** The bytes of a frame belong to the caller again when its input has to wait. */
+  /** Copies the body if the input will be queued, because the caller may reuse its buffer. */
   #kept<F extends Frame>(frame: F): F {
     return this.#isPerforming ? withOwnBody(frame) : frame
   }
@@ -733,17 +735,17 @@ export class Messaging {
       }
     }
     this.#clock.setInBatch(false)
-    // The other side can work on these answers while the next batch is read.
+    // Flushes early, so that the peer can process these answers while the next batch is read.
     if (this.#hasAnswered) this.#input({ kind: 'flush' })
   }
 
   #receivePackets({ from, packets, wantsAck }: Extract<ConnectionsEffect<Call>, { kind: 'packets' }>): void {
     for (const packet of packets) if (!this.#closed) this.#packets?.receive(from, packet)
-    // The end of a slow turn would be too late. The answer to a ping is ahead of this input, and takes the acknowledgement along.
+    // Flushes now, because a slow turn would delay the acknowledgement too long. A queued reply to a ping piggybacks it.
     if (wantsAck) this.#input({ kind: 'flush' })
   }
 
-  /** What the application does wrong must not end the connection, or the process. */
+  /** Runs an application callback, whose exceptions must not close the connection or crash the process. */
   #guard<T>(call: () => T): T | undefined {
     return guarded(call, this.#listenerFailed)
   }
@@ -756,7 +758,7 @@ export class Messaging {
 
 /** Maximum time that an acknowledgement is delayed while listeners catch up. */
 const MAX_ACK_DELAY_MS = 20
-/** How often {@link Messaging.idle} looks again. */
+/** Polling interval of {@link Messaging.idle}. */
 const IDLE_CHECK_MS = 50
 
 const isRetained = (call: Call): call is RetainedCall => (call as Partial<RetainedCall>).retained !== undefined

@@ -24,7 +24,7 @@ export interface MessagingOptions {
   readonly isBehind?: (() => boolean) | undefined
   /** Called when broadcasts from a member were discarded before delivery. Ordered with that member's messages. */
   readonly onGap?: ((member: string) => void) | undefined
-  /** Called when a connection leads to another process of a member than the one before. */
+  /** Called when a new connection shows that a member's process has been replaced. */
   readonly onProcessReplaced?: ((member: string, previous: ReplacedProcess) => void) | undefined
   /** Called when a member reports that it had declared this one dead at `incarnation`. */
   readonly onDeclaredDead?: ((member: string, incarnation: number) => void) | undefined
@@ -48,19 +48,19 @@ export interface MessagingOptions {
   readonly system?: MessagingSystem | undefined
 }
 
-/** What messaging needs of topics. */
+/** The interface through which messaging uses topics. */
 export interface TopicsPort {
   /** Whether everything that was published has been queued for its members. */
   readonly isFlushed: boolean
   /** Whether a listener is running, or messages wait for one. */
   readonly hasUnread: boolean
-  /** Like {@link hasUnread}, but overlooks `count` running listeners and the messages that wait for them. */
+  /** Like {@link hasUnread}, but ignores `count` running listeners and the messages queued for them. */
   hasListenersBeyond(count: number): boolean
   /** Whether leaving has discarded messages that waited for a listener. */
   readonly hasDiscarded: boolean
   /** Members for which messages are held until they have sent their subscriptions. */
   awaited(): readonly string[]
-  /** The topics with a listener that has finished nothing for a long time. */
+  /** Returns the topics that have a stalled listener. */
   stalled(): readonly string[]
   gauges(): { readonly subscriptions: number; readonly remoteSubscriptions: number }
   /** Receives the content of a topic frame. The bytes are valid only during the call. */
@@ -68,9 +68,9 @@ export interface TopicsPort {
   close(error: MessagingError): void
 }
 
-/** What messaging needs of the clock monitor. */
+/** The interface through which messaging uses the clock monitor. */
 export interface ClocksPort {
-  /** Called for each new connection. `isSupported`: the member exchanges clock frames. */
+  /** Called for each new connection. `isSupported` is true if the member exchanges clock frames. */
   opened(member: string, isSupported: boolean): void
   receive(member: string, frame: ClockFrame): void
   /** How far each reported clock is ahead, in milliseconds by member name. */

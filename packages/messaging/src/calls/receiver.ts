@@ -1,4 +1,4 @@
-/** Hands what members send to the application, and applies backpressure when it cannot keep up. */
+/** Delivers incoming frames to the application, and applies backpressure when it cannot keep up. */
 import { deferred } from '../deferred.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
@@ -11,7 +11,7 @@ import type { MessagingOptions, StalledConsumer } from './options.ts'
 /** Where frames come from: a session, or the local member. */
 export interface Source {
   readonly member: string
-  /** The address of the other side of the last connection that brought something. */
+  /** The remote address of the last connection that delivered a frame. */
   address: string
   /** Identifies the process of another member. */
   readonly sender?: object
@@ -34,7 +34,7 @@ export class Receiver<S extends Source> {
   readonly #host: ReceiverHost<S>
   readonly #inbox: Inbox<Source>
   readonly #self: Source
-  /** Local senders that wait for room. */
+  /** Resolves when paused local senders may continue. */
   #waitingHere: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
   #reads = 0
   #isHeld = false
@@ -49,17 +49,17 @@ export class Receiver<S extends Source> {
       progress: (frame) => this.#progress(frame),
       stalled: (frame) => host.guard(() => host.options.onStalled?.({ handler: handlerOf(frame) })),
       setFlow: (member, flow) => this.#setFlow(member, flow),
-      // A local sender may be the consumer itself, so it always gets the room that ends a deadlock.
+      // A local sender may be the consumer itself, so it always gets the higher limit that prevents deadlock.
       isPaused: (member) => member === host.name || host.isPaused(),
     })
   }
 
-  /** Whether nothing waits for the application. */
+  /** Whether no frame is queued for the application. */
   get isEmpty(): boolean {
     return this.#inbox.isEmpty
   }
 
-  /** Returns a function that tells whether anything that waits for the application now still does. */
+  /** Returns a function that reports whether any of the currently queued frames is still queued. */
   markWaiting(): () => boolean {
     return this.#inbox.markWaiting()
   }
@@ -70,7 +70,7 @@ export class Receiver<S extends Source> {
     return Array.from(names, (handler) => ({ handler }))
   }
 
-  /** Everything waits from now on, requests included. */
+  /** Buffers all incoming frames, including requests, until `release()`. */
   hold(): void {
     this.#isHeld = true
   }
@@ -80,18 +80,18 @@ export class Receiver<S extends Source> {
     this.resume()
   }
 
-  /** The application may have room again. */
+  /** Retries delivery, because the application may have free capacity again. */
   resume(): void {
     this.#inbox.drain()
   }
 
-  /** The application has read a message. */
+  /** Records that the application has read a message, and resumes delivery. */
   read(): void {
     this.#reads++
     this.resume()
   }
 
-  /** Requests do not wait behind messages, since the consumer of those may be waiting for a request of its own. */
+  /** Delivers or queues a frame. Requests bypass queued messages, because the message consumer may be awaiting a request of its own. */
   receive(source: S, frame: ReceivedFrame): void {
     if (isCall(frame) && !this.#isHeld) this.#deliver(source, frame)
     else if (!this.#inbox.add(source, frame)) {
@@ -105,20 +105,20 @@ export class Receiver<S extends Source> {
     return this.#inbox.flowOf(this.#host.name) !== Flow.stalled && this.#inbox.sizeBytes < 2 * MUTUAL_PAUSE_BYTES
   }
 
-  /** Takes a message of the local member. Returns a promise if its sender has to wait before the next one. */
+  /** Accepts a message from the local member. Returns a promise if the sender must wait before sending the next one. */
   receiveLocal(frame: ReceivedFrame, address: string | undefined): Promise<void> | undefined {
     this.#self.address = address ?? this.#self.address
     this.#inbox.add(this.#self, frame)
     return this.#waitingHere?.promise
   }
 
-  /** Nobody waits for the answers of a session any more. */
+  /** Drops or aborts the requests of a session whose caller no longer awaits the answers. */
   lost(source: S): void {
     this.#inbox.dropRequests(source)
     this.#host.handlers.lost(source)
   }
 
-  /** Readers still get the messages that were acknowledged. No handler is called any more. */
+  /** Delivers the acknowledged messages to readers, and stops calling handlers. */
   close(): void {
     this.#isClosed = true
     this.#waitingHere?.resolve()

@@ -1,4 +1,4 @@
-/** Holds requests back for a release without sessions, which refuses them beyond a fixed number at once. */
+/** Queues requests to a release without sessions, which rejects concurrent requests above a fixed limit. */
 import { OrderedMap } from '@hearsay/runtime'
 import { MAX_WAITING_BYTES } from '../sessions/outbox.ts'
 import { type RequestFrame, withOwnBody } from '../wire/frames.ts'
@@ -20,12 +20,12 @@ export class RequestSlots {
     return this.#waiting.size > 0 && this.#waiting.has(member)
   }
 
-  /** Whether another request has to wait, when `unanswered` have no answer yet. */
+  /** Whether another request must be queued, given the number of unanswered requests. */
   isNeeded(member: string, unanswered: number): boolean {
     return unanswered >= MAX_REQUESTS_PER_MEMBER || this.has(member)
   }
 
-  /** Returns false if there is no room. */
+  /** Queues a request. Returns false if the queue is full. */
   wait(member: string, frame: RequestFrame): boolean {
     const waiting = this.#waiting.get(member) ?? { frames: new OrderedMap(), sizeBytes: 0 }
     if (waiting.sizeBytes + sizeOf(frame) > MAX_WAITING_BYTES) return false

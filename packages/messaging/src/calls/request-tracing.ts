@@ -12,7 +12,10 @@ export class OutgoingCall {
   readonly body: RequestBody
   readonly span: OpenSpan | undefined
 
-  /** Returns `undefined` if the call needs neither. Throws for invalid headers. `drops` counts trace headers that cannot be sent. */
+  /**
+   * Returns `undefined` if the call needs neither headers nor a span. Throws for invalid headers. `drops` counts trace headers that cannot
+   * be sent.
+   */
   static start(
     to: string,
     name: string,

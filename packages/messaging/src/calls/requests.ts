@@ -32,7 +32,7 @@ export const DEFAULT_TIMEOUT_MS = 30_000
 /** In-flight requests per member. Further requests fail with TOO_MANY_REQUESTS. */
 export const MAX_UNANSWERED_REQUESTS = 66_560
 
-/** What requests need of the connections. */
+/** The interface that requests use to reach the connections. */
 export interface RequestsHost {
   /** The local member. */
   readonly name: string
@@ -41,7 +41,7 @@ export interface RequestsHost {
   cancel(member: string, id: number): void
   /** Whether a member is known to accept any number of requests at once. */
   hasSessions(member: string): boolean
-  /** An error that many refused calls of one turn share, since each error takes more memory than a request. */
+  /** Returns an error that is shared by the rejected calls of one turn, because an error uses more memory than a request. */
   sharedError(key: string, make: () => MessagingError): MessagingError
   readonly handlers: Pick<Handlers<never>, 'call'>
   readonly localTurns: LocalTurns
@@ -50,7 +50,7 @@ export interface RequestsHost {
   readonly system: Pick<MessagingSystem, 'arm' | 'now'>
 }
 
-/** A request in flight. There may be many thousands, so it has no functions of its own. */
+/** A request in flight. There may be many thousands, so it allocates no closures. */
 class Asked implements Call {
   readonly #requests: Requests
   readonly id: number
@@ -58,11 +58,11 @@ class Asked implements Call {
   readonly name: string
   readonly caller: Caller
   readonly startMs: number
-  /** Only with the default timeout, for which all requests share one timer. */
+  /** The deadline, set only for the default timeout, for which all requests share one timer. */
   deadlineMs: number | undefined
   disarm: (() => void) | undefined
   stopListening: (() => void) | undefined
-  /** Of the local handler. */
+  /** The handler's context, if the request is to the local member. */
   context: Answering | undefined
 
   constructor(requests: Requests, id: number, member: string, name: string, caller: Caller, startMs: number) {
@@ -98,7 +98,7 @@ export class Requests {
     return this.#asked.size
   }
 
-  /** The unanswered requests of the application. The others have no name. */
+  /** The number of unanswered application requests. System requests are unnamed and not counted. */
   get namedCount(): number {
     return this.#asked.size - this.#unnamedCount
   }
@@ -113,7 +113,7 @@ export class Requests {
     }
   }
 
-  /** Asks a member, which may be the local one. Throws for invalid options. */
+  /** Sends a request to a member, which may be the local one. Throws for invalid options. */
   ask(member: string, name: string, body: RequestBody, options: RequestOptions | undefined, caller: Caller): void {
     const host = this.#host
     const signal = options?.signal
@@ -147,7 +147,7 @@ export class Requests {
     caller.failed(error)
   }
 
-  /** An answer of another member. */
+  /** Settles a request with the answer or failure from another member. */
   received(frame: AnswerFrame | FailureFrame): void {
     const asked = this.#asked.get(frame.id)
     if (!asked) return
@@ -155,12 +155,12 @@ export class Requests {
     else this.settle(asked, failureError(asked.member, asked.name, frame))
   }
 
-  /** These requests get no answer. */
+  /** Rejects requests whose answers can no longer arrive. */
   lost(ids: Iterable<number>, error: MessagingError): void {
     for (const id of ids) this.#asked.get(id)?.reject(error)
   }
 
-  /** Sends the requests that wait for a slot, as far as their member accepts them now. */
+  /** Sends queued requests, up to the member's concurrency limit. */
   sendWaiting(member: string): void {
     if (!this.#slots.has(member)) return
     const count = this.#host.hasSessions(member) ? 0 : (this.#counts.get(member) ?? 0)
@@ -201,7 +201,7 @@ export class Requests {
     const { member, name } = asked
     const { handlers, localTurns } = this.#host
     asked.context = new Answering(member, headers, undefined, false, ringKey)
-    // Caller and handler may both write into their bytes later.
+    // The bytes are copied, because both the caller and the handler may modify their buffers later.
     const outcome = handlers.call(asReceived(name), { format, bytes: new Uint8Array(bytes) }, asked.context)
     const finish = (answer: Body | Refusal): void => {
       const result =
@@ -224,7 +224,7 @@ export class Requests {
       else nextMs = Math.min(nextMs, asked.deadlineMs)
       return asked.deadlineMs > now
     }
-    // A request that begins meanwhile, in a listener of a signal, arms a timer of its own.
+    // A request that an abort listener starts during this loop arms its own timer.
     this.#disarm = undefined
     for (const entry of this.#asked.slotted()) isPending(entry)
     for (const entry of this.#asked.others()) if (isPending(entry)) break

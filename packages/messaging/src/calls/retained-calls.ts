@@ -58,20 +58,20 @@ class WatchedCall implements RetainedCall {
   }
 
   reject(error: MessagingError): void {
-    // A Go program has answered the dial.
+    // NOT_SUPPORTED means that a Go program answered the dial, so the member is responsive.
     if (error.code === 'NOT_SUPPORTED') this.#recipient.isUnresponsive = false
     if (this.#settle()) this.#call.reject(error)
     else this.#call.failedLater?.(error)
   }
 
-  /** This may need no I/O, and a loop of such calls must not block the event loop. */
+  /** Reports the call as retained. Yields if necessary, because a loop of calls that need no I/O must not block the event loop. */
   retained(): void {
     if (!this.#settle()) return
     this.#recipient.isUnresponsive ||= this.#host.system.now() - this.startedAtMs >= SLOW_FAILURE_MS
     void this.#host.yieldIfBusy().then(() => this.#call.retained())
   }
 
-  /** Returns false if the caller has its result already. */
+  /** Marks the call as settled. Returns false if it already was. */
   #settle(): boolean {
     if (this.isSettled) return false
     this.isSettled = true
@@ -82,7 +82,7 @@ class WatchedCall implements RetainedCall {
 
 export class RetainedCalls {
   readonly #host: RetainedCallsHost
-  /** Has an entry only while a member has recent calls or is unresponsive. */
+  /** The state of each member that has recent calls or is unresponsive. */
   readonly #recipients = new Map<string, Recipient>()
 
   constructor(host: RetainedCallsHost) {
@@ -105,7 +105,7 @@ export class RetainedCalls {
     return watched
   }
 
-  /** A member has connected, joined or gone, so its earlier silence says nothing about the next call. */
+  /** Clears a member's unresponsive state after it has connected, joined, died or left. */
   reset(member: string): void {
     const recipient = this.#recipients.get(member)
     if (recipient?.disarm) recipient.isUnresponsive = false

@@ -93,7 +93,7 @@ export class ClockMonitor implements ClocksPort {
   opened(member: string, isSupported: boolean): void {
     this.#clocks.add(member, isSupported, (name) => this.#options.messaging.isConnected(name))
     this.#changed()
-    // The other side does the same, so one response is enough.
+    // The peer also sends a request when the connection opens, so one response is enough.
     if (isSupported) this.#send(member, 1)
     if (this.#stopWatching || this.#isClosed) return
     this.#stopWatching = watchClockJumps(this.#system, () => this.#survey())
@@ -148,7 +148,7 @@ export class ClockMonitor implements ClocksPort {
     this.#cancelReview ??= this.#system.arm(REVIEW_MS, () => this.#review())
   }
 
-  /** Finds drift, for which no event exists, at a cost that does not grow with the cluster. */
+  /** Periodically re-measures peers to detect drift, at a cost that does not grow with the cluster. */
   #refresh(): void {
     const { memberlist, messaging } = this.#options
     const now = this.#system.now()

@@ -86,12 +86,15 @@ export class PeerClocks {
     const agreeing = this.#origins.filter((originMs) => agree(originMs, clusterOriginMs))
     const hasMoved = !agree(this.#agreedOriginMs ?? clusterOriginMs, clusterOriginMs)
     if (agreeing.length > 0 && agree(ownOriginMs, clusterOriginMs)) this.#confirmedOriginMs = ownOriginMs
-    // Peers are lost one at a time, so an agreement has to outlast the last but one.
+    // Peers are lost one at a time, so the agreed time is kept when only one agreeing peer remains.
     if (agreeing.length >= 2) this.#agreedOriginMs = clusterOriginMs
     else if (hasMoved) this.#agreedOriginMs = undefined
   }
 
-  /** Whether most clocks are behind the local one. Not if that was confirmed since its last step: then it is the others that have stepped. */
+  /**
+   * Whether most clocks are behind the local one. False if a peer confirmed the local clock since its last step, because then the other
+   * clocks have stepped.
+   */
   isOutvoted(ownOriginMs: number): boolean {
     const behindMs = ownOriginMs - this.#median(ownOriginMs, 'upper')
     return behindMs > MAX_AGREEING_SKEW_MS && !agree(ownOriginMs, this.#confirmedOriginMs)

@@ -2,7 +2,7 @@
 import type { MemberProblem } from '@hearsay/membership'
 import { type ClockEstimate, MAX_AGREEING_SKEW_MS } from './peer-clocks.ts'
 
-/** A reported skew ends only below this, so that a clock at the limit is not reported again and again. */
+/** A reported skew is cleared only below this threshold, so that a clock near the limit does not flap. */
 const CORRECTED_SKEW_MS = 2000
 
 export interface MemberClock extends ClockEstimate {
@@ -42,7 +42,7 @@ export function findSkews(
   }))
 }
 
-/** `self` is the name of the local member. */
+/** Describes a skew as a problem. `self` is the name of the local member. */
 export function skewProblem({ member, aheadMs, hasMajority }: Skew, self: string): MemberProblem {
   const difference = `${duration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
   const subject = member === self ? `this member, ${self},` : member

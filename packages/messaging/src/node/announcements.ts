@@ -1,6 +1,6 @@
 /**
- * A member makes sure that the others know it: on request after its start, and by itself after it was declared dead. Gossip does the same, but
- * nobody knows when it is done, and broadcasts skip a member until then.
+ * Ensures that all other members know this one: on request after start-up, and automatically after it was declared dead. Gossip does the
+ * same but has no completion signal, and broadcasts skip a member until it is known.
  */
 import type { Member, MemberEvent, Memberlist } from '@hearsay/membership'
 import { abortedBy } from '../calls/call-errors.ts'
@@ -14,23 +14,23 @@ import type { Body } from '../wire/bodies.ts'
 import { decodeBody, encodeBody } from '../wire/bodies.ts'
 import { type DepartureNotice, REFUTATION_MS, remember } from './departures.ts'
 
-/** How long a member waits for gossip about an announced member before it answers that it does not know it. */
+/** How long a member waits for gossip about an announced member before replying that the member is unknown. */
 const GOSSIP_WAIT_MS = 1000
-/** How long the answer to an announcement may take. */
+/** Timeout of an announcement request. */
 const ANNOUNCE_TIMEOUT_MS = 10_000
 /** Concurrent announcement requests. */
 const MAX_ANNOUNCEMENTS_AT_ONCE = 64
-/** What a member learns this long before it learns of its own death may have happened while it was away. */
+/** Membership changes seen within this time before a member learns of its own death may have happened during its absence. */
 const CATCH_UP_BEFORE_MS = 10_000
 /** How long after learning of its own death a member may still learn of changes that it missed. Push/pull may be their only source. */
 const CATCH_UP_AFTER_MS = 60_000
-/** How long after it has joined a member that does not call `announce()` expects to be known everywhere. */
+/** Time after joining by which a member that does not call `announce()` assumes that all members know it. */
 const SETTLING_MS = 10_000
 /** Former member names that are remembered. Once the limit is reached, every name is treated as a former member. */
 const MAX_NAMES = 65_536
 
 interface Announcement extends DepartureNotice {
-  /** Of the names of the live members. Left out by a member that only says that it is back. */
+  /** Digest of the live members' names. Omitted when the sender only reports its return. */
   readonly digest?: number
   /** The age of the sender's last broadcast before it learned of the receiver's process. */
   readonly skippedAgoMs?: number
@@ -40,11 +40,11 @@ interface Reply {
   readonly knowsYou: boolean
   /** The live members, if the digests differ. */
   readonly members?: readonly string[]
-  /** Whether it tracks presence entries. Left out by older releases. */
+  /** Whether the replying member tracks presence entries. Omitted by older releases. */
   readonly hasPresence?: boolean
 }
 
-/** `undefined`: the member's release does not say whether it has entries. */
+/** Members that may have presence entries. The value is `undefined` if the member's release does not report this. */
 type PresenceOwners = Map<string, true | undefined>
 
 export interface AnnouncementsHost {
@@ -52,19 +52,19 @@ export interface AnnouncementsHost {
   readonly messaging: Messaging
   readonly system: MessagingSystem
   readonly presences: Pick<Presences, 'announced' | 'whenComplete'>
-  /** A member that stopped while this one was away cannot say whether it had retained anything. */
+  /** Reports a sender that stopped during this member's absence, and may have had retained messages for it. */
   senderGone(member: string, run: string): void
   /** Broadcasts of a running member have skipped this one. */
   skipped(member: string): void
   receiveNotice(from: string, notice: DepartureNotice): void
 }
 
-/** When a member was first seen, living or not. */
+/** When a member was first seen, whether or not it is still alive. */
 interface Sighting {
   readonly atMs: number
-  /** The time of the last broadcast before that, until the member has been told. */
+  /** The time of the last broadcast before the member was first seen. Cleared once the member has been notified. */
   skippedAtMs: number | undefined
-  /** The time of the last broadcast before its latest return, perhaps as another process. */
+  /** The time of the last broadcast before the member's latest rejoin, possibly as a new process. */
   beforeReturnMs?: number | undefined
 }
 
@@ -77,10 +77,10 @@ export class Announcements {
   #broadcastAtMs: number | undefined
   /** The time of the latest gap from each member. */
   readonly #gapsAtMs = new Map<string, number>()
-  /** The live members as the listeners know them, which may be behind the member table. */
+  /** The live members according to the events emitted so far, which may lag behind the member table. */
   readonly #notifiedLive = new Set<string>()
   #returnedAtMs = Number.NEGATIVE_INFINITY
-  /** Exchanges of state run one after the other, since the first usually brings everything. */
+  /** Push/pull exchanges run sequentially, because the first one usually makes the rest unnecessary. */
   #exchanges: Promise<unknown> = Promise.resolve()
 
   constructor(host: AnnouncementsHost) {
@@ -90,12 +90,12 @@ export class Announcements {
     host.messaging.handleSystem((body, context) => this.#answer(body, context))
   }
 
-  /** Whether a name has been that of a member. */
+  /** Whether a name belongs to a current or former member. */
   wasMember(name: string): boolean {
     return this.#firstSeen.has(name) || this.#firstSeen.size >= MAX_NAMES
   }
 
-  /** The other members that a broadcast includes as alive. One whose death is not yet known to messaging is still among them. */
+  /** Returns the live recipients of a broadcast, including members whose death has not yet been reported to messaging. */
   recipients(): string[] {
     this.#broadcastAtMs = this.#host.system.now()
     const isIncluded = (member: Member): boolean => isLive(member) || this.#notifiedLive.has(member.name)
@@ -129,7 +129,7 @@ export class Announcements {
     }
   }
 
-  /** This member was declared dead. Finds the senders that cannot make up for what it has missed. */
+  /** Called after this member was declared dead. Finds the senders that cannot redeliver the messages it missed. */
   async returned(): Promise<void> {
     const { memberlist, messaging, system, senderGone } = this.#host
     this.#returnedAtMs = system.now()
@@ -147,7 +147,7 @@ export class Announcements {
     await forEach(names, async (name) => {
       if ((await this.#sayReturned(name, left)) && !isNew(name)) hasWitness = true
     })
-    // A member that has run all along says which of those that left had messages for this one.
+    // A member that was running throughout reports which departed senders had messages for this one. Without one, assume that all did.
     if (!hasWitness) for (const [name, run] of left) senderGone(name, run)
   }
 
@@ -155,7 +155,7 @@ export class Announcements {
     remember(this.#gapsAtMs, name, this.#host.system.now())
   }
 
-  /** A connection has led to another process of a member. `hasLost`: broadcasts for its predecessor were discarded. */
+  /** Called when a member's process has been replaced. `hasLost` is true if broadcasts for the previous process were discarded. */
   replaced(name: string, hasLost: boolean): void {
     const first = this.#firstSeen.get(name)
     this.#tellSkipped(name, hasLost || !this.#notifiedLive.has(name) ? this.#broadcastAtMs : first?.beforeReturnMs)
@@ -163,14 +163,17 @@ export class Announcements {
   }
 
   /**
-   * Sends a notice in an announcement, which a release that knows no notices answers as usual. Resolves with whether the member has answered,
-   * or has no announcements.
+   * Sends a departure notice inside an announcement, which releases without notices answer as usual. Resolves with true if the member
+   * answered or does not support announcements.
    */
   tell(name: string, notice: DepartureNotice, signal: AbortSignal): Promise<boolean> {
     return this.#ask(name, { digest: digestOf(this.#liveNames()), ...notice }, signal).then(() => true, isUnsupported)
   }
 
-  /** Resolves with whether the same process as before has answered, and reports departures. One that has left or was replaced is added to `left`. */
+  /**
+   * Notifies a member of this one's return. Resolves with true if the same process answered and supports departure notices. A process that
+   * has left or was replaced is added to `left`.
+   */
   async #sayReturned(name: string, left?: Map<string, string>): Promise<boolean> {
     const { memberlist, messaging, system, senderGone } = this.#host
     const run = messaging.process(name)?.run
@@ -221,19 +224,28 @@ export class Announcements {
     else this.#tellSkipped(name, this.#broadcastAtMs)
   }
 
-  /** A member that joins does not learn of suspects, and they do not learn of it, so each side's broadcasts skip the other for a while. */
+  /**
+   * Notifies a member that a broadcast skipped it. A joining member and suspect members do not learn of each other at first, so their
+   * broadcasts skip each other for a while.
+   */
   #tellSkipped(name: string, atMs: number | undefined): void {
     if (!this.#isRecent(atMs)) return
     const announcement = { digest: digestOf(this.#liveNames()), skippedAgoMs: this.#host.system.now() - atMs }
     this.#ask(name, announcement, undefined).catch(() => {})
   }
 
-  /** A member that stays unknown for longer has been declared dead, and asks on its return. */
+  /**
+   * Whether a time is within the catch-up window. A member that is unknown for longer has been declared dead, and checks for gaps on its
+   * return.
+   */
   #isRecent(atMs: number | undefined): atMs is number {
     return atMs !== undefined && this.#host.system.now() - atMs <= CATCH_UP_AFTER_MS
   }
 
-  /** If this member was declared dead, the sender reports the same loss in its session. */
+  /**
+   * Reports skipped broadcasts unless a gap was already raised. If this member was declared dead, the sender's session reports the same
+   * loss.
+   */
   #skippedUnlessRaised(name: string, atMs: number): void {
     const { messaging, system, skipped } = this.#host
     system.arm(GOSSIP_WAIT_MS, () => {
@@ -246,7 +258,7 @@ export class Announcements {
     this.#settledAtMs = Math.min(this.#settledAtMs, atMs)
   }
 
-  /** Adds the member to `owners` unless it has no presence entries. */
+  /** Announces this member to another, and adds that member to `owners` unless it has no presence entries. */
   async #introduceTo(name: string, signal: AbortSignal | undefined, owners: PresenceOwners): Promise<boolean> {
     const { memberlist } = this.#host
     const ask = (): Promise<Reply> => this.#ask(name, { digest: digestOf(this.#liveNames()) }, signal)
@@ -255,7 +267,7 @@ export class Announcements {
       if (isUnsupported(error)) return undefined
       throw error
     })
-    // A Go program or an older release learns of this member from its state.
+    // A Go program or an older release learns of this member through push/pull.
     if (reply === undefined) return exchange()
     if (reply.hasPresence !== false) owners.set(name, reply.hasPresence)
     if (!reply.knowsYou) return (await exchange()) && (await ask()).knowsYou

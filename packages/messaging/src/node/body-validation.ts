@@ -14,7 +14,7 @@ export const MAX_SCHEMA_WAIT_MS = 30_000
 export interface ValidationHost {
   readonly system: Pick<MessagingSystem, 'arm'>
   isClosed(): boolean
-  /** A schema has exceeded {@link MAX_SCHEMA_DELAY_MS}. Returns a function to call when its wait has ended. */
+  /** Reports that a schema has exceeded {@link MAX_SCHEMA_DELAY_MS}. Returns a function to call when the stall ends. */
   stalled(name: string): () => void
 }
 
@@ -37,7 +37,9 @@ interface Queue {
 
 export class BodyValidation {
   readonly #host: ValidationHost
-  /** By process, so that a restarted sender does not wait for its former process. `undefined` is the local member. */
+  /**
+   * Queues are keyed by process, so that a restarted sender does not wait for its former process. The local member's key is `undefined`.
+   */
   readonly #queues = new Map<object | undefined, Queue>()
 
   constructor(host: ValidationHost) {

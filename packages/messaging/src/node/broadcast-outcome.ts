@@ -1,4 +1,4 @@
-/** Collects what became of a broadcast at each member. */
+/** Collects the delivery result of a broadcast for each member. */
 import { whenAborted } from '@hearsay/runtime'
 import type { BroadcastResult } from '../calls/call-types.ts'
 import type { Broadcast } from '../calls/options.ts'
@@ -18,7 +18,7 @@ export interface BroadcastPlan {
 export class BroadcastOutcome implements Broadcast {
   readonly members: readonly string[]
   readonly result: Promise<BroadcastResult>
-  /** Absent with a signal, which belongs to one caller. */
+  /** The promise that batched broadcasts share. It is `undefined` if there is a signal, which belongs to one caller. */
   readonly promise: Promise<BroadcastResult> | undefined
   readonly #plan: BroadcastPlan
   readonly #waiting: Set<string>
@@ -51,7 +51,8 @@ export class BroadcastOutcome implements Broadcast {
     return {
       isMessage: true,
       resolve: reached,
-      // A member that was alive at the time of the call has not confirmed it, although it may still get it.
+      // A member that was alive at the time of the call counts as missed without an acknowledgement, although it may still receive the
+      // message.
       retained: () => this.#note(member, this.#plan.absent.includes(member) ? 'retained' : 'missed'),
       reject,
       failedLater: reject,

@@ -16,11 +16,13 @@ import {
 } from './departures.ts'
 import { Witness, type WitnessHost } from './witness.ts'
 
-/** A dead member whose connection was not closed may be paused or cut off. After this time it counts as stopped, which raises a gap. */
+/**
+ * A dead member whose connection was not closed may be paused or partitioned. After this time it is presumed stopped, which raises a gap.
+ */
 export const MAX_SENDER_SILENCE_MS = 120_000
-/** After the return of this member, how long those that it had declared dead have to come back. */
+/** After this member rejoins, how long it waits for the members that it had declared dead to rejoin too. */
 const REUNION_MS = 10_000
-/** A connection that was closed longer than this before its member's death says nothing about that death. */
+/** A connection that closed more than this long before its member's death is not evidence of a crash. */
 const CLOSE_BEFORE_DEATH_MS = 60_000
 /** A crash closes all connections of a process at once. A member that saw it at another time than a witness was disconnected. */
 const CLOSE_TOLERANCE_MS = 1000
@@ -35,17 +37,17 @@ export interface ContinuityHost extends Pick<WitnessHost, 'owed' | 'tell'> {
 /** What this member knows about the end of a process. */
 interface Ending {
   hasLeft?: boolean
-  /** Before it left, it confirmed that this member had all of its messages. */
+  /** Whether the process confirmed, before leaving, that this member had received all of its messages. */
   isComplete?: boolean
   closedAtMs?: number | undefined
-  /** A gap was raised for it. Several witnesses may report the same process. */
+  /** Whether a gap was raised for the process. Several witnesses may report the same one. */
   isRaised?: boolean
 }
 
 /** A process that was declared dead without a sign that it has stopped. */
 interface Silent extends Departure {
   disarm: () => void
-  /** Its gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
+  /** Whether the gap after {@link MAX_SENDER_SILENCE_MS} has been raised. */
   isPresumedStopped?: boolean
 }
 
@@ -55,7 +57,7 @@ export class Continuity {
   readonly #startedAtMs: number
   readonly #endings = new Map<string, Ending>()
   readonly #silent = new Map<string, Silent>()
-  /** The last other member was declared dead, as happens on the small side of a partition. */
+  /** Whether all other members were declared dead, as happens on the minority side of a partition. */
   #isIsolated = false
   readonly #closed = new AbortController()
 
@@ -72,7 +74,7 @@ export class Continuity {
     memberlist.on('member', (event) => this.#memberChanged(event))
   }
 
-  /** A connection to a member has opened. If membership agrees, its process is running, whatever was assumed before. */
+  /** Called when a connection opens. If the member is also live, any record that its process has stopped is retracted. */
   connected(member: string): void {
     const run = this.#host.messaging.process(member)?.run
     if (run === undefined || !this.#isLive(member)) return
@@ -80,7 +82,7 @@ export class Continuity {
     if (this.#endings.delete(keyOf(member, run))) this.witness.retract(member, run)
   }
 
-  /** A connection has led to another process than the one before. */
+  /** Called when a new connection shows that a member's process has been replaced. */
   replaced(member: string, previous: RemoteProcess): void {
     this.witness.replaced(member)
     const isSilent = this.#forgetSilent(member)
@@ -90,7 +92,7 @@ export class Continuity {
     this.witness.departed(departure, previous.hasSent)
   }
 
-  /** This member was disconnected, and is back. Those that it had declared dead either come back too, or have stopped. */
+  /** Called when this member rejoins. Members that it had declared dead are presumed stopped unless they also rejoin in time. */
   returned(candidates: Iterable<Silent> = this.#silent.values()): void {
     for (const silent of candidates) {
       silent.disarm()
@@ -101,19 +103,20 @@ export class Continuity {
     }
   }
 
-  /** A member has stopped while this one was away. */
+  /** Raises a gap for a sender that stopped during this member's absence, unless it confirmed complete delivery. */
   senderGone(member: string, run: string): void {
     if (!this.#endings.get(keyOf(member, run))?.isComplete) this.#raise(member, run)
   }
 
-  /** Takes the notice of a witness, or the handover of a member that is leaving. */
+  /** Processes a witness's notice, or the handover of a leaving member. */
   receive(from: string, { departures, owed, isComplete }: DepartureNotice): void {
     const { memberlist, messaging, system } = this.#host
     for (const departure of decodeDepartures(departures, system.now())) void this.#judge(departure)
     const run = messaging.process(from)?.run
     if (run === undefined) return
     if (isComplete === true) this.#ending(from, run).isComplete = true
-    // A member that is told directly gets the messages on the same connection, unless it has paused them.
+    // If the handover names this member, it raises the gap itself: the messages would have preceded it on the connection unless they were
+    // paused.
     for (const member of decodeNames(owed))
       if (member === memberlist.name) this.#raise(from, run)
       else this.witness.report(member, [{ member: from, run, cause: 'missed', atMs: system.now() }])
@@ -140,7 +143,7 @@ export class Continuity {
     // The handshake shows whether it is the same process.
     else if (this.#silent.has(member)) messaging.open(member)
     this.witness.joined(member, Array.from(this.#silent.values()))
-    // Nobody may be left who had declared this member dead, and could tell it so.
+    // There may be no member left that declared this one dead and could report that.
     if (this.#silent.size > 0 && this.#liveMembers().length === 1)
       this.returned(Array.from(this.#silent.values()).filter((each) => this.#isIsolated || each.isPresumedStopped))
     this.#isIsolated = false
@@ -155,7 +158,7 @@ export class Continuity {
       return
     const departure = this.#crashed(member, process)
     if (departure.cause === 'closed') return this.#reportUnlessRefuted(departure, process.hasSent)
-    // The entry stays: if this member is the one that is cut off, more can be lost until it returns.
+    // The entry is kept after the timeout: if this member is the partitioned one, more messages can be lost until it rejoins.
     const disarm = system.arm(MAX_SENDER_SILENCE_MS, () => {
       const silent = this.#silent.get(member)
       if (silent?.disarm !== disarm) return
@@ -166,7 +169,10 @@ export class Continuity {
     remember(this.#silent, member, { ...departure, disarm })
   }
 
-  /** A member that has declared this one dead closes its connection too, and may then be accused in turn. */
+  /**
+   * Delays the report to allow a refutation. A member that declares this one dead also closes its connection, and may be wrongly suspected
+   * in turn.
+   */
   #reportUnlessRefuted(departure: Departure, isSender: boolean): void {
     const { messaging, system } = this.#host
     const { member, run } = departure
@@ -205,7 +211,7 @@ export class Continuity {
       return process?.run === run ? process : undefined
     }
     const ending = (): Ending | undefined => this.#endings.get(keyOf(member, run))
-    // A process that was connected to this one knew of it, and has handed over what it owed.
+    // A process that was connected to this member knew of it, and has reported its undelivered messages in its handover.
     if (cause === 'left') return current() || ending() ? undefined : this.#raise(member, run)
     const isSameTime = (closedAtMs: number | undefined): boolean =>
       closedAtMs !== undefined && (cause === 'vanished' || Math.abs(closedAtMs - atMs) <= CLOSE_TOLERANCE_MS)

@@ -1,4 +1,4 @@
-/** What members tell each other about a process that has stopped, and may have taken undelivered messages with it. */
+/** Notices that members exchange about a stopped process, whose undelivered messages may be lost. */
 
 /** Departures in one request. One gap is enough to make an application reload, so the oldest are dropped beyond it. */
 export const MAX_DEPARTURES_PER_NOTICE = 64
@@ -8,7 +8,7 @@ export const MAX_REMEMBERED_DEPARTURES = 4096
 export const REFUTATION_MS = 2000
 
 /**
- * Why a member is told:
+ * The reason for notifying a member:
  * - `missed`: the process had messages for it.
  * - `absent`: the process left while the member was declared dead, or crashed while it was dead or suspect.
  * - `left`: the process left while the member was suspect or just after its return, perhaps without knowing of it.
@@ -23,7 +23,7 @@ export interface Departure {
   /** Identifies the process. */
   readonly run: string
   readonly cause: DepartureCause
-  /** By the local monotonic clock. */
+  /** The time of the departure on the local monotonic clock. */
   readonly atMs: number
 }
 
@@ -37,7 +37,7 @@ export const encodeDeparture = ({ member, run, cause, atMs }: Departure, now: nu
   Math.round(now - atMs),
 ]
 
-/** Skips what is malformed, or has a cause from a later release. */
+/** Decodes departures, skipping malformed entries and causes from later releases. */
 export function decodeDepartures(encoded: unknown, now: number): Departure[] {
   if (!Array.isArray(encoded)) return []
   return encoded.slice(-MAX_DEPARTURES_PER_NOTICE).flatMap((each: unknown) => {
@@ -64,8 +64,8 @@ export function remember<Value>(table: Map<string, Value>, key: string, value: V
 /** The fields that an announcement carries for departures. */
 export interface DepartureNotice {
   readonly departures?: readonly EncodedDeparture[]
-  /** From a member that is leaving: those that lack some of its messages. */
+  /** Sent by a leaving member: the members that have not acknowledged all of its messages. */
   readonly owed?: readonly string[]
-  /** From a member that is leaving: the receiver has all of its messages. */
+  /** Sent by a leaving member if the receiver has acknowledged all of its messages. */
   readonly isComplete?: true
 }

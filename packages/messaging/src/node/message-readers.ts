@@ -9,9 +9,9 @@ export const MAX_WAITING_MESSAGES = 4096
 
 export interface ReadersHost {
   now(): number
-  /** A reader has taken a message or has ended. */
+  /** Called when a reader has consumed a message or has ended. */
   resume(): void
-  /** A reader had no room for a message. */
+  /** Called when a message was dropped because a reader's buffer was full. */
   dropped(): void
 }
 
@@ -19,7 +19,7 @@ export interface ReadersHost {
 export interface MessageFeed {
   /** Returns a function that ends the subscription. */
   subscribe(push: (message: NodeMessage) => void): () => void
-  /** Readers and listeners together. */
+  /** The total number of readers and listeners. */
   consumerCount(): number
 }
 
@@ -28,9 +28,9 @@ class Backlog {
   readonly #waiting = new Fifo<NodeMessage>()
   #sizeBytes = 0
   #unpausableCount = 0
-  /** Since when it has held messages back without reading one. */
+  /** The time since which the reader has applied backpressure without consuming a message. */
   blockingSinceMs: number | undefined
-  /** Nobody seems to read it any more, and other consumers wait. It drops messages until it is read again. */
+  /** Whether the reader has stalled and was blocking other consumers. Its messages are dropped until it reads again. */
   isAbandoned = false
 
   constructor(feed: MessageFeed) {
@@ -64,7 +64,7 @@ class Backlog {
 export class MessageReaders {
   readonly #host: ReadersHost
   readonly #backlogs = new Set<Backlog>()
-  /** Messages that were accepted and are on their way to the readers. */
+  /** The number of messages that were accepted but not yet delivered to the readers. */
   #comingCount = 0
   #comingBytes = 0
 
@@ -76,7 +76,7 @@ export class MessageReaders {
     return this.#backlogs.size === 0
   }
 
-  /** Whether every reader has room. */
+  /** Whether every reader has free capacity. */
   accepts(): boolean {
     for (const backlog of this.#backlogs) {
       if (backlog.isAbandoned || !backlog.isFull(this.#comingCount, this.#comingBytes)) continue
@@ -88,7 +88,7 @@ export class MessageReaders {
     return true
   }
 
-  /** Counts accepted messages against the room of the readers. Returns a function to call once they have been handed to them. */
+  /** Reserves reader capacity for accepted messages. Returns a function to call once they have been delivered. */
   expect(count: number, sizeBytes: number): () => void {
     this.#comingCount += count
     this.#comingBytes += sizeBytes
@@ -99,7 +99,7 @@ export class MessageReaders {
     }
   }
 
-  /** Messages from now on, until one of the signals aborts. */
+  /** Returns an iterator over future messages, which ends when one of the signals aborts. */
   open(feed: MessageFeed, signals: readonly (AbortSignal | undefined)[]): AsyncIterableIterator<NodeMessage> {
     const backlog = new Backlog(feed)
     let unsubscribe = (): void => {}

@@ -1,6 +1,6 @@
 /**
- * The messages and requests of a node. They go over one connection for each member, which stays open. Members that know only memberlist's
- * protocol get bytes on a stream for each message.
+ * The messages and requests of a node, sent over one persistent connection per member. Members that support only the memberlist protocol
+ * receive bytes, on a separate stream for each message.
  */
 
 import { type Member, type Memberlist, MemberlistError, type MemberlistErrorCode } from '@hearsay/membership'
@@ -71,11 +71,14 @@ const requestChecks: Checks<RequestOptions> = {
 }
 
 interface FacadeOptions {
-  /** Why members would take some bytes for something else. On a connection, messages have frames of their own. */
+  /**
+   * Returns an error if receivers would misinterpret the payload as another kind of message. On a connection, messages have their own
+   * frame type.
+   */
   readonly payloadError: (payload: Uint8Array, isOnConnection: boolean) => Error | undefined
-  /** What the store of another member says. Lent for the call. */
+  /** Receives data from another member's store. The bytes are borrowed: valid only during the call. */
   readonly onStore: (bytes: Uint8Array, member: string) => void
-  /** Differs between the processes that use one member name. */
+  /** Distinguishes the processes that use the same member name. */
   readonly bootId: string
   readonly logger: ProblemLogger | undefined
   readonly system: SystemWithWallClock | undefined
@@ -95,7 +98,7 @@ export class MessagingFacade {
   readonly #payloadError: FacadeOptions['payloadError']
   /** The last incarnation at which this member is known to have been declared dead. */
   #deadIncarnation = -1
-  /** Calls that fail with the same cause share their error, too. */
+  /** Caches wrapped errors, so that calls that fail with the same cause share one error object. */
   readonly #sendErrors = new WeakMap<MessagingError, MemberlistError>()
 
   constructor(memberlist: Memberlist, { payloadError, onStore, bootId, logger, system = nodeSystem }: FacadeOptions) {
@@ -182,7 +185,7 @@ export class MessagingFacade {
     }
   }
 
-  /** Sends to each live member, and to those that may only be paused. */
+  /** Sends to every live member, and to recently dead members, which may only be paused. */
   sendToAll(body: unknown, options: Abortable = {}): Promise<BroadcastResult> {
     try {
       assertOptions(options, broadcastChecks, invalidArgument)
@@ -250,7 +253,7 @@ export class MessagingFacade {
       const answer = this.#validation.call(validated, decodeBody(body), context as Answering)
       return isThenable(answer) ? Promise.resolve(answer).then(encodeAnswer) : encodeAnswer(answer)
     })
-    // Messages that came before the request may still be on their way to the listeners.
+    // Messages that arrived before the request may still be queued for the listeners, and must be delivered first.
     const runInTurn: EncodedHandler = (body, context) =>
       this.#memberlist.hasPendingEvents
         ? new Promise((resolve) => this.#memberlist.inTurn(() => resolve(detached(async () => run(body, context)))))
@@ -298,7 +301,7 @@ export class MessagingFacade {
     const fallBack = (member: string): Promise<void> => this.#sendOnStream(member, bytes, signal)
     const isAlone = live.length + absent.length === 0
     const outcome = new BroadcastOutcome({ live, absent, signal: isAlone ? undefined : signal, fallBack })
-    // Even without recipients, since it is lost to those that have been dead for longer.
+    // The broadcast is recorded even without recipients, because members that have been dead for longer miss it.
     this.messaging.broadcast(encoded, isAlone ? { members: [], callFor: outcome.callFor } : outcome)
     return isAlone ? this.messaging.yieldIfBusy().then(() => ({ reached: [], missed: [] })) : outcome.result
   }
@@ -309,7 +312,7 @@ export class MessagingFacade {
     return isNeeded ? new Uint8Array(bytes) : undefined
   }
 
-  /** Where nobody awaits the call, what another member does must not end this process. A mistake of the caller does. */
+  /** Rejects a call. A remote failure never causes an unhandled rejection, but a caller's mistake does. */
   readonly #failed = <T>({ to, promise, settle }: Pending<T>, error: Error): void =>
     // Many failures need no I/O, and a loop that retries them must not block the event loop.
     void this.messaging.yieldIfBusy().then(() => settle(droppableFailure(error, this.#isOfOthers(error, to), promise)))
@@ -348,7 +351,7 @@ export class MessagingFacade {
     )
   }
 
-  /** To members that know only memberlist's protocol. */
+  /** Sends bytes on a new stream, for members that support only the memberlist protocol. */
   async #sendOnStream(to: string, bytes: Uint8Array | undefined, signal: AbortSignal | undefined): Promise<void> {
     await this.#memberlist.send(to, this.#memberlistPayload(to, bytes), signal ? { signal } : {})
   }
@@ -382,7 +385,7 @@ const readMessage = (messages: ReceivedMessages, bytes: Uint8Array, start: numbe
 
 const encodeAnswer = (answer: unknown): Body => encodePooledBody(answer, 'answer')
 
-/** A call in flight. There may be many thousands, so each has one promise and no functions of its own. */
+/** A call in flight. There may be many thousands, so each has one promise and allocates no closures. */
 class Pending<T> {
   readonly to: string
   readonly promise: Promise<T>
@@ -400,7 +403,7 @@ class Pending<T> {
 class Sending extends Pending<void> implements Call {
   readonly isMessage = true
   count = 1
-  /** For a member that speaks only memberlist's protocol. */
+  /** A copy of the payload, in case the member supports only the memberlist protocol. */
   readonly bytes: Uint8Array | undefined
   readonly signal: AbortSignal | undefined
   readonly #failed: (sending: Sending, error: MessagingError) => void
@@ -477,11 +480,11 @@ class Asking<Answer> extends Pending<Answer> implements Caller {
   }
 }
 
-/** Members may be given in place of their names. */
+/** Returns the name of a member that is given as an object or as a name. */
 export const nameOf = (member: string | Pick<Member, 'name'>): string =>
   typeof member === 'object' && member !== null ? member.name : member
 
-/** The codes that `send` of a memberlist has for the same problems. All others are SEND_FAILED. */
+/** Maps messaging error codes to those of `Memberlist.send`. All other codes become SEND_FAILED. */
 const sendCodes: Partial<Readonly<Record<MessagingErrorCode, MemberlistErrorCode>>> = {
   UNKNOWN_MEMBER: 'UNKNOWN_MEMBER',
   TOO_LARGE: 'TOO_LARGE',
@@ -489,7 +492,7 @@ const sendCodes: Partial<Readonly<Record<MessagingErrorCode, MemberlistErrorCode
   CLOSED: 'CLOSED',
 }
 
-/** Codes of errors for which the caller alone can do something. */
+/** Error codes that indicate a mistake by the caller. */
 const mistakes: ReadonlySet<string | undefined> = new Set([
   'INVALID_ARGUMENT',
   'TOO_LARGE',

@@ -11,7 +11,7 @@ interface NodeEvents extends DeliveryEvents {
 }
 
 export interface ListenersOptions {
-  /** The application does not get the messages of the store. */
+  /** Whether a message belongs to the store. Such messages are hidden from the application. */
   isOfStore(message: Message): boolean
   withTags(event: MemberEvent): TaggedMemberEvent
   unknownEvent(message: string): Error
@@ -20,12 +20,12 @@ export interface ListenersOptions {
 type Type = keyof NodeEvents
 type Listener<T extends Type> = (event: NodeEvents[T]) => void
 
-/** The listeners of a node. What they throw is logged. */
+/** The listeners of a node. Their exceptions are logged. */
 export class NodeListeners {
   readonly #memberlist: Memberlist
   readonly #messages: MessagingFacade
   readonly #options: ListenersOptions
-  /** What listens at the source of the events for each listener. */
+  /** Maps each application listener to the wrapper that is registered with the event source. */
   readonly #added: { readonly [T in Type]: Map<Listener<T>, Listener<T>> } = {
     message: new Map(),
     member: new Map(),
@@ -40,7 +40,7 @@ export class NodeListeners {
     this.#options = options
   }
 
-  /** Calls back for each event, or only for the next one. The same listener is added once. */
+  /** Adds a listener for every event, or with `once` only for the next. Adding the same listener again has no effect. */
   add<T extends Type>(type: T, listener: Listener<T>, once = false): void {
     const added = this.#of(type)
     if (!added || added.has(listener)) return
@@ -72,14 +72,14 @@ export class NodeListeners {
     return (type === 'gap' || type === 'rejoin' ? this.#messages.reports : this.#memberlist) as never
   }
 
-  /** The message for the application, unless it is one of the store. */
+  /** Converts a message for the application. Returns `undefined` for a store message. */
   #message(message: Message | NodeMessage): NodeMessage | undefined {
-    // One with data came over a connection, where the store has frames of its own.
+    // A message with `data` arrived over a connection, where the store uses a separate frame type.
     if ('data' in message) return message
     return this.#options.isOfStore(message) ? undefined : { ...message, data: message.payload }
   }
 
-  /** Messages from now on, until the signal aborts or the node closes. */
+  /** Returns an iterator over future messages, which ends when the signal aborts or the node closes. */
   messages(signal: AbortSignal | undefined): AsyncIterableIterator<NodeMessage> {
     const subscribe = (push: Listener<'message'>): (() => void) => {
       this.add('message', push)
@@ -94,7 +94,10 @@ export class NodeListeners {
     this.#closing.abort()
   }
 
-  /** `undefined` for `error`: a node has no such event, but `once` of `node:events` listens for it as well. */
+  /**
+   * Returns the listeners of an event, or `undefined` for `error`: a node has no such event, but `once` from `node:events` subscribes to
+   * it.
+   */
   #of<T extends Type>(type: T): Map<Listener<T>, Listener<T>> | undefined {
     if ((type as string) === 'error') return undefined
     if (Object.hasOwn(this.#added, type)) return this.#added[type] as Map<Listener<T>, Listener<T>>

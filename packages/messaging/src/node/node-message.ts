@@ -12,7 +12,7 @@ export class ReceivedMessage implements NodeMessage {
   readonly from: string
   readonly member: string
   readonly channel = 'stream'
-  /** With a buffer of its own, whose allocation costs more than all the rest. So it is made when it is first read. */
+  /** The payload in its own buffer. It is created lazily, because that allocation costs more than the rest of the message. */
   declare readonly payload: Uint8Array
   readonly #bytes: Uint8Array
   readonly #start: number
@@ -27,7 +27,7 @@ export class ReceivedMessage implements NodeMessage {
     this.#bytes = bytes
     this.#start = start
     this.#end = end
-    // A property of each message, so that a copy such as `{ ...message }` has it.
+    // An own property, so that a copy such as `{ ...message }` includes it.
     defineGetter.call(this, 'payload', ReceivedMessage.#getPayload)
   }
 

@@ -1,4 +1,4 @@
-/** What a node tells its application and its operator about messaging: events, warnings and problems. */
+/** The messaging events, warnings and problems that a node reports to its application and its operator. */
 import type { Memberlist, MemberProblem } from '@hearsay/membership'
 import { ListenerList, type ProblemLogger, shown, ThrottledLogger } from '@hearsay/runtime'
 import { stackOf } from '@hearsay/runtime/internal'
@@ -38,7 +38,7 @@ export class Reports {
     this.#listeners[type].remove(listener)
   }
 
-  /** `isCertain`: the sender has said so. Otherwise it has stopped, and may have sent nothing. */
+  /** Emits a gap. `isCertain` is true if the sender reported the loss; otherwise the loss is inferred, and nothing may have been sent. */
   gap(member: string, isCertain: boolean): void {
     if (isCertain && this.#listeners.gap.all.length === 0)
       this.#log.warn(`gap ${member}`, "broadcasts from a member were lost; listen for 'gap' to resynchronize", {
@@ -91,7 +91,7 @@ export class Reports {
     this.#warn(stalledProblem(consumer))
   }
 
-  /** The problem is listed until the returned function is called. */
+  /** Reports a stalled schema. The problem is listed until the returned function is called. */
   schemaStalled(name: string): () => void {
     const stall = { name }
     this.#stalledSchemas.add(stall)
@@ -155,7 +155,7 @@ export class Reports {
     ]
   }
 
-  /** Says what the end of `leave()` cuts off, if anything. */
+  /** Logs a warning if `leave()` ends with unfinished work. */
   cutShort(messaging: Messaging): void {
     const { handlers, members, requests, hasUnread } = messaging.unfinished()
     if (handlers.length + members.length + requests === 0 && !hasUnread) return
@@ -188,7 +188,7 @@ export class Reports {
     this.#log.warn(subject, message, { code })
   }
 
-  /** In order with messages and membership events. */
+  /** Emits an event in order with messages and membership events. */
   #emit<Type extends keyof DeliveryEvents>(type: Type, event: DeliveryEvents[Type]): void {
     this.#memberlist.inTurn(() => {
       for (const listener of this.#listeners[type].all) this.#memberlist.callListener(listener, event)

@@ -1,6 +1,6 @@
 /**
- * A process that has stopped cannot report what it failed to deliver, so the members that saw it stop do. They keep a notice for each member
- * that may have missed something, until that member can be reached.
+ * A stopped process cannot report what it failed to deliver, so the members that saw it stop (witnesses) report instead. A witness keeps a
+ * notice for each member that may have missed messages, until that member is reachable.
  */
 import type { MessagingSystem } from '../system.ts'
 import {
@@ -19,9 +19,9 @@ const RETRY_MS = 1000
 /** How long a leaving member waits for acknowledgements that are in flight, before it counts their messages as undelivered. */
 const LAST_ACKNOWLEDGEMENTS_MS = 300
 const POLL_MS = 10
-/** Maximum time for an attempt of `leave()` to tell other members who lacks its messages. */
+/** Maximum time for one attempt by `leave()` to report which members have not received its messages. */
 export const HANDOVER_TIMEOUT_MS = 1500
-/** Members to which a leaving member hands over. */
+/** Maximum number of members that receive a leaving member's handover. */
 const HANDOVER_WITNESSES = 8
 
 export interface WitnessHost {
@@ -30,16 +30,16 @@ export interface WitnessHost {
   liveMembers(): string[]
   isLive(member: string): boolean
   isConnected(member: string): boolean
-  /** Members that lack broadcasts, topic messages or gaps of this one. */
+  /** Returns the members that have not acknowledged this member's broadcasts, topic messages or gaps. */
   owed(): string[]
-  /** Resolves with whether the member has answered, or never will because of its release. */
+  /** Sends a notice. Resolves with true if the member answered, or if its release does not support notices. */
   tell(member: string, notice: DepartureNotice, signal: AbortSignal): Promise<boolean>
 }
 
-/** The latest time during which a member was suspect or dead here. */
+/** The latest period during which this member considered another one suspect or dead. */
 interface Absence {
   readonly sinceMs: number
-  /** `Infinity` while it lasts. */
+  /** The end of the absence, or `Infinity` while it is ongoing. */
   untilMs: number
   wasDead: boolean
 }
@@ -50,7 +50,7 @@ export class Witness {
   readonly #log: Departure[] = []
   readonly #absences = new Map<string, Absence>()
   readonly #pending = new Map<string, readonly Departure[]>()
-  /** Members with a notice in flight, and how to cancel the timer of those that wait for a retry. */
+  /** Members with a notice in flight or awaiting a retry. The value cancels the retry timer. */
   readonly #sending = new Map<string, (() => void) | undefined>()
   readonly #stop = new AbortController()
   #handover: 'due' | 'sent' | 'done' = 'due'
@@ -67,7 +67,7 @@ export class Witness {
     this.#beginAbsence(member).wasDead = true
   }
 
-  /** A member is alive, perhaps again. `silent`: the processes that were declared dead here, and may or may not have stopped. */
+  /** Called when a member joins or rejoins. `silent` lists the processes that were declared dead here but may still be running. */
   joined(member: string, silent: readonly Departure[]): void {
     const absence = this.#absences.get(member)
     if (absence?.untilMs !== Infinity) return void this.#send(member)
@@ -84,12 +84,12 @@ export class Witness {
     this.#pending.delete(member)
   }
 
-  /** Another process has the name of a member. It was never absent. */
+  /** Called when a member's process has been replaced. Clears a finished absence, which does not apply to the new process. */
   replaced(member: string): void {
     if (this.#absences.get(member)?.untilMs !== Infinity) this.#absences.delete(member)
   }
 
-  /** A process has stopped. `isSender`: it is known to have sent messages. */
+  /** Records that a process has stopped. `isSender` is true if it is known to have sent messages. */
   departed(departure: Departure, isSender: boolean): void {
     if (departure.cause !== 'vanished' && this.#log.push(departure) > MAX_DEPARTURES_PER_NOTICE) this.#log.shift()
     if (!isSender) return
@@ -99,7 +99,7 @@ export class Witness {
       if (departure.cause !== 'left' || wasAbsent(member)) this.report(member, [this.#asSeenBy(member, departure)])
   }
 
-  /** A process that was thought to have stopped is running. */
+  /** Removes the departure of a process that turned out to be running. */
   retract(member: string, run: string): void {
     const isOther = (departure: Departure): boolean => departure.member !== member || departure.run !== run
     this.#log.splice(0, this.#log.length, ...this.#log.filter(isOther))
@@ -117,7 +117,7 @@ export class Witness {
     return this.#handover === 'sent'
   }
 
-  /** Tells other members who lacks messages of this one, which is about to leave. Awaits no answer if everything was acknowledged. */
+  /** Before leaving, reports to other members which recipients have not acknowledged this one's messages. Awaits no answer if all have. */
   async handOver(signal: AbortSignal): Promise<void> {
     const { system, isConnected } = this.#host
     let lacking = this.#host.owed()
@@ -153,7 +153,10 @@ export class Witness {
     return remember(this.#absences, member, { sinceMs: this.#host.system.now(), untilMs: Infinity, wasDead: false })
   }
 
-  /** A member that returns just after a crash sees the connection close at about the right time, and would take that for continuity. */
+  /**
+   * Reclassifies a crash during the member's absence. A member that returns just after a crash sees the connection close at about the
+   * right time, and would mistake that for continuity.
+   */
   #asSeenBy(member: string, departure: Departure): Departure {
     const absence = this.#absences.get(member)
     const wasAbsent = absence !== undefined && absence.sinceMs <= departure.atMs && departure.atMs <= absence.untilMs
@@ -176,7 +179,7 @@ export class Witness {
     const owed = new Set([...lacking, ...untold.filter(isLive)])
     this.#handover = owed.size === 0 ? 'done' : 'sent'
     if (owed.size === 0) return
-    // A member that lacks messages is asked last, since it is the least likely to answer.
+    // Members with undelivered messages are chosen last, because they are the least likely to answer.
     const rank = (member: string): number => (owed.has(member) ? 2 : isConnected(member) ? 0 : 1)
     const witnesses = liveMembers()
       .sort((a, b) => rank(a) - rank(b))

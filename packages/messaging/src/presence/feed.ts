@@ -8,7 +8,7 @@ const UPDATE_BYTES = 48 * 1024
 
 interface Snapshot {
   readonly states: Iterator<EntryState, undefined>
-  /** Later entries are in the log. Without this bound a busy owner would never finish. */
+  /** The highest id in the snapshot. Later entries are sent from the log; without this bound a busy owner would never finish. */
   readonly lastId: number
 }
 

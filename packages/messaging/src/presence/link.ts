@@ -1,4 +1,4 @@
-/** What the sending and the receiving side of presence need of their member. */
+/** The interface that the presence senders and receivers use to reach other members. */
 import type { MessagingError } from '../errors.ts'
 import type { MessagingSystem } from '../system.ts'
 

@@ -7,7 +7,7 @@ import type { Change, EntryState } from './updates.ts'
 export const MAX_PRESENCE_LOG_LENGTH = 131_072
 
 export class OwnEntries {
-  /** In ascending order of id. */
+  /** The tracked entries, in ascending order of id. */
   readonly #states = new Map<number, EntryState>()
   /** The ids of changed entries. The state is looked up when it is sent. */
   #log: number[] = []
@@ -19,7 +19,7 @@ export class OwnEntries {
     return this.#states.size
   }
 
-  /** 0 if nothing was ever tracked. */
+  /** The most recently assigned id, or 0 if nothing was ever tracked. */
   get lastId(): number {
     return this.#lastId
   }

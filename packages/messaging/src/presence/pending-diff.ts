@@ -8,7 +8,7 @@ import type { PresenceDiff, PresenceJoin, PresenceLeave } from './types.ts'
 export class PendingDiff {
   readonly #joins = new Set<Entry>()
   readonly #leaves = new Set<Entry>()
-  /** Nothing is recorded before the first read, which takes the whole room. */
+  /** Whether the watcher has read once. No changes are recorded before that, because the first read returns the whole room. */
   #hasRead = false
 
   joined(entry: Entry): void {

@@ -19,7 +19,7 @@ import type { Presence, PresenceHandle } from './types.ts'
 import { decodeMeta, encodeMeta } from './updates.ts'
 import { View } from './view.ts'
 
-/** The body format that marks a system request as one of presence. Its content is MessagePack. */
+/** The body format that identifies a presence system request. Its content is MessagePack. */
 export const PRESENCE_FORMAT = 16
 
 export interface PresencesHost {
@@ -27,7 +27,7 @@ export interface PresencesHost {
   readonly messaging: Messaging
   readonly system: MessagingSystem
   readonly logger: ProblemLogger | undefined
-  /** Differs between the processes that use one member name. */
+  /** Distinguishes the processes that use the same member name. */
   readonly run: string
 }
 
@@ -65,7 +65,7 @@ export class Presences {
     messaging.handleSystem((body, { from }) => encodeBody(this.#answer(from, body)), PRESENCE_FORMAT)
   }
 
-  /** The result holds no state, so a name without entries or watchers takes no memory. */
+  /** Returns a stateless handle, so a name without entries or watchers uses no memory. */
   get<Meta>(givenName: string): Presence<Meta> {
     const name = validText('name of a presence', givenName, MAX_PRESENCE_NAME_BYTES)
     const view = this.#view
@@ -104,7 +104,7 @@ export class Presences {
     return this.#receivers.whenComplete(owners, signal)
   }
 
-  /** A connection to a member has opened. It may lead to a new process of that name. */
+  /** Called when a connection to a member opens. The member may have restarted, so both replicas are verified. */
   connected(member: string): void {
     if (this.#own.size > 0) this.#senders.verify(member)
     if (this.#receivers.has(member)) this.#host.system.afterIo(() => void this.#receivers.check(member))
@@ -173,7 +173,7 @@ export class Presences {
     try {
       message = decodeBody({ format: Format.data, bytes })
     } catch {
-      // It is rejected below, like any other malformed update.
+      // An undecodable body is rejected below, like any other malformed update.
     }
     if (Object(message).check === true) {
       this.#senders.verify(from)

@@ -8,7 +8,7 @@ import type { Entry } from './room.ts'
 import { isUpdate, type UpdateStatus } from './updates.ts'
 import type { View } from './view.ts'
 
-/** An owner that has been silent for this long is asked whether it is still the same process. */
+/** After this much silence from an owner, a check request verifies that it is still the same process. */
 const SILENCE_MS = 1.5 * HEARTBEAT_MS
 
 /** Maximum time that `announce()` waits for the presence entries of the other members. */
@@ -68,7 +68,7 @@ export class Receivers {
     const isLacking = (member: string): boolean =>
       awaited.has(member) && live.has(member) && !this.#owners.get(member)?.replica.isComplete
     if (!members.some(isLacking) || signal?.aborted) return Promise.resolve()
-    // An owner begins its snapshot when it sees this member join, which was before it answers a check.
+    // An owner starts its snapshot when it sees this member join, which happens before it answers a check.
     for (const member of members.filter((each) => !owners.get(each) && isLacking(each)))
       void this.check(member).then(() => {
         if (!this.#owners.has(member)) awaited.delete(member)
@@ -97,7 +97,9 @@ export class Receivers {
     return (this.#owners.get(member)?.replica.size ?? 0) > 0
   }
 
-  /** Asks a member for an update, and discards its entries if another process answers. Membership does not report a quick restart. */
+  /**
+   * Requests an update from a member, and discards its entries if a different process answers. Membership does not report a quick restart.
+   */
   async check(member: string): Promise<void> {
     const owner = this.#owners.get(member)
     if (owner) owner.checkAtMs = this.#link.system.now() + SILENCE_MS

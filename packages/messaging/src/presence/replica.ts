@@ -1,4 +1,4 @@
-/** The entries of one process of another member, as far as they have arrived. */
+/** The local replica of the entries of one remote process. */
 import { entryBytes, MAX_PRESENCE_BYTES, MAX_PRESENCE_ENTRIES } from './limits.ts'
 import type { Entry } from './room.ts'
 import { decodeMeta, type EntryState, type Update, type UpdateStatus } from './updates.ts'
@@ -43,7 +43,7 @@ export class Replica {
     return this.#entries.size
   }
 
-  /** After `rejected` the replica is incomplete and has to be discarded. */
+  /** Applies an update. After a result of `rejected`, the replica is incomplete and must be discarded. */
   apply({ sequence, after, changes, ends }: Update): UpdateStatus {
     // The owner repeats an update whose answer was lost.
     if (sequence === this.#sequence) return 'ok'

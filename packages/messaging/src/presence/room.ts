@@ -1,7 +1,7 @@
 /** The entries under one name. */
 import type { PresenceEntry } from './types.ts'
 
-/** One version of an entry. An update replaces the object, so its identity tells versions apart. */
+/** One version of an entry. An update replaces the object, so object identity distinguishes versions. */
 export interface Entry extends PresenceEntry {
   readonly name: string
   readonly key: string

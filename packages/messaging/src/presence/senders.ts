@@ -4,7 +4,7 @@ import { Feed } from './feed.ts'
 import { HEARTBEAT_MS, isUnsupported, type PresenceLink, TICK_MS } from './link.ts'
 import type { OwnEntries } from './own-entries.ts'
 
-/** The pause before a member without presence is asked again. A new connection or a join ends it early. */
+/** Retry delay for a member that does not support presence. A new connection or a join ends it early. */
 const UNSUPPORTED_RETRY_MS = 600_000
 /** Consecutive failures before a warning. With the backoff they take longer than the detection of a dead member. */
 const FAILURES_BEFORE_WARNING = 10
@@ -46,7 +46,7 @@ export class Senders {
     })
   }
 
-  /** Makes sure soon that a member is current. It may be new, have restarted, or have discarded this member's entries. */
+  /** Schedules an update to a member that may be new, have restarted, or have discarded this member's entries. */
   verify(member: string): void {
     const sender = this.#senders.get(member)
     if (sender !== undefined) {
@@ -117,7 +117,7 @@ export class Senders {
     }
     feed.reset()
     if (status === 'resync' && sender.failures === 0) sender.failures++
-    // A receiver asks for an update when it sees this member join, and that request may have overtaken this answer.
+    // A receiver requests an update when it sees this member join, and that request may have overtaken this answer.
     else if (status === 'later') sender.retryAtMs = sender.isInDoubt ? 0 : now + HEARTBEAT_MS
     else this.#backOff(sender, 'it does not accept the updates of this member')
   }

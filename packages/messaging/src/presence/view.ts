@@ -10,9 +10,9 @@ interface Watcher {
 }
 
 export class View {
-  /** Only names that have entries. */
+  /** The rooms by name. Empty rooms are removed. */
   readonly #rooms = new Map<string, Room>()
-  /** Only names that have watchers. */
+  /** The watchers by name. Empty sets are removed. */
   readonly #watchers = new Map<string, Set<Watcher>>()
   readonly #changed = new Set<Watcher>()
   readonly #closed = new AbortController()
@@ -21,7 +21,7 @@ export class View {
     return this.#rooms.get(name)
   }
 
-  /** Watchers learn of the change at the next {@link flush}. */
+  /** Adds an entry. Watchers are notified at the next {@link flush}. */
   add(entry: Entry): void {
     let room = this.#rooms.get(entry.name)
     if (room === undefined) {
@@ -35,7 +35,7 @@ export class View {
     }
   }
 
-  /** Watchers learn of the change at the next {@link flush}. */
+  /** Removes an entry. Watchers are notified at the next {@link flush}. */
   remove(entry: Entry): void {
     const room = this.#rooms.get(entry.name)
     if (room === undefined) return

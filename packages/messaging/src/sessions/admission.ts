@@ -1,11 +1,11 @@
-/** Decides which frames the send queue of a member takes. */
+/** Admission control for a member's send queue. */
 import { Flow, type Frame, frameRoom, headersOf } from '../wire/frames.ts'
 import type { SendProblem } from './inputs-effects.ts'
 import { MAX_WAITING_BYTES, type Traffic } from './outbox.ts'
 import type { Peer } from './peer.ts'
 import type { Session } from './session.ts'
 
-/** Send queue limit while a member has paused messages. The extra room is for requests, answers and store traffic. */
+/** Send queue limit while a member has paused messages. The extra capacity is for requests, answers and store traffic. */
 const MAX_PAUSED_QUEUE_BYTES = 96 * 1024 * 1024
 /** Send queue limit including error replies. Above it, a member that keeps sending requests without reading is disconnected. */
 export const MAX_UNREAD_BYTES = 112 * 1024 * 1024
@@ -16,7 +16,7 @@ export function trafficOf(frame: Frame, isRetained: boolean): Traffic {
   return frame.kind === 'request' && frame.id !== 0 ? 'request' : 'message'
 }
 
-/** Why a frame is not queued; `undefined` if it is. */
+/** Returns the reason for rejecting a frame, or `undefined` if it may be queued. */
 export function refusalOf<Call>(
   peer: Peer<Call>,
   frame: Frame,
@@ -41,7 +41,10 @@ export function admittedAnswer<Call>(
   return { kind: 'failure', id: frame.id, code: 'MEMBER_SLOW', cause: '', message }
 }
 
-/** Without a connection, the member may have been upgraded. What is retained for a dead member, however, only goes to the same process. */
+/**
+ * Whether the member lacks header support. A disconnected member may have been upgraded, but frames retained for a dead member go only to
+ * the same process.
+ */
 const lacksHeaders = <Call>({ session, current, isAbsent }: Peer<Call>, traffic: Traffic): boolean =>
   !session.hasHeaders && (current !== undefined || (traffic === 'retained' && isAbsent))
 

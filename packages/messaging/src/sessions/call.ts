@@ -1,4 +1,4 @@
-/** How the sender of a frame learns its result. */
+/** The callbacks through which the sender of a frame receives its result. */
 import type { MessagingError } from '../errors.ts'
 
 /** Receives the result of sending a frame: an acknowledgement or an error. */

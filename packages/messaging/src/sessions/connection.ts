@@ -12,24 +12,24 @@ export const MAX_UNCONFIRMED_BYTES = 512 * 1024
 export const MAX_BYTES_AHEAD_OF_PACKET = 64 * 1024
 /** Packets avoid a connection whose acknowledgement is overdue by this long. */
 export const PACKET_STALL_MS = 1000
-/** Gossip asks for an acknowledgement only when the connection has had none for this long. */
+/** Gossip requests an acknowledgement only when the connection has had none for this long. */
 export const PACKET_ACK_INTERVAL_MS = 1000
-/** It also asks after this many bytes, so that a fast stream of gossip cannot pile up unnoticed. */
+/** Gossip also requests an acknowledgement after this many bytes, so that a fast stream cannot pile up unnoticed. */
 const PACKET_ACK_INTERVAL_BYTES = 16 * 1024
-/** Room for the frames that accompany the content of a batch. */
+/** Space reserved for the control frames that accompany the content of a batch. */
 const BATCH_OVERHEAD_BYTES = 48
 
 /** A batch that was written and awaits its acknowledgement. */
 interface Unconfirmed<Call> {
   readonly sizeBytes: number
   readonly writtenAtMs: number
-  /** Of the session's batch; 0 for a packet. */
+  /** The batch's sequence number in the session, or 0 for a packet. */
   readonly sequence: number
-  /** Waits for a packet. */
+  /** The call that awaits the acknowledgement of a packet. */
   readonly call: Call | undefined
 }
 
-/** `Call` stands for whoever waits until a frame was acknowledged. */
+/** An open connection. `Call` is the type of the object that awaits a frame's acknowledgement. */
 export class Connection<Call> {
   readonly id: number
   readonly session: Session<Call>
@@ -37,42 +37,42 @@ export class Connection<Call> {
   readonly packetAddress: string | undefined
   readonly #unconfirmed = new Fifo<Unconfirmed<Call>>()
   #unconfirmedBytes = 0
-  /** Bytes of the packets that were written since the last one that asked for an acknowledgement. */
+  /** Packet bytes written since the last packet that requested an acknowledgement. */
   #untrackedPacketBytes = 0
-  /** Batches that the other side has acknowledged. */
+  /** The number of batches that the peer has acknowledged. */
   #confirmed = 0
-  /** Batches of the other side that were taken here. */
+  /** The number of batches received from the peer. */
   #taken = 0
   #isAckSent = true
   #isCloseSent = true
   #isFlowSent = true
   #isReplacement = false
   #flow: Flow = Flow.open
-  /** The highest batch of the session that was written here. */
+  /** The highest sequence number written on this connection. */
   #written = 0
   #mustRetransmit = false
-  /** Sent before the next frame, to a release without sessions. */
+  /** The epoch to send before the next frame, if the peer's release has no sessions. */
   #epoch: number | undefined
-  /** The last epoch that the other side named. */
+  /** The last epoch received from the peer. */
   peerEpoch = 0
   /** Whether the other side accepts messages. */
   peerFlow: Flow = Flow.open
-  /** The time of the last acknowledgement, or since when one is due. */
+  /** The time of the last acknowledgement, or the start of the current wait for one. */
   waitsSinceMs: number
-  /** How long acknowledgements have taken lately. */
+  /** The estimated round-trip time of recent acknowledgements. */
   roundTripMs: number | undefined
   usedAtMs: number
-  /** It is listed for the next flush. */
+  /** Whether the connection is scheduled for the next flush. */
   isFlushDue = false
-  /** This side begins nothing new. */
+  /** Whether this side is closing, and starts no new calls on the connection. */
   isClosing = false
-  /** The other side begins nothing new. */
+  /** Whether the peer is closing, and starts no new calls on the connection. */
   isPeerClosing = false
-  /** Whether the session is written here. A resumable session may have further connections, from which it only reads. */
+  /** Whether the session writes to this connection. A resumable session may have further connections, from which it only reads. */
   isWriting: boolean
   /** Whether both sides have agreed to exchange clock frames. */
   hasClocks = false
-  /** Whether it passes through a third member. */
+  /** Whether the connection is relayed through a third member. */
   isRelayed = false
 
   constructor(id: number, session: Session<Call>, now: number, packetAddress?: string) {
@@ -98,18 +98,18 @@ export class Connection<Call> {
     return this.#unconfirmed.first?.sizeBytes ?? 0
   }
 
-  /** Whether nothing is in progress here in either direction. */
+  /** Whether nothing is in flight on this connection in either direction. */
   get isQuiet(): boolean {
     return !this.isUnconfirmed && (!this.isWriting || this.session.isQuiet)
   }
 
-  /** A release without sessions knows no flow frames. Withholding its acknowledgements stops it instead. */
+  /** Whether an acknowledgement is due. A release without sessions has no flow frames, so it is paused by withholding acknowledgements. */
   get #owesAck(): boolean {
     return !this.#isAckSent && (this.#flow === Flow.open || this.session.isResumable)
   }
 
   /**
-   * What may be written now. Called at the end of each turn, and when much is queued.
+   * Returns the batches that may be written now. Called at the end of each turn, and when enough data is queued.
    *
    * @param sequences Numbers the batches of all sessions, so that a session that was forgotten never reuses a number.
    */
@@ -135,7 +135,7 @@ export class Connection<Call> {
     return written
   }
 
-  /** Why a packet that is written now might arrive late or never. */
+  /** Returns the reason why a packet written now might be delayed or lost, if any. */
   packetObstacle(now: number): PacketFallback | undefined {
     const queuedBytes = this.peerFlow === Flow.open ? this.session.outbox.sizeBytes : 0
     if (queuedBytes + this.#unconfirmedBytes > MAX_BYTES_AHEAD_OF_PACKET) return 'backlogged'
@@ -159,7 +159,7 @@ export class Connection<Call> {
     return writer.finish()
   }
 
-  /** The session is written here from now on. `isReplacement`: its previous connection has stopped working. */
+  /** Makes this the session's writing connection. `isReplacement` is true if the previous one has stopped working. */
   begin(epoch: number, isReplacement: boolean): void {
     this.isWriting = true
     if (!this.session.isResumable) {
@@ -171,38 +171,40 @@ export class Connection<Call> {
     if (isReplacement) this.#isFlowSent = false
   }
 
-  /** This side begins nothing new. The other side is told with the next flush. */
+  /** Starts a graceful close. The next flush notifies the peer. */
   beginClose(now: number): void {
     this.isClosing = true
     this.#isCloseSent = false
     this.usedAtMs = now
   }
 
-  /** Whether this side accepts messages. The other side is told with the next flush. */
+  /** Sets whether this side accepts messages. The next flush notifies the peer. */
   setFlow(flow: Flow): void {
     if (flow !== this.#flow && this.session.isResumable) this.#isFlowSent = false
     this.#flow = flow
   }
 
-  /** A batch with more than acknowledgements was taken. It is acknowledged with the next flush. */
+  /** Records a received data batch, which the next flush acknowledges. */
   took(now: number): void {
     this.tookPackets()
     this.usedAtMs = now
   }
 
-  /** The same for a batch of packets that asked for an acknowledgement. It does not keep the connection from being idle. */
+  /** Records a received packet batch that requested an acknowledgement. It does not reset the idle timer. */
   tookPackets(): void {
     this.#taken++
     this.#isAckSent = false
   }
 
-  /** The other side has taken so many batches. Returns who waited for them; `undefined`: it cannot have. */
+  /**
+   * Applies a cumulative acknowledgement. Returns the calls that it completes, or `undefined` if it covers batches that were never sent.
+   */
   confirmed(count: number, now: number): readonly Call[] | undefined {
     let newly = (count - this.#confirmed) >>> 0
     if (newly > this.#unconfirmed.length) return undefined
     this.#confirmed = count
     if (newly > 0) {
-      // It rises slowly, so that one pause of the other side does not count as a slow network.
+      // The estimate rises slowly, so that a single pause of the peer is not mistaken for a slow network.
       const sampleMs = now - this.#unconfirmed.first!.writtenAtMs
       this.roundTripMs = Math.min(sampleMs, 2 * (this.roundTripMs ?? sampleMs) + 100)
       this.waitsSinceMs = now
@@ -221,7 +223,7 @@ export class Connection<Call> {
     return ofPackets ? ofPackets.concat(calls) : calls
   }
 
-  /** The connection is lost. Returns who waits for the acknowledgement of a packet. */
+  /** Marks the connection as lost. Returns the calls that were awaiting packet acknowledgements. */
   lost(): readonly Call[] {
     this.isWriting = false
     const calls: Call[] = []

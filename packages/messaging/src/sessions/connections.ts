@@ -42,7 +42,9 @@ const BUSY_CHECK_MS = 1000
 const IDLE_CHECK_MS = 5000
 /** Consecutive connections that may break or stall without an acknowledgement before calls fail. */
 const MAX_FRUITLESS_CONNECTIONS = 3
-/** A member that spoke only memberlist's protocol is asked again after this time. It may have another program now, or know us better. */
+/**
+ * Delay before redialling a member that supported only the memberlist protocol. It may have been upgraded, or have learned of this member.
+ */
 const MEMBERLIST_ONLY_MS = 10_000
 /** Connections per member. Normally there is one, or two if both sides dialled at once; any others have been replaced. */
 export const MAX_CONNECTIONS_PER_MEMBER = 4
@@ -60,7 +62,7 @@ export class Connections<Call> {
   readonly #peers = new Peers<Call>()
   readonly #retention = new Retention<Call>((effect) => this.#effects.push(effect))
   readonly #byId = new Map<number, Connection<Call>>()
-  /** Something may have to be written there. */
+  /** Connections that may have data to write. */
   #toFlush: Connection<Call>[] = []
   readonly #sequences = { last: 0 }
   #isFlushAsked = false
@@ -68,7 +70,7 @@ export class Connections<Call> {
   #wasCheckSkipped = false
   #now = 0
   #attempts = 0
-  /** Counts the changes of connection. */
+  /** Incremented whenever a session moves to another connection. */
   #epoch = 0
   #effects: ConnectionsEffect<Call>[] = []
 
@@ -142,7 +144,7 @@ export class Connections<Call> {
     return this.#byId.size
   }
 
-  /** Members that have a connection, or for which something waits. */
+  /** Members with a connection, a connection attempt or a pending deadline. */
   members(): string[] {
     return Array.from(this.#peers.active(), ({ name }) => name)
   }
@@ -158,7 +160,7 @@ export class Connections<Call> {
   /** How long an acknowledgement is overdue; `undefined` without a connection. A release without sessions withholds them as backpressure. */
   overdueMs(member: string, now: number): number | undefined {
     const { current, hasStalled } = this.#peers.find(member) ?? {}
-    // The silence goes on when a second, equally silent connection takes over.
+    // A stall still counts after a second, equally silent connection takes over.
     return current && (!current.session.isResumable ? 0 : hasStalled ? STALL_MS : overdueMs(current, now))
   }
 
@@ -187,7 +189,7 @@ export class Connections<Call> {
     return this.#retention.absent()
   }
 
-  /** Members that lack a broadcast, or the gap in its place. */
+  /** Members that have not acknowledged a broadcast, or the gap that replaced it. */
   owed(): string[] {
     return this.#peers.all().flatMap((peer) => (this.#retention.owes(peer) ? [peer.name] : []))
   }
@@ -196,7 +198,7 @@ export class Connections<Call> {
     return this.#peers.find(member)
   }
 
-  /** Notes a broadcast, which is lost to the dead members that it does not include. */
+  /** Counts a broadcast, so that dead members that it excludes receive a gap on their return. */
   countBroadcast(): void {
     this.#retention.countBroadcast()
   }
@@ -222,7 +224,9 @@ export class Connections<Call> {
     return Array.from(this.#peers.active()).flatMap(({ name, session }) => (session.has(isAwaited) ? [name] : []))
   }
 
-  /** Why a packet for the member at `address` has to go through the transport; `undefined` if its connection can take it now. */
+  /**
+   * Returns the reason why a packet for the member at `address` must use the transport, or `undefined` if the connection can carry it now.
+   */
   packetFallback(member: string, address: string, sizeBytes: number, now: number): PacketFallback | undefined {
     const connection = this.#peers.find(member)?.current
     if (connection === undefined) return 'no-connection'
@@ -266,7 +270,9 @@ export class Connections<Call> {
       for (const connection of Array.from(peer.open)) this.#close(connection, 'stalled')
   }
 
-  /** A request that the other side may have still gets an answer, so that both know when it is over. */
+  /**
+   * Cancels a request. If the peer may have received it, a cancel frame is sent and still answered, so that both sides can release its ID.
+   */
   #cancel(member: string, id: number): void {
     const peer = this.#peers.find(member)
     const sessions = peer ? [peer.session, ...Array.from(peer.open, ({ session }) => session)] : []
@@ -288,7 +294,7 @@ export class Connections<Call> {
 
   #sendPacket({ member, packet, call }: InputOf<Call, 'packet'>): void {
     const connection = this.#peers.find(member)?.current
-    // The connection closed while this input waited for its turn.
+    // The connection closed while this input was queued.
     if (connection?.packetAddress === undefined) return this.#notTaken(member, call, 'connection-lost')
     const batches = [connection.packetBatch(packet, call, this.#now)]
     this.#effects.push({ kind: 'write', connection: connection.id, batches })
@@ -314,7 +320,7 @@ export class Connections<Call> {
   }
 
   #added(connection: Connection<Call>): void {
-    // The other side can read this while more is added.
+    // Writes early, so that the peer can read this batch while more frames are added.
     const { freshBytes, freshCalls } = connection.session.outbox
     if (freshBytes >= MAX_GATHERED_BYTES / 2 || freshCalls >= CALLS_PER_WRITE) this.#write(connection)
     this.#flushSoon(connection)
@@ -367,7 +373,7 @@ export class Connections<Call> {
     if (read.clock) this.#effects.push({ kind: 'clock', member: session.member, frame: read.clock })
     if (read.flow) this.#readFlow(peer, connection, read.flow)
     if (read.epoch !== undefined) connection.peerEpoch = read.epoch
-    // A release without sessions has lost this connection and gone on elsewhere: what arrives here only now is too late.
+    // A release without sessions has abandoned this connection for a newer one, so these frames would be out of order.
     const isLate = connection.peerEpoch < peer.epoch && read.frames.some(isInOrder) // mutant: too-late
     if (isLate) return this.#close(connection, 'replaced')
     if (!session.isResumable) peer.epoch = Math.max(peer.epoch, connection.peerEpoch)
@@ -487,7 +493,7 @@ export class Connections<Call> {
     this.#checkBy(this.#now + IDLE_CHECK_MS)
   }
 
-  /** The member is a process that this one has not been connected to. What was meant for its predecessor is discarded. */
+  /** Handles the first connection to a new process of a member, and discards what was queued for the previous process. */
   #meet(peer: Peer<Call>, run: string): void {
     const hadRun = peer.run !== ''
     const previous = replacedProcess(peer)
@@ -527,14 +533,14 @@ export class Connections<Call> {
     this.#effects.push({ kind: 'reconnected', member: peer.name, silentMs: this.#now - silent.waitsSinceMs })
     this.#setCurrent(peer, connection, true)
     if (!silent.session.isResumable) this.#close(silent, 'stalled')
-    // Whatever dropped one flow has probably dropped the others, too.
+    // A fault that dropped one TCP flow has probably dropped the others too.
     else for (const other of peer.open) if (other !== connection && !other.isClosing) this.#retire(other)
     if (++peer.replacements > MAX_FRUITLESS_CONNECTIONS) this.#fail(peer, { problem: 'connection-lost', retains: true })
   }
 
   #notOpened({ member, attempt, problem, detail }: InputOf<Call, 'not-opened'>): void {
     const peer = this.#peers.find(member)
-    // Another one may have begun, since the member was gone meanwhile.
+    // A newer attempt may have started if the member died or left in the meantime.
     if (peer === undefined || peer.attempt !== attempt) return
     peer.attempt = undefined
     // The other side may have connected meanwhile.
@@ -556,8 +562,8 @@ export class Connections<Call> {
   }
 
   /**
-   * The other side begins nothing new. This side goes on until everything is acknowledged: only then may a release without sessions get the
-   * next frame on another connection without it overtaking those before it.
+   * Closes a connection that the peer is closing, once everything is acknowledged. Only then can a release without sessions receive the
+   * next frame on another connection without reordering.
    */
   #endIfDone(connection: Connection<Call>): void {
     if (!connection.isPeerClosing || !connection.isQuiet) return // mutant: close-when-quiet
@@ -568,7 +574,7 @@ export class Connections<Call> {
     this.#close(connection, 'idle')
   }
 
-  /** Closes a connection without loss, once the other side agrees or has had its time. */
+  /** Closes a connection gracefully, once the peer agrees or a timeout expires. */
   #retire(connection: Connection<Call>): void {
     this.#beginClose(connection)
     this.#flushSoon(connection)
@@ -618,12 +624,12 @@ export class Connections<Call> {
     if (wasCurrent) this.#changeCurrent(peer)
     for (const call of connection.lost()) this.#notTaken(member, call, problem)
     if (!session.isResumable) this.#effects.push(...failSession(session, { problem, retains: false }))
-    // The caller goes on with the record, and knows what becomes of the session.
+    // After a restart, the caller continues to use the peer record and resets the session itself.
     if (reason === 'restarted') return
     if (peer.open.size === 0) this.#effects.push({ kind: 'connected', member, isConnected: false })
     if (reason === 'gone') return
     const isCrash = reason === 'broken' && !connection.isClosing && !connection.isRelayed
-    // The end of a silent connection does not show that everything before it has arrived.
+    // If the connection was already silent, its closing does not prove that all earlier data arrived.
     if (isCrash && peer.open.size === 0 && !peer.wasSilent) peer.closedAtMs = this.#now
     if (peer.open.size === 0 && session.unfinishedBytes > 0) this.#retention.hold(peer, this.#now)
     if (session.isResumable && wasCurrent && peer.current === undefined) this.#resume(peer, reason === 'stalled')
@@ -631,7 +637,7 @@ export class Connections<Call> {
     this.#peers.settle(peer)
   }
 
-  /** Finds a session that has lost its connection another one, if it needs one. */
+  /** Reconnects a session that has lost its connection, if it has work in flight. */
   #resume(peer: Peer<Call>, hasStalled: boolean): void {
     if (peer.session.isQuiet) return
     if (hasStalled || ++peer.losses >= MAX_FRUITLESS_CONNECTIONS) {
@@ -670,7 +676,7 @@ export class Connections<Call> {
     this.#peers.settle(peer)
   }
 
-  /** What was learned of a member, and an attempt that began before, are of no use. */
+  /** Handles a join by clearing the cached protocol support and retry count, and reconnecting if data is pending. */
   #joined(member: string): void {
     if (this.#peers.find(member) === undefined) return
     const peer = this.#peers.get(member)
@@ -702,7 +708,7 @@ export class Connections<Call> {
     const lateMs = this.#now - (this.#checkAt ?? Number.POSITIVE_INFINITY)
     if (lateMs < 0) return
     this.#checkAt = undefined
-    // This process stood still. What has arrived meanwhile is read first.
+    // A late timer means that this process was paused. Skips one check, so that pending input is read first.
     this.#wasCheckSkipped = lateMs >= BUSY_CHECK_MS / 2 && !this.#wasCheckSkipped
     if (this.#wasCheckSkipped) return this.#checkBy(this.#now + BUSY_CHECK_MS / 2)
     let keptCount = 0
@@ -725,7 +731,7 @@ export class Connections<Call> {
       this.#connect(peer)
       peer.replacement = { attempt: peer.attempt!, dialledAtMs: this.#now }
     }
-    // A cancellation of nothing has to be acknowledged, too, and shows whether the connection still works.
+    // Keepalive: a cancel frame with ID 0 has no effect, but must be acknowledged.
     if (verdict === 'silent') this.#reply(peer, connection.session, { kind: 'cancel', id: 0 })
   }
 

@@ -20,7 +20,7 @@ export function failCallsWithHeaders<Call>(session: Session<Call>): ConnectionsE
     : []
 }
 
-/** Splits encoded frames into the runs that an older release understands: without ring keys, and without headers unless it has them. */
+/** Splits encoded frames into the ranges that an older release understands, omitting ring keys, and headers unless it supports them. */
 export function supportedFrames(frames: Uint8Array, hasHeaders: boolean): Uint8Array[] {
   const runs: Uint8Array[] = []
   let start = 0

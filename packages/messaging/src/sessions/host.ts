@@ -1,4 +1,4 @@
-/** What connections need of membership. */
+/** The membership interface that connections depend on. */
 import { concatBytes } from '@hearsay/encoding'
 import type {
   ConnectionHandler,
@@ -12,7 +12,7 @@ import type { Sealing } from '../wire/batches.ts'
 
 export type { MemberConnection, PacketEndpoint }
 
-/** What relaying needs to know of a member. */
+/** The member fields that relaying uses. */
 interface KnownMember {
   readonly name: string
   readonly address: string
@@ -32,7 +32,7 @@ export interface MessagingHost {
   /** Looks up a member. Without this and {@link members}, the local member takes no part in relaying. */
   member?(name: string): KnownMember | undefined
   members?(): readonly KnownMember[]
-  /** Without it, a broken link is noticed only when something is sent over it. */
+  /** Subscribes to link probes. Without this method, a broken link is detected only when data is sent over it. */
   monitorLinks?(monitor: LinkMonitor): void
   /**
    * Offers packets to `carrier`, which returns false to leave a packet to the transport. Returns `undefined` if the transport sends packets without
@@ -49,13 +49,13 @@ export interface MessagingHost {
   ): unknown
 }
 
-/** Another member that is alive or suspect. */
+/** Looks up another member, and returns it only if it is alive or suspect. */
 export function liveMember(host: MessagingHost, name: string): KnownMember | undefined {
   const member = name === host.name ? undefined : host.member?.(name)
   return member?.status === 'alive' || member?.status === 'suspect' ? member : undefined
 }
 
-/** What the batches of a connection are encrypted with. */
+/** Returns the encryption parameters for the batches of a connection. */
 export function sealingOf(host: MessagingHost, connection: MemberConnection, isDialler: boolean): Sealing {
   const { hello, ownHello, label = host.label } = connection
   const hellos = isDialler ? [ownHello, hello] : [hello, ownHello]

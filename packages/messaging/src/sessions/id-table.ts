@@ -1,11 +1,11 @@
 /**
- * Values by the number of a request. Such numbers are nearly consecutive and short-lived, which makes a `Map` rebuild itself all the time and
- * keeps its entries from dying young. So a value takes the slot of its number if that is free, and a `Map` holds only the rest.
+ * A table keyed by request ID. IDs are nearly consecutive and short-lived, which makes a `Map` rehash constantly and promotes its entries
+ * to the old generation. Values are therefore stored in a slot array, and a `Map` holds only the collisions.
  */
 const SLOT_COUNT = 128
 
 export class IdTable<Value> {
-  /** Created when first needed. */
+  /** The slot arrays, allocated lazily. */
   #slots: { readonly ids: number[]; readonly values: (Value | undefined)[] } | undefined
   #others: Map<number, Value> | undefined
   #size = 0
@@ -23,7 +23,7 @@ export class IdTable<Value> {
     return this.get(id) !== undefined
   }
 
-  /** The number must be new. */
+  /** Adds a value. The ID must not be in the table. */
   add(id: number, value: Value): void {
     const slot = id % SLOT_COUNT
     this.#slots ??= { ids: new Array<number>(SLOT_COUNT).fill(FREE), values: new Array(SLOT_COUNT).fill(undefined) }
@@ -53,13 +53,13 @@ export class IdTable<Value> {
     this.#size = 0
   }
 
-  /** The few entries that have a slot, in no order. */
+  /** Returns the entries in the slot array, in no particular order. */
   slotted(): [number, Value][] {
     const { ids = [], values = [] } = this.#slots ?? {}
     return ids.flatMap((id, slot): [number, Value][] => (id === FREE ? [] : [[id, values[slot]!]]))
   }
 
-  /** The other entries, in the order in which they were added. */
+  /** Returns the entries in the overflow map, in insertion order. */
   others(): Iterable<[number, Value]> {
     return this.#others ?? []
   }

@@ -1,9 +1,9 @@
-/** Everything that can happen to the connections of a member, and everything that they ask for. */
+/** The inputs and effects of the connection state machine. */
 import type { ClockFrame, Flow, Frame, ReceivedFrame } from '../wire/frames.ts'
 import type { ReplacedProcess } from './peer.ts'
 import type { Session } from './session.ts'
 
-/** Why a frame was not taken by the other side. */
+/** The reason why a frame was not acknowledged. */
 export type SendProblem =
   /** The member speaks only memberlist's protocol. */
   | 'memberlist-only'
@@ -11,15 +11,15 @@ export type SendProblem =
   | 'no-headers'
   /** No live member has this name. */
   | 'unknown-member'
-  /** It could not be connected. */
+  /** No connection to the member could be opened. */
   | 'unreachable'
-  /** The connection was lost before the other side confirmed the frame. */
+  /** The connection was lost before the peer acknowledged the frame. */
   | 'connection-lost'
   /** The member is dead, or has left. */
   | 'gone'
-  /** More than `MAX_WAITING_BYTES` wait for it. */
+  /** The member's send queue would exceed `MAX_WAITING_BYTES`. */
   | 'too-slow'
-  /** Its application has consumed no message for a long time. */
+  /** The member's application has stopped consuming messages. */
   | 'stalled'
   /** The frame is a broadcast that stays queued, although the member cannot acknowledge it now. */
   | 'retained'
@@ -27,38 +27,40 @@ export type SendProblem =
 /** Why a connection was not opened. */
 export type NotOpened = 'memberlist-only' | 'unknown-member' | 'unreachable'
 
-/** Why a connection was ended here. */
+/** The reason why this side closed a connection. */
 export type CloseReason = 'idle' | 'stalled' | 'gone' | 'replaced' | 'malformed' | 'overloaded'
 
-/** Everything that can happen. `Call` stands for whoever waits until a frame was taken. */
+/** An input of the state machine. `Call` is the type of the object that awaits a frame's acknowledgement. */
 export type ConnectionsInput<Call> =
   | {
       readonly kind: 'send'
       readonly member: string
       readonly frame: Frame
       readonly call?: Call | undefined
-      /** The frame is kept while the member is away, and the member is told if it is discarded. */
+      /** Whether the frame is retained while the member is absent. The member receives a gap if it is discarded. */
       readonly isRetained?: boolean | undefined
       /** The frame holds encoded messages that never change, so it need not be copied. */
       readonly isShared?: boolean | undefined
-      /** The frame is retained, but is no broadcast. */
+      /** Whether the frame holds topic messages, which are retained but do not count as broadcasts. */
       readonly isTopic?: boolean | undefined
     }
   /** Whether the application accepts messages of a member. */
   | { readonly kind: 'flow'; readonly member: string; readonly flow: Flow }
-  /** A member says that it is back after an absence that this member may not have seen. `isListed`: membership knows that it is alive. */
+  /**
+   * A member reports its return from an absence that this member may not have noticed. `isListed` is true if membership lists it as alive.
+   */
   | { readonly kind: 'returned'; readonly member: string; readonly isListed?: boolean }
-  /** A packet of membership, for which `packetFallback` has found no obstacle. With a `call` it is acknowledged. */
+  /** A membership packet that `packetFallback` has allowed. With a `call`, an acknowledgement is requested. */
   | { readonly kind: 'packet'; readonly member: string; readonly packet: Uint8Array; readonly call: Call | undefined }
-  /** A clock frame, which is written immediately, or dropped if no connection can take it. */
+  /** A clock frame, which is written immediately, or dropped if there is no suitable connection. */
   | { readonly kind: 'clock'; readonly member: string; readonly frame: ClockFrame }
   /** Open a connection with nothing to send yet. */
   | { readonly kind: 'open'; readonly member: string }
-  /** The answer to a request of this number is no longer wanted. */
+  /** Cancels the request with this ID. */
   | { readonly kind: 'cancel'; readonly member: string; readonly id: number }
   /** An answer to a request, which goes back in the session of the request. */
   | { readonly kind: 'answer'; readonly session: Session<Call>; readonly frame: Frame & { readonly id: number } }
-  /** A connection is open, whoever began it. `run` names the process at the other side. `attempt`: of the `connect` that asked for it. */
+  /** A connection has opened in either direction. `run` identifies the remote process, and `attempt` the `connect` effect, if any. */
   | {
       readonly kind: 'opened'
       readonly connection: number
@@ -80,7 +82,7 @@ export type ConnectionsInput<Call> =
       /** Whether both sides have agreed to exchange clock frames. */
       readonly hasClocks?: boolean | undefined
     }
-  /** What `connect` asked for failed, or the member knows only memberlist's protocol. */
+  /** A `connect` effect failed, or the member supports only the memberlist protocol. */
   | {
       readonly kind: 'not-opened'
       readonly member: string
@@ -92,7 +94,7 @@ export type ConnectionsInput<Call> =
   | { readonly kind: 'batch'; readonly connection: number; readonly bytes: Uint8Array }
   /** The other side finished, or the connection broke. */
   | { readonly kind: 'closed'; readonly connection: number }
-  /** Membership says that a member is dead or has left. */
+  /** Membership reports that a member is dead or has left. */
   | {
       readonly kind: 'gone'
       readonly member: string
@@ -101,23 +103,25 @@ export type ConnectionsInput<Call> =
     }
   /** A member is new, or has restarted: it may be another version. */
   | { readonly kind: 'restarted'; readonly member: string }
-  /** The end of the turn in which something was to be written. */
+  /** Writes pending data at the end of an event loop turn. */
   | { readonly kind: 'flush' }
-  /** The end of everything. */
+  /** Closes all connections and fails all calls. */
   | { readonly kind: 'shut-down' }
 
-/** Everything that is asked for, in this order. */
+/** An effect of the state machine. Effects must be performed in order. */
 export type ConnectionsEffect<Call> =
-  /** `isForBroadcast`: many members may be dialled at once, so the attempt may wait for its turn. */
+  /** Opens a connection. With `isForBroadcast`, many members may be dialled at once, so the attempt may be queued. */
   | { readonly kind: 'connect'; readonly member: string; readonly attempt: number; readonly isForBroadcast?: true }
-  /** Hand in `flush` when the current turn is over. */
+  /** Requests a `flush` input at the end of the current event loop turn. */
   | { readonly kind: 'flush-soon' }
   | { readonly kind: 'write'; readonly connection: number; readonly batches: readonly Uint8Array[] }
-  /** Close it when everything is written (`idle`), or at once. */
+  /** Closes a connection: after pending writes if the reason is `idle`, otherwise immediately. */
   | { readonly kind: 'close'; readonly connection: number; readonly reason: CloseReason }
-  /** The last effect of a batch, except for its packets. */
+  /** Delivers received frames. This is the last effect of a batch, except for its packets. */
   | { readonly kind: 'frames'; readonly session: Session<Call>; readonly frames: readonly ReceivedFrame[] }
-  /** Packets of membership from the member at `from`. `wantsAck`: hand in `flush` at once, since its sender is timing the answer. */
+  /**
+   * Membership packets from the address `from`. With `wantsAck`, `flush` must follow immediately, because the sender is timing the reply.
+   */
   | {
       readonly kind: 'packets'
       readonly from: string
@@ -125,7 +129,7 @@ export type ConnectionsEffect<Call> =
       readonly wantsAck: boolean
     }
   | { readonly kind: 'clock'; readonly member: string; readonly frame: ClockFrame }
-  /** The other side has taken what these calls sent. */
+  /** The peer has acknowledged the frames of these calls. */
   | { readonly kind: 'taken'; readonly calls: readonly Call[] }
   | {
       readonly kind: 'not-taken'
@@ -134,7 +138,7 @@ export type ConnectionsEffect<Call> =
       readonly problem: SendProblem
       readonly detail: string
     }
-  /** These requests get no answer, and those of the other side need none. */
+  /** The outgoing requests in `asked` have failed, and the session's incoming requests no longer need answers. */
   | {
       readonly kind: 'lost'
       readonly session: Session<Call>
@@ -145,9 +149,9 @@ export type ConnectionsEffect<Call> =
   | { readonly kind: 'flow-changed' }
   /** A connection that acknowledged nothing for `silentMs` was replaced by one that works. */
   | { readonly kind: 'reconnected'; readonly member: string; readonly silentMs: number }
-  /** A connection has led to another process of a member than the one before. */
+  /** A new connection shows that a member's process has been replaced. */
   | { readonly kind: 'process-replaced'; readonly member: string; readonly previous: ReplacedProcess }
-  /** A member had taken this one for dead. */
+  /** A member had declared this one dead. */
   | { readonly kind: 'declared-dead'; readonly member: string; readonly incarnation: number }
   | {
       readonly kind: 'ignored'
@@ -163,5 +167,5 @@ export type ConnectionsEffect<Call> =
     }
   /** The first connection to a member is open, or the last one is lost. */
   | { readonly kind: 'connected'; readonly member: string; readonly isConnected: boolean }
-  /** The last effect. */
+  /** The final effect, after which the state machine stops. */
   | { readonly kind: 'shut-down' }

@@ -7,15 +7,15 @@ export const IDLE_MS = 60_000
 export const STALL_MS = 30_000
 /** A replacement is dialled when an acknowledgement is overdue by this long, beyond two round trips. The time doubles with each replacement that does not help. */
 export const REPLACE_AFTER_MS = 1500
-/** A connection on which only the other side has something to send is tested after this time without an acknowledgement. */
+/** Time without an acknowledgement after which a keepalive is sent, if only the peer is expected to send. */
 const KEEPALIVE_MS = 2000
 /** Lowest throughput that still counts as progress. Acknowledgements cover whole batches, so a large batch gets more time. */
 const SLOWEST_BYTES_PER_MS = 100
 
 /**
- * - `stalled`: it has acknowledged nothing for too long.
- * - `idle`: it is closing, and the other side has not agreed in time.
- * - `unused`: it has carried nothing for a long time.
+ * - `stalled`: the peer has acknowledged nothing for too long.
+ * - `idle`: the connection is closing, and the peer has not agreed in time.
+ * - `unused`: the connection has carried nothing for a long time.
  * - `silent`: only the other side has something to send, so a failure would go unnoticed.
  */
 export function judge<Call>(
@@ -30,7 +30,7 @@ export function judge<Call>(
 }
 
 /**
- * Whether a connection may have been dropped on the way, without a reset. Packets of membership have their own fallback.
+ * Whether a connection may have been dropped by the network without a reset. Membership packets have their own fallback.
  *
  * @param replacements Connections in a row that were replaced without an acknowledgement.
  */

@@ -22,27 +22,32 @@ const MIN_SEGMENT_BYTES = 128
 /** Size limit of a queue's first segment, chosen because Node.js allocates buffers below 4 KiB from a pool. */
 const MAX_FIRST_SEGMENT_BYTES = 4000
 
-/** `retained`: broadcasts, which outlive the absence of their member. `reply`: answers and cancellations. */
+/**
+ * The class of a queued frame. `retained` is for broadcasts, which survive a member's absence; `reply` is for answers and cancellations.
+ */
 export type Traffic = 'message' | 'retained' | 'store' | 'request' | 'reply' | 'notice'
 
 /** Consecutive frames of one kind of traffic, which are sent, acknowledged and discarded together. */
 export class Segment<Call> {
   readonly traffic: Traffic
-  /** To be told when the member has acknowledged the segment. */
+  /** The calls to resolve when the member acknowledges the segment. */
   calls: Call[] = []
-  /** It was queued during an attempt to connect that may have begun while the network was down, so it gets an attempt of its own. */
+  /**
+   * Whether the segment was queued during a connection attempt. That attempt may have started during an outage, so the segment gets a new
+   * one.
+   */
   isLate = false
-  /** Its senders were told that it is retained for the process that was away. No other process may get it. */
+  /** Whether the segment was reported as retained for an absent process. It must not be sent to any other process. */
   isStale = false
-  /** It holds a single frame and takes no more, so that the frame can be withdrawn. */
+  /** Whether the segment is limited to a single frame, so that the frame can be withdrawn. */
   isAlone = false
-  /** Its frames must not arrive without their headers. */
+  /** Whether the frames must not be delivered without their headers. */
   needsHeaders = false
-  /** Bytes that have left in chunks. */
+  /** The number of bytes already sent in chunks. */
   offset = 0
-  /** The number of the batch that completed it. 0: the member cannot have it. */
+  /** The sequence number of the batch that completed the segment, or 0 if it has not been sent in full. */
   sequence = 0
-  /** What it adds to the size of the queue. */
+  /** The segment's contribution to the queue size. */
   costBytes = 0
   #content: BatchWriter | Uint8Array
 
@@ -51,7 +56,7 @@ export class Segment<Call> {
     this.#content = content
   }
 
-  /** `undefined` once {@link bytes} was read. */
+  /** The writer for appending frames, or `undefined` once {@link bytes} has been read. */
   get writer(): BatchWriter | undefined {
     return this.#content instanceof BatchWriter ? this.#content : undefined
   }
@@ -67,11 +72,11 @@ export class Segment<Call> {
   }
 }
 
-/** What one batch carries of a segment. */
+/** The portion of a segment that one batch carries. */
 export interface Part<Call> {
   readonly segment: Segment<Call>
   readonly bytes: Uint8Array
-  /** `undefined`: the part is the whole segment. */
+  /** The chunk's position, or `undefined` if the part is the whole segment. */
   readonly chunk: { readonly lane: number; readonly offset: number; readonly totalBytes: number } | undefined
 }
 
@@ -80,7 +85,7 @@ export interface Placement {
   readonly traffic: Traffic
   readonly isLate: boolean
   readonly isStale: boolean
-  /** It gets a segment of its own, so that it can be withdrawn. */
+  /** Whether the frame gets its own segment, so that it can be withdrawn. */
   readonly isAlone: boolean
   /** The body is a sequence of encoded frames that never changes, so that many members can share it. */
   readonly isShared: boolean
@@ -90,17 +95,17 @@ const noBytes = new Uint8Array(0)
 
 export class Outbox<Call> {
   #queue = new Fifo<Segment<Call>>()
-  /** Created when first needed. */
+  /** The lanes, allocated lazily. */
   #lanes: Fifo<Segment<Call>>[] | undefined
-  /** The segment that takes further frames. */
+  /** The segment to which further frames are appended. */
   #open: Segment<Call> | undefined
   #sizeBytes = 0
-  /** The first buffer of a segment: what the last batch has needed, so that steady traffic needs no second one. */
+  /** Initial buffer size of a segment. It follows the size of the last batch, so that steady traffic needs no reallocation. */
   #segmentBytes = MIN_SEGMENT_BYTES
   #freshBytes = 0
   #freshCalls = 0
   #segmentCount = 0
-  /** The queue and the lanes take turns. {@link LANE_COUNT} stands for the queue. */
+  /** Round-robin position among the lanes and the queue. {@link LANE_COUNT} denotes the queue. */
   #turn = LANE_COUNT
 
   /** Memory of everything that is queued. */
@@ -113,7 +118,7 @@ export class Outbox<Call> {
     return this.#freshBytes
   }
 
-  /** Requests and replies among them. */
+  /** The number of requests and replies added since the last {@link take}. */
   get freshCalls(): number {
     return this.#freshCalls
   }
@@ -180,7 +185,9 @@ export class Outbox<Call> {
     this.#queue = filtered(this.#queue)
   }
 
-  /** Frees a segment that has not left completely. If chunks of it have left, it remains as a marker that discards them at the member. */
+  /**
+   * Frees a segment that has not been sent in full. If some chunks were sent, it remains as a marker that makes the receiver discard them.
+   */
   withdraw(segment: Segment<Call>): void {
     this.#sizeBytes -= segment.costBytes - SEGMENT_BYTES
     segment.costBytes = SEGMENT_BYTES
@@ -235,7 +242,7 @@ export class Outbox<Call> {
     return parts
   }
 
-  /** The lane in which a segment has to wait; `undefined` if it can leave now. */
+  /** Returns the lane in which a segment must wait, or `undefined` if it can be sent now. */
   #laneFor({ traffic, bytes }: Segment<Call>, splits: boolean, isPaused: boolean): Fifo<Segment<Call>> | undefined {
     const own = traffic === 'store' ? STORE_LANE : isMessage(traffic) ? MESSAGE_LANE : undefined
     const isBehind = own !== undefined && (this.#lanes?.[own]?.length ?? 0) > 0 // mutant: stay-behind-large

@@ -1,6 +1,6 @@
 /**
- * Carries the packets of membership on open connections, where the transport would open a connection for each packet. A connection can
- * fail silently, so the transport remains the fallback: it gets every packet that no healthy connection can take at once, and a copy of
+ * Carries membership packets on open connections when the transport would open a connection for each packet. A connection can fail
+ * silently, so the transport remains the fallback: it sends every packet that no healthy connection can carry immediately, and a copy of
  * every probe or ack that is not acknowledged in time.
  */
 import type { Lane } from '@hearsay/transport'
@@ -13,20 +13,20 @@ import type { PacketEndpoint } from './host.ts'
 export const MAX_FULLY_CONNECTED_MEMBERS = 33
 /** Minimum time between attempts to open a connection for packets to one member. */
 export const REDIAL_MS = 10_000
-/** The same after a member has answered without agreeing to carry packets. It may be replaced by a newer program. */
+/** Minimum time between dials to a member that declined to carry packets. It may be replaced by a newer program. */
 export const REDIAL_UNSUPPORTED_MS = 600_000
 /** Share of the probe timeout after which an unacknowledged probe or ack is resent. Both can be resent within one probe. */
 const RESEND_SHARE = 0.5
 
-/** What the carrier needs of the connections of its member. */
+/** The interface that the carrier uses to reach the connections. */
 export interface CarrierConnections {
   /** The name of the local member. */
   readonly name: string
   readonly system: MessagingSystem
   readonly counters: Counters
-  /** Why a packet cannot go on a connection now; `undefined` if it can. */
+  /** Returns the reason why a packet cannot use a connection now, or `undefined` if it can. */
   fallbackReason(member: string, to: string, sizeBytes: number): PacketFallback | undefined
-  /** Writes a packet at once. With a `call`, the member is asked to acknowledge it. */
+  /** Writes a packet immediately. With a `call`, an acknowledgement is requested. */
   write(member: string, packet: Uint8Array, call: Call | undefined): void
   /** Opens a connection, unless one is open or being opened. */
   open(member: string): void
@@ -60,18 +60,18 @@ export class PacketCarrier {
     return true
   }
 
-  /** A packet arrived from the member at `from`. `packet` is lent for the call. */
+  /** Handles a packet from the address `from`. `packet` is borrowed: valid only during the call. */
   receive(from: string, packet: Uint8Array): void {
     this.#connections.counters.packetsReceived++
     this.#endpoint.receive(from, new Uint8Array(packet))
   }
 
-  /** A member answered a dial, and speaks only memberlist's protocol. */
+  /** Delays the next dial to a member that supports only the memberlist protocol. */
   unsupported(member: string): void {
     if (this.#dialAtMs.has(member)) this.#dialAtMs.set(member, this.#connections.system.now() + REDIAL_UNSUPPORTED_MS)
   }
 
-  /** A member has joined, failed or left. */
+  /** Clears the redial delay of a member that has joined, failed or left. */
   forget(member: string): void {
     this.#dialAtMs.delete(member)
   }

@@ -1,4 +1,4 @@
-/** What is known about one member: its process, its session, its connections, and whether it is away. */
+/** The state kept for one remote member: its process, session, connections and absence. */
 
 import { Flow } from '../wire/frames.ts'
 import type { Connection } from './connection.ts'
@@ -16,12 +16,12 @@ export interface Failure {
   readonly keepsLate?: boolean
 }
 
-/** What the connections have shown of the process of another member. */
+/** The state of another member's process, as observed on its connections. */
 export interface RemoteProcess {
   readonly run: string
-  /** When it closed its last connection without being idle, as a crash does. `undefined` if there has been a connection since. */
+  /** When the process closed its last connection abruptly, as in a crash, or `undefined` if it has connected since. */
   readonly closedAtMs: number | undefined
-  /** Whether it is known to send messages. */
+  /** Whether the process is known to send messages. */
   readonly hasSent: boolean
 }
 
@@ -33,56 +33,56 @@ export interface ReplacedProcess extends RemoteProcess {
 interface Replacement<Call> {
   readonly attempt: number
   readonly dialledAtMs: number
-  /** Once it is open. It takes over at `dueAtMs` if the current connection is still silent. */
+  /** The replacement connection, once it is open. It takes over at `dueAtMs` if the current connection is still silent. */
   connection?: Connection<Call>
   dueAtMs?: number
 }
 
 export class Peer<Call> {
   readonly name: string
-  /** What is sent goes here. */
+  /** The session in which new frames are queued. */
   session: Session<Call>
   /** The connection that writes {@link session}. */
   current: Connection<Call> | undefined
   readonly open = new Set<Connection<Call>>()
-  /** The connection that is being opened. */
+  /** The ID of the connection attempt in progress. */
   attempt: number | undefined
   /** The last attempt that was made because {@link current} had fallen silent. */
   replacement: Replacement<Call> | undefined
-  /** Known once a connection was tried, until the member restarts. */
+  /** Until this time, the member is assumed to support only the memberlist protocol. Reset when it restarts. */
   memberlistOnlyUntilMs = 0
-  /** The process that the last connection led to; empty if there was none. */
+  /** The ID of the most recently connected process, or an empty string if there was none. */
   run = ''
   /** See {@link RemoteProcess}. */
   closedAtMs: number | undefined
-  /** The highest epoch that a release without sessions has named. */
+  /** The highest epoch received from a release without sessions. */
   epoch = 0
-  /** Whether this side accepts its messages. */
+  /** Whether this side accepts the member's messages. */
   flow: Flow = Flow.open
-  /** Connections that broke, and that were replaced for their silence, since the last acknowledgement. */
+  /** The numbers of connections that broke, and that were replaced for silence, since the last acknowledgement. */
   losses = 0
   replacements = 0
   /** A connection has stalled, and none has opened or acknowledged anything since. */
   hasStalled = false
   /** A connection ended or was replaced while an acknowledgement was overdue, and the process has acknowledged nothing since. */
   wasSilent = false
-  /** Its connection broke. Calls fail unless another one is open by then. */
+  /** The deadline for reconnecting after a broken connection. Pending calls fail when it expires. */
   resumeByMs: number | undefined
-  /** The next attempt to deliver what is retained. */
+  /** The time of the next attempt to deliver retained frames. */
   retryAtMs: number | undefined
   retries = 0
   /** When retained broadcasts are discarded. */
   retainUntilMs: number | undefined
-  /** It was declared dead, and broadcasts are still retained for it. */
+  /** Whether the member was declared dead and broadcasts are still retained for it. */
   isAbsent = false
   hasLeft = false
-  /** It has joined again and not been connected since, so it may be another process. The value is the number of broadcasts until then. */
+  /** The broadcast count when the member rejoined. Set until the next connection shows whether it is the same process. */
   joinedAfter: number | undefined
-  /** It could not be connected after it had joined again. If it is another process, that one has missed the broadcasts since. */
+  /** Whether connecting has failed since the member rejoined. If it is a new process, it has missed the broadcasts since then. */
   hasFailedSinceJoin = false
-  /** Whether a broadcast was ever queued for its process. */
+  /** Whether a broadcast was ever queued for the member's current process. */
   wasIncluded = false
-  /** It is dead, and broadcasts no longer include it. The value is the number of broadcasts until then. */
+  /** The broadcast count at which the dead member stopped being included in broadcasts. */
   excludedAfter: number | undefined
 
   constructor(name: string) {
@@ -90,7 +90,7 @@ export class Peer<Call> {
     this.session = new Session(name)
   }
 
-  /** `undefined` unless a handshake has shown a process with sessions. Others retain nothing. */
+  /** The remote process, or `undefined` unless a handshake has shown session support. Processes without sessions retain nothing. */
   get process(): RemoteProcess | undefined {
     const { run, closedAtMs, session } = this
     return run !== '' && session.isResumable ? { run, closedAtMs, hasSent: session.hasSent } : undefined
@@ -106,17 +106,17 @@ export class Peer<Call> {
     )
   }
 
-  /** Whether the record waits for nothing, and is only kept to recognize the member later. */
+  /** Whether the record has no connection, attempt or deadline, and is kept only to recognize the member later. */
   get isDormant(): boolean {
     return this.open.size === 0 && this.attempt === undefined && this.nextDeadlineMs === Number.POSITIVE_INFINITY
   }
 }
 
-/** Calls that fail, by the problem that they are told. */
+/** Failed calls, grouped by the problem to report. */
 class FailedCalls<Call> {
   readonly #calls = new Map<SendProblem, Call[]>()
 
-  /** Takes the calls away from a segment. */
+  /** Moves the calls of a segment into this collection. */
   add(problem: SendProblem, segment: Segment<Call>): void {
     if (segment.calls.length === 0) return
     const calls = this.#calls.get(problem) ?? []
@@ -158,7 +158,10 @@ export function failSession<Call>(session: Session<Call>, failure: Failure): Con
   return effects
 }
 
-/** The member consumes no messages. Their senders would wait without end, perhaps while the member waits for them. Broadcasts stay queued. */
+/**
+ * Fails the queued messages for a stalled member. Their senders would otherwise wait forever, and could deadlock with it. Broadcasts stay
+ * queued.
+ */
 export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
   const failed = new FailedCalls<Call>()
   session.filter((segment) => {
@@ -170,7 +173,7 @@ export function failQueuedMessages<Call>(session: Session<Call>): ConnectionsEff
   return failed.effects(session.member)
 }
 
-/** What {@link restartSession} will leave behind; `undefined` as for {@link Peer.process}. */
+/** Describes the process that {@link restartSession} is about to replace. Returns `undefined` if {@link Peer.process} does. */
 export function replacedProcess<Call>({ process, session }: Peer<Call>): ReplacedProcess | undefined {
   const isLost = (segment: Segment<Call>): boolean => segment.traffic === 'retained' && !suitsSuccessor(segment)
   return process && { ...process, lacksBroadcasts: session.has(isLost) }
@@ -179,7 +182,9 @@ export function replacedProcess<Call>({ process, session }: Peer<Call>): Replace
 const suitsSuccessor = ({ traffic, sequence, offset, isStale }: Segment<unknown>): boolean =>
   sequence + offset === 0 && traffic !== 'reply' && !isStale
 
-/** Another process has the name of the member. It gets only what is still queued and was not meant for its predecessor alone. */
+/**
+ * Resets a session for a new process of the member. Keeps only unsent frames that were not meant specifically for the previous process.
+ */
 export function restartSession<Call>(session: Session<Call>): ConnectionsEffect<Call>[] {
   const failed = new FailedCalls<Call>()
   const kept = new Set<Segment<Call>>()
@@ -194,7 +199,7 @@ export function restartSession<Call>(session: Session<Call>): ConnectionsEffect<
   return [...failed.effects(session.member), endRequests(session, asked, false)]
 }
 
-/** `asked` get no answer, and the requests of the other side need none. */
+/** Fails the outgoing requests in `asked`, and abandons the session's incoming requests. */
 export function endRequests<Call>(
   session: Session<Call>,
   asked: readonly number[],
@@ -205,7 +210,7 @@ export function endRequests<Call>(
   return { kind: 'lost', session, isGone, asked }
 }
 
-/** A request that never left this process fails with a problem that says so: it can safely be sent elsewhere. */
+/** Chooses the problem to report. An unsent request gets a distinct one, so that the caller knows that it can safely retry elsewhere. */
 function problemOf({ traffic, sequence }: Segment<unknown>, cause: SendProblem): SendProblem {
   if (sequence > 0) return cause === 'gone' ? 'gone' : 'connection-lost'
   if (traffic !== 'request') return cause

@@ -8,22 +8,22 @@ export class Peers<Call> {
   readonly #active = new Map<string, Peer<Call>>()
   readonly #dormant = new Map<string, Peer<Call>>()
 
-  /** Those with a connection, an attempt to open one, or a deadline. */
+  /** Returns the peers with a connection, a connection attempt or a deadline. */
   active(): IterableIterator<Peer<Call>> {
     return this.#active.values()
   }
 
-  /** For reading. */
+  /** Returns all peers, for reading only. */
   all(): Peer<Call>[] {
     return [...this.#active.values(), ...this.#dormant.values()]
   }
 
-  /** For reading. */
+  /** Looks up a peer for reading only, without activating it. */
   find(name: string): Peer<Call> | undefined {
     return this.#active.get(name) ?? this.#dormant.get(name)
   }
 
-  /** For changing. If the change may leave the record dormant, {@link settle} has to follow. */
+  /** Returns a peer for modification, creating or activating it. Call {@link settle} afterwards if it may have become dormant. */
   get(name: string): Peer<Call> {
     let peer = this.#active.get(name)
     if (peer !== undefined) return peer
@@ -33,7 +33,7 @@ export class Peers<Call> {
     return peer
   }
 
-  /** Sets a record aside if it waits for nothing. */
+  /** Moves a peer to the dormant table if it has no pending work. */
   settle(peer: Peer<Call>): void {
     if (!peer.isDormant || !this.#active.delete(peer.name)) return
     this.#dormant.set(peer.name, peer)

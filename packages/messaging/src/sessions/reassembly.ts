@@ -1,4 +1,4 @@
-/** Puts the large frames of one member together from their chunks. */
+/** Reassembles the large frames of one member from their chunks. */
 import { type ChunkFrame, MAX_BODY_BYTES, type ReceivedFrame, readFrames } from '../wire/frames.ts'
 import { MAX_HEADERS_BYTES } from '../wire/headers.ts'
 import { LANE_COUNT } from './outbox.ts'
@@ -29,7 +29,7 @@ export class Reassembly {
     if (offset === 0) this.#lanes.set(lane, { totalBytes, bytes: new Uint8Array(0), length: 0 })
     const unfinished = this.#lanes.get(lane)
     if (unfinished?.totalBytes !== totalBytes || unfinished.length !== offset) return undefined
-    // Memory grows with what has arrived, never because of a length alone.
+    // The buffer grows with the received data, never because of a declared length alone.
     if (length > unfinished.bytes.length) {
       const larger = new Uint8Array(Math.min(totalBytes, 4 * length))
       larger.set(unfinished.bytes.subarray(0, offset))

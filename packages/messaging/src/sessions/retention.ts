@@ -1,6 +1,6 @@
 /**
- * Keeps broadcasts for a member that was declared dead or is unreachable, because the cause may be a GC pause or a short partition. If the same
- * process returns in time it gets them in order. Whenever one is discarded instead, a gap takes its place.
+ * Retains broadcasts for a member that was declared dead or is unreachable, because the cause may be a GC pause or a short partition. If
+ * the same process returns in time, it receives them in order. Discarded broadcasts are replaced by a gap.
  */
 import type { ConnectionsEffect } from './inputs-effects.ts'
 import { type Failure, failSession, type Peer } from './peer.ts'
@@ -29,7 +29,7 @@ export class Retention<Call> {
     this.#broadcasts++
   }
 
-  /** Whether a member lacks a broadcast, or the gap in its place. */
+  /** Whether a member has yet to acknowledge a broadcast, or the gap that replaced it. */
   owes({ hasLeft, excludedAfter = this.#broadcasts, session }: Peer<Call>): boolean {
     return !hasLeft && (excludedAfter < this.#broadcasts || session.has(({ traffic }) => traffic === 'retained'))
   }
@@ -48,25 +48,25 @@ export class Retention<Call> {
     this.limit(peer)
   }
 
-  /** Starts the retention time, unless it runs already. */
+  /** Starts the retention period, unless it is already running. */
   hold(peer: Peer<Call>, now: number): void {
     peer.retainUntilMs ??= now + RETENTION_MS
   }
 
-  /** Discards what is retained for a member if it is too much. */
+  /** Discards a member's retained broadcasts if they exceed the memory limit. */
   limit(peer: Peer<Call>): void {
     const limit = Math.min(MAX_RETAINED_BYTES, MAX_TOTAL_RETAINED_BYTES / Math.max(1, this.#absent.size))
     if (peer.session.outbox.sizeBytes > limit) this.#discard(peer)
   }
 
-  /** A broadcast for a member was not queued, or no longer is. */
+  /** Queues a gap for a member whose broadcast was rejected or discarded. */
   discarded(peer: Peer<Call>): void {
-    // A release without sessions knows no gaps.
+    // A release without sessions does not support gap frames.
     if (peer.session.isResumable || peer.run === '') peer.session.addGap() // mutant: tell-gap
     this.#emit({ kind: 'ignored', reason: 'broadcasts-discarded', count: 1 })
   }
 
-  /** The connection of a member works. */
+  /** Resets a member's failure counters after an acknowledgement. */
   acknowledged(peer: Peer<Call>): void {
     peer.losses = 0
     peer.replacements = 0
@@ -95,7 +95,7 @@ export class Retention<Call> {
     peer.session.discardUnfinished()
   }
 
-  /** Membership lists a member as alive again. */
+  /** Called when membership lists a member as alive again. */
   joined(peer: Peer<Call>): void {
     if ((peer.excludedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer) // mutant: gap-after-expiry
     peer.hasLeft = false
@@ -104,22 +104,24 @@ export class Retention<Call> {
     this.#setAbsent(peer, false)
   }
 
-  /** A member says that it was away. If this one has started meanwhile, its broadcasts did not include that member. */
+  /**
+   * Called when a member reports its return. If this member started during that absence, its broadcasts did not include the returning one.
+   */
   returned(peer: Peer<Call>, isListed: boolean): void {
     if (this.#broadcasts > 0 && !peer.wasIncluded && peer.excludedAfter === undefined) this.discarded(peer)
     peer.wasIncluded = true
-    // Broadcasts go on skipping it until membership lists it.
+    // Broadcasts keep skipping the member until membership lists it.
     if (!isListed && !peer.isAbsent) peer.excludedAfter ??= this.#broadcasts
   }
 
-  /** Another process has the name of a member now. It is owed only the broadcasts since it has joined. */
+  /** Called when a member's process has been replaced. The new process is owed only the broadcasts since it joined. */
   restarted(peer: Peer<Call>): void {
     if (peer.hasFailedSinceJoin && (peer.joinedAfter ?? this.#broadcasts) < this.#broadcasts) this.discarded(peer)
     peer.excludedAfter = undefined
     peer.wasIncluded = peer.session.has(({ traffic }) => traffic === 'retained')
   }
 
-  /** The retention time of a member is over. */
+  /** Called when a member's retention period expires. */
   expire(peer: Peer<Call>, now: number): void {
     if (peer.isAbsent) peer.excludedAfter = this.#broadcasts
     this.#setAbsent(peer, false)

@@ -1,7 +1,7 @@
 /**
- * What two processes have sent each other. A resumable session outlives its connections: batches are numbered and kept until they are
- * acknowledged, a new connection retransmits them, and the receiver skips those that it has. With a release that has no sessions, each
- * connection has one of its own, which ends with it.
+ * The delivery state between two processes. A resumable session outlives its connections: batches are numbered and kept until
+ * acknowledged, a new connection retransmits them, and the receiver skips duplicates. With a release that has no sessions, each connection
+ * has its own session, which ends with it.
  */
 import { Fifo } from '@hearsay/runtime'
 import { type ChunkFrame, encodeFrame, type Frame, type NoticeFrame, type ReceivedFrame } from '../wire/frames.ts'
@@ -16,7 +16,7 @@ export interface Batch<Call> {
   readonly sizeBytes: number
 }
 
-/** The frames of a batch that are handed on, and how many are not. */
+/** The frames of a batch to deliver, and counts of the frames that were ignored. */
 export interface Accepted {
   readonly frames: readonly ReceivedFrame[]
   readonly strayAnswers: number
@@ -37,9 +37,9 @@ export class Session<Call> {
   lacksStore = false
   /** Whether the process at the other side is known to send messages. */
   hasSent = false
-  /** The address of the other side of the last connection that brought something. */
+  /** The remote address of the last connection that delivered a frame. */
   address = ''
-  /** Stands for the process at the other side, and is replaced when that restarts. */
+  /** An identity token for the remote process, replaced when that process restarts. */
   sender: object = {}
   /** Requests of this member that have no answer yet, with the segments that carry them. */
   readonly asked = new IdTable<Segment<Call>>()
@@ -47,11 +47,11 @@ export class Session<Call> {
   readonly answering = new IdTable<true>()
   /** The number of the last batch that was received. */
   received = 0
-  /** Sent before the next frame. */
+  /** A pending notice, which is sent before the next frame. */
   notice: NoticeFrame | undefined
   #inFlight = new Fifo<Batch<Call>>()
   #reassembly: Reassembly | undefined
-  /** A gap that no broadcast has followed yet. */
+  /** The latest gap segment, as long as no broadcast has been queued after it. */
   #lastGap: Segment<Call> | undefined
 
   constructor(member: string) {
@@ -79,7 +79,7 @@ export class Session<Call> {
     else if (placement.traffic === 'retained') this.#lastGap = undefined
   }
 
-  /** Tells the member, in order with its messages, that broadcasts were discarded. */
+  /** Queues a gap frame, ordered with messages, to notify the member that broadcasts were discarded. */
   addGap(): void {
     const isQueued = this.#lastGap?.sequence === 0 && this.#lastGap.bytes.length > 0
     if (!isQueued) this.#lastGap = this.outbox.add({ kind: 'gap' }, undefined, gapPlacement)
@@ -116,7 +116,7 @@ export class Session<Call> {
     return batches
   }
 
-  /** The member has every batch up to `sequence`. Returns the calls that waited for them. */
+  /** Releases all batches up to `sequence`, which the member has acknowledged. Returns the calls that awaited them. */
   acknowledged(sequence: number): readonly Call[] {
     const calls: Call[] = []
     while ((this.#inFlight.first?.sequence ?? Number.POSITIVE_INFINITY) <= sequence)
@@ -157,7 +157,7 @@ export class Session<Call> {
     return isFound
   }
 
-  /** Whether anything was queued during the last attempt to connect. The next attempt is its own. */
+  /** Clears the `isLate` flags, and returns whether anything was queued during the last connection attempt and needs a new one. */
   takeLate(): boolean {
     let isFound = false
     this.filter((segment) => {
@@ -168,7 +168,7 @@ export class Session<Call> {
     return isFound
   }
 
-  /** Forgets the process at the other side. What is still queued goes to the next one. */
+  /** Resets the state of the remote process. Frames that are still queued go to its successor. */
   restart(): void {
     this.sender = {}
     this.#inFlight = new Fifo()
@@ -184,8 +184,8 @@ export class Session<Call> {
   }
 
   /**
-   * Reassembles large frames, and notes which requests begin and end. Leaves out answers that nobody waits for, and requests that are being
-   * answered already. `undefined`: a chunk is malformed, and no request has begun or ended.
+   * Reassembles large frames and tracks which requests start and finish. Drops unexpected answers and duplicate requests. Returns
+   * `undefined`, without changing any request, if a chunk is malformed.
    */
   accept(read: readonly (ReceivedFrame | ChunkFrame)[]): Accepted | undefined {
     const whole = read.some(isChunk) ? this.#reassemble(read) : (read as readonly ReceivedFrame[])

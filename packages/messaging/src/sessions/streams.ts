@@ -23,14 +23,14 @@ export const MAX_UNFINISHED_BYTES = 256 * 1024 * 1024
 /** Concurrent dials for a broadcast. The remaining members are dialled as slots free up. */
 export const MAX_BROADCAST_DIALS = 64
 
-/** A finished connection is broken off when the other side does not finish it, too. */
+/** Time after which a half-closed stream is destroyed if the peer has not ended it too. */
 const FINISH_MS = 10_000
 
 interface Open {
   readonly stream: TransportStream
   readonly sealer: BatchSealer
   readonly reader: BatchReader
-  /** Of the reader, as counted in the sum of all. */
+  /** The reader's buffered bytes, as last counted in the total for all streams. */
   heldBytes: number
 }
 
@@ -43,9 +43,9 @@ export interface StreamsOptions {
   readonly carriesPackets: boolean
   readonly lacksStore: boolean
   input(input: ConnectionsInput<never>): void
-  /** `remote`: the address of the other side. */
+  /** Called with each received batch. `remote` is the peer's address. */
   onBatch(connection: number, bytes: Uint8Array, remote: string): void
-  /** A member has answered, and speaks only memberlist's protocol. */
+  /** Called when a dialled member supports only the memberlist protocol. */
   onUnsupported(member: string): void
   isConnected(member: string): boolean
   hasSessions(member: string): boolean
@@ -57,7 +57,7 @@ export class Streams {
   readonly #options: StreamsOptions
   readonly #handshake: Handshake
   readonly #open = new Map<number, Open>()
-  /** Streams that are finished here, and how to cancel their timers. */
+  /** Half-closed streams, with the functions that cancel their timeouts. */
   readonly #finishing = new Map<TransportStream, () => void>()
   readonly #waitingDials = new Fifo<Dial>()
   #broadcastDials = 0
@@ -95,7 +95,7 @@ export class Streams {
     }
   }
 
-  /** Closes a stream when everything is written (`idle`), or at once. */
+  /** Closes a stream: after pending writes if the reason is `idle`, otherwise immediately. */
   end(id: number, reason: CloseReason): void {
     const stream = this.#forget(id)?.stream
     if (!stream) return
@@ -104,7 +104,7 @@ export class Streams {
     stream.destroy()
   }
 
-  /** Opens no more streams. Those that are open are ended one by one. */
+  /** Stops opening streams. Open streams are closed individually by `end()`. */
   close(): void {
     this.#isClosed = true
     this.router.close()
@@ -147,7 +147,7 @@ export class Streams {
       run: runOf(hello),
       attempt,
       isRelayed,
-      // Membership must see the link as it is, so its packets are never relayed.
+      // Membership packets are never relayed, because probes must test the direct link.
       packetAddress: !isRelayed && this.#options.carriesPackets && carriesPackets(hello) ? address : undefined,
       hasSessions: hasSessions(hello) && hasSessions(ownHello),
       hasHeaders: hasHeaders(hello) && hasHeaders(ownHello),
@@ -162,7 +162,7 @@ export class Streams {
         if (!this.#open.has(id)) return
         counters.bytesReceived += chunk.length
         const problem = open.reader.read(chunk, take)
-        // What was read may have ended the connection.
+        // Processing the batches may have closed the connection.
         if (!this.#open.has(id)) return
         this.#heldBytes += open.reader.heldBytes - open.heldBytes
         open.heldBytes = open.reader.heldBytes

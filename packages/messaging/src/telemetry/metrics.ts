@@ -115,9 +115,9 @@ export type PacketFallback =
   | 'no-connection'
   /** The member does not accept packets on its connection, or has another address by now. */
   | 'unsupported'
-  /** Larger than `MAX_CARRIED_PACKET_BYTES`. */
+  /** The packet is larger than `MAX_CARRIED_PACKET_BYTES`. */
   | 'too-large'
-  /** It would have waited behind other data. */
+  /** The packet would have been delayed by queued data. */
   | 'backlogged'
   /** An acknowledgement on the connection is overdue. */
   | 'stalled'

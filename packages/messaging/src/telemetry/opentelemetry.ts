@@ -65,8 +65,8 @@ export class OpenSpan {
   #hasEnded = false
 
   /**
-   * @param received The headers that name the parent. Without them, the parent is the active span. With them, nothing is inherited from the
-   * active context, which belongs to whoever opened the connection or ran last.
+   * @param received The headers that identify the parent span. Without them, the parent is the active span. With them, nothing is
+   * inherited from the active context, which belongs to unrelated code such as the call that opened the connection.
    */
   constructor(sdk: Sdk, name: string, options: SpanOptions, received?: MessageHeaders) {
     const parent =

@@ -25,7 +25,7 @@ export interface RequestMetrics {
 }
 
 export class RequestHistogram {
-  /** Not cumulative. The last one counts durations beyond every bound. */
+  /** The count per bucket, not cumulative. The last bucket counts durations above every bound. */
   readonly #counts = new Float64Array(bucketsMs.length + 1)
   #errors = 0
   #sumMs = 0

@@ -13,11 +13,11 @@ export interface TopicDefinition<Body = unknown, Input = Body> {
   readonly name: string
   /** The schema that bodies are checked against, on publish and on receipt. */
   readonly body: StandardSchema<Input, Body> | undefined
-  /** The same contract for one user or room, under the name `name/id`. */
+  /** Derives the definition for one user or room, with the same schema and the name `name/id`. */
   for(id: string | number): TopicDefinition<Body, Input>
 }
 
-/** What a listener gets beside the body. */
+/** The second argument of a topic listener. */
 export interface TopicContext {
   /** The name of the member that published the message. */
   readonly from: string

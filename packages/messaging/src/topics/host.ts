@@ -1,10 +1,10 @@
-/** What the parts of topics need of the node around them. */
+/** The interface that the topic components use to reach their node. */
 import type { MessagingError } from '../errors.ts'
 import type { RetainedCall } from '../sessions/call.ts'
 import type { MessagingSystem } from '../system.ts'
 import type { Counters } from '../telemetry/metrics.ts'
 
-/** How long `subscribe` and `publish` wait for a member that does not answer about its subscriptions. That member catches up later. */
+/** How long `subscribe` and `publish` wait for a member that does not respond to a subscription exchange. That member catches up later. */
 export const TOPIC_SYNC_MS = 3000
 
 export interface TopicsHost {

@@ -32,17 +32,20 @@ interface Round {
 
 class Feed {
   readonly member: string
-  /** `idle`: the member does not publish. `unsupported`: it knows no topics. `dead`: it was declared dead. Only `active` feeds send. */
+  /**
+   * The feed's state: `idle` if the member does not publish, `unsupported` if it lacks topics, `dead` if it was declared dead. Only
+   * `active` feeds send.
+   */
   state: 'active' | 'idle' | 'unsupported' | 'dead' = 'active'
   needsSnapshot = true
   readonly changed = new Set<string>()
   round: Round | undefined
   isInFlight = false
-  /** The member routes every topic up to this version. */
+  /** The highest topic version that the member has acknowledged. */
   confirmed = 0
   failures = 0
   sawLoss = false
-  /** The member has asked for a snapshot, and holds its messages until it has all of it. */
+  /** Whether the member has requested a snapshot, and is holding its messages until the snapshot is complete. */
   isAwaited = false
   /** Cancels the retry, or the expiry of a dead member. */
   disarm: (() => void) | undefined
@@ -56,7 +59,7 @@ export class InterestFeeds {
   readonly #host: TopicsHost
   readonly #topics: LocalTopics
   readonly #feeds = new Map<string, Feed>()
-  /** What members had confirmed whose feeds have expired. Without it, their return would be a gap for every topic. */
+  /** The acknowledged versions of members whose feeds have expired. Without them, a return would cause a gap for every topic. */
   readonly #confirmedByDead = new Map<string, number>()
   readonly #waiting = new Fifo<Deferred & { readonly version: number }>()
   /** Resolves when the topics that were added in this turn are established. */
@@ -80,7 +83,7 @@ export class InterestFeeds {
     return { version: this.#version, established: this.#next.promise }
   }
 
-  /** A topic was removed, paused or resumed. */
+  /** Schedules an update for a topic that was added, removed, paused or resumed. */
   changed(topic: string): void {
     for (const feed of this.#feeds.values()) if (feed.state === 'active' && !feed.needsSnapshot) feed.changed.add(topic)
     this.#schedule()
@@ -97,19 +100,19 @@ export class InterestFeeds {
     this.#schedule()
   }
 
-  /** A publisher has asked for a snapshot. */
+  /** Handles a publisher's request for a snapshot. */
   requested(member: string): void {
     this.restart(member)
     this.#feeds.get(member)!.isAwaited = true
   }
 
-  /** A member sent messages, so it has the snapshot, even if its reply has timed out here. */
+  /** Records that a member sent messages, which proves that it has the snapshot even if its reply timed out. */
   delivered(member: string): void {
     const feed = this.#feeds.get(member)
     if (feed?.isAwaited) feed.isAwaited = false
   }
 
-  /** A member sent messages that nobody here subscribes to. It may still have the topics of an earlier process of this name. */
+  /** Handles messages without a local subscriber. The sender may still have the subscriptions of this member's previous process. */
   unwanted(member: string): void {
     if (!this.#feeds.has(member)) this.restart(member)
   }
@@ -133,7 +136,7 @@ export class InterestFeeds {
     feed.disarm?.()
     this.#feeds.delete(member)
     if (feed.isAwaited) this.#topics.missed(member, 0, this.#established)
-    // It can no longer say whether it published to the topics that it never confirmed.
+    // A member that has left can no longer report whether it published to the topics that it never acknowledged.
     else if (feed.state === 'active' && feed.failures > 0)
       this.#topics.missed(member, feed.confirmed, this.#established)
     this.#settle()
@@ -162,7 +165,7 @@ export class InterestFeeds {
     feed.changed.clear()
   }
 
-  /** The changes of one turn share an update. */
+  /** Schedules sending in a microtask, so that the changes of one turn share an update. */
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true

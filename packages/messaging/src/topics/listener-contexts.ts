@@ -1,6 +1,6 @@
 /**
- * The asynchronous context of topic listeners. It inherits nothing from whoever triggered the delivery. It holds only the listener's topic, so
- * that `publish` can tell which topic it would block by waiting.
+ * The asynchronous context of topic listeners. It inherits nothing from the code that triggered the delivery, and holds only the
+ * listener's topic, so that `publish` can detect which topic it would block by waiting.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal'
@@ -8,7 +8,7 @@ import { type Detached, detached, detachedWith } from '@hearsay/runtime/internal
 /** Contexts that are kept for reuse, because creating one costs more than delivering a message. */
 const CACHED_CONTEXTS = 4096
 
-/** One for all nodes of the process, since each storage slows every promise before Node.js 24. */
+/** The storage is shared by all nodes in the process, because each `AsyncLocalStorage` slows every promise before Node.js 24. */
 const storage = new AsyncLocalStorage<{ readonly owner: ListenerContexts; readonly topic: string }>()
 
 export class ListenerContexts {

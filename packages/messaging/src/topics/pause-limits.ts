@@ -1,7 +1,7 @@
 /**
- * Ends the deadlocks that `PauseWaits` cannot see: a listener waits for `publish` from another asynchronous context, or through a request.
- * Such a listener looks like a slow one, so a queue whose listener may be blocked gets a little more capacity. A blocked listener then
- * goes on. Each raise takes four times as long as the last, so a slow listener soon gets no more, and its publishers keep waiting.
+ * Breaks the deadlocks that `PauseWaits` cannot detect: a listener awaits `publish` from another asynchronous context, or through a
+ * request. Such a listener looks like a slow one, so its queue limit is raised slightly, which unblocks it. The delay quadruples with each
+ * raise, so a listener that is merely slow soon gets no more capacity, and its publishers keep waiting.
  */
 import type { MessagingSystem } from '../system.ts'
 
@@ -11,20 +11,20 @@ export const TOPIC_PAUSE_BYTES = 1024 * 1024
 const FIRST_RAISE_MS = 10
 const DELAY_FACTOR = 4
 const FIRST_STEP_BYTES = 64 * 1024
-/** Applies after a raise that was followed by progress, since a listener may publish more than it consumes. */
+/** Growth factor of the step after a raise that was followed by progress, because a listener may publish more than it consumes. */
 const STEP_FACTOR = 8
 const MAX_STEP_BYTES = 8 * 1024 * 1024
 
 /** Unfinished calls of this member, for which the listeners of a topic may be waiting. */
 export interface Blockers {
-  /** How many of them publish to that topic. */
+  /** The number of blocked calls that publish to the listener's own topic. */
   readonly ownPublishes: number
 }
 
 interface QueueState {
   readonly sizeBytes: number
   readonly finishedCalls: number
-  /** What this member has published into the queue since the listener became busy. */
+  /** The bytes that this member has published into the queue since the listener became busy. */
   readonly ownBytes: number
 }
 
@@ -50,7 +50,10 @@ export class PauseLimit {
     return isUsedUp && finishedCalls === 0 && ownPublishes === 1 && ownBytes > TOPIC_PAUSE_BYTES
   }
 
-  /** Other members stay paused for as long as it helps to admit local publishers, because they would use up the new capacity. */
+  /**
+   * Raises the limit. Remote publishers stay paused while admitting only local ones makes progress, because they would use up the new
+   * capacity.
+   */
   raise({ ownPublishes }: Blockers, { sizeBytes, finishedCalls }: QueueState, nowMs: number): void {
     const progress = finishedCalls - (this.#lastRaise?.finishedCalls ?? finishedCalls)
     const isLocal = ownPublishes > 0 && this.remoteBytes === TOPIC_PAUSE_BYTES && (progress > 0 || !this.isRaised)

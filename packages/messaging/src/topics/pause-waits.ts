@@ -15,7 +15,7 @@ import { decodeWaits, UpdateFlag, type Wait } from './wire.ts'
 /** The delay of the first poll after a listener has begun to wait. It doubles up to {@link SLOWEST_POLL_MS}. */
 const FASTEST_POLL_MS = 2
 const SLOWEST_POLL_MS = 500
-/** The origin of a call that no listener has made. No topic has this name. */
+/** The origin of a call made outside any listener. It is not a valid topic name. */
 const NO_LISTENER = ''
 
 export interface Pauses {
@@ -29,14 +29,14 @@ export interface Pauses {
 
 interface Waiter extends Deferred {
   readonly disarm: () => void
-  /** The calls that share this wait. */
+  /** The number of calls that share this wait. */
   calls: number
 }
 
 export class PauseWaits {
   readonly #host: TopicsHost
   readonly #pauses: Pauses
-  /** By the paused topic, then by the topic whose listener waits. */
+  /** The waiters, keyed by paused topic and then by the topic of the waiting listener. */
   readonly #waiters = new Map<string, Map<string, Waiter>>()
   /** For each topic that is paused here, the topics for which its listeners must not wait. */
   readonly #cycles = new Map<string, Set<string>>()
@@ -80,7 +80,7 @@ export class PauseWaits {
     if (this.#waiters.has(topic) && !this.#pauses.isPaused(topic)) this.#releaseAll(topic)
   }
 
-  /** What the listeners of the topics that are paused here wait for. */
+  /** Returns the waits of the listeners whose own topics are paused on this member. */
   localWaits(): Wait[] {
     const waits: Wait[] = []
     for (const [topic, waiters] of this.#waiters)
@@ -88,7 +88,7 @@ export class PauseWaits {
     return waits
   }
 
-  /** The waiting calls that a listener of the topic may depend on without a sign of it in the asynchronous context. */
+  /** Returns the waiting calls that may be blocking a listener of the topic, although the asynchronous context does not show it. */
   hiddenBlockersOf(topic: string): Blockers | undefined {
     for (const waiters of this.#waiters.values()) if (waiters.has(topic)) return undefined
     let ownPublishes = 0

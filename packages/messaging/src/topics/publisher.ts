@@ -12,7 +12,7 @@ import { TopicReader, TopicWriter } from './wire.ts'
 /** The largest frame that fits into one batch. Each frame costs a system call for every subscribing member. */
 const FRAME_BYTES = MAX_GATHERED_BYTES - 16
 
-/** Where the messages of a topic go. */
+/** The recipients of a topic's messages. */
 interface Audience {
   readonly topic: string
   readonly revision: number
@@ -48,7 +48,7 @@ export class Publisher {
   /** Frames for local subscribers. They are delivered in a later turn, so that no listener runs inside `publish`. */
   #local: { readonly frame: Uint8Array; readonly done: () => void }[] = []
   #localBytes = 0
-  /** Topics whose messages did not fit among {@link #local}. */
+  /** Topics whose local messages were dropped because {@link #local} was full. */
   readonly #localGaps = new Set<string>()
   #skipsLocal = false
 
@@ -62,7 +62,7 @@ export class Publisher {
     return this.#open === undefined && this.#local.length === 0
   }
 
-  /** Returns `undefined` if nobody subscribes. The bytes are copied before it returns. */
+  /** Publishes a message, copying its bytes. Returns `undefined` if the topic has no subscribers. */
   publish(topic: string, { format, bytes }: Body, headers: Uint8Array | undefined): Promise<void> | undefined {
     this.#host.counters.topicMessagesPublished++
     const audience = this.#audienceOf(topic)
@@ -92,7 +92,7 @@ export class Publisher {
     if (batch) this.#send(batch, this.#writer!.take())
   }
 
-  /** Later messages go only to other members. */
+  /** Stops delivering later messages to local subscribers. */
   skipLocal(): void {
     this.#skipsLocal = true
     this.#lastAudience = undefined
@@ -147,7 +147,7 @@ export class Publisher {
     const done = (): void => {
       if (--pending > 0) return
       this.#inFlight.delete(batch)
-      // Nobody was waited for. A loop of such calls would otherwise block the event loop.
+      // The batch completed synchronously. Resolving after I/O keeps a loop of such calls from blocking the event loop.
       if (isSending) this.#host.system.afterIo(batch.resolve)
       else batch.resolve()
     }

@@ -15,7 +15,7 @@ export interface Decodable {
   decode(): unknown
 }
 
-/** The message at which a reader stands. Its bytes are borrowed, and one instance serves all messages of a frame. */
+/** The message at a reader's current position. Its bytes are borrowed, and one instance is reused for all messages of a frame. */
 export class BorrowedMessage implements Decodable {
   context!: TopicContext
   readonly #reader: TopicReader
@@ -26,7 +26,7 @@ export class BorrowedMessage implements Decodable {
     this.#reader = reader
   }
 
-  /** The reader has moved to the next message. */
+  /** Resets this instance after the reader has advanced to the next message. */
   moved(context: TopicContext, subscriberCount: number): void {
     const { format, start, end } = this.#reader
     this.context = context
@@ -49,12 +49,12 @@ export class BorrowedMessage implements Decodable {
 export class KeptMessage implements Decodable {
   readonly context: TopicContext
   readonly sizeBytes: number
-  /** The number of queues that hold it. */
+  /** The number of queues that hold the message. */
   holders = 0
   readonly #format: number
   readonly #bytes: Uint8Array
   readonly #decodesOnce: boolean
-  /** Weak, because the limits of the queues count only the encoded size. */
+  /** The decoded body, held weakly because queue limits count only the encoded size. */
   #decoded: WeakRef<{ readonly body: unknown }> | undefined
 
   constructor({ format, bytes, headersStart, start, end }: TopicReader, context: TopicContext, decodesOnce: boolean) {

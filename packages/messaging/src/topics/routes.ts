@@ -1,6 +1,6 @@
 /**
- * The publisher's half of the protocol: which member subscribes to which topic. A member asks for these tables when it first publishes. Until
- * the table of a member is complete, every message is held for it, and is filtered afterwards.
+ * The publisher's half of the protocol: a subscription table for each member, requested on the first publish. Until a member's table is
+ * complete, all messages for it are held, and are filtered afterwards.
  */
 
 import { MessagingError } from '../errors.ts'
@@ -21,14 +21,14 @@ const HELD_FRAME_BYTES = 512
 
 interface Held {
   readonly frame: Uint8Array
-  /** Ends the wait of the publisher. `undefined` once it was called. */
+  /** Resolves the publisher's wait. Set to `undefined` once called. */
   done: (() => void) | undefined
 }
 
-/** What is known of one other member. */
+/** The subscription table and held messages of one remote member. */
 export class Route {
   readonly member: string
-  /** `unknown`: a snapshot has yet to begin. */
+  /** The state of the subscription table. It is `unknown` until a snapshot begins. */
   table: 'unknown' | 'partial' | 'complete' = 'unknown'
   topics = new Set<string>()
   readonly paused = new Set<string>()
@@ -36,13 +36,13 @@ export class Route {
   heldBytes = 0
   /** Whether publishers wait for the table. */
   isResponsive = true
-  /** The request for its table could not be sent, so `leave()` does not wait for it either. */
+  /** Whether the snapshot request could not be sent. `leave()` does not wait for an unreachable member. */
   isUnreachable = false
-  /** It has stopped responding, and may never resume the topics that it has paused. */
+  /** Whether the member's pauses are ignored, because it has stopped responding and may never lift them. */
   arePausesIgnored = false
   /** Whether any message has skipped the member because of its table. */
   hasFiltered = false
-  /** `reported`: a reply has said so, but that reply may itself have been lost. */
+  /** Whether messages were lost. `reported` means that a reply included the loss, but the subscriber has not acknowledged it. */
   loss: 'none' | 'unreported' | 'reported'
   disarmSync: (() => void) | undefined
   disarmExpiry: (() => void) | undefined
@@ -59,7 +59,7 @@ export class Route {
   }
 }
 
-/** What routes need of the rest of the local member. */
+/** The interface through which routes query the local subscribers' backpressure. */
 export interface LocalPauses {
   pausesLocalPublishers(topic: string): boolean
   pausesRemotePublishers(topic: string): boolean
@@ -101,14 +101,14 @@ export class Routes {
     return count
   }
 
-  /** Members for which messages are held, or were discarded without their knowledge. */
+  /** Members with held messages, or with discarded messages whose loss has not been reported. */
   owed(): string[] {
     const isOwed = ({ held, loss, table, isResponsive }: Route): boolean =>
       held.length > 0 || (loss === 'unreported' && table !== 'complete' && !isResponsive)
     return Array.from(this.#routes.values()).flatMap((route) => (isOwed(route) ? [route.member] : []))
   }
 
-  /** The members that subscribe to a topic, or may. */
+  /** Returns the routes of the members that subscribe to a topic, or whose subscriptions are not known yet. */
   recipients(topic: string): readonly Route[] {
     if (!this.#isPublishing) this.#beginPublishing()
     const recipients: Route[] = []
@@ -169,7 +169,7 @@ export class Routes {
     return reply
   }
 
-  /** A member is new, back from the dead, or another process. */
+  /** Resynchronizes with a member that has joined, rejoined or restarted. */
   joined(member: string): void {
     const route = this.#routes.get(member) ?? (this.#isPublishing ? this.#add(member) : undefined)
     if (route === undefined) return
@@ -180,13 +180,13 @@ export class Routes {
     if (this.#isPublishing) this.#resync(route)
   }
 
-  /** Whatever was published so far has skipped the new process of a member, and the table is that of its predecessor. */
+  /** Marks a loss for a restarted member: earlier messages skipped the new process, and the table belongs to the previous one. */
   replaced(member: string): void {
     const route = this.#routes.get(member)
     if (route && this.#isPublishing) this.#lose(route)
   }
 
-  /** The table is kept for as long as messages are retained, since the member may only be paused. */
+  /** Handles a member's death. Its table is kept for the retention period, because the member may only be paused. */
   died(member: string): void {
     const route = this.#routes.get(member)
     if (route === undefined) return
@@ -205,7 +205,7 @@ export class Routes {
     this.#takeHeld(route, (held) => held.done?.())
   }
 
-  /** A member turned out to know no topics. Should it be a subscriber after all, it introduces itself and gets a gap. */
+  /** Handles a member that does not support topics. If it later subscribes, it sends a snapshot and receives a gap. */
   unsupported(route: Route): void {
     this.#clear(route, 'partial')
     route.loss = 'unreported'
@@ -233,7 +233,7 @@ export class Routes {
     for (const route of this.#routes.values()) this.#resync(route)
   }
 
-  /** Whatever was published before a member became known has skipped it. */
+  /** Adds a route. If this member is already publishing, the route starts with a loss, because earlier messages skipped it. */
   #add(member: string): Route {
     const route = new Route(member, this.#isPublishing)
     this.#routes.set(member, route)
@@ -345,7 +345,7 @@ export class Routes {
 
   #failed(route: Route, error: MessagingError): void {
     if (this.#routes.get(route.member) !== route) return
-    // A full send queue puts a gap in the place of the frame by itself.
+    // When the send queue is full, the session itself replaces the frame with a gap.
     if (error.code === 'MEMBER_SLOW' || error.code === 'CLOSED') return
     if (isUnsupported(error)) return this.unsupported(route)
     this.#lose(route)

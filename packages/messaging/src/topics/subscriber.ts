@@ -21,14 +21,17 @@ import { callInSpan } from './tracing.ts'
 
 /** Memory of the queue of one subscription, when publishers do not await or its listener is stuck. Further messages become a gap. */
 export const MAX_SUBSCRIPTION_QUEUE_BYTES = 64 * 1024 * 1024
-/** Memory of the queues of all subscriptions, in which each message counts once. A queue may take as much as remains free, so that stuck listeners leave room for the others. */
+/**
+ * Memory limit of all subscription queues, in which each message counts once. A queue may use as much as remains free, so that stuck
+ * listeners leave capacity for the others.
+ */
 export const MAX_TOTAL_SUBSCRIPTION_QUEUE_BYTES = 256 * 1024 * 1024
-/** Estimated memory of a place in a queue. */
+/** Estimated memory of one queue slot. */
 const SLOT_BYTES = 16
 /** Publishers are resumed this far below the limit, which saves an update for each message. */
 const RESUME_MARGIN_BYTES = TOPIC_PAUSE_BYTES / 2
 
-/** Where subscriptions report what the application or its operator has to know. */
+/** The interface through which subscriptions report events and warnings. */
 export interface TopicReports {
   gap(member: string, isCertain: boolean): void
   listenerFailed(error: unknown): void
@@ -40,7 +43,7 @@ export interface TopicReports {
   topicWaitExpired(topic: string): void
 }
 
-/** What all subscriptions of a member share. */
+/** The state shared by all subscriptions of a member. */
 export interface SubscriberHost {
   /** The local member. */
   readonly name: string
@@ -55,7 +58,7 @@ export interface SubscriberHost {
   readonly busy: Set<Subscriber>
   runningCalls: number
   queuedBytes: number
-  /** Set once the member is leaving: the time by which a backlog has to be finished. */
+  /** The deadline for finishing backlogs, set once the member is leaving. */
   drainByMs: number | undefined
   /** Whether a backlog was discarded because of {@link drainByMs}. */
   hasDiscarded: boolean
@@ -71,7 +74,7 @@ type Entry = KeptMessage | { readonly gapOf: string }
 /** The state of a subscription whose listener is running, or for which messages wait. */
 class Backlog {
   readonly entries = new Fifo<Entry>()
-  /** Counts each message in full, even if other queues share it. */
+  /** The size of the queue. Each message counts in full, even if other queues share it. */
   sizeBytes = 0
   endsWithGap = false
   runningSinceMs: number | undefined
@@ -84,7 +87,7 @@ class Backlog {
 
 export class Subscriber implements Watched, PausingQueue {
   readonly topic: string
-  /** Its listener has finished nothing for a long time, so publishers no longer wait for it. */
+  /** Whether the listener has finished no call for a long time. Publishers do not wait for a stalled listener. */
   isStalled = false
   readonly #host: SubscriberHost
   readonly #listener: TopicListener
@@ -92,7 +95,7 @@ export class Subscriber implements Watched, PausingQueue {
   readonly #onGap: SubscribeOptions['onGap']
   #backlog: Backlog | undefined
   #pausesLocal = false
-  /** Always true if {@link #pausesLocal} is. */
+  /** Whether remote publishers are paused. Always true if {@link #pausesLocal} is. */
   #pausesRemote = false
   #isEnded = false
 
@@ -125,7 +128,7 @@ export class Subscriber implements Watched, PausingQueue {
     this.#enqueue(this.#backlog!, message.keep())
   }
 
-  /** Signals a gap, behind the messages that are queued. */
+  /** Signals a gap after the queued messages. */
   gap(member: string): void {
     const backlog = this.#backlog
     if (this.#isEnded || backlog?.endsWithGap) return
@@ -301,10 +304,10 @@ export class Subscriber implements Watched, PausingQueue {
     const nowMs = host.system.now()
     const lastMs = nowMs - backlog.runningSinceMs!
     backlog.totalMs += lastMs
-    // The next call begins now, which saves it a reading of the clock.
+    // The next call starts now, so it reuses this clock reading.
     backlog.runningSinceMs = nowMs
     if (++backlog.finishedCalls < 2 || host.drainByMs === undefined) return
-    // The lower estimate, so that one slow call does not cost a backlog of fast ones.
+    // Uses the lower estimate, so that one slow call does not cause a backlog of fast calls to be discarded.
     const callMs = Math.min(lastMs, backlog.totalMs / backlog.finishedCalls)
     if (backlog.sizeBytes === 0 || nowMs + backlog.entries.length * callMs <= host.drainByMs) return
     const first = this.#dequeue(backlog)
@@ -351,7 +354,7 @@ export class Subscriber implements Watched, PausingQueue {
   }
 }
 
-/** Outside its caller, where a closure would cost an allocation for each message even without tracing. */
+/** Wraps a listener in a span. Inlined in its caller, the closure would be allocated for each message even without tracing. */
 function traced(sdk: Parameters<typeof callInSpan>[0], listener: TopicListener): TopicListener {
   return (body, context) => callInSpan(sdk, listener, body, context)
 }

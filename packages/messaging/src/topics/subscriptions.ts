@@ -19,9 +19,9 @@ interface LocalTopic {
   readonly subscribers: Set<Subscriber>
   readonly version: number
   readonly established: Promise<void>
-  /** Subscribers that ask the publishers on this member to wait. */
+  /** The number of subscribers that are pausing local publishers. */
   pausingLocal: number
-  /** Subscribers that ask the publishers on other members to wait. */
+  /** The number of subscribers that are pausing remote publishers. */
   pausingRemote: number
 }
 
@@ -134,7 +134,7 @@ export class Subscriptions {
     this.#changed(name)
   }
 
-  /** Delivers the messages of a frame. `content` is lent for the call. */
+  /** Delivers the messages of a frame. `content` is borrowed: valid only during the call. */
   receive(from: string, content: Uint8Array): void {
     if (this.#shared.drainByMs !== undefined && from !== this.#host.name) return
     this.feeds.delivered(from)
@@ -145,7 +145,7 @@ export class Subscriptions {
     while (reader.next()) {
       const { topic, headers } = reader
       if (context?.topic !== topic) {
-        // A copy, so that a listener that subscribes again does not get the same message without end.
+        // Iterates over a copy, so that a listener that resubscribes does not receive the same message forever.
         subscribers = Array.from(this.#topics.get(topic)?.subscribers ?? [])
         if (subscribers.length === 0 && from !== this.#host.name) this.feeds.unwanted(from)
       }

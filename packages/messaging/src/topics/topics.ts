@@ -105,7 +105,7 @@ export class Topics implements TopicsPort {
     this.#subscriptions.gap(member)
   }
 
-  /** A connection has led to another process of a member. */
+  /** Called when a new connection shows that a member's process has been replaced. */
   replaced(member: string): void {
     this.#publisher.flush()
     this.#routes.replaced(member)
@@ -224,7 +224,7 @@ export class Topics implements TopicsPort {
     }
   }
 
-  /** The failure of a schema, such as one whose database is down, is no mistake of the caller. It is logged, since nobody may await the call. */
+  /** Logs an exception from a schema, such as a database outage. It is not the caller's mistake, so it causes no unhandled rejection. */
   #reportSchemaFailure(validation: Promise<unknown>, call: Promise<void>): void {
     validation.catch((error: unknown) => {
       droppable(call)
@@ -320,7 +320,7 @@ function assertValid(topic: string, validation: Validation<unknown> | undefined)
     )
 }
 
-/** A rejection that does not end the process if nobody awaits it. */
+/** Returns a rejected promise that causes no unhandled rejection. */
 function failure(error: MessagingError): Promise<never> {
   const failed = Promise.reject(error)
   droppable(failed)

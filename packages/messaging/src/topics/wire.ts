@@ -1,4 +1,4 @@
-/** The wire format of topics: frames of messages, and the updates with which a subscriber tells a publisher its topics. */
+/** The wire format of topics: message frames, and the updates in which a subscriber sends its subscriptions to a publisher. */
 import { decodeText } from '@hearsay/encoding'
 import { FRAME_HEADER_BYTES, FrameKind, uint32, writeUint32 } from '../wire/frames.ts'
 import { decodeHeaders, type MessageHeaders, noHeaders } from '../wire/headers.ts'
@@ -124,13 +124,13 @@ export function filterFrame(frame: Uint8Array, keeps: (topic: string) => boolean
   return writer?.take()
 }
 
-/** What a member wants of a topic. `paused`: it subscribes, and asks publishers to wait. */
+/** A member's subscription state for a topic. `paused` means subscribed, but applying backpressure. */
 export const Interest = { none: 0, subscribed: 1, paused: 2 } as const
 export type Interest = (typeof Interest)[keyof typeof Interest]
 
 /** Flags in the first byte of an update. */
 export const UpdateFlag = {
-  /** From a publisher, alone: it asks for a snapshot. */
+  /** Sent by a publisher, without other flags, to request a snapshot. */
   wantsSnapshot: 1,
   /** The first update of a snapshot. */
   first: 2,
@@ -138,17 +138,17 @@ export const UpdateFlag = {
   last: 4,
   /** The subscriber has received the previous reply, which reported a loss. */
   sawLoss: 8,
-  /** From a publisher, alone: it asks what the listeners of paused topics wait for. */
+  /** Sent by a publisher, without other flags, to request the waits of the listeners of paused topics. */
   wantsWaits: 16,
 } as const
 
 /** Flags in the reply to an update. */
 export const ReplyFlag = {
-  /** The member has never published. It asks for a snapshot before it does. */
+  /** The member has never published. It requests a snapshot before its first publish. */
   notPublishing: 1,
   /** The update was not applied, because the member has no snapshot to apply it to. */
   needsSnapshot: 2,
-  /** Some message has skipped the subscriber because of its earlier updates, so the topics that those lacked may have missed it. */
+  /** The publisher has filtered out messages using earlier updates, so topics added since then may have missed some. */
   hasFiltered: 4,
   /** Messages of any topic may have been lost before this snapshot. */
   hasLost: 8,

@@ -1,6 +1,6 @@
 /**
  * Batches on the wire: a type, the length, and the frames, which are encrypted if the cluster encrypts. The encryption also covers the
- * connection, the direction and the number of the batch, so that none can be recorded and sent again.
+ * connection, the direction and the sequence number of the batch, which prevents replay.
  */
 import { concatBytes } from '@hearsay/encoding'
 import { BodyOpener, BodySealer, type Encryption, labelBytes } from '@hearsay/wire'
@@ -12,10 +12,10 @@ const SEALED = 1
 /** The largest batch. It fits one encrypted frame of the maximum size. */
 export const MAX_BATCH_BYTES = MAX_BODY_BYTES + 65_536
 
-/** Why a batch is refused. */
+/** The reason for rejecting a batch. */
 export type BatchProblem = 'batch-malformed' | 'batch-too-large' | 'not-encrypted' | 'encrypted' | 'decrypt-failed'
 
-/** What the batches of one connection are encrypted with. Both sides have chosen a part of `connection` at random. */
+/** The encryption parameters of one connection. Each side contributes random bytes to `connection`. */
 export interface Sealing {
   readonly label: string
   readonly encryption: Encryption
@@ -25,7 +25,7 @@ export interface Sealing {
 
 const COUNT_BYTES = 8
 
-/** Authenticated with each batch of one direction. */
+/** The additional authenticated data for the batches of one direction. */
 class Context {
   readonly #bytes: Uint8Array
   #count = 0
@@ -51,7 +51,7 @@ class Context {
 class Ciphers {
   static readonly #bySealing = new WeakMap<Sealing, Ciphers>()
 
-  /** The sealer and the reader of a connection share them through their `sealing`. */
+  /** Returns the ciphers that a connection's sealer and reader share, keyed by their `sealing`. */
   static of(sealing: Sealing): Ciphers {
     const ciphers = Ciphers.#bySealing.get(sealing) ?? new Ciphers()
     Ciphers.#bySealing.set(sealing, ciphers)
@@ -62,7 +62,7 @@ class Ciphers {
   readonly opener = new BodyOpener()
   #isScheduled = false
 
-  /** Prepares the next batch of each direction once the current one is written, while the other side works on it. */
+  /** Prepares the ciphers for the next batch in each direction after the current write, while the peer is processing it. */
   prepareSoon(key: Uint8Array): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
@@ -74,7 +74,7 @@ class Ciphers {
   }
 }
 
-/** Makes batches of one connection. */
+/** Frames and encrypts the outgoing batches of one connection. */
 export class BatchSealer {
   readonly #sealing: Sealing
   readonly #context: Context
@@ -85,7 +85,7 @@ export class BatchSealer {
     this.#context = new Context(sealing, sealing.isDialler)
   }
 
-  /** Makes a batch of the frames of a `BatchWriter`. */
+  /** Builds a batch from the frames of a `BatchWriter`. */
   seal(frames: Uint8Array): Uint8Array {
     const { keyring, verifyOutgoing } = this.#sealing.encryption
     const key = verifyOutgoing === false ? undefined : keyring.primary
@@ -105,12 +105,12 @@ export class BatchSealer {
 
 const noBytes = new Uint8Array(0)
 
-/** Reads the batches of one connection from the pieces in which they arrive. */
+/** Reassembles and decrypts the incoming batches of one connection. */
 export class BatchReader {
   readonly #sealing: Sealing
   readonly #context: Context
   #ciphers: Ciphers | undefined
-  /** The beginning of a batch. */
+  /** The buffered start of an incomplete batch. */
   #held = noBytes
   #length = 0
 
@@ -124,18 +124,21 @@ export class BatchReader {
     return this.#held.length
   }
 
-  /** Hands over the frames of each batch that is complete now. Returns what is wrong; then nothing more can be read. */
+  /**
+   * Passes the frames of each complete batch to the callback. Returns a problem for invalid input, after which the reader must not be
+   * used.
+   */
   read(chunk: Uint8Array, take: (frames: Uint8Array) => void): BatchProblem | undefined {
-    // No Buffer, whose slice() does not copy.
+    // A plain Uint8Array, because Buffer's slice() does not copy.
     const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length)
     let at = 0
-    // What completes the unfinished batch is added to it: first its header, and then the rest.
+    // Completes the buffered batch first: its header, and then its body.
     while (this.#length > 0 && at < bytes.length) {
       const end = at + this.#wantedBytes() - this.#length
       this.#hold(bytes.subarray(at, end))
       at = Math.min(end, bytes.length)
       if (this.#wantedBytes() > BATCH_HEADER_BYTES + MAX_BATCH_BYTES) {
-        // Otherwise the connection would be counted again, as one with an unfinished batch.
+        // Clears the buffer, so that the drop is not also counted as an unfinished batch.
         this.#held = noBytes
         this.#length = 0
         return 'batch-too-large'

@@ -11,7 +11,10 @@ import { MessagingError } from '../errors.ts'
 import { Format } from './frames.ts'
 
 const nothing: Body = { format: Format.nothing, bytes: new Uint8Array(0) }
-/** The cause has the code with which the store refuses the same value. It tells a bad body from other invalid arguments. */
+/**
+ * The error's cause has the code with which the store rejects the same value. It distinguishes an invalid body from other invalid
+ * arguments.
+ */
 const invalidArgument: InvalidData = (message) =>
   new MessagingError('INVALID_ARGUMENT', message, {
     cause: Object.assign(new Error(message), { code: 'VALUE_INVALID' }),
@@ -33,8 +36,8 @@ export function encodeBody(value: unknown, what = 'body'): Body {
 }
 
 /**
- * As {@link encodeBody}, in half the time. Small bodies share a buffer of 8 KiB, which each of them keeps in memory and exposes. So it is
- * for a body that is copied into a batch soon.
+ * Like {@link encodeBody}, but about twice as fast. Small bodies share an 8 KiB buffer, which each of them retains and exposes, so use it
+ * only for a body that is soon copied into a batch.
  */
 export function encodePooledBody(value: unknown, what = 'body'): Body {
   if (value === undefined || ArrayBuffer.isView(value)) return encodeBody(value, what)

@@ -1,6 +1,6 @@
 /**
- * What two members say to each other on a connection that stays open. Frames have a kind and a length. They travel in batches, which are
- * written, encrypted and confirmed as a whole.
+ * The frames that two members exchange on a persistent connection. Each frame has a kind and a length. Frames are sent in batches, which
+ * are written, encrypted and acknowledged as a unit.
  */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { MAX_STREAM_USER_BYTES } from '@hearsay/wire'
@@ -13,13 +13,13 @@ export const FrameKind = {
   answer: 3,
   failure: 4,
   cancel: 5,
-  /** So many batches have been taken so far. */
+  /** A cumulative acknowledgement: the number of batches received so far. */
   taken: 6,
-  /** The sender begins nothing new on this connection. */
+  /** The sender starts no new calls on this connection. */
   close: 7,
-  /** What the key-value stores of both members say to each other. */
+  /** Replication data between the members' key-value stores. */
   store: 8,
-  /** What follows was sent after everything on connections with a lower number. */
+  /** The connection's epoch. The following frames were sent after all frames on connections with a lower epoch. */
   epoch: 9,
   /** A packet of membership. Only sent when both sides have offered it in the handshake. */
   packet: 10,
@@ -30,7 +30,7 @@ export const FrameKind = {
   chunk: 12,
   /** Whether the sender of this frame accepts messages. */
   flow: 13,
-  /** What happened to the session while it had no connection. */
+  /** Reports a session reset or a death declaration that occurred while the session had no connection. */
   notice: 14,
   /** Broadcasts were discarded at this point. */
   gap: 15,
@@ -74,7 +74,7 @@ const RING_KEY_BYTES = 8
 /** Frames that may follow the first one of a clock exchange. */
 const MAX_CLOCK_REPLIES = 2
 
-/** Only to be sent: {@link readFrames} gives `messages`. */
+/** A single outgoing message. {@link readFrames} returns received messages as `messages` frames. */
 export interface MessageFrame {
   readonly kind: 'message'
   readonly format: number
@@ -97,7 +97,7 @@ export interface RingKey {
 
 export interface RequestFrame {
   readonly kind: 'request'
-  /** Identifies its answer. 0: no answer is wanted. */
+  /** The ID that matches the answer to the request, or 0 for a notification. */
   readonly id: number
   readonly name: string
   readonly format: number
@@ -124,7 +124,7 @@ export interface FailureFrame {
   readonly message: string
 }
 
-/** The answer is no longer wanted. */
+/** Cancels a request. */
 export interface CancelFrame {
   readonly kind: 'cancel'
   readonly id: number
@@ -137,7 +137,7 @@ export interface StoreFrame {
 
 export interface TopicFrame {
   readonly kind: 'topic'
-  /** `TopicReader` reads it. */
+  /** The encoded topic messages, which `TopicReader` decodes. */
   readonly body: Uint8Array
 }
 
@@ -145,7 +145,7 @@ export interface GapFrame {
   readonly kind: 'gap'
 }
 
-/** Frames that an application or a store causes. */
+/** Frames that carry application or store traffic. */
 export type Frame =
   | MessageFrame
   | MessagesFrame
@@ -176,9 +176,9 @@ export interface FlowFrame {
 
 export interface NoticeFrame {
   readonly kind: 'notice'
-  /** The sender has given up its own requests, and those that it received in batches up to this number. */
+  /** If set, the sender has abandoned its own requests, and those that it received in batches up to this sequence number. */
   readonly resetAt: number | undefined
-  /** The incarnation at which the sender took the receiver for dead. */
+  /** The incarnation at which the sender declared the receiver dead. */
   readonly deadIncarnation: number | undefined
 }
 
@@ -195,7 +195,7 @@ export interface ClockFrame {
   readonly echoMs: number | undefined
 }
 
-/** Frames as {@link readFrames} gives them. */
+/** A frame as returned by {@link readFrames}. */
 export type ReceivedFrame = Exclude<Frame, MessageFrame>
 
 /** Frames of the connection itself. */
@@ -218,7 +218,7 @@ export interface PacketFrame {
 export const FRAME_HEADER_BYTES = 5
 export const BATCH_HEADER_BYTES = 5
 
-/** Gathers frames, behind room for the header of their batch. */
+/** Writes frames into a buffer, after space reserved for the batch header. */
 export class BatchWriter {
   #bytes: Uint8Array
   #length = BATCH_HEADER_BYTES
@@ -228,7 +228,7 @@ export class BatchWriter {
     this.#bytes = Buffer.allocUnsafe(BATCH_HEADER_BYTES + sizeBytes)
   }
 
-  /** Of the frames. */
+  /** The total size of the frames in bytes. */
   get length(): number {
     return this.#length - BATCH_HEADER_BYTES
   }
@@ -338,7 +338,7 @@ export class BatchWriter {
       }
       case 'topic':
       case 'store': {
-        // First, since it may replace the array.
+        // Must be called before `#bytes` is read, because it may reallocate the buffer.
         const at = this.#begin(FrameKind[frame.kind], frame.body.length)
         this.#bytes.set(frame.body, at)
         return
@@ -374,7 +374,7 @@ export class BatchWriter {
   }
 }
 
-/** A frame as it is in a batch, in memory of its own. */
+/** Encodes a frame into its own buffer. */
 export function encodeFrame(frame: Frame | ControlFrame): Uint8Array {
   const writer = new BatchWriter('body' in frame ? frameRoom(frame as Frame) : 0)
   writer.write(frame)
@@ -401,11 +401,11 @@ function readName(bytes: Uint8Array, start: number, end: number): string {
   return receivedName.text
 }
 
-/** How many bytes a request takes in a batch. */
+/** The encoded size of a request frame. */
 export const requestBytes = (name: string, body: Uint8Array): number =>
   FRAME_HEADER_BYTES + 6 + nameBytes(name).length + body.length
 
-/** Writes a request as it is in a batch. Returns where it ends. */
+/** Writes a request frame, and returns its end offset. */
 export function writeRequest(bytes: Uint8Array, at: number, { id, name, format, body }: RequestFrame): number {
   const text = nameBytes(name)
   const start = writeHeader(bytes, at, FrameKind.request, 6 + text.length + body.length)
@@ -417,14 +417,14 @@ export function writeRequest(bytes: Uint8Array, at: number, { id, name, format, 
   return start + 6 + text.length + body.length
 }
 
-/** Frames of a {@link BatchWriter} with the room in front of them. */
+/** Extends the frames of a {@link BatchWriter} to include the space reserved for the batch header. */
 export const withHeaderRoom = ({ buffer, byteOffset, length }: Uint8Array): Uint8Array =>
   new Uint8Array(buffer, byteOffset - BATCH_HEADER_BYTES, BATCH_HEADER_BYTES + length)
 
-/** How many bytes a message takes in a batch. */
+/** The encoded size of a message frame. */
 export const messageBytes = (body: Uint8Array): number => FRAME_HEADER_BYTES + 1 + body.length
 
-/** Writes a message as it is in a batch. Returns where it ends. */
+/** Writes a message frame, and returns its end offset. */
 export function writeMessage(bytes: Uint8Array, at: number, format: number, body: Uint8Array): number {
   const start = writeHeader(bytes, at, FrameKind.message, 1 + body.length)
   bytes[start] = format
@@ -432,7 +432,7 @@ export function writeMessage(bytes: Uint8Array, at: number, format: number, body
   return start + 1 + body.length
 }
 
-/** Returns where the body begins. */
+/** Writes a frame header, and returns the offset of the body. */
 function writeHeader(bytes: Uint8Array, at: number, kind: number, bodyBytes: number): number {
   bytes[at] = kind
   writeUint32(bytes, at + 1, bodyBytes)
@@ -446,11 +446,11 @@ export function writeUint32(bytes: Uint8Array, at: number, value: number): void 
   bytes[at + 3] = value
 }
 
-/** Whether others must not overtake it. Answers and cancellations belong to their requests. */
+/** Whether a frame must be delivered in order. Answers and cancellations are matched to their requests by ID instead. */
 export const isInOrder = ({ kind }: Frame | ChunkFrame): boolean =>
   kind === 'message' || kind === 'messages' || kind === 'request' || kind === 'store'
 
-/** For a frame that is sent later: its bytes belong to the caller. */
+/** Copies the bytes of a frame that will be sent later, because the caller may reuse its buffer. */
 export function withOwnBody<F extends Frame>(frame: F): F {
   if (!('body' in frame)) return frame
   const own = { ...frame, body: new Uint8Array(frame.body) }
@@ -461,7 +461,7 @@ export function withOwnBody<F extends Frame>(frame: F): F {
 export const headersOf = (frame: Frame): RequestHeaders | undefined =>
   frame.kind === 'request' ? frame.headers : undefined
 
-/** How many bytes a frame takes in a batch, or a little more. */
+/** An upper bound on the encoded size of a frame. */
 export function frameRoom(frame: Frame): number {
   if (frame.kind === 'cancel' || frame.kind === 'gap') return FRAME_HEADER_BYTES + 4
   if (frame.kind === 'failure')
@@ -474,17 +474,17 @@ export function frameRoom(frame: Frame): number {
 
 const textRoom = (text: string): number => Math.min(3 * text.length, MAX_ERROR_TEXT_BYTES)
 
-/** In UTF-8, cut if it is too long. */
+/** Encodes text as UTF-8, truncating it if it is too long. */
 function shortText(text: string): Uint8Array {
   const bytes = encodeText(text.slice(0, MAX_ERROR_TEXT_BYTES))
   return bytes.length <= MAX_ERROR_TEXT_BYTES ? bytes : encodeText(text.slice(0, MAX_ERROR_TEXT_BYTES / 3))
 }
 
-/** What {@link readFrames} found. */
+/** The result of {@link readFrames}. */
 export interface FramesRead {
   readonly frames: (ReceivedFrame | ChunkFrame)[]
   packets: PacketFrame[] | undefined
-  /** The last count of batches that the other side has taken, if it named one. */
+  /** The latest cumulative acknowledgement in the batch, if any. */
   taken: number | undefined
   epoch: number | undefined
   sequence: number | undefined
@@ -497,7 +497,7 @@ export interface FramesRead {
 }
 
 /**
- * The frames of a batch; `undefined` when a length is wrong, or there are too many. Never throws.
+ * Decodes the frames of a batch. Returns `undefined` if a frame is malformed or there are too many. Never throws.
  *
  * @param hasSessions Whether the kinds that sessions add are known.
  * @param hasClocks Whether clock frames are known.
@@ -521,7 +521,7 @@ export function readFrames(bytes: Uint8Array, hasSessions = true, hasClocks = fa
   }
   const lastKind = hasSessions ? FrameKind.headers : FrameKind.packet
   let count = 0
-  /** Messages that nothing else has followed yet, and where they began. */
+  /** The length of the current run of consecutive messages, and its start offset. */
   let messages = 0
   let messagesAt = 0
   let headers: RequestHeaders | undefined
@@ -642,7 +642,7 @@ function readFrame(kind: number, bytes: Uint8Array, start: number, end: number, 
   return { kind: 'request', id, name, format, body: view(nameEnd, end) }
 }
 
-/** The frame may be longer, so that later versions can add fields. */
+/** Decodes a clock frame. Trailing bytes are ignored, so that later versions can add fields. */
 function readClock({ buffer, byteOffset, length }: Uint8Array): ClockFrame | undefined {
   if (length < CLOCK_BYTES) return undefined
   const view = new DataView(buffer, byteOffset, length)
@@ -652,7 +652,7 @@ function readClock({ buffer, byteOffset, length }: Uint8Array): ClockFrame | und
   return { kind: 'clock', replies, wallMs, sentAtMs, echoMs: Number.isFinite(echoMs) ? echoMs : undefined }
 }
 
-/** Three strings, each behind its length. */
+/** Reads three length-prefixed strings. */
 function readTexts(bytes: Uint8Array, start: number, end: number): string[] | undefined {
   const texts: string[] = []
   let at = start

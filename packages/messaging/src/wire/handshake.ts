@@ -1,4 +1,4 @@
-/** The handshake has the version of what travels on a connection, a random name of the process, a random part of the encryption, and optional features. */
+/** The handshake carries the protocol version, a random process ID, random bytes for the encryption context, and feature flags. */
 import { concatBytes, toHex } from '@hearsay/encoding'
 import { randomBytes } from '../system.ts'
 
@@ -13,12 +13,12 @@ const HELLO_BYTES = 1 + RUN_BYTES + 16
 const CARRIES_PACKETS = 1
 const HAS_SESSIONS = 2
 const HAS_HEADERS = 4
-/** Negative, because releases without this flag do have a store. */
+/** This flag is inverted, because releases that predate it do have a store. */
 const LACKS_STORE = 8
 const HAS_CLOCKS = 16
 const HAS_RING_KEYS = 32
 
-/** The side of this process. */
+/** Creates the hellos of the local process. */
 export class Handshake {
   readonly #run = randomBytes(RUN_BYTES)
   readonly #features: Uint8Array
@@ -69,5 +69,5 @@ export const lacksStore = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?
 /** Whether the sender of a hello responds to clock frames. */
 export const hasClocks = (hello: Uint8Array): boolean => ((hello[HELLO_BYTES] ?? 0) & HAS_CLOCKS) !== 0
 
-/** Names the process that sent it. */
+/** Returns the ID of the process that sent a hello. */
 export const runOf = (hello: Uint8Array): string => toHex(hello.subarray(1, 1 + RUN_BYTES))

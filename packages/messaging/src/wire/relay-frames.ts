@@ -1,4 +1,4 @@
-/** What a member and a relay say to each other on a hop, the stream between them. Each batch of a hop holds one frame. */
+/** The frames that a member and a relay exchange on a hop, the stream between them. Each batch of a hop holds one frame. */
 import { concatBytes, decodeText, encodeText } from '@hearsay/encoding'
 import { MAX_HELLO_BYTES } from '@hearsay/wire'
 import { BATCH_HEADER_BYTES, uint32, writeUint32 } from './frames.ts'
@@ -13,20 +13,22 @@ const DATA_OVERHEAD_BYTES = 256
 const Kind = { connect: 1, incoming: 2, accept: 3, confirm: 4, data: 5, credit: 6 } as const
 
 export type RelayFrame =
-  /** `connect` asks a relay for the target `member`. `incoming` offers the target a connection from the origin `member`. */
+  /**
+   * `connect` requests a relayed connection to the target `member`. `incoming` offers the target a connection from the origin `member`.
+   */
   | { readonly kind: 'connect' | 'incoming'; readonly member: string; readonly hello: Uint8Array }
   /** The target's side of the end-to-end handshake. */
   | { readonly kind: 'accept'; readonly hello: Uint8Array }
   /** The origin has chosen this relay. Until then, the target's session knows nothing of the connection. */
   | { readonly kind: 'confirm' }
   | { readonly kind: 'data'; readonly bytes: Uint8Array }
-  /** The receiver has read this much more of the window. */
+  /** Returns flow-control credit for this many bytes of the window. */
   | { readonly kind: 'credit'; readonly sizeBytes: number }
 
 /** The share of the window that a data frame takes. */
 export const windowBytesOf = (data: Uint8Array): number => data.length + DATA_OVERHEAD_BYTES
 
-/** Encodes a frame after room for the header of its batch, as `BatchSealer` expects. */
+/** Encodes a frame after space reserved for the batch header, as `BatchSealer` expects. */
 export function encodeRelayFrame(frame: RelayFrame): Uint8Array {
   const head = new Uint8Array(BATCH_HEADER_BYTES + 1).fill(Kind[frame.kind], BATCH_HEADER_BYTES)
   return concatBytes([head, ...contentOf(frame)]).subarray(BATCH_HEADER_BYTES)

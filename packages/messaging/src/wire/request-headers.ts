@@ -8,7 +8,9 @@ import { decodeHeaders, encodeHeaders, type MessageHeaders } from './headers.ts'
 export interface RequestHeaders {
   readonly values: MessageHeaders
   readonly bytes: Uint8Array
-  /** The application has set some, so the call fails if the member does not support headers. Otherwise they are left out. */
+  /**
+   * Whether the application set any of the headers. If so, a call to a member without header support fails; otherwise they are omitted.
+   */
   readonly isRequired: boolean
 }
 

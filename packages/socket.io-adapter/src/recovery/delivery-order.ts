@@ -1,23 +1,23 @@
 /**
- * The order in which one server passed events to its clients. Servers receive the events of different senders in different orders, so the last
- * event that a client saw says what it has missed only together with the order of the server that it was connected to.
+ * The order in which one server delivered events to its clients. Servers interleave the events of different senders differently, so a
+ * client's last event identifies the missed ones only together with the order of the server that it was connected to.
  */
 import { type Cursor, type EventLog, MAX_REMEMBERED_SENDERS } from './event-log.ts'
 
 /** Consecutive events of one sender, up to a sequence number. */
 type Run = [sender: string, last: number]
 
-/** A stretch of a server's order. */
+/** A range of a server's delivery order. */
 export interface OrderUpdate {
   /** Positions in the log of that server. */
   readonly start: number
   readonly end: number
   readonly runs: readonly Run[]
-  /** Only in a complete update: what came before `start`. */
+  /** The last sequence number of each sender before `start`. Present only in a complete update. */
   readonly before?: readonly Run[]
 }
 
-/** The order of a log from a position on, or all of it. */
+/** Builds an update with a log's delivery order from a position on, or with the complete order. */
 export function updateOf(log: EventLog, position: number | 'complete'): OrderUpdate {
   const start = position === 'complete' ? log.start : position
   const runs: Run[] = []
@@ -33,7 +33,7 @@ export class DeliveryOrder {
   readonly #maxRuns: number
   #before: Cursor = new Map()
   #runs: Run[] = []
-  /** `undefined` until a complete update has arrived. */
+  /** The end position of the known order, or `undefined` until a complete update has arrived. */
   #end: number | undefined
 
   constructor(maxRuns: number) {
@@ -59,7 +59,9 @@ export class DeliveryOrder {
     }
   }
 
-  /** What a client has seen whose last event is this one, and the runs that followed. `undefined` if the event is not in the order. */
+  /**
+   * Returns the cursor of a client whose last event is the given one, and the runs after it. Returns `undefined` if the event is unknown.
+   */
   locate(sender: string, sequence: number): { readonly seen: Cursor; readonly later: readonly Run[] } | undefined {
     const seen = new Map(this.#before)
     if (sequence <= (seen.get(sender) ?? 0)) return undefined

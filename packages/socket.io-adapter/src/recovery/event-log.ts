@@ -33,10 +33,10 @@ export interface Split {
 }
 
 export class EventLog {
-  /** For each sender, the last sequence number that is no longer available. In the order of their changes. */
+  /** For each sender, the last sequence number that is no longer available. The least recently updated sender comes first. */
   readonly dropped: Cursor = new Map()
   readonly #last: Cursor = new Map()
-  /** By position. */
+  /** The logged events, keyed by position. */
   readonly #events = new Map<number, LoggedEvent>()
   readonly #maxEvents: number
   readonly #maxBytes: number
@@ -59,13 +59,13 @@ export class EventLog {
     return this.#end
   }
 
-  /** Returns false for an event that the log has had before. */
+  /** Appends an event. Returns false for a duplicate. */
   append(event: LoggedEvent): boolean {
     const { sender, sequence } = event
     const last = this.#last.get(sender)
     if (sequence <= (last ?? 0)) return false
     if (sequence > (last ?? 0) + 1) {
-      // No client can be brought across the hole.
+      // No client can be recovered across a gap in the sequence numbers.
       if (last !== undefined) this.clear()
       this.markDropped(sender, sequence - 1)
     }
@@ -105,9 +105,9 @@ export class EventLog {
     return Array.from({ length: this.#end - first }, (_, index) => this.#events.get(first + index)!)
   }
 
-  /** Compares the log with what a client has seen. `undefined` if events that it has missed were dropped. */
+  /** Splits the log at a client's cursor. Returns `undefined` if any event that the client missed has been evicted. */
   split(seen: Cursor): Split | undefined {
-    // The server that made the cursor may have forgotten the senders that this log is about to forget.
+    // Checks only the recent senders, because the server that created the cursor may already have evicted the older ones.
     const recent = [...this.dropped].slice(-MAX_REMEMBERED_SENDERS / 2)
     if (recent.some(([sender, sequence]) => sequence > (seen.get(sender) ?? 0))) return undefined
     const missed: LoggedEvent[] = []

@@ -7,7 +7,7 @@ interface Entry<Value> {
 }
 
 export class ExpiringTable<Value> {
-  /** In the order of their last writes. */
+  /** The entries, least recently written first. */
   readonly #entries = new Map<string, Entry<Value>>()
   readonly #clock: { now(): number }
   readonly #maxSize: number
@@ -23,7 +23,7 @@ export class ExpiringTable<Value> {
     return entry && entry.expiresAt > this.#clock.now() ? entry.value : undefined
   }
 
-  /** Drops the oldest entries to make room. Returns the number of those that had not expired. */
+  /** Stores an entry, evicting the oldest ones to free space. Returns the number of unexpired entries that were evicted. */
   set(key: string, value: Value, size: number, lifetimeMs: number): number {
     const now = this.#clock.now()
     this.#delete(key)

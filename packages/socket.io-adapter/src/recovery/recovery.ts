@@ -42,12 +42,14 @@ type EventId = Pick<LoggedEvent, 'sender' | 'sequence'>
 
 type SessionState = Omit<Session, 'missedPackets'>
 
-/** Where a client stood when it was last recovered, in the order of the server that recovered it. Its offset came from another order. */
+/**
+ * A client's position at its last recovery, in the delivery order of the recovering server. Its offset refers to another server's order.
+ */
 interface Resumption {
   readonly offset: string
-  /** The last event up to which the client had seen all. `undefined` if it had missed the oldest one in the log. */
+  /** The last event up to which the client had received everything, or `undefined` if it had missed the oldest logged event. */
   readonly anchor: EventId | undefined
-  /** What it had seen beyond the anchor. */
+  /** The events that the client had received after the anchor. */
   readonly ahead: Cursor
 }
 
@@ -77,7 +79,7 @@ type RecoveryMessage = { readonly kind: 'items'; readonly items: readonly Item[]
 interface Recovered {
   readonly version: number
   readonly resumption: Resumption
-  /** Until the socket has passed the middlewares: how to find the events that it misses meanwhile. */
+  /** The state needed to find the events that the socket misses while its middlewares run. Cleared afterwards. */
   pending: { readonly position: number; readonly session: SessionContent } | undefined
 }
 
@@ -88,13 +90,13 @@ export class Recovery {
   readonly #maxBytes: number
   readonly #warnings: ThrottledLogger
   #log: EventLog
-  /** By private session id. */
+  /** The stored sessions, keyed by private session id. */
   readonly #sessions: ExpiringTable<StoredSession>
-  /** By server. An order lives as long as the last session of its server. */
+  /** The delivery order of each server, which is kept as long as that server's last session. */
   readonly #orders = new ExpiringTable<DeliveryOrder>(nodeClock, MAX_RECOVERABLE_SERVERS)
-  /** By socket id. */
+  /** The recovered sockets, keyed by socket id. */
   readonly #recovered = new Map<string, Recovered>()
-  /** How much of this server's order the others have, and when they last got all of it. */
+  /** How much of this server's delivery order has been shared, and when the last complete update was sent. */
   #shared: { readonly end: number; readonly completeAt: number } | undefined
 
   constructor(
@@ -121,7 +123,7 @@ export class Recovery {
     return this.#log.append(event) ? offsetOf(event) : undefined
   }
 
-  /** After a loss: no client is recovered from an earlier offset. */
+  /** Clears the log after a loss, so that no client is recovered from an earlier offset. */
   forgetEvents(): void {
     this.#log.clear()
     this.#shared = undefined
@@ -188,7 +190,7 @@ export class Recovery {
   receive(message: RecoveryMessage, reply: Reply | undefined): void {
     if (message.kind === 'items') for (const item of message.items) this.#store(item)
     else if (message.kind === 'copy' && reply && this.#server.isReady) this.#sendCopy(reply)
-    // The answer to `sync` follows everything that this server has sent. A server that is starting has no copy to give.
+    // The response to `sync` is ordered after everything that this server has sent. A server that is still starting has no state to copy.
     else reply?.end({})
   }
 
@@ -292,7 +294,7 @@ export class Recovery {
     reply.end({ dropped: [...this.#log.dropped] })
   }
 
-  /** The events that arrived while the copy was under way follow the copied ones. */
+  /** Installs a copied log. Events that arrived while the copy was in flight are appended after the copied ones. */
   #takeCopy(items: readonly CopiedItem[], dropped: readonly [string, number][]): void {
     const log = new EventLog(this.#maxEvents, this.#maxBytes)
     for (const [sender, sequence] of dropped) log.markDropped(sender, sequence)

@@ -1,4 +1,6 @@
-/** The members that are reached through a relay. Each is dialled directly until that works again, and reported meanwhile. */
+/**
+ * Tracks the members that are reached through a relay. Each is redialled directly until that succeeds, and is reported in the meantime.
+ */
 import type { MessagingSystem } from '../../system.ts'
 import type { BrokenLink } from '../../telemetry/metrics.ts'
 import type { Verdict } from './dial-watch.ts'
@@ -11,11 +13,14 @@ const REDIAL_DELAYS_MS = [500, 1000, 2000, 4000]
  * to a member that has just restarted or resumed.
  */
 const DIALS_BEFORE_REPORT = 2
-/** The same for dials that connect and get no answer, as behind a proxy. They take about 30 s, which is too long for a member that is only slow. */
+/**
+ * Direct dials before a link is reported if they connect but get no reply, as behind a proxy. They span about 30 s, too long for a member
+ * that is merely slow.
+ */
 const SLOW_DIALS_BEFORE_REPORT = 10
 
 interface Link {
-  /** The hops of its open relayed connections, oldest first. */
+  /** The hops of the open relayed connections to the member, oldest first. */
   readonly hops: Set<Hop>
   lastRelay: string
   dials: number
@@ -32,7 +37,7 @@ interface BrokenLinksOptions {
 
 export class BrokenLinks {
   readonly #options: BrokenLinksOptions
-  /** Has entries only for live members. */
+  /** The broken links by member name. Only live members have entries. */
   readonly #links = new Map<string, Link>()
 
   constructor(options: BrokenLinksOptions) {
@@ -48,7 +53,7 @@ export class BrokenLinks {
     return Array.from(this.#links).flatMap(([member, link]) => (link.isReported ? [describe(member, link)] : []))
   }
 
-  /** A relayed connection has opened. Returns the function to call when it has closed. */
+  /** Records a new relayed connection. Returns the function to call when it closes. */
   relayed(member: string, hop: Hop): () => void {
     const known = this.#links.get(member)
     const link = known ?? { hops: new Set(), lastRelay: hop.member, dials: 0, blockedDials: 0, isReported: false }
@@ -62,7 +67,7 @@ export class BrokenLinks {
     }
   }
 
-  /** The member was reached directly. */
+  /** Clears the broken link to a member that was reached directly. */
   healed(member: string): void {
     const link = this.#links.get(member)
     this.forget(member)

@@ -1,12 +1,15 @@
-/** Tells a broken link from a slow member. The operating system accepts connections even for a process that is paused or overloaded. */
+/**
+ * Distinguishes a broken link from a slow member. The operating system accepts connections even for a process that is paused or
+ * overloaded.
+ */
 import type { MessagingSystem } from '../../system.ts'
 
-/** A direct dial is judged when it fails, or when it has not completed after this time. */
+/** A direct dial is classified when it fails, or when it has not completed after this time. */
 export const JUDGE_DIAL_MS = 500
 
 /**
- * - `blocked`: it was refused or reset, or the transport has not connected.
- * - `slow`: the transport has connected and the member has not answered, or this process stood still while the dial timed out.
+ * - `blocked`: the dial was refused or reset, or the transport has not connected.
+ * - `slow`: the transport has connected but the member has not replied, or the dial timed out while this process was paused.
  */
 export type Verdict = 'blocked' | 'slow'
 
@@ -37,7 +40,7 @@ export class DialWatch {
     try {
       return await dial()
     } catch (error) {
-      // If the verdict is overdue, this process stood still, and a timeout has fired before the sockets were read.
+      // An overdue verdict means that this process was paused, and that the timeout fired before the sockets were read.
       settle(system.now() > dueAtMs + JUDGE_DIAL_MS / 2 ? 'slow' : 'blocked')
       throw error
     } finally {
@@ -45,7 +48,7 @@ export class DialWatch {
     }
   }
 
-  /** The transport has connected to a member. */
+  /** Records that the transport has connected to a member. */
   established(member: string): void {
     for (const dial of this.#dials.get(member) ?? []) dial.isEstablished = true
   }

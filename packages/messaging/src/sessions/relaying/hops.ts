@@ -11,10 +11,10 @@ import { liveMember, type MemberConnection, type MessagingHost, sealingOf } from
 export const MAX_UNFINISHED_HOP_BYTES = 2 * MAX_RELAY_DATA_BYTES + 1024
 /** Further hops to a member wait for the result of a dial that is younger than this. */
 const SHARED_DIAL_MS = 2000
-/** A member that declined a hop, such as a Go program or an older release, is asked again after this time. */
+/** Retry delay for a member that declined a hop, such as a Go program or an older release. */
 const DECLINED_MS = 60_000
 
-/** What the parts of relaying share. */
+/** The dependencies shared by the relaying components. */
 export interface RelayContext {
   readonly host: MessagingHost
   readonly system: MessagingSystem
@@ -23,16 +23,16 @@ export interface RelayContext {
 
 export interface HopHandler {
   onFrame(frame: RelayFrame): void
-  /** The other side has finished sending. Default: the hop is destroyed. */
+  /** Called when the peer has finished sending. By default, the hop is destroyed. */
   onEnd?(): void
-  /** Called once, and last. `error` is set unless both sides had finished. */
+  /** Called exactly once, as the last callback. `error` is set unless both sides had finished sending. */
   onClose(error?: Error): void
 }
 
 export class Hop {
   /** The member at the other end. */
   readonly member: string
-  /** Replaced as the hop passes from its handshake to carrying data. */
+  /** The current handler, which is replaced when the handshake completes. */
   handler: HopHandler | undefined
   readonly #stream: TransportStream
   readonly #sealer: BatchSealer
@@ -91,7 +91,7 @@ export class Hop {
 
 interface HopRequest {
   readonly member: string
-  /** `undefined` once the request is cancelled. */
+  /** The result callback, or `undefined` once the request is cancelled. */
   done: ((hop: Hop | undefined) => void) | undefined
 }
 
@@ -101,7 +101,7 @@ export class Hops {
   readonly #open = new Set<Hop>()
   /** The latest dial in flight to each member, and the requests that wait for its result. */
   readonly #dials = new Map<string, { readonly startedAtMs: number; readonly waiting: Set<HopRequest> }>()
-  /** Has entries only for live members. */
+  /** When each member that declined a hop may be dialled again. Only live members have entries. */
   readonly #declinedUntilMs = new Map<string, number>()
   #isClosed = false
 

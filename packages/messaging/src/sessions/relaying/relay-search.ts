@@ -1,10 +1,10 @@
-/** Asks other members to relay a connection to one target, and takes the first that reaches it. */
+/** Searches for a relay to one target by sending requests to candidate members, and uses the first that reaches it. */
 import { hasSessions, isHello } from '../../wire/handshake.ts'
 import type { Hop, Hops, RelayContext } from './hops.ts'
 
-/** Members that one search asks to relay. Those that turn out not to support relaying do not count. */
+/** Maximum number of relay candidates that one search tries. Candidates that do not support relaying are not counted. */
 export const MAX_RELAY_CANDIDATES = 8
-/** After each such time without a result, the number of candidates in flight doubles. */
+/** Interval at which the number of candidates in flight doubles while there is no result. */
 const WIDEN_MS = 200
 /** A search without a result ends after this time. */
 const SEARCH_MS = 3000
@@ -19,12 +19,12 @@ export interface Found {
 interface SearchOptions extends RelayContext {
   readonly hops: Hops
   readonly target: string
-  /** Best first, and not empty. The search removes those that it asks. */
+  /** The candidate relays, best first. Must not be empty. The search removes each one that it tries. */
   readonly candidates: string[]
-  /** How many of them it may ask. */
+  /** The maximum number of candidates to try. */
   readonly limit: number
   newHello(): Uint8Array
-  /** Called once, later, unless the search is cancelled. */
+  /** Called once, asynchronously, unless the search is cancelled. */
   done(found: Found | undefined): void
 }
 

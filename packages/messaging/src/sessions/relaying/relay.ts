@@ -1,4 +1,4 @@
-/** The member in the middle: it connects two live members that cannot reach each other, and forwards their frames. */
+/** The relay role: connects two live members that cannot reach each other, and forwards their frames. */
 import { MAX_RELAY_WINDOW_BYTES, windowBytesOf } from '../../wire/relay-frames.ts'
 import { liveMember } from '../host.ts'
 import { IDLE_MS, STALL_MS } from '../liveness.ts'

@@ -19,7 +19,7 @@ export class RelayedStream implements TransportStream {
   #uncreditedBytes = 0
   #isEnding = false
 
-  /** `remote`: the advertised address of the other end. `receive` must be called before the hop delivers its next frame. */
+  /** `remote` is the advertised address of the other end. `receive` must be called before the hop delivers its next frame. */
   constructor(hop: Hop, remote: string, closed: () => void) {
     this.#hop = hop
     this.remote = remote

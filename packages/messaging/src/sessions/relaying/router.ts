@@ -25,7 +25,7 @@ const SEARCH_WAIT_MS = 1500
 /** Delays after consecutive searches that found no relay, as when the target is dead or paused. The last one repeats. */
 const SEARCH_BACKOFF_MS = [500, 1000, 2000, 3000]
 
-/** How a connection came about. */
+/** Describes how a connection was established. */
 export interface Route {
   readonly isDialler: boolean
   readonly isRelayed: boolean
@@ -45,7 +45,7 @@ interface RouterOptions extends RelayContext {
 }
 
 interface Attempt {
-  /** `undefined` if no session waits for it. */
+  /** The attempt's ID, or `undefined` if no session is waiting for it. */
   readonly id: number | undefined
   resolve(isSupported: boolean): void
   /** Rejects with the error of the direct dial, once that has failed. */
@@ -61,9 +61,9 @@ interface Target {
   /** When the current search began, or the earliest time of the next one. */
   searchAtMs: number
   failedSearches: number
-  /** Since when its dials have been slow rather than blocked. */
+  /** The time since which dials to the member have been slow rather than blocked. */
   slowSinceMs?: number | undefined
-  /** Candidates that the searches have asked. They come last in the next search. */
+  /** The number of candidates that earlier searches have tried. They come last in the next search. */
   askedCount: number
 }
 
@@ -73,7 +73,7 @@ export class Router {
   readonly #relay: Relay
   readonly #links: BrokenLinks
   readonly #dials: DialWatch
-  /** Has entries only for live members, and for dials in flight. */
+  /** The dial state by member name. Only live members and dials in flight have entries. */
   readonly #targets = new Map<string, Target>()
   /** Cancels the timeout of each accepted hop whose handshake is not complete. */
   readonly #opening = new Map<Hop, () => void>()
@@ -181,7 +181,7 @@ export class Router {
 
   #openedDirectly(connection: MemberConnection, isDialler: boolean, attempt: number | undefined): void {
     const { member } = connection
-    // An attempt that another connection has overtaken is complete, or its dial would keep the next attempt waiting.
+    // Completes any pending attempt, because its dial would otherwise delay the next attempt.
     const overtaken = this.#targets.get(member)?.attempt
     overtaken?.resolve(true)
     this.#forget(member)
@@ -190,8 +190,8 @@ export class Router {
   }
 
   /**
-   * Finds a broken link that carries no calls. The test is a hop, which no session notices, because the usual cause of a missed probe is a
-   * lost packet.
+   * Detects a broken link that carries no calls. The test opens a hop, which does not affect any session, because a missed probe is
+   * usually just a lost packet.
    */
   #testLink(member: string): void {
     const { system, hasSessions } = this.#options
@@ -218,7 +218,7 @@ export class Router {
 
   // Searching for a relay
 
-  /** Starts a search if one is due, and fails the attempt when nothing is left to wait for. */
+  /** Starts a relay search if one is due, and fails the attempt once both the direct dial and the search have failed or timed out. */
   #advance(member: string, target: Target): void {
     const { host, system } = this.#options
     const now = system.now()
@@ -254,7 +254,7 @@ export class Router {
       if (target.attempt) this.#advance(member, target)
     }
     target.searchAtMs = system.now()
-    // A slow member is slow for every relay, and each one that is asked adds to its load.
+    // A slow member is slow for every relay, and each additional candidate adds to its load.
     const limit = target.slowSinceMs === undefined ? MAX_RELAY_CANDIDATES : 1
     target.search = new RelaySearch({ ...this.#options, hops: this.#hops, target: member, candidates, limit, done })
   }
@@ -276,7 +276,7 @@ export class Router {
     return rotated(ranked, skipCount)
   }
 
-  /** Leaves the current attempt to its direct dial. */
+  /** Detaches the current attempt from the relay search, so that its direct dial alone decides the result. */
   #release(target: Target): void {
     target.disarm?.()
     target.attempt?.fail?.()
