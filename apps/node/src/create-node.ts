@@ -93,7 +93,7 @@ async function startNode(options: NodeOptions): Promise<HearsayNode> {
   const { signal } = settings
   if (signal?.aborted) throw aborted(signal)
   const node = new ClusterNode(settings)
-  // Closing ends every step of a start.
+  // Closing the node cancels whichever startup step is in progress.
   const close = (): void => void node.close()
   signal?.addEventListener('abort', close)
   try {
@@ -217,7 +217,7 @@ class ClusterNode implements HearsayNode {
     })
   }
 
-  /** Listens, tries each seed once, and keeps trying in the background. */
+  /** Starts listening, tries each seed once, and keeps retrying in the background. */
   async start(): Promise<void> {
     const opened = await this.#dataDir?.open().catch((error: unknown) => {
       throw this.#dataDirError(error)
@@ -235,17 +235,17 @@ class ClusterNode implements HearsayNode {
     const failure = await this.#seeds.joinFirst()
     if (failure) throw joinError(failure)
     if (this.#routing) this.#routing.hasJoined = true
-    // With a wrong clock, the first write would be rejected by the others, or lose to older ones.
+    // With a skewed clock, peers would reject the first write, or it would lose to older writes.
     if (this.#settings.kvTraffic && hasMetFarClock(this.#memberlist)) await this.#messages.clocks.measured()
-    // The state of the seeds is merged in slices. After a join, the application finds all of it.
+    // The seeds' state is merged in slices. Wait for all of them, so that the application sees the full state after a join.
     await this.kv.idle()
-    // Without other members, none can have newer values than an old snapshot.
+    // With no other members, no peer can have newer values than an old snapshot.
     if (this.members().length === 1) this.kv.useHints()
     this.kv.finishJoin()
     this.#delays?.start()
     this.#seeds.start()
     diagnostics['hearsay:start'].publish({ node: this })
-    // After this turn, in which the application adds its listeners and handlers.
+    // Hold incoming messages until the next event loop turn, so that the application can add its listeners and handlers first.
     this.#system.afterIo(() => this.#messages.messaging.release())
   }
 
@@ -463,7 +463,7 @@ class ClusterNode implements HearsayNode {
     try {
       ringError = await leaveCluster(parts, this.#settings, new TimeLimit(this.#system, timeoutMs, signal))
     } catch (error) {
-      // `close` was called in the meantime: the application does not want to wait.
+      // Ignore the error if `close` was called meanwhile, because that interrupts the leave on purpose.
       if (!this.#closing) throw error
     }
     const wasClosed = this.#closing !== undefined
@@ -494,7 +494,7 @@ class ClusterNode implements HearsayNode {
     const advice = isForbidden
       ? 'grant the user of this process read and write access to all of its contents'
       : 'use a directory that this process can write to'
-    // Without the wildcard, a directory that does not exist yet is taken for a single file.
+    // Without the wildcard, the permission model treats a directory that does not exist yet as a single file.
     const reason = isAccessDenied(cause)
       ? permissionRemedy(`--allow-fs-read=${dataDir}/* --allow-fs-write=${dataDir}/*`)
       : `${messageOf(cause)}; ${advice}`

@@ -54,7 +54,7 @@ export async function leaveCluster(
   limit: TimeLimit,
 ): Promise<RingError | undefined> {
   const { rings, published, presences, witness, memberlist, messaging, isNameInUse, serf } = parts
-  // Rings first: leaving one changes the store, and the change has to be sent before the cluster is left.
+  // Leave the rings first: that changes the store, and the change must be sent before leaving the cluster.
   const failures = await Promise.all(rings.map((ring) => leaveRing(ring, limit)))
   await published.unpublishAll()
   presences.stop()
@@ -67,18 +67,18 @@ export async function leaveCluster(
   await witness.handOverInHaste()
   const failure = failures.find((each) => each !== undefined)
   if (isNameInUse) return failure
-  // To an agent, a member that leaves without announcing it has failed.
+  // Serf agents treat a member that leaves without a leave intent as failed.
   if (serf) await whileOthersListen(memberlist, limit, SERF_LEAVE_TIMEOUT_MS, () => serf.announceLeave())
   const timeoutMs = limit.atMost(goodbyeTimeoutMs)
   const left = memberlist.leave({ timeoutMs })
   await (timeoutMs === 0 ? left : limit.allows(left))
-  // A partition may have healed just in time for the leave, which would pass for proof that nothing was lost.
+  // If a partition healed just before the leave, peers would mistake the leave for proof that no message was lost.
   if (witness.isHandoverUnconfirmed) await handOver()
   await within(flushLimit, (signal) => messaging.drain.finishLateArrivals(signal))
   return failure
 }
 
-/** Finishes the work of this member, whether or not there are others, and admits less new work with each step. */
+/** Drains this member's pending work, even if it has no peers. Each step admits less new work than the previous one. */
 async function flush({ topics, store, memberlist, messaging }: LeavingParts, limit: TimeLimit): Promise<void> {
   const { drain } = messaging
   const others = (): string[] =>
@@ -91,9 +91,9 @@ async function flush({ topics, store, memberlist, messaging }: LeavingParts, lim
   const timeoutMs = limit.atMost(Number.POSITIVE_INFINITY)
   topics.drain(timeoutMs)
   const stored = flushStore()
-  // Half of the time is kept for the requests that are admitted meanwhile.
+  // Reserve half of the timeout for the requests that are admitted during this step.
   await within(new TimeLimit(limit.timers, timeoutMs / 2, limit.signal), async (signal) => {
-    // Until the store is flushed, other members may still find this one in a ring.
+    // Keep admitting requests until the store is flushed, because peers may still see this member in a ring.
     const admitCallbacks = (): void => {
       if (!signal.aborted) drain.admits = 'callbacks'
     }
@@ -107,7 +107,7 @@ async function flush({ topics, store, memberlist, messaging }: LeavingParts, lim
   await (drain.hasAwaitedCallbacks ? stored.then(flushStore) : stored)
 }
 
-/** Runs a step, and aborts its signal when it ends or the time is over. */
+/** Runs a step, and aborts its signal when the step finishes or the time limit expires. */
 async function within(limit: TimeLimit, step: (signal: AbortSignal) => Promise<unknown>): Promise<void> {
   const stop = new AbortController()
   await limit.allows(step(stop.signal)).finally(() => stop.abort())

@@ -94,7 +94,7 @@ export class Observation {
 
   /** Decodes the state received from a member. */
   static async of(origin: Origin, { nodes, userState }: PushPull): Promise<Observation> {
-    // The state of Serf agents and Alertmanagers is none of a store, which would warn of it.
+    // Logging is off because the store would warn about Serf and Alertmanager state, which has another format.
     const kv = new KvStore({
       types: [ringDesc, partitionRingDesc, replicaDesc, propagationDelayTracker],
       logger: false,

@@ -213,7 +213,7 @@ export interface ProfileSettings
 const MIB = 1024 * 1024
 const memberlist = {
   transport: 'udp',
-  // dskit's.
+  // The `tcp` values are dskit's defaults.
   tcp: { packetDialTimeoutMs: 2000, packetWriteTimeoutMs: 5000, maxConcurrentWrites: 3, acquireWriterTimeoutMs: 250 },
   waitingPackets: 4096,
   streamCompression: 'if-smaller',
@@ -233,15 +233,15 @@ export const profiles: Readonly<Record<Profile, ProfileSettings>> = {
     ...memberlist,
     tuning: mimir,
     transport: 'tcp',
-    // Mimir's own since 2.17. Loki and Tempo have dskit's, with which a dead member holds up the few writers for longer.
+    // Mimir's defaults since 2.17. Loki and Tempo use dskit's, with which a dead member blocks the few writers for longer.
     tcp: { packetDialTimeoutMs: 500, packetWriteTimeoutMs: 500, maxConcurrentWrites: 5, acquireWriterTimeoutMs: 1000 },
     waitingPackets: 1024,
     allowForeignCodecs: false,
     obsoleteEntriesTimeoutMs: 30_000,
     maxDecompressedBytes: 21 * MIB,
   },
-  // An agent refuses members that do not speak Serf's own protocol, and an Alertmanager those that do. Alertmanagers notify one
-  // after the other in the order of their names, so that a member that does not notify has to come last: `~` is behind all letters and digits.
+  // Serf agents reject members without Serf's protocol version, and Alertmanagers reject members with it. Alertmanagers send notifications
+  // in name order, so a member that sends none must sort last: `~` sorts after all letters and digits.
   serf: { ...memberlist, tuning: lan, delegateProtocol: { min: 2, max: 5, current: 5 } },
   alertmanager: { ...memberlist, tuning: lan, namePrefix: '~hearsay-' },
 }
@@ -337,7 +337,7 @@ const checks: Checks<NodeOptions> = {
   logger: checkedLater,
 }
 
-/** In plain JavaScript, `null` means the default of these options. */
+/** Options for which `null` selects the default, for callers in plain JavaScript. */
 const nullable: ReadonlySet<string> = new Set(['name', 'label', 'labelMode', 'protocolVersion', 'compression'])
 
 /** Fills in the defaults. Throws a `CONFIG_INVALID` {@link NodeError} that lists every invalid option. */
@@ -353,7 +353,7 @@ export function resolveOptions(options: NodeOptions): Settings {
   const settings: Settings = {
     ...defaults,
     ...usual,
-    // As dskit names its members.
+    // The default name follows dskit's scheme.
     name: `${namePrefix}${hostname()}-${hexDigits(isSystem(given.system) ? given.system : nodeSystem(), 8)}`,
     ...given,
     profile,
@@ -380,7 +380,7 @@ function withoutWrong(settings: Settings, problems: OptionProblems): Settings {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => !wrong.has(name))) as unknown as Settings
 }
 
-/** A bridge exchanges states with one member of its zone and one of another, as in dskit. */
+/** Number of push/pull peers of a bridge: one in its own zone and one in another, as in dskit. */
 const BRIDGE_PUSH_PULL_NODES = 2
 
 /** Options for the `Memberlist` of a node. */
@@ -412,7 +412,7 @@ export function memberlistOptions(settings: Settings, transport: Transport, rout
     encryption: encryptionOf(settings),
     mapsAddress: mapsAddress(settings),
     ...(meta && { meta }),
-    // A free port that the system chose is not that of the others.
+    // With an ephemeral bind port, seeds without a port use the default port, because peers do not share ours.
     ...(typeof settings.transport === 'string' && settings.bindPort === 0 && { seedPort: defaultPort }),
     ...(routing && { routing }),
   }

@@ -19,7 +19,7 @@ import { isWildcard, parseAddress, type Transport } from '@hearsay/transport'
 import type { HearsayNode, RingOptions } from './node.ts'
 import type { Settings } from './options.ts'
 
-/** In most rings of Mimir, a silent member is removed after ten heartbeat timeouts. */
+/** Heartbeat timeouts after which an unresponsive instance is removed, as in most of Mimir's rings. */
 const FORGET_AFTER_TIMEOUTS = 10
 
 type RingNode = Pick<HearsayNode, 'name' | 'address' | 'kv' | 'member' | 'members' | 'rings'>
@@ -56,7 +56,7 @@ export class Rings {
       ...partOfNode,
       memberlist,
       store: node.kv,
-      // Instances in another store may belong to other clusters, where a marked one would count as dead.
+      // An external store may hold instances of other clusters, where a marked instance would count as dead.
       writesMarks: settings.allowForeignCodecs && this.store === node.kv,
       logger: settings.logger,
       system: settings.system,
@@ -96,7 +96,7 @@ export class Rings {
       const member = this.#deaths.memberOf(instance)
       if (this.#node.member(member)?.status !== 'suspect')
         return this.#messages.request(member, name, body, time, undefined, { ring, token: token! })
-      // The connection to a host that has vanished stays open. A request that is written to it could not go to the next owner.
+      // The connection to a vanished host stays open, and a request written to it could not be retried on the next owner.
       const message = `${member} is suspected of having failed, so the request was not sent`
       return Promise.reject(new MessagingError('UNREACHABLE', message))
     }
@@ -111,7 +111,7 @@ export class Rings {
     const { logger, system, profile } = this.#settings
     const own = { id: name, address: nodeAddress, zone: '', ...given(options.instance ?? {}) }
     const { instanceId = own.id, address = own.address, zone = own.zone, tokensFile, ...rest } = options
-    // Clients would connect to their own host.
+    // With a wildcard address, clients would connect to their own host.
     if (isWildcard(parseAddress(address)?.ip ?? address))
       logger?.warn(
         'the ring instance has a wildcard address, which clients cannot connect to; set address to a routable address of this host',
@@ -128,7 +128,7 @@ export class Rings {
         : new TokensFile(tokensFile, instanceId, logger, system?.disk)
     const { heartbeatTimeoutMs = 60_000 } = options
     const forgetAfterMs = profile === 'mimir' ? Number.POSITIVE_INFINITY : FORGET_AFTER_TIMEOUTS * heartbeatTimeoutMs
-    // Under `mimir`, entries have only what dskit would write.
+    // Under `mimir`, ring entries contain only the fields that dskit writes.
     const origin = this.#isShared && profile !== 'mimir' && { versions: withOrigin(options.instance?.versions) }
     const isIdDefault = hasDefaultId(options) || (options.instanceId ?? options.instance?.id) === undefined
     return {

@@ -25,14 +25,14 @@ export function createStore(
       ...(settings.propagationDelayTracker ? [propagationDelayTracker] : []),
       ...values,
     ],
-    // Members refuse larger messages on encrypted streams. Each member has an entry in the same message.
+    // Members reject larger messages on encrypted streams, and the member list shares the message with the store's state.
     ...(settings.encryptionKeys?.length ? { maxStateBytes: MAX_FRAME_BYTES - MEMBERS_BYTES } : {}),
-    // A counter counts by writer, so that a restarted node needs another one.
+    // Counters keep one count per writer, so a restarted node needs a new writer ID.
     writer: `${name}/${bootId}`,
     maySend,
     system: { ...(settings.system ?? nodeSystem), ...clocks },
     logger,
-    // So each round of gossip is full, and a new change waits for no other.
+    // Limit the gossip queue to about one full round, so that a new change does not wait behind a backlog.
     maxGossipedBytes: Math.max(packetBytes, MAX_BURST_BYTES),
     ...pick(
       settings,

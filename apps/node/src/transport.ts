@@ -33,7 +33,7 @@ export function tlsOptionProblems(tls: unknown, transport: NodeOptions['transpor
   if (typeof tls !== 'object' || tls === null) return [{ path: 'tls', message: 'must be an object of TLS options' }]
   const problems = tlsProblems(tls).map(({ path, message }) => ({ path: `tls.${path}`, message }))
   const { cert, certPath, key, keyPath }: TlsOptions = tls
-  // Dskit does not start either. With a key alone, the missing certificate is among the problems already.
+  // dskit also refuses to start without a certificate. If only a key is set, the missing certificate is already reported.
   if (!(cert || certPath || key || keyPath))
     problems.push({
       path: 'tls.certPath',

@@ -1,4 +1,4 @@
-// Goal: a start can be aborted at any step, and then leaves nothing open.
+// Goal: startup can be aborted at any step, and then leaves nothing open.
 // Method: the signal aborts before the start, while it listens, and while it dials a seed that never answers.
 import { memoryNetwork, type Transport } from '@hearsay/transport'
 import { expect, it, vi } from 'vitest'
@@ -7,7 +7,7 @@ import { failure, start, statuses } from './nodes.ts'
 const own = '10.0.0.1:7946'
 const seed = '10.0.0.50:7946'
 
-/** Tells of each dial before it begins. */
+/** Wraps a transport so that `onDial` is called before each dial. */
 const observed = (transport: Transport, onDial: () => void): Transport => {
   const dial = transport.dial.bind(transport)
   return Object.assign(transport, {

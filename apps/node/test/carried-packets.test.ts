@@ -67,7 +67,7 @@ describe('packets between two nodes', () => {
   it('cause no suspicion when their connection is silently dropped', async () => {
     const { transport, dropOpenStreams } = droppableTransport()
     const [a, b] = await pair({ transport }, { ...anyPort, transport: 'tcp' })
-    // The gossip about the join has ended, so that a probe is the first packet to be lost.
+    // Wait for the join gossip to end, so that the first lost packet is a probe.
     await soon(() => expect(Math.min(acksOf(a), acksOf(b))).toBeGreaterThan(1))
     const events: string[] = []
     for (const node of [a, b]) node.on('member', ({ type }) => void events.push(type))

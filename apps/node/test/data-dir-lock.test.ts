@@ -1,5 +1,5 @@
-// Goal: a directory has one node, and no dead process keeps the next one from starting.
-// Method: real directories, with files as other processes leave them. The tests of the daemon kill real processes.
+// Goal: only one node at a time uses a directory, and the lock of a dead process does not block the next one.
+// Method: real directories, with lock files as other processes leave them. The daemon's tests kill real processes.
 import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -27,7 +27,7 @@ const options = (dataDir: string, more: NodeOptions = {}): NodeOptions => ({
   dataDir,
   ...more,
 })
-/** What a process left that is dead. */
+/** Returns the content of a lock file left by a dead process. */
 const left = (more: object = {}): string => {
   const { began, ...own } = ownProcess()
   return JSON.stringify({

@@ -32,7 +32,7 @@ describe('a node with dataDir', () => {
     const dataDir = join(await directory(), 'not', 'yet')
     const node = await start({ name: 'a', transport: memoryNetwork(), dataDir })
     const first = incarnation(node)
-    // Ahead of what it has, so that a crash right after a change does not matter.
+    // The saved incarnation is ahead of the current one, so that a crash right after an increment is harmless.
     expect((await saved(dataDir)).incarnation).toBeGreaterThan(first)
     expect(await node.updateMeta(text('x'))).toBe('no-peers')
     await node.close()
@@ -87,7 +87,7 @@ describe('a node with dataDir', () => {
     const node = await start({ name: 'a', transport: memoryNetwork(), dataDir, logger })
     expect(incarnation(node)).toBeGreaterThan(aYearAhead - 366 * 86_400)
     expect(warned).toContainEqual(expect.stringContaining('saved incarnation'))
-    // And the file is sound again.
+    // The file has been rewritten with a valid incarnation.
     expect((await saved(dataDir)).incarnation).toBeGreaterThan(incarnation(node))
   })
 
@@ -121,7 +121,7 @@ describe('a dataDir that cannot be used', () => {
     expect(await refused(dataDir)).toMatchObject({ cause: { code: 'EISDIR' } })
   })
 
-  // Whoever may do anything may also write to what is read-only.
+  // A privileged user can write to a read-only directory.
   it('because it is not writable is an error', async () => {
     expect((await refused('/proc/hearsay')).cause).toMatchObject({ code: expect.stringMatching(/^E/) })
   })

@@ -17,7 +17,7 @@ async function pair(): Promise<{ a: HearsayNode; b: HearsayNode; warnings: unkno
   return { a, b, warnings }
 }
 
-/** Each appends `!` to `text`, which shows how often it ran, and fills in `times`. */
+/** The transform of every schema. It appends `!`, which shows how often it ran. The schemas also default `times`. */
 const shout = (text: string): string => `${text}!`
 const schemas: [string, StandardSchema<{ text: string }, { text: string; times: number }>][] = [
   ['Zod', z.object({ text: z.string().transform(shout), times: z.number().default(2) })],

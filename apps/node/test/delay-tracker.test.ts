@@ -22,13 +22,13 @@ describe('the propagation delay tracker', () => {
     const all = [a, ...others]
     const sum = (of: 'beaconsPublished' | 'beaconsReceived' | 'count') =>
       all.reduce((total, node) => total + node.metrics().propagationDelay![of], 0)
-    // Those that were published while the others started are not measured by them.
+    // Beacons published while the other nodes were starting are not measured by them.
     const early = sum('beaconsPublished')
     await new Promise((resolve) => setTimeout(resolve, 3000))
-    // Whose turn comes first in every interval may be the publisher of all.
+    // The node that is first in every interval may publish all beacons, and measure none.
     const measured = () => all.filter((node) => node.metrics().propagationDelay!.count > 0).length
     await soon(() => expect(measured()).toBeGreaterThanOrEqual(2))
-    // Ten intervals; two that begin within a gossip of each other may both publish.
+    // Ten intervals have passed. Two nodes whose timers fire within one gossip round may both publish.
     expect(sum('beaconsPublished') - early).toBeGreaterThanOrEqual(4)
     expect(sum('beaconsPublished') - early).toBeLessThanOrEqual(22)
     await soon(() => {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { soon, start } from './nodes.ts'
 
 it('members that start at once get every change over connections, also if these opened before the join event', async () => {
-  // Without packets, members hear of each other only by push/pull, and so at very different times.
+  // With all packets lost, members discover each other only by push/pull, and so at very different times.
   const transport = memoryNetwork({ loss: 1 })
   const tuning = { probe: { intervalMs: 0 }, pushPull: { intervalMs: 200 } }
   const seed = await start({ name: 'seed', transport, tuning })
@@ -19,6 +19,6 @@ it('members that start at once get every change over connections, also if these 
   await soon(() => {
     for (const node of nodes) expect(node.kv.keys()).toHaveLength(nodes.length)
   })
-  // What a push/pull or anti-entropy brings is counted in `statePairOutcomes` instead.
+  // Changes received through push/pull or anti-entropy are counted in `statePairOutcomes` instead.
   for (const node of nodes) expect(node.metrics().kv.broadcastOutcomes.stored, node.name).toBe(others.length)
 })

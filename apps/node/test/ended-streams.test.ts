@@ -1,4 +1,4 @@
-// Streams of events leave nothing behind: neither after their end, nor when nobody can read them any more.
+// Event streams release their resources, both when they end and when they become unreachable.
 import { getEventListeners } from 'node:events'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -35,7 +35,7 @@ const isListening = (signal: AbortSignal): boolean => getEventListeners(signal, 
 
 describe.each(streams)('%s', (name, make) => {
   it('leaves nothing after its end', async () => {
-    // Node keeps a little in a signal for each one that `any` makes of it: here, in one that lives as long as the node.
+    // Node.js retains memory in a signal for each `AbortSignal.any` derived from it, and this signal lives as long as the node.
     const any = vi.spyOn(AbortSignal, 'any')
     const { signal } = new AbortController()
     const watcherCount = node.kv.metrics().watchers
@@ -66,10 +66,10 @@ describe.each(streams)('%s', (name, make) => {
   it('goes on while a reader waits for the next event', async () => {
     const { signal } = new AbortController()
     let hasEnded = false
-    // Only in here is there a name for the stream.
+    // The stream is referenced only inside this function.
     await (async () => {
       const stream = make({ signal })
-      // It begins with what there is.
+      // `watchPublished` first yields the current state.
       if (name === 'watchPublished()') await stream.next()
       void stream.next().then(() => {
         hasEnded = true

@@ -39,7 +39,7 @@ it('unknown events and listeners that are no functions are refused', async () =>
   expect(() => a!.on('member', undefined as never)).toThrow(refused)
   expect(() => agent.serf!.on('event', 'deploy' as never)).toThrow(refused)
   expect(() => agent.serf!.on('events' as 'event', () => {})).toThrow(refused)
-  // It would hear of everything.
+  // If accepted, this listener would receive every member event.
   expect(() => memberlist.on('join' as 'member', () => {})).toThrow(refused)
 })
 

@@ -1,4 +1,4 @@
-// Goal: a member that joins a large store gets it once, however many seeds it has.
+// Goal: a member that joins a cluster with a large store receives the store once, regardless of the number of seeds.
 import { register } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 import { expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import { soon, start, statuses } from './nodes.ts'
 
 it('the store comes once from three seeds, and the member is ready with it', async () => {
   const transport = memoryNetwork()
-  // No periodic exchange happens meanwhile, but those that look for further members do.
+  // No periodic push/pull happens during the test, but the exchanges that discover further members do.
   const options = { transport, tuning: { gossip: { intervalMs: 10 }, pushPull: { intervalMs: 1e7 } } }
   const seeds = [await start({ name: 'a', ...options })]
   for (const name of ['b', 'c']) seeds.push(await start({ name, ...options, join: [seeds[0]!.address] }))

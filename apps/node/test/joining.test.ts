@@ -1,4 +1,4 @@
-// Goal: joining goes on after the first round as the options say.
+// Goal: joining continues after the first round as configured.
 // Method: nodes on a memory network.
 
 import { SeedJoiner } from '@hearsay/discovery'
@@ -181,7 +181,7 @@ it('knows the IP addresses of all seeds before the first round, whatever names t
   ]
   const joiner = new SeedJoiner({} as never, { join, logger: false })
   expect([...(await joiner.ips())].sort()).toEqual(['10.0.0.1', '10.0.0.2', 'fd00::1'])
-  // One that never answers does not hold up the start.
+  // A provider that never responds does not block startup.
   const slow = new SeedJoiner({} as never, { join: [() => new Promise(() => {})], joinTimeoutMs: 10, logger: false })
   expect(await slow.ips()).toEqual([])
 })

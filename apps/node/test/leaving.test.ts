@@ -1,4 +1,4 @@
-// Goal: leaving sends the last changes, takes the instance out of its rings, has an end, and always closes the node.
+// Goal: leaving flushes the last changes, removes the instance from its rings, is bounded in time, and always closes the node.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { lastWriterMap, register } from '@hearsay/kv'
 import { RingError } from '@hearsay/ring'
@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest'
 import { cluster, soon, start, statuses } from './nodes.ts'
 
 const numbers = lastWriterMap<number>()
-/** Nothing goes out by itself: neither gossip, nor probes, nor states. */
+/** Tuning that disables gossip, probes and push/pull. */
 const mute = { probe: { intervalMs: 0 }, gossip: { intervalMs: 0 }, pushPull: { intervalMs: 0 } }
 
 /** Whether a leave ends within a bound that is far above what a slow machine needs. */
@@ -38,12 +38,12 @@ describe('leaving', () => {
     const b = await start({ name: 'b', transport: network, tuning: gossipOnly, join: [a.address] })
     const events: string[] = []
     b.on('member', ({ type, member }) => void events.push(`${type} ${member.name}`))
-    // More than one packet holds.
+    // Write more changes than fit in one packet.
     for (let key = 0; key < 200; key++)
       await a.kv.update(`k${key}`, numbers, (state) => state.set('x'.repeat(200), key))
     await a.leave()
     await soon(() => expect(events).toContain('leave a'))
-    // They have arrived, and are merged a few at a time.
+    // The changes have arrived, but are merged in slices.
     await soon(() => expect(b.kv.entries()).toHaveLength(200))
   })
 
@@ -136,7 +136,7 @@ describe('leaving', () => {
     const network = memoryNetwork()
     const a = await start({ name: 'a', transport: network.transport('10.0.0.1:7946') })
     const b = await start({ name: 'b', transport: network, join: [a.address] })
-    // A ring gives up after ten attempts, a second apart: here at once.
+    // Fail immediately. A real ring gives up after ten attempts, a second apart.
     a.ring('workers').leave = () => Promise.reject(new RingError('LEAVE_FAILED', 'a was not removed from workers'))
     await expect(a.leave()).rejects.toMatchObject({ name: 'RingError', code: 'LEAVE_FAILED' })
     await soon(() => expect(statuses(b).a).toBe('left'))

@@ -1,4 +1,4 @@
-// Goal: members send each other bytes and plain data, ask each other, and learn of every failure by its code.
+// Goal: members exchange bytes, plain data and requests, and every failure is reported with a code.
 import { Memberlist } from '@hearsay/membership'
 import { Messaging } from '@hearsay/messaging'
 import { memoryNetwork } from '@hearsay/transport'
@@ -41,7 +41,7 @@ describe('send', () => {
   it('gives each message of many a payload with a buffer of its own', async () => {
     const [a, b] = await cluster('a', 'b')
     const payloads: Uint8Array[] = []
-    // A copy of a message has all of it.
+    // A spread copy of a message includes the payload.
     b!.on('message', (message) => payloads.push({ ...message }.payload))
     await a!.send('b', Uint8Array.of(255))
     await Promise.all(Array.from({ length: 200 }, (_, index) => a!.send('b', Uint8Array.of(index, 7))))
@@ -89,7 +89,7 @@ it('messages arrive again after a cut, whatever was tried meanwhile', async () =
   await a.send('b', 'before')
   network.cut(a.address, b.address, 'both')
   await soon(() => isLive('suspect'))
-  // Nobody answers, and the attempt to connect goes on for ten seconds.
+  // The peer does not respond, so this connection attempt stays pending for ten seconds.
   const tried = a.send('b', 'meanwhile').catch(({ code }) => code)
   await soon(() => isLive('dead'))
   expect(await tried).toBe('SEND_FAILED')
@@ -118,7 +118,7 @@ it('what is sent to a member that still joins waits until it can listen', async 
   a.on('member', ({ type, member: { name } }) => {
     if (type === 'join') asked.push(a.send(name, 'welcome'), a.request(name, 'name'))
   })
-  // The start of b takes until this seed is given up, long after a has seen it.
+  // The startup of b lasts until this seed times out, long after a has seen b.
   network.cut('10.0.0.3:7946', silent.address)
   const b = await start({ name: 'b', transport: network, join: [a.address, silent.address], joinTimeoutMs: 500 })
   expect([b.address, asked.length]).toEqual(['10.0.0.3:7946', 2])
@@ -215,7 +215,7 @@ it('an instance that has another name than its member is asked, too', async () =
   b!.handle('who', () => 'b')
   const ring = a!.ring('jobs')
   await soon(() => expect(ring.owner('x')?.instance.id).toBe('worker-0'))
-  // Neither its id nor its address says which member it is, but the mark in its entry does.
+  // Neither the instance's ID nor its address identifies the member, but the mark in its entry does.
   expect(await ring.request('x', 'who')).toBe('b')
   await b!.ring('others', { instanceId: 'worker-0' }).join({ tokens: 1 })
   const other = a!.ring('others')
@@ -229,7 +229,7 @@ it('the owner of a key may add its handler just after it has joined the ring', a
   const ring = a!.ring('jobs')
   await soon(() => expect(ring.owner('job')?.instance.id).toBe('b'))
   let attempts = 0
-  // Again, if this process stood still for too long.
+  // Retry in case this process was paused for too long.
   await soon(async () => {
     const name = `run ${++attempts}`
     const missing = () => b!.metrics().messaging.drops.get('NO_HANDLER') ?? 0

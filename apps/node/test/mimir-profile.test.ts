@@ -21,7 +21,7 @@ const versions = {
   delegateCurrent: 0,
 } as const
 
-/** Joins a server of ours, and gives the first bytes of the stream, and the node as it is listed in it. */
+/** Joins a stub server. Returns the first bytes of the stream and the node's own entry in it. */
 async function joining(options: NodeOptions) {
   const label = options.label ?? ''
   const opened: Uint8Array[] = []

@@ -1,4 +1,4 @@
-// Goal: a common mistake is answered by a sentence that says what to do, without a logger. Method: each mistake, and words of that sentence.
+// Goal: common mistakes produce a message that says how to fix them, even without a logger. Method: make each one and match the text.
 import { lastWriterMap, orSet, register } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
@@ -134,7 +134,7 @@ it('a fault in a handler, of which its own process learns where it is', async ()
   })
   await expect(node.request('a', 'fault', {})).rejects.toMatchObject({ cause: { code: 'TypeError' } })
   await expect(node.request('a', 'meant')).rejects.toMatchObject({ cause: { code: 'NOT_FOUND' } })
-  // Nobody else learns of these.
+  // Failed notifications are not reported to the sender, so the receiver logs them.
   await node.notify('a', 'meant')
   await node.notify('a', 'missing')
   await soon(() => expect(warned).toHaveBeenCalledTimes(3))

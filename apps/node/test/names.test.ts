@@ -1,4 +1,4 @@
-// Goal: two living processes never share a name without an error, and a restart at another address is no such case.
+// Goal: two live processes never share a name without an error, and a restart at another address is not a conflict.
 // Method: nodes on a memory network, and two on loopback sockets.
 import type { Logger } from '@hearsay/runtime'
 import { memoryNetwork } from '@hearsay/transport'
@@ -32,7 +32,7 @@ it('otherwise it is not joined, says why, and both members warn', async () => {
   const [one, two] = [warnings(), warnings()]
   const db = await start({ name: 'db', transport: at(9).transport })
   const first = await start({ name: 'api', transport: at(1).transport, join: [db.address], logger: one.logger })
-  // The seed is a third member, so that the first one hears of the second only from it. Another seed knows nobody.
+  // The seed is a third member, so the first process learns of the second only through it. Another seed has no peers.
   const stranger = await start({ name: 'stranger', transport: at(8).transport })
   const second = await start({
     name: 'api',
@@ -54,7 +54,7 @@ it('otherwise it is not joined, says why, and both members warn', async () => {
     expect(one.names()).toMatchObject([{ fields: { address: first.address, claimedBy: second.address } }])
     expect(two.names()).toMatchObject([{ fields: { address: second.address, claimedBy: first.address } }])
   })
-  // When the first one ends, the name is free.
+  // Closing the first process frees the name.
   await first.close()
   await soon(() => expect(second.joined).toBe(true))
   await soon(() => expect(db.members().find(({ name }) => name === 'api')?.address).toBe(second.address))
@@ -117,7 +117,7 @@ it('an instance with an address that nobody can connect to is warned of', async 
 it('two processes that start at once under one name, with different seeds, hear of each other', async () => {
   const at = places()
   const [one, two] = [warnings(), warnings()]
-  // Only gossip tells them: the next exchange of states comes much later.
+  // Only gossip can reveal the conflict, because the next push/pull is much later.
   const tuning = { pushPull: { intervalMs: 60_000 } }
   const first = await start({ name: 'db-1', transport: at(8).transport, tuning })
   const second = await start({ name: 'db-2', transport: at(9).transport, tuning, join: [first.address] })

@@ -1,4 +1,4 @@
-// Goal: thousands of keys that are written at once arrive soon, and so does what is written after them.
+// Goal: a burst of thousands of writes propagates quickly, and so do the writes that follow it.
 import { lastWriterMap } from '@hearsay/kv'
 import { Memberlist } from '@hearsay/membership'
 import { memoryNetwork } from '@hearsay/transport'
@@ -26,7 +26,7 @@ it('a hundred changes are gossiped together, and none waits until others were se
     allowForeignCodecs: true,
     tuning: { pushPull: { intervalMs: 0 } },
   })
-  // As a Go member, it gets everything by gossip.
+  // Like a Go member, a bare memberlist receives all changes by gossip.
   await using other = new Memberlist({ name: 'b', transport: network.transport(), logger: false })
   const keys: string[] = []
   other.on('message', ({ payload }) =>
@@ -41,6 +41,6 @@ it('a hundred changes are gossiped together, and none waits until others were se
   const load = 'x'.repeat(100)
   for (let at = 100; at < 200; at++) await node.kv.update(`new-${at}`, lastWriterMap, (map) => map.set(load, at))
   await soon(() => expect(new Set(keys).size).toBe(100))
-  // Each is sent four times in all.
+  // Each change is transmitted four times in total.
   expect(keys.length).toBeLessThan(200)
 })

@@ -22,7 +22,7 @@ describe('a cluster', () => {
     const b = await start({ name: 'b', transport: network, join: [a.address] })
     await b.close()
     await soon(() => expect(statuses(a)).toEqual({ a: 'alive', b: 'dead' }))
-    // Nobody forgets the dead within the bound of `soon`.
+    // The dead member is not reaped within the timeout of `soon`.
     const back = await start({ name: 'b', transport: network, join: [a.address] })
     expect(back.address).not.toBe(b.address)
     await soon(() => expect(a.members().find(({ name }) => name === 'b')).toMatchObject({ status: 'alive' }))

@@ -1,4 +1,4 @@
-/** Nodes for tests: brisk, closed after each test. */
+/** Test nodes with fast timing, which are closed after each test. */
 import { memoryNetwork } from '@hearsay/transport'
 import { expect, onTestFinished, vi } from 'vitest'
 import { createNode } from '../src/create-node.ts'
@@ -12,7 +12,7 @@ export const tuning = {
   pushPull: { intervalMs: 200 },
 } as const
 const nodes: HearsayNode[] = []
-/** Asked for by each test. A hook of this module would be one of the first file alone, since files share modules. */
+/** Closes all nodes. Registered per test, because test files share modules and a module-level hook would apply only to the first. */
 const closeAll = async (): Promise<void> => {
   await Promise.all(nodes.splice(0).map((node) => node.close()))
 }

@@ -1,5 +1,5 @@
-// Goal: `observe` shows what a member knows, leaves nothing behind, and gives the reason when it fails.
-// Method: members of ours with each transport, and other servers. The interop tests have members of Go.
+// Goal: `observe` returns a member's state, leaves no trace in the cluster, and gives the reason when it fails.
+// Method: hearsay members with each transport, and unrelated servers. The interop tests cover Go members.
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { lastWriterMap } from '@hearsay/kv'

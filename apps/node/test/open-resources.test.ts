@@ -16,7 +16,7 @@ const resources = (): Resources => {
 }
 const loopback = { bindAddress: '127.0.0.1', bindPort: 0, tuning } as const
 
-/** Handles go in later turns of the event loop than the promises that tell of it; a timer left behind would not go in them. */
+/** Handles are released a few event loop turns after their promises settle. A leaked timer would outlast those turns. */
 async function expectNoMoreThan(before: Resources): Promise<void> {
   const surplus = () => Object.entries(resources()).filter(([kind, count]) => count > before[kind]!)
   for (let turn = 0; turn < 20 && surplus().length > 0; turn++) await new Promise((resolve) => setImmediate(resolve))
@@ -43,7 +43,7 @@ it('a start that could not join leaves no socket and no timer behind', async () 
 })
 
 it('a start on a UDP port in use rejects with a code, and closes the TCP port', async () => {
-  // No other test has a port at this address.
+  // No other test binds to this address.
   const bindAddress = '127.0.0.77'
   const taken = createSocket('udp4')
   taken.bind(0, bindAddress)

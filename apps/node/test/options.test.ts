@@ -1,4 +1,4 @@
-// Goal: every option is checked, and reaches the part that it is for.
+// Goal: every option is validated and passed to the component that uses it.
 import { lastWriterMap } from '@hearsay/kv'
 import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'

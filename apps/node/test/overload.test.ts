@@ -62,7 +62,7 @@ it('notifications wait for a stalled handler, and all arrive', async () => {
     for (; acknowledged < 320; acknowledged++) await a!.notify('b', 'slow', megabyte)
   })()
   await soon(() => expect(acknowledged).toBeGreaterThan(32))
-  // Each round trip is a chance for the sender to go on.
+  // Each round trip gives the sender a chance to continue.
   for (let round = 0; round < 500; round++) await a!.request('b', 'echo')
   expect(acknowledged).toBeLessThan(40)
   release()

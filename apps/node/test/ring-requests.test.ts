@@ -25,7 +25,7 @@ async function pair() {
       ran.push(node.name)
       return { at: node.name, headers: { ...headers } }
     })
-  /** Gives `a` the entry of an instance as `b` has it. */
+  /** Copies an instance's entry from the store of `b` to that of `a`. */
   const tell = (id = 'b') =>
     stores.a.update('r', ringDesc, (ring) => ring.with([[id, stores.b.get('r', ringDesc)!.get(id)]]))
   return { a, b, stores, ran, tell }

@@ -1,4 +1,4 @@
-// Goal: a ring keeps its keys over restarts, moves those of silent members, and lets a leaving member finish its work.
+// Goal: a ring instance keeps its keys across restarts, loses them when it stops responding, and can finish its work when leaving.
 // Method: nodes on a memory network.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -147,7 +147,7 @@ describe('in a ring with other members', () => {
     const rings = [a!, b!, c!].map((node) => node.ring('workers', { heartbeatTimeoutMs: 3_600_000 }))
     for (const ring of rings) await ring.join({ tokens: 8 })
     await soon(() => rings[0]!.instances().length).toBe(3)
-    // From all around the ring: texts that are much alike lie close together.
+    // Use tokens from all around the ring, because similar strings hash close together.
     const key = Array.from({ length: 4096 }, (_, index) => index * 2 ** 20).find((each) => rings[2]!.owns(each))!
     await c!.close()
     for (const ring of rings.slice(0, 2)) await soon(() => ring.owner(key)!.instance.id).not.toBe('c')
@@ -167,7 +167,7 @@ describe('in a ring with other members', () => {
     await soon(() => rings[0]!.instances().length).toBe(3)
     const changes = rings[0]!.changes()
     await c.close()
-    // On a busy machine others may seem silent for a moment, too.
+    // On a busy machine, other instances may briefly miss their heartbeats too.
     const seen: RingChange[] = []
     for await (const change of changes) {
       seen.push(change)

@@ -1,4 +1,4 @@
-// Goal: members find each other again through their seeds, whatever happened to these, with no option set.
+// Goal: with default options, members reconnect through their seed after it leaves or crashes.
 // Method: nodes on loopback sockets, all with one node as their seed, which ends and starts again.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { freePort } from '../../../scripts/free-port.mjs'
@@ -26,7 +26,7 @@ const alive = (node: HearsayNode): string =>
 
 const SOON_MS = 5000
 
-/** Fails unless all of them know exactly these members in time. */
+/** Waits until every node lists exactly these members, and fails on timeout. */
 const together = (all: readonly HearsayNode[], names: string, what: string, timeout = SOON_MS): Promise<void> =>
   vi.waitFor(() => expect(all.map(alive), what).toEqual(all.map(() => names)), { timeout, interval: 20 })
 
@@ -57,7 +57,7 @@ describe('a seed that crashes and is back before the others notice', () => {
     const join = [first.address]
     const others = [await start({ name: 'b', bindPort: 0, join }), await start({ name: 'c', bindPort: 0, join })]
     await together([first, ...others], 'a b c', 'at the start', 20_000)
-    // The others have spread what they knew by then, and send pings alone.
+    // Wait until the other members have drained their gossip queues and send only pings.
     await new Promise((resolve) => setTimeout(resolve, 2000))
     await first.close()
     const again = await start({ name: 'a', bindPort, join })

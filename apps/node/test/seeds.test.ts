@@ -1,4 +1,4 @@
-// Goal: providers of seeds are asked before every round, and their failures do not stop a node. Lookups of names are counted, as in dskit.
+// Goal: seed providers are called before every round, and their failures do not stop a node. DNS lookups are counted as in dskit.
 // Method: nodes on a memory network, and a real file.
 import { mkdtemp, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

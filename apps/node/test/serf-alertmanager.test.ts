@@ -60,7 +60,7 @@ it.each(['serf', 'alertmanager'] as const)(
     await one.leave()
     await soon(() => expect(statuses(two)).toMatchObject({ one: 'left' }))
     expect(two.kv.keys()).toEqual([])
-    // What agents say to each other is heard, and nothing else.
+    // Only Serf's own protocol messages are received.
     expect(messages.every((payload) => profile === 'serf' && payload[0]! <= 1)).toBe(true)
   },
 )

@@ -74,7 +74,7 @@ describe('auto-forget', () => {
     await Promise.all([old.close(), neighbour.close()])
     for (const [id, address] of Object.entries(addresses)) await leaveUnmarkedEntry(ringStore, id, address)
     const ring = node.ring(key, { heartbeatTimeoutMs: 20 })
-    // Nothing is removed while all other instances are silent.
+    // Keep one instance alive, because nothing is removed while all other instances are unhealthy.
     const living = new Ring({ key, store: ringStore, instance: { id: 'living', address: elsewhere } })
     onTestFinished(() => living.close())
     await Promise.all([living.join(), ring.join()])

@@ -1,5 +1,5 @@
-// Goal: connections that say nothing, or next to nothing, keep no member out, and cost none its life.
-// Method: 1,100 of them are open to a member of two, which is more than it keeps, when a third one joins.
+// Goal: idle or trickling connections neither keep a member from joining nor get a member declared dead.
+// Method: a third member joins while 1,100 such connections, more than the limit, are open to one of two members.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { Worker } from 'node:worker_threads'
@@ -10,7 +10,7 @@ import type { HearsayNode } from '../src/node.ts'
 import { soon, statuses } from './nodes.ts'
 
 const CONNECTIONS = 1100
-/** How long members wait for silent peers here: longer than the test waits for anything. */
+/** The stream timeout in this test, which is longer than any wait of the test. */
 const PATIENCE_MS = 120_000
 const patience = {
   firstByteTimeoutMs: PATIENCE_MS,
@@ -19,7 +19,7 @@ const patience = {
 }
 const anyPort = { bindAddress: '127.0.0.1', bindPort: 0 }
 
-/** In a thread of its own, so that it takes no time of the members. */
+/** The source of a worker thread that opens the connections, so that it does not block the members' event loop. */
 const crowdSource = `
   const { connect } = require('node:net')
   const { parentPort, workerData: { count, host, port, beginning, drop } } = require('node:worker_threads')
@@ -34,7 +34,7 @@ const crowdSource = `
       if (++connected === count) parentPort.postMessage('connected')
     })`
 
-/** Opens connections that send a beginning, and then now and then a byte. */
+/** Opens connections that send a prefix, followed by an occasional byte. */
 async function crowd(address: string, beginning: Uint8Array, drop: Uint8Array): Promise<Worker> {
   const [host, port] = address.split(':')
   const workerData = { count: CONNECTIONS, host, port: Number(port), beginning, drop }
@@ -50,12 +50,12 @@ async function crowd(address: string, beginning: Uint8Array, drop: Uint8Array): 
 const nothing = new Uint8Array(0)
 const packet = Buffer.from('\x01\x0e127.0.0.1:7946')
 const userMessage = Buffer.from('0881aa557365724d73674c656ece000fffff', 'hex')
-/** It announces 65,536 entries. Each may be a single byte: nil. */
+/** A push/pull header that announces 65,536 entries. Each entry can be a single nil byte. */
 const pushPull = Buffer.from('0683a44a6f696ec2ac5573657253746174654c656e00a54e6f646573ce00010000', 'hex')
 const nil = Uint8Array.of(0xc0)
 const asStream = (message: Uint8Array) => Buffer.concat([Uint8Array.of(2), message])
 
-// Most of the time is waiting: side by side they take as long as one.
+// The cases run concurrently, because they mostly wait.
 it.concurrent.for([
   ['mimir', 'silent connections', nothing],
   ['mimir', 'packets that never end', packet],
@@ -73,7 +73,7 @@ it.concurrent.for([
         profile,
         join,
         transport: profile === 'mimir' ? tcpTransport({ ...anyPort, ...patience }) : udpTcpTransport(anyPort),
-        // As by default, but faster. Others would give up a member that does not answer after about two seconds.
+        // Faster than the default: an unresponsive member would be declared dead after about two seconds.
         tuning: { probe: { intervalMs: 500, timeoutMs: 250 }, streamTimeoutMs: PATIENCE_MS },
       })
       onTestFinished(() => node.close())

@@ -1,4 +1,4 @@
-// Goal: with `dataDir` a node has its values again after a restart, whatever happened to its process or its file.
+// Goal: with `dataDir`, a node restores its values after a restart, and survives crashes and damaged files.
 // Method: real directories, and a process that is killed at random moments while it writes.
 import { spawn } from 'node:child_process'
 import { copyFile, mkdtemp, readdir, readFile, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises'
@@ -27,7 +27,7 @@ type Node = Awaited<ReturnType<typeof start>>
 const set = (node: Node, name: string) => node.kv.update('k', lastWriterMap, (map) => map.set(name, 1))
 const names = (node: Node): string[] => [...(node.kv.get('k', lastWriterMap) ?? [])].map(([name]) => name)
 
-/** What a node logs. */
+/** Collects the log output of a node. */
 function listener() {
   const lines: string[] = []
   const say = (message: string) => void lines.push(message)
@@ -47,7 +47,7 @@ describe('a node with dataDir', () => {
         ),
       )
       .toBe(true)
-    // What is there now is what a crash would leave.
+    // Copy the directory in the state in which a crash would leave it.
     const crashed = await directory()
     await copyFile(fileOf(dataDir), fileOf(crashed))
     const killed = await start({ name: 'a', transport: memoryNetwork(), dataDir: crashed })
@@ -110,7 +110,7 @@ describe('a node with dataDir', () => {
 
   it('does not start when the file cannot be read, and leaves it as it is', async () => {
     const dataDir = await directory()
-    // A link to itself cannot be read by anybody, but can be replaced.
+    // A symbolic link to itself is unreadable even for root, but can be replaced.
     await symlink('store.snapshot', fileOf(dataDir))
     const error = await failure({ name: 'a', transport: memoryNetwork(), dataDir, snapshotIntervalMs: 5 })
     expect(error).toMatchObject({ code: 'DATA_DIR_UNUSABLE', cause: { code: 'ELOOP' } })
@@ -187,7 +187,7 @@ describe('a file that is replaced', () => {
   })
 })
 
-/** Replaces a file again and again, by the very code of a node. */
+/** Builds a program that repeatedly replaces a file, using the node's own code. */
 async function program(folder: string, path: string): Promise<string> {
   const source = await readFile(join(import.meta.dirname, '../../../packages/persistence/src/atomic-files.ts'), 'utf8')
   const { outputText } = ts.transpileModule(source, {

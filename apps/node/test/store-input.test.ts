@@ -6,7 +6,7 @@ import { memoryNetwork } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { soon, start } from './nodes.ts'
 
-/** A type whose merge throws when it is told to. */
+/** A value type whose merge can be made to throw. */
 const fragile: ValueType<string> = {
   ...(register as unknown as ValueType<string>),
   codecId: 'test.fragile',
@@ -32,7 +32,7 @@ const pair = (key: string, codecId: string, value: Uint8Array | string) =>
     updateTimeMs: 0 as never,
   })
 const good = (key: string) => pair(key, 'test.fragile', 'good')
-/** Without its last bytes: the length of the last pair goes past the end. */
+/** Truncates a state, so that the length of its last pair points past the end. */
 const cut = (state: Uint8Array) => state.subarray(0, state.length - 3)
 
 function setUp() {
@@ -90,7 +90,7 @@ describe('a state of a peer that contains', () => {
 
 it('a value of 21 MiB reaches another node, and small ones after it', async () => {
   const network = memoryNetwork()
-  // States are exchanged when they are asked for, and not five times a second.
+  // Disable periodic push/pull, so that states are exchanged only on demand.
   const tuning = { gossip: { intervalMs: 10 }, pushPull: { intervalMs: 0 } }
   const a = await start({ name: 'a', transport: network, tuning })
   const b = await start({ name: 'b', transport: network, tuning, join: [a.address] })
@@ -122,7 +122,7 @@ describe('a listener of the store', () => {
     const first = slow.next()
     await store.mergeIn('a', fragile, '0')
     await first
-    // It never asks again.
+    // The watcher never reads again.
     for (let round = 1; round < 1000; round++)
       await store.mergeIn(`k${round % 10}`, fragile, String(round).padStart(4, '0'))
     const quick = store.watch('a', { prefix: false })
@@ -136,7 +136,7 @@ describe('a listener of the store', () => {
 })
 
 describe('a message of an application', () => {
-  // Protobuf lets a number be longer than it needs to: the field of the codec then begins with 9a 00 instead of 1a.
+  // Protobuf allows overlong varints, so the tag of the codec field can be 9a 00 instead of 1a.
   const codecAt = 2 + 'key'.length + 2 + 'good'.length
   const own = pair('key', 'test.fragile', 'good')
   const longer = Uint8Array.of(...own.subarray(0, codecAt), 0x9a, 0, ...own.subarray(codecAt + 1))

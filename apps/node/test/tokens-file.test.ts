@@ -34,7 +34,7 @@ describe('tokens in a file', () => {
   it('are the old ones after a crash in the middle of saving', async () => {
     const file = fileOf('a')
     await file.save(Uint32Array.of(1, 5))
-    // As a process leaves it that dies while it writes.
+    // Leave a partial temporary file, as a crash during a write would.
     await writeFile(join(directory, 'tokens.new'), '{"tokens":[7')
     expect(await file.load()).toEqual(Uint32Array.of(1, 5))
   })

@@ -1,4 +1,4 @@
-/** A process may hold the packages twice: a bundler duplicates them, or two dependencies bring their own. */
+/** A process may load two copies of the packages, because a bundler duplicates them or two dependencies each install their own. */
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'

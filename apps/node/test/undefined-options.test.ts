@@ -1,5 +1,5 @@
 // Goal: an option that is `undefined` counts as not given, as in `name: process.env.NAME`.
-// Method: every option that the reference lists for a call, each `undefined`, has to make what no options make.
+// Method: setting every documented option of a call to `undefined` must give the same result as passing no options.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { counter, KvStore } from '@hearsay/kv'
@@ -12,7 +12,7 @@ import { resolveOptions } from '../src/options.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../../docs/reference/options.md'), 'utf8')
 
-/** The options of a call. Those in a group become a group. */
+/** Returns every documented option of a call as `undefined`, with nested options inside their group. */
 function nothing(call: string): Record<string, undefined | object> {
   const [, section = ''] = page.split(`\n### ${call}\n`)
   const options: Record<string, undefined | object> = {}
@@ -28,7 +28,7 @@ function nothing(call: string): Record<string, undefined | object> {
   return options
 }
 
-/** Groups of `createNode` that are kept as they are, or have an effect by being there. */
+/** Option groups of `createNode` that are passed through unchanged, or whose mere presence has an effect. */
 const groups = {
   bindPortRange: undefined,
   joinRetry: undefined,

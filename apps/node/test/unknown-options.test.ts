@@ -1,5 +1,5 @@
 // Goal: options that do not exist are refused, with the name that was probably meant. A misspelt option would have no effect otherwise.
-// Method: one misspelt name for everything that has options.
+// Method: one misspelt option for every API that accepts options.
 import { SeedJoiner } from '@hearsay/discovery'
 import { counter, KvStore, lastWriterMap, orSet, register } from '@hearsay/kv'
 import { lan, Memberlist } from '@hearsay/membership'

@@ -1,4 +1,4 @@
-// Goal: without a logger, a user is told of what needs action. Method: nodes in memory, and the warnings of the process.
+// Goal: without a logger, problems that need action become process warnings. Method: nodes on a memory network.
 import { memoryNetwork } from '@hearsay/transport'
 import { afterEach, expect, it, vi } from 'vitest'
 import { soon, start } from './nodes.ts'

@@ -23,7 +23,7 @@ describe('a node with a zone', () => {
     await a.updateMeta(text('other'))
     await soon(() => expect(new TextDecoder().decode(seen().subarray(7))).toBe('other'))
     expect(decodeZoneMeta(seen())).toEqual({ zone: 'eu-1', role: 2 })
-    // Zone eu-2 has no bridge, so that everybody speaks with everybody; it is counted.
+    // Zone eu-2 has no bridge, so zone routing is skipped, and the metric counts that.
     await soon(() => expect(a.metrics().zoneRouting!.skipped).toBeGreaterThan(0))
     expect(a.metrics().zoneRouting).toMatchObject({ zone: 'eu-1', role: 'bridge' })
     expect(b.metrics().zoneRouting).toMatchObject({ zone: 'eu-2', role: 'member' })
