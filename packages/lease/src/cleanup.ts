@@ -12,7 +12,7 @@ const RETRY_MS = 60_000
 /** Runs until `signal` aborts, and does not keep the process alive. */
 export async function cleanUp(store: LeaseStore, signal: AbortSignal, warnings: ThrottledLogger): Promise<void> {
   for (let delayMs = FIRST_ROUND_MS; store.removeUnused && Number.isFinite(delayMs); ) {
-    // Not a timer of the `system` option, which might keep the process alive.
+    // Use the real clock, because a timer from the `system` option might keep the process alive.
     await pause(nodeClock, delayMs, signal, false)
     if (signal.aborted) return
     try {

@@ -1,69 +1,69 @@
 /**
- * One attempt to get a lease, keep it and give it back: a state machine without clock and store. Times are in milliseconds of this process'
- * monotonic clock.
+ * State machine for one attempt to acquire, renew and release a lease. It performs no I/O and reads no clock. Times are milliseconds on
+ * this process's monotonic clock.
  */
 import type { DeadlineInput, StateMachine } from '@hearsay/runtime'
 import type { LeaseState } from './lease-store.ts'
 
-/** What a contender is told. */
+/** The inputs of a contender. */
 export type ContenderInput =
-  /** Once, first. */
+  /** Starts the contender. Must be the first input, and is sent only once. */
   | { readonly kind: 'start' }
-  /** The answer to a request. */
+  /** The store's response to a request. */
   | { readonly kind: 'answered'; readonly id: number; readonly state: LeaseState }
-  /** A request failed. It may have been carried out. `isFinal`: another attempt cannot help. */
+  /** A request failed, although the store may have applied it. `isFinal` means that a retry cannot succeed. */
   | { readonly kind: 'failed'; readonly id: number; readonly cause: unknown; readonly isFinal: boolean }
-  /** The store told of a change. */
+  /** The store reported a change of the lease. */
   | { readonly kind: 'changed'; readonly state: LeaseState }
-  /** From now on the store tells of changes, or no longer. */
+  /** Change notifications from the store have started or stopped. */
   | { readonly kind: 'watching'; readonly isWatching: boolean }
-  /** Give the lease back, or stop waiting for it. */
+  /** Releases the lease, or stops waiting for it. */
   | { readonly kind: 'end' }
 
-/** What a contender asks for, or reports. */
+/** The requests and events that a contender emits. */
 export type ContenderEffect =
-  /** Ask the store. A request that is still under way is given up. */
+  /** Sends a request to the store, and aborts any request that is still in flight. */
   | { readonly kind: 'request'; readonly id: number; readonly operation: 'acquire' | 'release' }
   | { readonly kind: 'request'; readonly id: number; readonly operation: 'renew'; readonly fence: number }
-  /** We have the lease. */
+  /** The lease was acquired. */
   | { readonly kind: 'acquired'; readonly fence: number }
-  /** We have the lease no longer, or cannot be sure of it. `holder`: who has it, if that is known. */
+  /** The lease was lost, or may have expired. `holder` is the new holder, if known. */
   | { readonly kind: 'lost'; readonly holder: string | undefined }
-  /** Somebody else has the lease. */
+  /** Another holder has the lease. */
   | { readonly kind: 'refused'; readonly state: LeaseState }
-  /** The store did not answer, or with an error. */
+  /** A request to the store timed out or failed. */
   | { readonly kind: 'store-failed'; readonly cause: unknown; readonly isFinal: boolean }
-  /** The last effect. */
+  /** The contender has finished and emits no further effects. */
   | { readonly kind: 'ended' }
 
-/** How a contender behaves. */
+/** Options of a {@link Contender}. */
 export interface ContenderOptions {
   readonly holder: string
   readonly durationMs: number
-  /** Whether this member is to try before the others; `undefined`: nobody is. */
+  /** Returns whether this member should try before the others, or `undefined` if no member is preferred. */
   readonly isPreferred: () => boolean | undefined
-  /** From 0 to below 1, evenly. */
+  /** Returns a uniform random number in [0, 1). */
   readonly random: () => number
 }
 
 /**
- * The part of a lease's time in which its holder relies on it, from before the request that renewed it. So the clocks of the holder and of the store
- * may each be wrong by a tenth.
+ * Fraction of the lease duration for which the holder relies on the lease, measured from when the renewal was sent. The margin tolerates a
+ * 10% rate error in both the holder's clock and the store's.
  */
 export const RELIABLE_PART = 0.8 // mutant: reliable-part
-/** A lease is renewed after this part of its time. */
+/** Fraction of the lease duration after which the lease is renewed. */
 const RENEWAL_PART = 1 / 3 // mutant: renewal-part
-/** A request without an answer is given up after this part of the lease's time. */
+/** Request timeout, as a fraction of the lease duration. */
 const TIMEOUT_PART = 1 / 5
-/** After a failure the next request follows after this part of the lease's time. */
+/** Initial retry delay after a failed request, as a fraction of the lease duration. */
 const RETRY_PART = 1 / 20
-/** A store that does not answer is asked more and more rarely, until this part of the lease's time lies between two requests. */
+/** Upper bound of the retry backoff, as a fraction of the lease duration. */
 const LONGEST_RETRY_PART = 1 / 2
-/** Contenders for a free lease spread their attempts over this time: the first one gets it, and the others hear of that. */
+/** Jitter window for attempts on a free lease. The first contender acquires it, and the others are notified before they try. */
 export const SPREAD_MS = 30 // mutant: spread
-/** The others leave so much time to the contender that is to try first. */
+/** Head start that the other contenders give to the preferred one. */
 export const HEAD_START_MS = 20 // mutant: head-start
-/** The preferred contender looks so often whether the lease is free, if the store does not tell. */
+/** Interval at which the preferred contender polls the lease if the store sends no change notifications. */
 const POLL_MS = 1000
 /** Maximum number of attempts to release a lease. After that, the lease is left to expire. */
 const MAX_RELEASES = 2
@@ -72,7 +72,7 @@ type Phase =
   | { readonly name: 'idle' | 'ended' }
   | { readonly name: 'waiting'; readonly tryAt: number }
   | { readonly name: 'holding'; readonly fence: number; readonly until: number; readonly renewAt: number }
-  /** `until`: the store keeps the lease for us at least so long, unless we give it back. Then we do. */
+  /** The store keeps the lost lease at least until `until`, unless it is released earlier. At that time the contender releases it. */
   | { readonly name: 'lost'; readonly until: number }
   | { readonly name: 'releasing'; readonly attempts: number; readonly tryAt: number }
 
@@ -84,7 +84,7 @@ interface Request {
 
 const NEVER = Number.POSITIVE_INFINITY
 
-/** See the file's comment. */
+/** State machine that acquires, renews and releases one lease. */
 export class Contender implements StateMachine<ContenderInput, ContenderEffect> {
   readonly #options: ContenderOptions
   #effects: ContenderEffect[] = []
@@ -93,25 +93,25 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
   #requests = 0
   #failures = 0
   #isWatching = false
-  /** The lease became free while we asked for it: an answer that says otherwise is older. */
+  /** Whether the lease was freed while an `acquire` was in flight. A response that names a holder is then stale. */
   #isFreed = false
-  /** The caller wants to end, and waits for the answer to `acquire`: what is given back before it is given would be lost. */
+  /** Whether `end` is waiting for the response to `acquire`. A release that overtook the grant would have no effect. */
   #isEnding = false
-  /** The store may have given us the lease. */
+  /** Whether the store may have granted the lease to this contender. */
   #mayHold = false
 
   constructor(options: ContenderOptions) {
     this.#options = options
   }
 
-  /** Until when the holder may rely on the lease; `undefined`: it has none. */
+  /** The time until which the holder may rely on the lease, or `undefined` if the lease is not held. */
   get heldUntil(): number | undefined {
     return this.#phase.name === 'holding' ? this.#phase.until : undefined
   }
 
   handle(input: ContenderInput | DeadlineInput, now: number): readonly ContenderEffect[] {
     this.#effects = []
-    // A process that stood still may have an answer and a lease that has run out at the same moment.
+    // Check expiry first: after a process pause, a response can arrive when the lease has already expired.
     this.#expire(now) // mutant: expire
     switch (input.kind) {
       case 'start':
@@ -172,7 +172,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     else if (phase.name === 'holding' && now >= phase.renewAt) {
       this.#effects.push({ kind: 'request', id: this.#sent('renew', now), operation: 'renew', fence: phase.fence })
     } else if (phase.name === 'releasing' && now >= phase.tryAt) this.#sendRelease(now)
-    // A renewal whose answer came too late may have extended it.
+    // Release a lost lease, because a renewal whose response came too late may have extended it.
     else if (phase.name === 'lost' && now >= phase.until) this.#end(now) // mutant: end-lost
   }
 
@@ -192,7 +192,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     return id
   }
 
-  /** The store says that the lease is not ours any more. */
+  /** Handles the store's report that this contender no longer holds the lease. */
   #taken(holder: string | undefined): void {
     this.#effects.push({ kind: 'lost', holder })
     this.#over()
@@ -212,7 +212,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
       else if (state.fence === phase.fence) {
         this.#hold(state.fence, request.sentAt) // mutant: renewed
       } else {
-        // A late request of ours got the lease once more. Nobody else had it meanwhile, but the store may renew only the newer fence.
+        // A delayed request of ours reacquired the lease. No other holder came between, but the store may renew only the newer fence.
         this.#phase = { ...phase, fence: state.fence, renewAt: now }
       }
     } else if (phase.name === 'waiting') {
@@ -224,7 +224,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
   }
 
   #won(fence: number, sentAt: number, now: number): void {
-    // The answer took so long that the lease may be over.
+    // Acquire again if the response took so long that the lease may have expired.
     // mutant: answered-in-time
     if (now >= sentAt + this.#part(RELIABLE_PART)) this.#acquire(now)
     else {
@@ -259,7 +259,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     }
   }
 
-  /** Grows with each failure, and differs between contenders, so that they do not all come at once when the store is back. */
+  /** Returns an exponential backoff with jitter, so that contenders do not all retry at once when the store recovers. */
   #retryDelay(): number {
     const isHolding = this.#phase.name === 'holding'
     const factor = isHolding ? 1 : 2 ** Math.min(this.#failures - 1, 10)
@@ -272,7 +272,7 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     const phase = this.#phase
     const isFree = state.holder === undefined
     const isOurs = state.holder === this.#options.holder
-    // Older news may arrive late, but a greater fence is newer than ours.
+    // Notifications can be stale, but a greater fence proves that another holder acquired the lease after us.
     if (phase.name === 'holding' && !isFree && !isOurs && state.fence > phase.fence) this.#taken(state.holder)
     if (phase.name !== 'waiting') return
     if (isFree) this.#isFreed = true // mutant: freed-meanwhile
@@ -285,14 +285,14 @@ export class Contender implements StateMachine<ContenderInput, ContenderEffect> 
     this.#effects.push({ kind: 'refused', state })
   }
 
-  /** How long to wait before an attempt, as long as somebody else has the lease. */
+  /** Returns the delay before the next attempt while another holder has the lease. */
   #waitFor(state: LeaseState): number {
     const untilFree = state.expiresInMs + this.#delay()
     const mustPoll = !this.#isWatching && this.#options.isPreferred() === true // mutant: must-poll
     return mustPoll ? Math.min(untilFree, POLL_MS) : untilFree
   }
 
-  /** How long to wait before an attempt for a free lease. */
+  /** Returns the delay before an attempt to acquire a free lease. */
   #delay(): number {
     const isPreferred = this.#options.isPreferred()
     if (isPreferred) return 0

@@ -49,7 +49,7 @@ export class LeaseError extends Error {
   }
 }
 
-/** Notes what is not a client with these methods. It is not shown, since a URL may have a password. */
+/** Records a problem unless `client` has the given methods. The message omits the value, which may be a URL with a password. */
 export function requireClient(
   problems: OptionProblems,
   client: unknown,
@@ -61,13 +61,13 @@ export function requireClient(
   return problems.require(hasMethods(client, ...methods), path, message)
 }
 
-/** The error for wrong options. `caller` names the function, where that is not obvious. */
+/** Returns an error factory for invalid options. `caller`, if given, is prefixed to the message. */
 export const invalidOptions =
   (caller?: string): ErrorFactory =>
   (_message, problems) =>
     new LeaseError('CONFIG_INVALID', `${caller ? `${caller}: ` : ''}${asSentences(problems)}`)
 
-/** Throws an error that lists everything that is wrong with the options of `caller`, and the `problems` of its other arguments. */
+/** Throws one error that lists all invalid options of `caller`, plus the `problems` found in its other arguments. */
 export function refuseWrongOptions<Options>(
   caller: string,
   options: Options,

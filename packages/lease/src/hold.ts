@@ -1,4 +1,4 @@
-/** One lease of this process: runs its contender against the store, and tells its owner when the lease ends. */
+/** One lease of this process: runs a contender against the store, and notifies the owner when the lease ends. */
 import { Driver, droppable, type ThrottledLogger } from '@hearsay/runtime'
 import { detached, isInstance, messageOf, stringOf, untraced } from '@hearsay/runtime/internal'
 import { Contender, type ContenderEffect, type ContenderInput } from './contender.ts'
@@ -21,7 +21,7 @@ export interface HeldLease {
   readonly isHeld: boolean
 }
 
-/** How a lease is asked for. */
+/** The settings for acquiring one lease. */
 export interface HoldSettings {
   readonly name: string
   readonly store: LeaseStore
@@ -39,33 +39,33 @@ export interface HoldSettings {
 
 type RequestEffect = Extract<ContenderEffect, { readonly kind: 'request' }>
 
-/** See the file's comment. */
+/** Acquires and holds one lease by performing the effects of a {@link Contender} on the store. */
 export class Hold implements HeldLease, AsyncDisposable {
-  /** Resolves when we have the lease; rejects with a {@link LeaseError} when we stopped asking. */
+  /** Resolves when the lease is acquired. Rejects with a {@link LeaseError} if the attempt is abandoned. */
   readonly acquired: Promise<void>
-  /** Resolves when the lease was given back, or the store does not answer. */
+  /** Resolves when the lease has been released, or the release has failed. */
   readonly ended: Promise<void>
   readonly #settings: HoldSettings
   readonly #contender: Contender
   readonly #driver: Driver<ContenderInput, ContenderEffect>
   readonly #stop = new AbortController()
   readonly #losing = new AbortController()
-  /** Ends listening for changes. `undefined`: nobody has refused us the lease yet, so there is nothing to listen for. */
+  /** Stops the watch for changes. `undefined` until the first refusal, because no watch is needed before that. */
   #listening: AbortController | undefined
   readonly #disarm: () => void
   readonly #acquiring = deferred()
   readonly #ending = deferred()
-  /** The request under way. */
+  /** Aborts the request in flight. */
   #request = new AbortController()
   #fence = 0
-  /** The caller does not want to wait any longer. */
+  /** Whether `waitMs` has elapsed. */
   #isTimeUp: boolean
-  /** The holder should have renewed the lease long ago. */
+  /** Whether the current holder has missed its renewal, and is probably dead. */
   #isOverdue = false
-  /** Why we do not have the lease yet. */
+  /** The reason why the lease has not been acquired yet. */
   #obstacle: LeaseError
   #loss: LeaseError | undefined
-  /** Why the last request failed; `undefined`: it did not. */
+  /** The error of the last request, or `undefined` if it succeeded. */
   #failure: unknown
 
   constructor(settings: HoldSettings) {
@@ -112,9 +112,9 @@ export class Hold implements HeldLease, AsyncDisposable {
     return until !== undefined && this.#settings.system.now() < until
   }
 
-  /** Why the lease ended before it was given back; `undefined`: it did not. */
+  /** The `LOST` error if the lease ended before it was released, otherwise `undefined`. */
   get loss(): LeaseError | undefined {
-    // A process that stood still may not have been told yet.
+    // After a process pause, the expiry timer may not have fired yet.
     if (this.#loss === undefined && this.#contender.heldUntil !== undefined && !this.isHeld) this.#lose(undefined)
     return this.#loss
   }
@@ -262,7 +262,7 @@ export class Hold implements HeldLease, AsyncDisposable {
     this.#wait(this.#obstacle)
   }
 
-  /** Goes on waiting, if there is time, or if the holder is probably gone. */
+  /** Records the obstacle, and gives up if `waitMs` has elapsed, unless the holder is probably dead. */
   #wait(obstacle: LeaseError): void {
     this.#obstacle = obstacle
     if (this.#isTimeUp && !this.#isOverdue) this.giveUp(obstacle)

@@ -1,4 +1,4 @@
-/** Follows who holds a lease. A holder that dies causes no change in the store, so its silence has to be noticed here. */
+/** Tracks the holder of a lease. A dead holder causes no change in the store, so missed renewals are detected here. */
 import { whenAborted } from '@hearsay/runtime'
 import { untraced } from '@hearsay/runtime/internal'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
@@ -10,7 +10,7 @@ export type LeaseHolder = Pick<LeaseState, 'holder' | 'fence'>
 
 /** Interval between reads while a renewal is outstanding. */
 const READ_INTERVAL_MS = 1000
-/** An expiry that moves by less is jitter of the network, not a renewal. */
+/** Minimum extension of the expiry time that counts as a renewal. Smaller changes are network jitter. */
 const MIN_RENEWAL_MS = 100
 
 export class HolderWatch {
@@ -20,12 +20,14 @@ export class HolderWatch {
   readonly #signal: AbortSignal
   readonly #onHolder: (holder: LeaseHolder) => void
   #reported: LeaseHolder | undefined
-  /** The last state. `isRenewed`: this process has seen the holder acquire or renew the lease, so `expiresAt` needs no other clock. */
+  /**
+   * The last observed state. `isRenewed` means that this process saw an acquisition or renewal, so `expiresAt` depends on no other clock.
+   */
   #seen: (LeaseHolder & { readonly expiresAt: number; readonly isRenewed: boolean }) | undefined
   /** Cancels the timers and the read that belong to the last state. */
   #checks = new AbortController()
 
-  /** Calls back with the present holder and each new one, until `signal` aborts. */
+  /** Calls `onHolder` with the current holder and each new one, until `signal` aborts. */
   constructor(
     store: LeaseStore,
     lease: string,
@@ -50,10 +52,10 @@ export class HolderWatch {
     this.#seen = { holder, fence, expiresAt, isRenewed }
     this.#checks.abort()
     this.#checks = new AbortController()
-    // An overdue holder is either dead or judged by a wrong clock. Its next renewal shows which.
+    // An overdue holder is dead, unless clocks are skewed. Report no holder until a renewal proves that it is alive.
     this.#report(isOverdue && !isRenewed ? undefined : holder, fence)
     if (holder === undefined) return
-    // A holder renews after a third of the duration, so a store that tells of renewals is not read at all.
+    // A holder renews after a third of the duration, so this read never happens if the store reports renewals.
     this.#after(isFresh ? expiresInMs / 2 : Math.min(READ_INTERVAL_MS, expiresInMs / 2 + MIN_RENEWAL_MS), () =>
       this.#read(),
     )

@@ -1,4 +1,4 @@
-/** One member of many that is to lead: it holds a lease for as long as its process lives, and gets it back after it was lost. */
+/** Leader election: holds a lease for as long as the process runs, and competes for it again after losing it. */
 import { EventStream, nodeClock, unlessAborted } from '@hearsay/runtime'
 import type { HeldLease, Hold } from './hold.ts'
 
@@ -25,16 +25,16 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
   #ended: Promise<void>
   #hold: Hold | undefined
   #hasLoop = false
-  /** The caller has shown that it keeps a reference besides that of one loop. */
+  /** Whether the caller is known to use this object outside a single `for await` loop. */
   #isKept = false
 
-  /** `hold` waits for the lease; `undefined`: its signal has aborted. `onRejoin` is called when a late use restarts the campaign. */
+  /** `hold` waits for the lease, and resolves to `undefined` if aborted. `onRejoin` is called when a late use restarts the campaign. */
   constructor(name: string, hold: (signal: AbortSignal) => Promise<Hold | undefined>, onRejoin?: () => void) {
     this.name = name
     this.#acquire = hold
     this.#onRejoin = onRejoin
     this.#ended = this.#lead(this.#campaign.signal)
-    // A loop over the call itself starts synchronously.
+    // A loop directly over `leases.leader()` starts synchronously, so no loop by now means that the caller kept the object.
     queueMicrotask(() => {
       if (!this.#hasLoop) this.#keep()
     })
@@ -42,7 +42,7 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
 
   /** Whether this process is the leader now, checked against the clock. Reading it after a loop has released the lease rejoins the election. */
   get isLeader(): boolean {
-    // A new loop or `await using` also rejoins, but on purpose. A read looks harmless, and no loop may be left to do the work.
+    // Warn only on a read: it looks harmless, yet no loop may be left to do the work. A new loop or `await using` rejoins on purpose.
     if (this.#keep()) this.#onRejoin?.()
     return this.#hold?.isHeld ?? false
   }
@@ -101,10 +101,10 @@ export class Leadership implements AsyncIterable<LeadershipChange>, AsyncDisposa
       await unlessAborted(undefined, held.signal, signal).catch(() => {})
       this.#hold = undefined
       this.#tell({ isLeader: false })
-      // What was done under a lease that was lost may need the rest of its time to stop.
+      // After a loss, wait out the rest of the lease, because the work may need that time to stop.
       await (held.loss ? held.ended : held.release())
     }
-    // The leases were closed.
+    // Without an abort, the loop ends only because `leases.close()` was called.
     if (!signal.aborted) this.#closing.abort()
   }
 

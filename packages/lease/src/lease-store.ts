@@ -1,4 +1,4 @@
-/** Where leases are kept. The store decides who has a lease: it needs consensus, or a single primary. */
+/** The interface of a lease store. The store decides who holds a lease, so it needs consensus or a single primary. */
 
 /** A snapshot of a lease in its store. */
 export interface LeaseState {
@@ -48,7 +48,7 @@ export const MAX_RECORD_BYTES = 1024
 
 /** Replaces the record of a lease if it still has the expected value. */
 export interface SwapRecordRequest extends ReadRequest {
-  /** The value that the caller last read. `undefined`: no record exists yet. */
+  /** The value that the caller last read, or `undefined` if no record exists yet. */
   readonly expected: string | undefined
   /** The new value: printable ASCII, not empty, and at most {@link MAX_RECORD_BYTES} long. */
   readonly value: string

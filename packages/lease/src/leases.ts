@@ -84,7 +84,7 @@ const DEFAULT_DURATION_MS = 10_000
 /** Default of `storeTimeoutMs`. */
 const DEFAULT_STORE_TIMEOUT_MS = 60_000
 const CANCELLATION_CODES: readonly string[] = ['ABORTED', 'CLOSED']
-/** Failures of `runOnce` that are no mistake of the program. A call that nobody awaits does not end the process with one. */
+/** Operational failures of `runOnce`, as opposed to programming errors. They cause no unhandled rejection in an unawaited call. */
 const OPERATIONAL_CODES: readonly string[] = ['STORE_UNREACHABLE', 'LOST', ...CANCELLATION_CODES]
 
 const checks: Checks<LeasesOptions> = {
@@ -118,9 +118,9 @@ export class Leases implements AsyncDisposable {
   readonly #warnings: ThrottledLogger
   readonly #closing = new AbortController()
   readonly #holds = new Set<Hold>()
-  /** Work under leases. */
+  /** The callbacks that are currently running under a lease. */
   readonly #running = new Set<Promise<unknown>>()
-  /** The holders of `hold` and `leader`. They have no callback that shows what runs under them. */
+  /** Holder names of `hold` and `leader` calls. These calls have no callback, so the code running under them cannot be tracked. */
   readonly #unscoped = new Set<string>()
   readonly #turns = new Turns()
   /** For each job with calls of `runOnce` in flight: their number, and the tick of the latest call. */
@@ -313,7 +313,7 @@ export class Leases implements AsyncDisposable {
     const hold = new Hold({
       name,
       store,
-      // Each attempt has a name of its own, so that a late request of a former one changes nothing.
+      // Each attempt has a unique holder name, so that a delayed request from an earlier attempt has no effect.
       holder: `${holder}_${uniqueText()}`,
       durationMs: this.#durationMs,
       waitMs,
@@ -335,7 +335,7 @@ export class Leases implements AsyncDisposable {
     try {
       await hold.acquired
       turnStartedAt ??= this.#system.now()
-      // It may have been given up in the moment in which we got it.
+      // A close or abort may have coincided with the acquisition.
       if (this.#closing.signal.aborted) throw closed()
       if (signal?.aborted) throw aborted()
       return hold
@@ -359,8 +359,8 @@ export class Leases implements AsyncDisposable {
   }
 
   /**
-   * Returns a function that is told who has the lease, and warns if that is the caller itself. It does not reject: work may queue its own next run
-   * without awaiting it.
+   * Returns a function that takes the current holder and warns if the caller itself holds the lease. It only warns, because work may
+   * legitimately queue its own next run without awaiting it.
    */
   #deadlockCheck(name: string): (holder: string) => void {
     const enclosing = enclosingHolders()
@@ -376,7 +376,7 @@ export class Leases implements AsyncDisposable {
     }
   }
 
-  /** Says so if work goes on after its lease is over. Returns a function for when it has ended. */
+  /** Warns if work keeps running after its lease was lost. Returns a function to call when the work has finished. */
   #warnOfOverrun(hold: Hold): () => void {
     let disarm = (): void => {}
     const stopListening = whenAborted(hold.signal, () => {

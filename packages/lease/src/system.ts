@@ -18,7 +18,7 @@ export const wallNowOf = (system: LeaseSystem): number => system.wallNow?.() ?? 
 /** Names this process: host and process id. */
 export const processName = (): string => `${hostname()}-${process.pid}`
 
-/** Text that nobody else has. */
+/** Returns a globally unique string. */
 export const uniqueText = (): string => randomUUID()
 
 export const sleep = (ms: number): Promise<void> => new Promise((resolve) => void nodeClock.arm(ms, resolve))

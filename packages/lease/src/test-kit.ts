@@ -1,4 +1,4 @@
-/** What every store of leases has to do, as tests for any test runner. */
+/** Conformance tests for lease stores, usable with any test runner. */
 import assert from 'node:assert/strict'
 import { type AcquireRequest, type LeaseState, type LeaseStore, MAX_RECORD_BYTES } from './lease-store.ts'
 import { nodeSystem, sleep, uniqueText } from './system.ts'
@@ -17,12 +17,12 @@ export interface LeaseStoreTestOptions {
   readonly shortestMs?: number | undefined
 }
 
-/** Beginning of the names of all leases that the tests use. */
+/** Prefix of the names of all leases that the tests use. */
 const PREFIX = 'test-kit-'
-/** Attempts to do something before a short lease ends, which a busy machine may not manage. */
+/** Maximum number of attempts at a step that must finish before a short lease expires, which can fail on a busy machine. */
 const ATTEMPTS = 10
 
-/** Repeats a failed attempt only if it outlasted the lease, which may then have ended rightly. Any other failure is the store's. */
+/** Retries a failed attempt only if it outlasted the lease, which may then have expired legitimately. Other failures are rethrown. */
 async function inTime<T>(leaseMs: number, attempt: () => Promise<T>): Promise<T> {
   for (let tries = 1; ; tries++) {
     const startedAt = nodeSystem.now()

@@ -1,6 +1,6 @@
 /**
- * Keeps a process that takes one lease again and again from starving the others. It would always win, because it asks before they hear of its
- * release. No store knows who waits, so the process pauses after each turn, whether anybody waits or not.
+ * Prevents a process that repeatedly acquires one lease from starving the others. It would always win, because its next request arrives
+ * before they are notified of the release. No store tracks waiters, so the process pauses after every turn.
  */
 import { HEAD_START_MS, SPREAD_MS } from './contender.ts'
 
@@ -21,7 +21,7 @@ export class Turns {
   /** Leases that were released a moment ago, the earliest first. */
   readonly #recent = new Map<string, Turn>()
 
-  /** How long to pause before asking for a lease, and when the turn that the request belongs to started. */
+  /** Returns the pause before the next request for a lease, and the start time of the turn that the request belongs to. */
   next(name: string, now: number): { readonly pauseMs: number; readonly startedAt: number | undefined } {
     const turn = this.#recent.get(name)
     if (turn === undefined || now >= turn.pauseEndsAt) return { pauseMs: 0, startedAt: undefined }
@@ -29,7 +29,7 @@ export class Turns {
     return { pauseMs: turn.pauseEndsAt - now, startedAt: undefined }
   }
 
-  /** `roundTripMs`: how long the store took to release the lease. A waiting process needs about twice that to hear of it and take it. */
+  /** Records a release that took `roundTripMs`. A waiting process needs about twice that to be notified and acquire the lease. */
   released(name: string, startedAt: number, roundTripMs: number, now: number): void {
     this.#recent.delete(name)
     for (const [other, { pauseEndsAt }] of this.#recent) {

@@ -1,23 +1,23 @@
-/** Listens to the changes of a lease for as long as somebody wants to know, also after the store was away. */
+/** Watches a lease until aborted, and restarts the watch after a store outage. */
 
 import { detached, isInstance, pause, untraced } from '@hearsay/runtime/internal'
 import { LeaseError } from './errors.ts'
 import type { LeaseState, LeaseStore } from './lease-store.ts'
 import type { LeaseSystem } from './system.ts'
 
-/** Is told of a lease. */
+/** The callbacks of a lease watch. */
 export interface LeaseListener {
   onChange(state: LeaseState): void
-  /** The store tells of changes from now on, or not any more. */
+  /** Called when change notifications start or stop. */
   onWatching?(isWatching: boolean): void
-  /** The store cannot tell of changes, and says what to do about it. */
+  /** Called when the store cannot send change notifications. The error contains the remedy. */
   onDeaf?(cause: LeaseError): void
 }
 
-/** Between two attempts to listen, or to read where the store does not tell of changes. */
+/** Interval between attempts to watch, and between reads if the store sends no notifications. */
 const AGAIN_MS = 1000
 
-/** Listens until `signal` aborts. With `reads` the lease is read every second while the store does not tell of changes. */
+/** Watches a lease until `signal` aborts. With `reads`, it polls every second while the store sends no notifications. */
 export async function watchLease(
   store: LeaseStore,
   lease: string,
@@ -36,7 +36,7 @@ export async function watchLease(
       // A store may report a change from inside the call that made it.
       await untraced(() => store.watch?.(lease, (state) => detached(onChange, state), signal))
     } catch (cause) {
-      // Whether the store answers, the contender finds out by itself.
+      // Other errors are ignored, because the contender detects an outage through its own requests.
       if (isInstance(cause, LeaseError) && !signal.aborted) listener.onDeaf?.(cause)
     }
     if (signal.aborted) return

@@ -1,11 +1,11 @@
-// Sequences that a store and a network can cause, and what has to follow. Random ones are in tests/experiments/src/leases.
+// Specific input sequences that a store and a network can produce. Randomized ones are in tests/experiments/src/leases.
 import { expect, it } from 'vitest'
 import { Contender, type ContenderInput } from '../src/contender.ts'
 
 const durationMs = 10_000
 const state = (holder: string | undefined, fence: number) => ({ holder, fence, expiresInMs: holder ? durationMs : 0 })
 
-/** A contender that has the lease since 0, with the fence 1. */
+/** Creates a contender that acquired the lease at time 0 with fence 1. */
 const holding = () => {
   const contender = new Contender({ holder: 'a', durationMs, isPreferred: () => undefined, random: () => 0.5 })
   const input = (input: ContenderInput | { kind: 'deadline' }, now: number) => contender.handle(input, now)
@@ -33,7 +33,7 @@ it('keeps its lease when a late request of its own got it once more', () => {
   expect(input({ kind: 'changed', state: state('a', 2) }, 1000)).toEqual([])
   expect(deadline().effects).toMatchObject([{ operation: 'renew', fence: 1 }])
   expect(input({ kind: 'answered', id: 2, state: state('a', 2) }, 3500)).toEqual([])
-  // That answer does not say whether the lease was renewed.
+  // That response does not prove that the lease was renewed.
   expect(contender.heldUntil).toBe(8000)
   expect(deadline()).toMatchObject({ at: 3500, effects: [{ operation: 'renew', fence: 2 }] })
   input({ kind: 'answered', id: 3, state: state('a', 2) }, 3600)

@@ -60,7 +60,7 @@ describe('run', () => {
 
   it('waits until it is sure that a silent holder is gone, even if it does not want to wait for a holder', async () => {
     const store = memoryLeases()
-    // Its clocks say nothing that is certain.
+    // A store without notifications that reports the dead holder as overdue, which does not prove its death.
     const { watch: _, ...withoutWatch } = bound(store)
     const unsure: LeaseStore = {
       ...withoutWatch,
@@ -110,7 +110,7 @@ describe('run', () => {
 it('does no work without the lease, whenever the caller gives up', async () => {
   const store = memoryLeases()
   const read = () => store.read({ lease: 'nightly', signal: new AbortController().signal })
-  // So many turns after the store has answered: before the caller is told, at that moment, and afterwards.
+  // Vary the number of turns between the store's response and the abort, to cover before, during and after the acquisition.
   for (let turns = 0; turns < 8; turns++) {
     const caller = new AbortController()
     const abortLater = async () => {

@@ -13,7 +13,7 @@ const replica = (store: LeaseStore, more = {}) => createLeases({ store, duration
 const untilAborted = ({ signal }: TickLease) =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
 
-/** A store as 46ded5b defined it, plus the given methods. */
+/** A store with only the required methods, plus the given ones. */
 const minimal = (store: LeaseStore, more: Partial<LeaseStore> = {}): LeaseStore => ({
   name: 'my store',
   acquire: (request) => store.acquire(request),

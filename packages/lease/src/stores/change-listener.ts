@@ -1,7 +1,7 @@
 /** Shares one publish/subscribe connection between all leases that this process watches in a store. */
 import { nodeClock, unlessAborted } from '@hearsay/runtime'
 
-/** The connection is kept for so long after its last watcher has left. */
+/** Idle time after the last watcher leaves before the connection is closed. */
 const IDLE_MS = 1000
 
 interface Channel<Message> {
@@ -9,7 +9,7 @@ interface Channel<Message> {
   readonly watchers: Set<(message: Message) => void>
 }
 
-/** A listener is used once: when its connection breaks, the store makes another one. */
+/** Base class for a notification connection. A listener is not reused: when its connection fails, the store creates a new one. */
 export abstract class ChangeListener<Message> {
   readonly #closing = new AbortController()
   readonly #channels = new Map<string, Channel<Message>>()
@@ -42,7 +42,7 @@ export abstract class ChangeListener<Message> {
     try {
       await unlessAborted(channel.subscribed, signal, this.closing)
       const message = await read()
-      // What was heard meanwhile is newer, or will be followed by what is.
+      // A notification received during the read is either newer, or will be followed by a newer one.
       if (!hasHeard) onChange(message)
       return await unlessAborted<never>(undefined, signal, this.closing)
     } finally {
@@ -56,7 +56,7 @@ export abstract class ChangeListener<Message> {
     this.#closing.abort(reason)
   }
 
-  /** Closes the connection soon, unless somebody watches by then. */
+  /** Closes the connection after {@link IDLE_MS}, unless a new watcher arrives first. */
   closeWhenIdle(): void {
     if (this.#channels.size === 0)
       this.#cancelIdle = nodeClock.arm(IDLE_MS, () => this.close(new Error('nobody watches')), false)

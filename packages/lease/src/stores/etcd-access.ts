@@ -1,4 +1,4 @@
-/** What the etcd store needs of a client. */
+/** The operations that the etcd store needs from a client. */
 
 /** The state of a key that exists. */
 export interface StoredKey {
@@ -8,15 +8,15 @@ export interface StoredKey {
   readonly lease: bigint
 }
 
-/** When a request is given up. */
+/** The abort signal and timeout of a request. */
 export interface Limits {
   readonly signal?: AbortSignal | undefined
   readonly timeoutMs?: number | undefined
 }
 
-/** Any request may reach etcd twice, or late. */
+/** Client-independent access to etcd. Any request may be duplicated or delayed. */
 export interface EtcdAccess {
-  /** What the client puts in front of every key, for messages. */
+  /** The prefix that the client adds to every key. Used only in error messages. */
   readonly namespace: string
   /** A linearizable read. */
   get(key: Buffer, limits: Limits): Promise<StoredKey | undefined>
@@ -32,14 +32,14 @@ export interface EtcdAccess {
     | { readonly succeeded: false; readonly current: StoredKey | undefined }
   >
   grant(ttlSeconds: number, limits: Limits): Promise<{ readonly id: bigint; readonly ttlSeconds: number }>
-  /** The new time to live in seconds. `undefined`: the etcd lease has ended. */
+  /** Renews an etcd lease. Resolves to its new time to live in seconds, or `undefined` if it no longer exists. */
   renew(id: bigint, limits: Limits): Promise<number | undefined>
-  /** The remaining seconds, rounded down. `undefined`: the etcd lease has ended. */
+  /** Resolves to the remaining seconds of an etcd lease, rounded down, or `undefined` if it no longer exists. */
   timeToLive(id: bigint, limits: Limits): Promise<number | undefined>
-  /** Whether the etcd lease still existed. */
+  /** Revokes an etcd lease. Resolves to whether it still existed. */
   revoke(id: bigint, limits: Limits): Promise<boolean>
   /** Reports the key now and after each change, until `signal` aborts. Rejects when changes may be missed. `onKey` must not throw. */
   watch(key: Buffer, onKey: (entry: StoredKey | undefined) => void, signal: AbortSignal): Promise<void>
-  /** What the user must do about an error that no retry can fix. `undefined` for any other error. */
+  /** Returns the remedy for an error that no retry can fix, or `undefined` for any other error. */
   remedyFor(error: unknown): string | undefined
 }

@@ -80,7 +80,7 @@ export interface EtcdWatchResponse {
   readonly events: readonly { readonly type: 'Put' | 'Delete'; readonly kv: EtcdKey }[]
 }
 
-/** A request is given up after this time, and `etcd3` connects again. */
+/** Request timeout, after which `etcd3` reconnects. */
 const REQUEST_MS = 15_000
 
 const CIRCUIT_OPEN =
@@ -177,7 +177,7 @@ export function etcd3Access(client: EtcdClient): EtcdAccess {
       stream.write({ create_request: { key: namespaced(key), start_revision: String(BigInt(header.revision) + 1n) } })
       await unlessAborted(undefined, signal, failed.signal).finally(() => {
         cancelTimer()
-        // In this order: `etcd3` marks a server as broken when a stream is cancelled while it is still writable.
+        // End the stream first: `etcd3` marks a server as broken when a stream is cancelled while it is still writable.
         stream.end()
         stream.cancel()
       })

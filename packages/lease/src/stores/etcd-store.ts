@@ -1,6 +1,6 @@
 /**
- * Leases in etcd 3. Each lease is a key attached to an etcd lease, so the key is deleted when its time is over. The fence is the revision that
- * created the key. etcd counts in seconds, so durations are rounded up.
+ * Leases in etcd 3. Each lease is a key attached to an etcd lease, so the key is deleted on expiry. The fence is the revision that created
+ * the key. etcd counts in seconds, so durations are rounded up.
  */
 import { unlessAborted } from '@hearsay/runtime'
 import { messageOf } from '@hearsay/runtime/internal'
@@ -20,11 +20,11 @@ import { type WatchedKey, watchWithRenewals } from './etcd-watch.ts'
 /** Maximum number of etcd keys that a process caches to avoid a read when it acquires or releases a lease. */
 const MAX_SEEN_KEYS = 10_000
 /**
- * Time limit of a request, as a part of the lease's duration. It is just below the fifth after which a contender gives up, so that the warning
- * has the client's account of each endpoint instead of a bare timeout.
+ * Request timeout, as a fraction of the lease duration. It is just below the contender's timeout of one fifth, so that the warning
+ * contains the client's error for each endpoint instead of a bare timeout.
  */
 const TIMEOUT_PART = 0.19
-/** Lower bound of that time limit. With a short lease, the caller's signal ends the request first. */
+/** Minimum request timeout. With a short lease, the caller's signal aborts the request first. */
 const SHORTEST_TIMEOUT_MS = 1500
 
 /** Separates records from leases below one prefix. The byte 0xff never occurs in UTF-8, so no lease name can collide with a record. */
@@ -38,7 +38,7 @@ export class EtcdStore implements LeaseStore {
   readonly name = 'etcd'
   readonly #etcd: EtcdAccess
   readonly #prefix: string
-  /** The key of each lease as it was last seen, least recent first. An `undefined` entry: the key did not exist. */
+  /** The last observed key of each lease, least recent first. `entry` is `undefined` if the key did not exist. */
   readonly #seen = new Map<string, { readonly entry: StoredKey | undefined }>()
 
   constructor(etcd: EtcdAccess, prefix: string) {
@@ -49,7 +49,7 @@ export class EtcdStore implements LeaseStore {
   acquire(request: AcquireRequest): Promise<LeaseState> {
     return this.#run(request, async () => {
       const seen = this.#seen.get(request.lease)
-      // A watch has usually reported the deletion. If somebody else was faster, the transaction finds out.
+      // Skip the read if a watch has reported the deletion. If another process acquired the lease first, the transaction fails.
       const isFree = seen !== undefined && seen.entry === undefined
       const entry = isFree ? undefined : await this.#read(request.lease, limitsOf(request))
       return entry === undefined ? this.#put(request, 0) : this.#extendIfOurs(request, entry)
@@ -158,10 +158,10 @@ export class EtcdStore implements LeaseStore {
       ? { value, lease: id, createRevision: createRevision || outcome.revision }
       : outcome.current
     this.#remember(lease, entry)
-    // Also true when the client repeated the transaction, and the second copy found the key of the first.
+    // The IDs also match if the client retried the transaction and the retry found the key that the first attempt wrote.
     if (entry?.lease === id) return stateOf(entry, ttlSeconds)
     await this.#etcd.revoke(id, {})
-    // An earlier request of this holder may have created the key after all. Its time began then, and has to restart.
+    // An earlier request of this holder may have created the key. Its time to live started then, so it must be renewed.
     return this.#extendIfOurs(request, entry)
   }
 
@@ -179,11 +179,11 @@ export class EtcdStore implements LeaseStore {
     return state
   }
 
-  /** Asks for the remaining time. `undefined`: the etcd lease has ended. */
+  /** Reads the remaining time to live. Resolves to `undefined` if the etcd lease no longer exists. */
   async #liveStateOf(entry: StoredKey, limits: Limits): Promise<LeaseState | undefined> {
     const { seconds } = contentOf(entry)
     const ttlSeconds = await this.#etcd.timeToLive(entry.lease, limits)
-    // etcd rounds down. During a change of leader it can report a time without end.
+    // Add a second because etcd rounds down. Cap the value because etcd can report an unbounded TTL during a leader change.
     return ttlSeconds === undefined ? undefined : stateOf(entry, Math.min(ttlSeconds, seconds) + 1)
   }
 
@@ -221,7 +221,7 @@ function contentOf({ value, lease }: StoredKey): { readonly holder: string; read
   try {
     content = Object(JSON.parse(Buffer.from(value).toString()))
   } catch {
-    // Reported below.
+    // Invalid JSON is reported by the check below.
   }
   const { holder, seconds } = content
   if (lease === 0n || typeof holder !== 'string' || !(Number(seconds) > 0)) throw new Error(NOT_A_LEASE)

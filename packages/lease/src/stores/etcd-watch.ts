@@ -3,7 +3,7 @@ import { nodeClock, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { LeaseState } from '../lease-store.ts'
 import type { StoredKey } from './etcd-access.ts'
 
-/** A watch without events is compared with the key at this interval, in case its member has stopped delivering them. */
+/** Interval at which an idle watch is checked by reading the key, in case its etcd member has stopped delivering events. */
 const COMPARE_MS = 100_000
 
 /** The key of one lease. */

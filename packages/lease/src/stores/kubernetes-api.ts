@@ -1,4 +1,4 @@
-/** Requests to the API server of Kubernetes, over connections as the user's `KubeConfig` wants them. */
+/** Sends requests to the Kubernetes API server, with the connection settings of the user's `KubeConfig`. */
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { Agent, request as httpsRequest, type RequestOptions } from 'node:https'
 import { unlessAborted, whenAborted } from '@hearsay/runtime'
@@ -13,20 +13,20 @@ export interface KubeConfigLike {
   applyToHTTPSOptions(options: RequestOptions): Promise<void> | void
 }
 
-/** What a request asks for. */
+/** A request to the API server. */
 export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE'
-  /** With its query. */
+  /** The URL path, including the query string. */
   readonly path: string
   readonly body?: object
   readonly signal: AbortSignal
-  /** The connection is closed when nothing has come for so long. Default 30,000. */
+  /** Idle timeout, after which the connection is closed. Default 30,000. */
   readonly silenceMs?: number
-  /** Makes the request a watch: gets each line of a successful answer as it arrives. */
+  /** Makes the request a watch. Called with each line of a successful response as it arrives. */
   readonly onLine?: (line: string) => void
 }
 
-/** What the server answered. */
+/** A response from the API server. */
 export interface ApiAnswer {
   readonly status: number
   readonly text: string
@@ -35,21 +35,21 @@ export interface ApiAnswer {
 /** Maximum length of a Kubernetes response or watch event, in characters. The API server stores no object larger than 1.5 MB. */
 const MAX_ANSWER_LENGTH = 4_000_000
 const SILENCE_MS = 30_000
-/** An unused connection is kept for so long. The API server closes it after 90 s. */
+/** Keep-alive time of an idle connection. The API server closes idle connections after 90 s. */
 const IDLE_MS = 80_000
 
-/** For all requests of this process. Node.js keeps connections to different servers, or with different certificates, apart. */
+/** The agent for all requests of this process. Node.js pools connections separately by server and certificate. */
 const connections = new Agent({ keepAlive: true, timeout: IDLE_MS })
-/** A watch has a connection of its own. Otherwise it would take the one that is open, and the next request would have to wait for another one. */
+/** A separate agent for watches. A watch would otherwise occupy the open connection, and the next request would have to reconnect. */
 const watchConnections = new Agent({ keepAlive: true, timeout: IDLE_MS })
 
-/** After a connection that was silent: the others are as old, and a holder has no time to try them one after the other. */
+/** Closes all idle connections after one has hung. The others are probably dead too, and a holder has no time to try each. */
 function closeIdle(): void {
   for (const { freeSockets } of [connections, watchConnections])
     for (const sockets of Object.values(freeSockets)) for (const socket of sockets ?? []) socket.destroy()
 }
 
-/** Resolves to the answer when the server has ended it, whatever its status. */
+/** Sends a request, and resolves to the complete response regardless of its status. */
 export async function ask(config: KubeConfigLike, request: ApiRequest): Promise<ApiAnswer> {
   const { onLine } = request
   const response = await open(config, request, onLine ? watchConnections : connections)
@@ -67,7 +67,7 @@ export async function ask(config: KubeConfigLike, request: ApiRequest): Promise<
   return { status, text }
 }
 
-/** The codes of Node.js for certificates of an authority that is not known. */
+/** The Node.js error codes for a certificate from an unknown authority. */
 const UNTRUSTED = /^(SELF_SIGNED_CERT_IN_CHAIN|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)_.*)$/
 
 const untrusted = (cause: Error): LeaseError =>
@@ -77,7 +77,7 @@ const untrusted = (cause: Error): LeaseError =>
     { cause },
   )
 
-/** Sends a request, and resolves when the answer begins. */
+/** Sends a request, and resolves when the response headers arrive. */
 async function open(
   config: KubeConfigLike,
   { method, path, body, signal, silenceMs = SILENCE_MS }: ApiRequest,
@@ -94,9 +94,9 @@ async function open(
     ...(text && { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
   }
   const options: RequestOptions = { method, headers, timeout: silenceMs }
-  // It may have to fetch a token first.
+  // `applyToHTTPSOptions` may have to fetch a token, so it must be abortable.
   await unlessAborted(Promise.resolve(config.applyToHTTPSOptions(options)), signal)
-  // The agent of KubeConfig makes a connection for each request, and is needed only for a proxy.
+  // The agent of KubeConfig opens a connection per request, so it is used only with a proxy.
   if (isSecure && !cluster.proxyUrl) options.agent = agent
   const send = (): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
@@ -113,7 +113,7 @@ async function open(
       })
       request.on('timeout', () => request.destroy(new Error(`Kubernetes sent nothing for ${silenceMs} ms`)))
       request.on('error', (error: NodeJS.ErrnoException) => {
-        // The server may close a connection just when it is used again. A request that has arrived does no harm a second time.
+        // Retry if the server closed a keep-alive connection just as it was reused. All requests are safe to repeat.
         if (request.reusedSocket && !isAnswered && error.code === 'ECONNRESET') send().then(resolve, reject)
         else reject(UNTRUSTED.test(`${error.code}`) ? untrusted(error) : error)
       })

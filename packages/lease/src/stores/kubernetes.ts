@@ -1,4 +1,4 @@
-/** Leases as `Lease` objects of Kubernetes, as leader election in client-go keeps them: Go programs and ours can compete for one. */
+/** Stores leases as Kubernetes `Lease` objects in client-go's leader election format, so Go programs can compete for them. */
 import { nodeClock, OptionProblems, shown, whenAborted } from '@hearsay/runtime'
 import { LeaseError, refuseWrongOptions } from '../errors.ts'
 import type {
@@ -19,12 +19,12 @@ export interface KubernetesLeasesOptions extends CleanupOptions {
   readonly namespace?: string | undefined
 }
 
-/** The parts of a `Lease` object that are used. The others are sent back as they came. */
+/** The fields of a `Lease` object that the store uses. Other fields are written back unchanged. */
 interface LeaseObject {
   readonly metadata: {
     readonly name: string
     readonly resourceVersion: string
-    /** Another one when the object was deleted and made again. */
+    /** Unique ID that changes when the object is deleted and recreated. */
     readonly uid?: string
     readonly annotations?: Readonly<Record<string, string>>
     readonly labels?: object
@@ -42,29 +42,29 @@ interface LeaseSpec {
   readonly renewTime?: string
 }
 
-/** A version of an object, and since when this process knows it. */
+/** A version of a `Lease` object, and the time at which this process first observed it. */
 interface Seen {
   readonly object: LeaseObject
   readonly fence: number
   readonly at: number
 }
 
-/** One watch of a lease, for everybody in this process who wants to know. */
+/** One watch of a lease, shared by all listeners in this process. */
 interface Watch {
   readonly listeners: Set<(state: LeaseState) => void>
   readonly closing: AbortController
-  /** Rejects when changes cannot be heard any more. */
+  /** Rejects when changes can no longer be received. */
   readonly ended: Promise<void>
-  /** The state of the lease is known. */
+  /** Whether the initial state of the lease has been received. */
   isReady: boolean
 }
 
 /**
- * Has the fence of a holder that has renewed its lease, as `TRANSITIONS:FENCE`. The number of transitions says whose it is: client-go leaves the
- * annotations of a former holder as they are.
+ * Annotation with the fence of a holder that has renewed its lease, as `TRANSITIONS:FENCE`. The transition count identifies the holder,
+ * because client-go leaves the annotations of a former holder in place.
  */
 const FENCE_ANNOTATION = 'hearsay-fence'
-/** Has the durable record of a lease. Older releases and client-go keep the annotations that they find. */
+/** Annotation with the durable record of a lease. Older releases and client-go preserve unknown annotations. */
 const RECORD_ANNOTATION = 'hearsay-record'
 /** `Lease` objects that one step of the scan for unused leases lists. There is at most one step per second. */
 const LISTED_LEASES_PER_STEP = 250
@@ -72,16 +72,16 @@ const LISTED_LEASES_PER_STEP = 250
 const MAX_SEEN_LEASES = 10_000
 /** Maximum number of attempts to write a lease under contention. */
 const MAX_WRITES = 10
-/** The server ends a watch after this time, and the next one begins. */
+/** Duration after which the server ends a watch. The store then starts a new one. */
 const WATCH_SECONDS = 300
-/** A watch that ended sooner has failed: the next one has to wait. */
+/** A watch that ends sooner than this counts as failed, so that it is not restarted in a tight loop. */
 const SHORTEST_WATCH_MS = 1000
-/** Without the permission to watch, the server is asked again after this time. */
+/** Delay before a watch is retried after the server has denied permission. */
 const REFUSED_MS = 60_000
 /** Maximum length of the API server's message quoted in an error, in characters. */
 const MAX_SHOWN_LENGTH = 500
 
-/** Parts between dots that begin and end with a letter or a digit. */
+/** A valid object name: dot-separated parts that begin and end with a letter or a digit. */
 const nameFormat = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/
 const nobody: LeaseState = { holder: undefined, fence: 0, expiresInMs: 0 }
 
@@ -92,12 +92,12 @@ class KubernetesLeases implements LeaseStore {
   readonly #path: string
   readonly #seen = new Map<string, Seen>()
   readonly #watches = new Map<string, Watch>()
-  /** Why the server lets nobody watch, and until when that is believed. */
+  /** The error with which the server denied a watch, cached until `until`. */
   #refusal: { readonly cause: unknown; readonly until: number } | undefined
 
   readonly #keepUnusedMs: number
   readonly #unused: UnusedNames
-  /** Where the scan in progress continues. */
+  /** The continuation token of the scan in progress. */
   #scanToken = ''
 
   constructor(config: KubeConfigLike, namespace: string, keepUnusedMs: number) {
@@ -140,7 +140,7 @@ class KubernetesLeases implements LeaseStore {
   async release({ lease, holder, signal }: ReleaseRequest): Promise<void> {
     await this.#change(lease, signal, (seen) => {
       const last = seen?.object.spec
-      // The duration has to be positive. Everybody takes a lease without a holder at once.
+      // The duration must be positive. That causes no delay, because all clients treat a lease without a holder as free.
       return last?.holderIdentity === holder
         ? { ...renewed(last, 1), holderIdentity: '', acquireTime: timestamp() }
         : undefined
@@ -207,7 +207,7 @@ class KubernetesLeases implements LeaseStore {
   watch(lease: string, onChange: (state: LeaseState) => void, signal: AbortSignal): Promise<void> {
     if (signal.aborted) return Promise.resolve()
     const watch = this.#watches.get(lease) ?? this.#openWatch(lease)
-    // Of its own, since one function may listen twice.
+    // Wrap the callback, because the same function may be registered twice.
     const listener = (state: LeaseState): void => onChange(state)
     watch.listeners.add(listener)
     if (watch.isReady) listener(stateOf(this.#seen.get(lease)))
@@ -239,7 +239,7 @@ class KubernetesLeases implements LeaseStore {
     if (this.#watches.get(lease) === watch) this.#watches.delete(lease)
   }
 
-  /** Tells of a lease until something fails, with one watch after the other. */
+  /** Reports the changes of a lease through successive watches until one fails, and caches a denied permission. */
   async #listen(lease: string, tell: (state: LeaseState) => void, signal: AbortSignal): Promise<never> {
     if (this.#refusal && nodeClock.now() < this.#refusal.until) throw this.#refusal.cause
     try {
@@ -259,7 +259,7 @@ class KubernetesLeases implements LeaseStore {
     tell(stateOf(this.#saw(lease, items[0])))
     const onLine = (line: string): void => {
       const { type, object } = JSON.parse(line) as { type: string; object: LeaseObject }
-      // Such as that changes since this version are not known any more. Whoever listens begins anew.
+      // For example, the resource version has expired. The caller then starts a new watch.
       if (type === 'ERROR') throw new Error(`Kubernetes ended a watch: ${explanation(JSON.stringify(object))}`)
       version = object.metadata.resourceVersion
       if (type !== 'BOOKMARK') tell(stateOf(this.#saw(lease, type === 'DELETED' ? undefined : object)))
@@ -274,8 +274,8 @@ class KubernetesLeases implements LeaseStore {
   }
 
   /**
-   * Writes what `next` makes of the lease, unless it makes nothing of it, and returns the state afterwards. The server refuses a write that is based on
-   * an old version. So the last version that was seen will do at first, and a request that arrives late changes nothing.
+   * Writes the spec that `next` returns, if any, and returns the resulting state. The server rejects a write that is based on a stale
+   * version, so the first attempt can use the cached version, and a delayed request has no effect.
    */
   async #change(
     lease: string,
@@ -289,7 +289,7 @@ class KubernetesLeases implements LeaseStore {
       if (!spec) return stateOf(seen)
       const written = await this.#write(lease, seen, spec, signal)
       if (written) return stateOf(written)
-      // A watch may have told already who was faster. Many may have tried at once, so each request counts.
+      // Skip the read if a watch has already reported the winner. This saves requests when many contenders try at once.
       const last = this.#seen.get(lease)
       seen = versionOf(last) > versionOf(seen) ? last : await this.#get(lease, signal)
     }
@@ -303,7 +303,7 @@ class KubernetesLeases implements LeaseStore {
     return this.#saw(lease, JSON.parse(answer.text) as LeaseObject)
   }
 
-  /** `undefined`: somebody else was faster. */
+  /** Creates or updates a `Lease` object. Resolves to `undefined` if another writer changed it first. */
   async #write(
     lease: string,
     seen: Seen | undefined,
@@ -311,7 +311,7 @@ class KubernetesLeases implements LeaseStore {
     signal: AbortSignal,
     record?: Readonly<Record<string, string>>,
   ): Promise<Seen | undefined> {
-    // The server compares the version and the `uid` in the metadata. Without the latter it would make a deleted object again.
+    // The server compares the version and the `uid` in the metadata. Without the `uid`, it would recreate a deleted object.
     const isSameTerm = seen?.object.spec?.leaseTransitions === spec.leaseTransitions
     const annotations = seen && isSameTerm && { [FENCE_ANNOTATION]: `${spec.leaseTransitions ?? 0}:${seen.fence}` }
     const metadata = seen
@@ -330,7 +330,7 @@ class KubernetesLeases implements LeaseStore {
     return this.#saw(lease, JSON.parse(answer.text) as LeaseObject)
   }
 
-  /** Notes when a version was seen first. Clocks of others are not trusted: a lease runs out when it has not changed for its duration. */
+  /** Records when a version was first observed. Remote clocks are not trusted: a lease expires when it is unchanged for its duration. */
   #saw(lease: string, object: LeaseObject | undefined): Seen | undefined {
     const last = this.#seen.get(lease)
     if (object && last?.object.metadata.resourceVersion === object.metadata.resourceVersion) return last
@@ -346,7 +346,7 @@ class KubernetesLeases implements LeaseStore {
     return `${this.#path}/${encodeURIComponent(lease)}`
   }
 
-  /** A server that has just started refuses everybody, since it does not know the roles yet. So a refusal counts only when the server is ready. */
+  /** Sends a request. A starting server returns 403 until it has loaded the roles, so a 403 is final only once the server is ready. */
   async #ask(request: ApiRequest): Promise<ApiAnswer> {
     const first = await ask(this.#config, request)
     if (first.status !== 403) return first
@@ -368,12 +368,12 @@ const renewed = (last: LeaseSpec, durationMs: number): LeaseSpec => ({
   renewTime: timestamp(),
 })
 
-/** With six digits after the point, which the server insists on. */
+/** Returns the current time with six fractional digits, as the server requires. */
 const timestamp = (): string => new Date(nodeClock.wallNow()).toISOString().replace('Z', '000Z')
 
 const recordOf = (seen: Seen | undefined): string | undefined => seen?.object.metadata.annotations?.[RECORD_ANNOTATION]
 
-/** Whether an object holds nothing but a lease of ours. One with a record, with another program as its holder, or with anybody's metadata stays. */
+/** Whether an object is a plain hearsay lease. Objects with a record, a foreign holder or foreign metadata are not removed. */
 function isRemovable({ metadata, spec }: LeaseObject): boolean {
   const { annotations = {}, labels, ownerReferences, finalizers } = metadata
   if (labels || ownerReferences || finalizers || Object.keys(annotations).some((key) => key !== FENCE_ANNOTATION))
@@ -398,8 +398,8 @@ function stateOf(seen: Seen | undefined): LeaseState {
 }
 
 /**
- * The version of the write with which the present holder got the lease: versions grow for ever, also after the object was deleted and made again. A holder
- * that is a Go program does not note it; then it is the first version that this process saw of it.
+ * Returns the fence: the resource version of the write with which the current holder acquired the lease. Versions keep increasing even if
+ * the object is recreated. A Go holder does not record its fence, so the first version that this process observed is used.
  */
 function fenceOf({ metadata, spec }: LeaseObject, last: Seen | undefined): number {
   const transitions = spec?.leaseTransitions ?? 0
@@ -421,13 +421,13 @@ const failure = (answer: ApiAnswer): Error =>
     `Kubernetes answered ${answer.status}: ${explanation(answer.text)}${answer.status === 401 ? ': give the KubeConfig a valid token or certificate' : ''}`,
   )
 
-/** The message of a `Status` object, or the text of something else that answered. */
+/** Returns the message of a `Status` object, or the raw text of any other response. */
 function explanation(text: string): string {
   let message: unknown
   try {
     message = (JSON.parse(text) as { message?: unknown }).message
   } catch {
-    // A proxy may answer with a page.
+    // The body may not be JSON, for example a proxy's error page.
   }
   return (typeof message === 'string' ? message : text).slice(0, MAX_SHOWN_LENGTH)
 }

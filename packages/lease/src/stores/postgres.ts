@@ -1,6 +1,6 @@
 /**
  * Leases in a table of PostgreSQL. Each operation is one transaction, without locks or settings that outlive it, so that it also works behind a
- * pooler in transaction mode. A lease is free when those who wait have seen no renewal for its whole duration: see {@link Silence}.
+ * pooler in transaction mode. A lease expires when waiters have seen no renewal for its whole duration: see {@link Silence}.
  */
 import { type Logger, loggerOf, nodeClock, OptionProblems, ThrottledLogger } from '@hearsay/runtime'
 import { type Checks, callable, checkedLater, flag, loggerWith } from '@hearsay/runtime/internal'
@@ -45,7 +45,7 @@ export interface PostgresLeasesOptions {
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
 }
 
-/** An acquisition waits for a lock for this part of the lease's duration, which is less than its caller waits for the answer. */
+/** Lock timeout of an acquisition, as a fraction of the lease duration. It is shorter than the caller's request timeout. */
 const LOCK_WAIT_PART = 1 / 10
 const MIN_LOCK_WAIT_MS = 100
 /** Maximum number of attempts to acquire a lease that is found free again after each failed attempt. */
@@ -71,7 +71,7 @@ export function postgresLeases(pool: PostgresPool | PostgresJs, options: Postgre
     if (isPostgresJs(given)) {
       problems.require('options' in given && 'end' in given, path, 'must be the `sql` of a pool, not of a transaction')
     } else if (requireClient(problems, given, path, ['connect'], 'a `Pool` of `pg` or an `sql` of `postgres`')) {
-      // One connection cannot be given back and taken again.
+      // A `Client` is a single connection, which cannot be released and checked out again.
       problems.require(!('connectionParameters' in given), path, 'must be a `Pool` of `pg`, not a `Client`')
     }
   }
@@ -197,7 +197,7 @@ class PostgresLeases implements LeaseStore {
     return channelOf(this.#table.parts.at(-1)!, lease)
   }
 
-  /** Names the likely cause when a request times out in a queue that it shares with the application. The caller sees only a silent server. */
+  /** Logs the likely cause when a request times out in a queue shared with the application. The caller sees only a timeout. */
   async #reportingStalls(
     { lease, durationMs, signal }: AcquireRequest,
     run: () => Promise<LeaseState>,

@@ -1,12 +1,13 @@
 /** The Lua scripts of the Redis store. Each touches one key, so that it also runs in a cluster and behind a proxy. */
 
-/** Who is named when Redis has just started, and may have forgotten a holder. */
+/** The placeholder holder that is reported while a freshly started Redis may have lost the real one. */
 export const FORGOTTEN = 'a holder from before the start of Redis'
 
 /**
- * `KEYS[1]`: the lease. `ARGV`: its channel, then what the operation needs. Operations on a lease return it as `recordOf` reads it. A change is written
- * before it is published, so that watchers never see one that Redis refused, and is undone if publishing is not allowed. Each change has a greater
- * version than any before, which is the time in milliseconds unless the clock was set back. So a version does not come again after Redis has lost some.
+ * The prelude of the lease scripts. `KEYS[1]` is the lease, and `ARGV` is its channel followed by the operation's arguments. Operations
+ * return the lease in the format that `recordOf` parses. A change is written before it is published, so watchers never see one that Redis
+ * rejected, and is rolled back if publishing is denied. Versions are strictly increasing, and equal the time in milliseconds unless the
+ * clock was set back, so they are not reused after Redis loses data.
  */
 const BEGINNING = `
 local time = redis.call('TIME')
@@ -36,10 +37,10 @@ export const READ = `${BEGINNING}
 return record()`
 
 /**
- * `ARGV[4]`: the version whose holder was silent for as long as the lease lasts. A Redis that has just started may have forgotten leases whose holders
- * rely on them. So it gives none for as long as a lease lasts. The time since its start is in whole seconds. The fence also grows when Redis has
- * forgotten the last one. `ARGV[5]`: the greatest fence of a removed name, which a new key has to exceed even if the clock was set back. If it is needed
- * and empty, the script returns an empty string.
+ * Acquires a lease. `ARGV[4]` is the version whose holder has not renewed for the whole duration. A freshly started Redis may have lost
+ * leases that are still in use, so it grants none until its uptime (in whole seconds) exceeds the duration. The fence increases even if
+ * Redis has lost the previous one. `ARGV[5]` is the greatest fence of any removed name, which a new key must exceed even if the clock was
+ * set back. If that argument is needed but empty, the script returns an empty string.
  */
 export const ACQUIRE = `${BEGINNING}
 if holder == '' or string.format('%.0f', version) == ARGV[4] then
@@ -55,7 +56,7 @@ end
 duration = tonumber(ARGV[3])
 return store()`
 
-/** A greater fence than the one that is stored shows that Redis has lost what came after it. */
+/** Renews a lease. A fence greater than the stored one means that Redis has lost later writes, so the caller's state is restored. */
 export const RENEW = `${BEGINNING}
 local given = tonumber(ARGV[4])
 if given < fence or given == fence and holder ~= ARGV[2] then return record() end
@@ -74,7 +75,7 @@ const CREATE = `if version == 0 then redis.call('HSET', KEYS[1], 'fence', '0', '
 export const READ_RECORD = `${BEGINNING}
 return redis.call('HMGET', KEYS[1], 'record')[1] or ''`
 
-/** `ARGV[2]`: the expected record, or an empty string. `ARGV[3]`: the new one. */
+/** Compare-and-swap of the record. `ARGV[2]` is the expected record or an empty string, and `ARGV[3]` is the new record. */
 export const SWAP_RECORD = `${BEGINNING}
 local stored = redis.call('HMGET', KEYS[1], 'record')[1] or ''
 if stored ~= ARGV[2] then return stored end

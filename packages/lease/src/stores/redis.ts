@@ -1,6 +1,6 @@
 /**
  * Leases in Redis or Valkey. Each lease is a hash that never expires, so that no policy for expiring keys evicts it, and each operation is a script.
- * A lease is free when those who wait have seen no renewal for as long as it lasts: see {@link Silence}.
+ * A lease expires when waiters have seen no renewal for its whole duration: see {@link Silence}.
  */
 import { OptionProblems, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { text } from '@hearsay/runtime/internal'
@@ -141,13 +141,13 @@ class RedisLeases implements LeaseStore {
     }
   }
 
-  /** Channels are the same in all databases of a server, and `ioredis` puts its `keyPrefix` before keys alone. */
+  /** Returns the channel of a lease. It includes the database and `keyPrefix`, because neither applies to channels automatically. */
   #channelOf(lease: string): string {
     const { keyPrefix = '', db, database = db ?? 0 } = optionsOf(this.#client)
     return `${keyPrefix}${this.#prefix}${lease}@${database}`
   }
 
-  /** 0 if the key belongs to the application: nothing has been removed then. */
+  /** Returns the greatest fence of any removed lease, or 0 if that key holds application data, in which case nothing was removed. */
   async #removedFence(signal: AbortSignal): Promise<number> {
     try {
       return recordOf(await this.#ask(scripts.READ, REMOVED_FENCES, signal)).fence
@@ -206,13 +206,13 @@ class RedisLeases implements LeaseStore {
 const isRefusal = (error: unknown, reason: RegExp): boolean =>
   error instanceof LeaseError && reason.test(String(error.cause))
 
-/** Says what to do about an error that stays. */
+/** Adds a remedy to an error that no retry can fix. Other errors are returned unchanged. */
 function explained(error: unknown, key: string, client: IoredisClient | NodeRedisClient): unknown {
   const text = String((error as Error | undefined)?.message)
   const unusable = (advice: string): LeaseError =>
     new LeaseError('STORE_UNUSABLE', `Redis cannot keep the lease ${key} (${text}): ${advice}`, { cause: error })
   if (/\bWRONGTYPE\b/.test(text)) return unusable('delete what is stored under this key, or pass another `prefix`')
-  // It connects again by itself until somebody closes it.
+  // `ioredis` reconnects automatically, so the status `end` means that the application has closed the client.
   if (isIoredis(client) && client.status === 'end') return unusable('call `leases.close()` before `client.quit()`')
   if (text === 'The client is closed') return unusable('call its `connect()` first')
   if (/\b(NOAUTH|WRONGPASS)\b/.test(text)) return unusable("check the client's user name and password")
@@ -233,7 +233,7 @@ function recordOf(text: string): LeaseRecord {
 
 const isIoredis = (client: IoredisClient | NodeRedisClient): client is IoredisClient => 'status' in client
 
-/** Options that decide where keys and channels lie. */
+/** Returns the client options that affect the names of keys and channels. */
 const optionsOf = (client: object): { readonly [Name in 'keyPrefix' | 'db' | 'database']?: unknown } =>
   Object((client as { readonly options?: unknown }).options)
 
@@ -243,7 +243,7 @@ interface Subscriber {
   unsubscribe(channel: string): Promise<unknown>
 }
 
-/** What is used of a connection of `ioredis`. */
+/** The subset of an `ioredis` connection that the listener uses. */
 interface IoredisConnection extends Subscriber {
   duplicate(options: object): IoredisConnection
   on(event: 'message', listener: (channel: string, text: string) => void): unknown
@@ -253,19 +253,19 @@ interface IoredisConnection extends Subscriber {
   disconnect(): void
 }
 
-/** What is used of a connection of `redis`. */
+/** The subset of a `redis` connection that the listener uses. */
 interface NodeRedisConnection {
   duplicate(): NodeRedisConnection
   on(event: 'error', listener: (error: Error) => void): unknown
   connect(): Promise<unknown>
   subscribe(channel: string, listener: (text: string) => void): Promise<unknown>
   unsubscribe(channel: string): Promise<unknown>
-  /** From version 5 on. */
+  /** Available in `redis` 5 and later. */
   destroy?(): void
   disconnect(): Promise<void>
 }
 
-/** Listens on a duplicate of the client's connection. In a cluster any node will do, since each passes on the messages of all. */
+/** Listens on a duplicate of the client's connection. In a cluster any node works, because messages are forwarded to all nodes. */
 class RedisListener extends ChangeListener<string> {
   readonly #subscriber: Promise<Subscriber>
 
@@ -308,10 +308,10 @@ class RedisListener extends ChangeListener<string> {
     const node = cluster.masters ? await cluster.nodeClient!(cluster.masters[0]!) : (cluster as NodeRedisConnection)
     this.closing.throwIfAborted()
     const connection = node.duplicate()
-    // It would connect again by itself, and changes could be missed meanwhile.
+    // Close on any error: the client would reconnect automatically, and could miss changes in between.
     connection.on('error', (error) => this.close(error))
     whenAborted(this.closing, () => {
-      // It rejects, or throws, when it is closed already.
+      // Disconnecting rejects or throws if the connection is already closed.
       Promise.resolve()
         .then(() => (connection.destroy ? connection.destroy() : connection.disconnect()))
         .catch(() => {})

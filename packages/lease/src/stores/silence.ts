@@ -1,36 +1,36 @@
 /**
- * Finds out by this process' own clock whether the holder of a lease is silent. The clock of a server may be set by hours, and would end leases that
- * are held, or keep them for ever.
+ * Detects missed renewals with this process's monotonic clock. The server's clock may jump by hours, which would expire held leases or
+ * keep dead ones indefinitely.
  */
 import { nodeClock } from '@hearsay/runtime'
 import type { LeaseState } from '../lease-store.ts'
 
-/** A lease as a store has it. */
+/** A lease as it is stored. */
 export interface LeaseRecord {
   readonly holder: string | undefined
   readonly fence: number
-  /** Another one after each renewal, and after each new holder. */
+  /** Opaque version that changes on every renewal and change of holder. */
   readonly version: string
   readonly durationMs: number
-  /** Since the last renewal, by the clock of the store. */
+  /** Time since the last renewal, according to the store's clock. */
   readonly ageMs: number
 }
 
 /** Maximum number of leases for which a process tracks the time of the last change. */
 const MAX_SEEN_LEASES = 10_000
 
-/** Remembers since when each lease has not changed. */
+/** Tracks how long each lease has been unchanged. */
 export class Silence {
-  /** The lease that was seen the longest time ago comes first. */
+  /** The observed version of each lease, least recently observed first. */
   readonly #seen = new Map<string, { readonly version: string; readonly durationMs: number; readonly at: number }>()
 
-  /** The version of a lease whose holder was silent for as long as the lease lasts: others may take it. */
+  /** Returns the lease's version if it has been unchanged for its whole duration, so that it may be taken over. */
   endedVersion(lease: string): string | undefined {
     const seen = this.#seen.get(lease)
     return seen && nodeClock.now() >= seen.at + seen.durationMs ? seen.version : undefined
   }
 
-  /** Notes what the store has just said, and returns what it means. */
+  /** Records a lease that was just read from the store, and returns its state according to the local clock. */
   stateOf(lease: string, record: LeaseRecord | undefined): LeaseState {
     if (record === undefined) {
       this.#seen.delete(lease)

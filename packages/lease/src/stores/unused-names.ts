@@ -1,8 +1,8 @@
-/** Decides when a store looks at which name to remove it: names that this process has released, and those that a periodic scan finds. */
+/** Schedules the removal of unused names: those that this process has released, and those that a periodic scan finds. */
 import { nodeClock } from '@hearsay/runtime'
 import { type Checks, count, flag } from '@hearsay/runtime/internal'
 
-/** What a store does for the removal of its unused names. */
+/** The operations that a store provides for removing its unused names. */
 export interface NameRemover {
   /** Returns the next names of a scan of the whole store, and whether the scan is complete. */
   scan(signal: AbortSignal): Promise<{ readonly names: readonly string[]; readonly isComplete: boolean }>
@@ -31,14 +31,14 @@ const SCAN_PAUSE_FACTOR = 10
 
 export const cleanupChecks: Checks<CleanupOptions> = { cleanup: flag, keepUnusedMs: count(1000) }
 
-/** How long an unused name stays; `Infinity`: for ever. */
+/** Returns how long an unused name is kept, or `Infinity` if cleanup is disabled. */
 export const keepMsOf = ({ cleanup = true, keepUnusedMs = DEFAULT_KEEP_UNUSED_MS }: CleanupOptions): number =>
   cleanup ? keepUnusedMs : Number.POSITIVE_INFINITY
 
 export class UnusedNames {
   readonly #remover: NameRemover
   readonly #keepMs: number
-  /** When each name is to be looked at. */
+  /** The time of the next removal check for each name. */
   readonly #dueAt = new Map<string, number>()
   #scanAt = 0
 
@@ -51,7 +51,7 @@ export class UnusedNames {
     if (Number.isFinite(this.#keepMs)) this.#schedule(name, this.#keepMs)
   }
 
-  /** One round. Returns the time until the next one. */
+  /** Runs one round of scanning and removal. Returns the delay until the next round. */
   async removeDue(signal: AbortSignal): Promise<number> {
     if (!Number.isFinite(this.#keepMs)) return this.#keepMs
     if (nodeClock.now() >= this.#scanAt) {

@@ -46,7 +46,7 @@ const NICKNAMES: ReadonlyMap<string, string> = new Map([
 
 /** A cron expression with five fields, or six with seconds first. A local time is given as the timestamp that reads the same in UTC. */
 export class CronExpression {
-  /** Each list is in descending order. */
+  /** The matching values of each field, in descending order. */
   readonly #seconds: readonly number[]
   readonly #minutes: readonly number[]
   readonly #hours: readonly number[]
@@ -54,7 +54,7 @@ export class CronExpression {
   readonly #months: readonly number[]
   readonly #weekdays: readonly number[]
 
-  /** Throws a `SyntaxError` that says what is wrong. */
+  /** Throws a `SyntaxError` that describes the problem if the expression is invalid. */
   constructor(expression: string) {
     const text = expression.trim().toLowerCase()
     const parts = (NICKNAMES.get(text) ?? text).split(/\s+/)
@@ -114,7 +114,7 @@ function parseField(text: string, field: Field): readonly number[] {
     const from = all ? field.min : parseValue(first, field)
     let to = all || step ? field.max : from
     if (last !== undefined) to = parseValue(last, field)
-    // `sat-sun`
+    // Sunday counts as 7 at the end of a range such as `sat-sun`.
     if (field === WEEKDAY && to === 0 && from > 0) to = 7
     if (!(field.min <= from && from <= to && to <= field.max))
       throw new SyntaxError(`"${item}" is not valid for the ${field.name} (${field.min} to ${field.max})`)

@@ -25,7 +25,7 @@ export interface RunOnceOptions extends TickSchedule {
 export interface TickLease extends HeldLease {
   /** The scheduled time. It is the same in every attempt, so it can serve as an idempotency key. */
   readonly tick: Date
-  /** 1, or more if `onCrash: 'retry'` repeats the tick. */
+  /** The attempt number: 1, or more if `onCrash: 'retry'` repeats the tick. */
   readonly attempt: number
 }
 

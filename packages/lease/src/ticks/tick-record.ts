@@ -12,7 +12,7 @@ type Range = readonly [first: number, last: number]
 /** One attempt to run a tick. */
 export interface Claim {
   readonly tick: number
-  /** 1, or more after a crash. */
+  /** The attempt number: 1, or more after a crash. */
   readonly attempt: number
   /** The unique suffix of the runner's name as the holder of the lease. */
   readonly runner: string

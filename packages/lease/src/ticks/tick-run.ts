@@ -28,7 +28,7 @@ export interface TickRunSettings<Value> extends TickStoreSettings {
   readonly closing: AbortSignal
   /** Whether this process has made a call for a later tick of the job since this one. */
   hasLaterCall(): boolean
-  /** Waits for the lease until `signal` aborts. `onObstacle` hears each reason why it is not acquired yet. */
+  /** Waits for the lease until `signal` aborts. `onObstacle` is called with the reason for each failed attempt. */
   acquire(signal: AbortSignal, onObstacle: (obstacle: LeaseError) => void): Promise<Hold>
   /** Runs `work`, then releases the lease. */
   runUnder<Result>(hold: Hold, work: () => Promise<Result>): Promise<Result>
@@ -121,7 +121,7 @@ export class TickRun<Value> {
       throw this.#store.unreachable(obstacle.error.cause)
   }
 
-  /** Why this call need not wait for the lease; `undefined`: it does. */
+  /** Returns the reason to skip this tick, or `undefined` if the call should keep waiting for the lease. */
   async #checkStore(signal: AbortSignal): Promise<SkipReason | undefined> {
     const { name, tick, options } = this.#settings
     const record = decodeRecord(await this.#store.readRecord(signal), name)
@@ -129,7 +129,7 @@ export class TickRun<Value> {
     const reason = this.#reasonToSkip(record)
     const { latest } = record
     if (reason || options.onOverlap === 'wait' || latest?.status !== 'running' || latest.tick === tick) return reason
-    // A runner that crashed also leaves `running` behind, and must not cost the next tick.
+    // A crashed runner also leaves `running` behind, so check that it is alive before skipping the next tick.
     const { holder, isOverdue } = await this.#store.readLease(signal)
     return holder?.endsWith(latest.runner) && !isOverdue ? 'overlap' : undefined // mutant: runner-is-alive
   }
@@ -141,7 +141,7 @@ export class TickRun<Value> {
       return options.onCrash === 'retry' && latest.attempt < MAX_TICK_ATTEMPTS ? undefined : 'taken' // mutant: may-retry
     if (isClaimed(record, tick)) return 'taken' // mutant: is-claimed
     if (isSuperseded(record, tick, wallNowOf(system))) return 'superseded'
-    // Calls must not pile up behind a long run. One that nobody has blocked continues, or a slow store would starve every call.
+    // Calls must not pile up behind a long run. A call that was never blocked continues, or a slow store would starve every call.
     return this.#obstacle && hasLaterCall() ? 'superseded' : undefined
   }
 
@@ -158,7 +158,7 @@ export class TickRun<Value> {
         const claimed = withClaim(record, claim, wallNowOf(system))
         const value = encodeRecord(claimed)
         hold.signal.throwIfAborted()
-        // Only the loss of the lease ends this request: a claim that is given up halfway would cost the tick.
+        // Only the loss of the lease aborts this request, because a claim that is abandoned halfway would lose the tick.
         stored = await this.#store.swapRecord(stored, value, hold.lost)
         if (stored !== value) continue
         this.#warnOfInterruptedRun(record.latest)

@@ -1,4 +1,4 @@
-/** The requests of one `runOnce` call to its store, each repeated until the store answers or the time is up. */
+/** The store requests of one `runOnce` call, each retried until it succeeds or `storeTimeoutMs` elapses. */
 import { type ThrottledLogger, unlessAborted } from '@hearsay/runtime'
 import { backoff, isInstance, messageOf, pause, stringOf, textProperty, withTimeout } from '@hearsay/runtime/internal'
 import { LeaseError } from '../errors.ts'
@@ -14,7 +14,7 @@ export interface TickStoreSettings {
   readonly system: LeaseSystem
 }
 
-/** A request without an answer is repeated after this fraction of the lease's duration, as a renewal is. */
+/** Request timeout, as a fraction of the lease duration. Renewals use the same timeout. */
 const REQUEST_TIMEOUT_FRACTION = 1 / 5
 /** Shortest pause before a failed request is repeated. */
 const MIN_RETRY_MS = 20

@@ -4,7 +4,7 @@ import { type CronExpression, DAY_MS } from './cron.ts'
 /** The UTC offset of a time zone at an instant, in milliseconds. */
 export type UtcOffset = (atMs: number) => number
 
-/** `undefined` is the time zone of the process. Throws a `RangeError` for an unknown one. */
+/** Returns the offset function of a time zone, or of the process's zone for `undefined`. Throws a `RangeError` for an unknown zone. */
 export function utcOffsetOf(timeZone: string | undefined): UtcOffset {
   if (timeZone === undefined) return (atMs) => -new Date(atMs).getTimezoneOffset() * 60_000
   const format = new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })

@@ -9,7 +9,7 @@ import { text } from './sql-text.ts'
 import { decodeNamed, NAMED_RECORD } from './statements.ts'
 import type { Table, TableLocation } from './table.ts'
 
-/** The most recently used free leases keep their rows. A service with a fixed set of names never needs DELETE or the trigger. */
+/** Number of most recently used free leases that keep their rows. A service with few fixed names never needs DELETE or the trigger. */
 const KEPT_ROWS = 100
 const RELEASES_PER_SWEEP = 100
 /** A release after this time starts a sweep regardless of the count. */
@@ -24,13 +24,15 @@ const RELEASE_DELAY_MS = 100
 /** Acquisitions queue behind a sweep that waits for a lock, so it gives up early. */
 const LOCK_TIMEOUT_MS = 50
 
-/** Released, or overdue by the clock of the server. Reserved rows have no duration. */
+/** SQL condition for a lease that is released, or overdue by the server's clock. Reserved rows have a duration of 0. */
 const UNUSED = "duration > interval '0' AND (holder IS NULL OR renewed_at + duration < clock_timestamp())"
 
 export class Cleanup {
   readonly #table: Table
   readonly #logger: Pick<ProblemLogger, 'warn'>
-  /** The clock of the server only nominates the row of a dead holder. It is deleted once this process has seen it unchanged for its duration. */
+  /**
+   * The server's clock only selects candidates. A dead holder's row is deleted once this process has seen it unchanged for its duration.
+   */
   readonly #silence = new Silence()
   #releases = 0
   #sweptAt = Number.NEGATIVE_INFINITY
@@ -43,7 +45,7 @@ export class Cleanup {
     this.#logger = logger
   }
 
-  /** Never rejects. */
+  /** Starts a sweep if one is due. Never rejects. */
   async afterRelease(): Promise<void> {
     const now = nodeClock.now()
     const isDue = ++this.#releases >= RELEASES_PER_SWEEP || now >= this.#sweptAt + SWEEP_INTERVAL_MS

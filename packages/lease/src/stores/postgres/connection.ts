@@ -1,14 +1,14 @@
 /** One connection to PostgreSQL, independent of the driver. */
 
-/** A connection that nobody else uses until it is closed. */
+/** A connection that the caller uses exclusively until it is closed. */
 export interface Connection {
-  /** It came from the application's pool, so its session state is unknown and it must be returned after each use. */
+  /** Whether the connection is from the application's pool. If so, its session state is unknown and it is returned after each use. */
   readonly isBorrowed: boolean
   /** Aborts when the connection has failed or was closed. */
   readonly closed: AbortSignal
   /** Runs the application's hooks for new connections. Absent if there are none. */
   readonly runHooks?: (() => Promise<void>) | undefined
-  /** The process id that the peer announced at login. A pooler makes one up. */
+  /** The process ID that the peer announced at login. A pooler announces a fake one. */
   readonly announcedPid: number | undefined
   onNotification: (channel: string, payload: string) => void
   /** Sends statements in one message, as one transaction. Resolves to the text column `value` of the last statement's rows. */
@@ -19,7 +19,7 @@ export interface Connection {
   close(isReusable?: boolean): void
 }
 
-/** Opens a connection. When `signal` aborts, an attempt that can be cancelled is. */
+/** Opens a connection. Aborting `signal` cancels the attempt if the driver supports that. */
 export type Connector = (signal: AbortSignal) => Promise<Connection>
 
 export const valuesOf = (rows: readonly unknown[]): readonly string[] =>

@@ -27,9 +27,9 @@ const databases = new WeakMap<Driver, Database>()
 export class Database {
   /** The default export of `postgres`, if the application has passed it. */
   factory: PostgresJsFactory | undefined
-  /** Known once a connection of the store's own has been opened. */
+  /** The configured session, available once the store has opened a connection of its own. */
   session: Session | undefined
-  /** The most recent connection was requested from the pool of the application. */
+  /** Whether the most recent connection was requested from the application's pool. */
   isBorrowing = false
   readonly #connect: Connector
   readonly #pool = new ConnectionPool(() => this.open())
@@ -88,7 +88,7 @@ export class Database {
   }
 }
 
-/** Neither driver emits an event when it is ended, so its methods for that are wrapped. */
+/** Calls `run` when the application ends its pool. Neither driver emits an event for that, so their `end` methods are wrapped. */
 function beforeEnd(driver: Driver, run: () => void): void {
   const methods = driver as unknown as Record<PropertyKey, unknown>
   for (const name of ['end', Symbol.asyncDispose]) {

@@ -7,7 +7,7 @@ export interface PostgresClient {
   on(event: 'error', listener: (error: Error) => void): unknown
   on(event: 'end', listener: () => void): unknown
   removeListener(event: 'error', listener: (error: Error) => void): unknown
-  /** `true` closes the connection. */
+  /** Returns the client to its pool, or closes the connection if `destroy` is true. */
   release(destroy?: boolean): void
 }
 
@@ -33,7 +33,7 @@ export interface PostgresJs<Transaction = unknown> {
 /** The default export of `postgres`. */
 export type PostgresJsFactory = (options: never) => PostgresJs
 
-/** What the application passes to reach its database. */
+/** The pool or `sql` instance through which the application reaches its database. */
 export type Driver = PostgresPool | PostgresJs
 
 /** An `sql` instance is a tag function, whereas a pool is an object. */

@@ -13,18 +13,18 @@ export const IDLE_IN_TRANSACTION = '25P03'
 export const TOO_MANY_CONNECTIONS = '53300'
 const UNTRANSLATABLE_CHARACTER = '22P05'
 const INVALID_SCHEMA = '3F000'
-/** Wrong user, password or database. */
+/** SQLSTATEs for an invalid user, password or database. */
 const WRONG_CREDENTIALS = /^(28000|28P01|3D000)$/
-/** Wrong data, a violated constraint, or a missing column or privilege. */
+/** SQLSTATE classes for invalid data, a violated constraint, or a missing column or privilege. */
 const WRONG_TABLE = /^(22|23|42)/
 
-/** The SQLSTATE of an error from the server. The digit tells it from a system error such as `EPIPE`. */
+/** Returns the SQLSTATE of a server error. Requiring a digit distinguishes it from a system error such as `EPIPE`. */
 export function codeOf(error: unknown): string | undefined {
   const { code } = Object(error) as { readonly code?: unknown }
   return typeof code === 'string' && /^(?=.*\d)[0-9A-Z]{5}$/.test(code) ? code : undefined
 }
 
-/** After any other error the connection may be dead, or lead to a former primary that is read-only now. */
+/** Whether the connection can be reused after an error. Unlisted errors may mean that it is dead, or leads to a demoted primary. */
 export function isConnectionUsableAfter(error: unknown): boolean {
   const code = codeOf(error) ?? ''
   return code === LOCK_NOT_AVAILABLE || WRONG_TABLE.test(code)

@@ -9,7 +9,7 @@ import { VERSION } from './statements.ts'
 
 const FLOOR_ROW = `'${reservedName('highest deleted fence')}'`
 const TRIGGER = 'hearsay_fence_floor'
-/** First key of the advisory lock that inserts share and a deletion holds alone: "hear" in ASCII. The second key is the OID of the table. */
+/** First key of the advisory lock that inserts take shared and deletions exclusively: "hear" in ASCII. The second is the table's OID. */
 const LOCK_CLASS = 0x68656172
 
 const raiseFloor = (table: string, fence: string): string =>
@@ -26,7 +26,7 @@ export function postgresLeasesCleanupSql(table: string = DEFAULT_TABLE): string 
   return installFloor(quoted(parts), parts.length === 2 ? quoted(parts.slice(0, 1)) : undefined, parts.at(-1)!)
 }
 
-/** `table` and `schema` are quoted, `bareName` is not. */
+/** Returns the SQL that installs the trigger and the floor row. `table` and `schema` are quoted, `bareName` is not. */
 export function installFloor(table: string, schema: string | undefined, bareName: string): string {
   // One function per table, since tables of one schema can have different owners.
   const suffix = createHash('sha256').update(bareName).digest('hex').slice(0, 16)
@@ -47,7 +47,7 @@ CREATE TRIGGER ${TRIGGER} BEFORE INSERT ON ${table}
 ${raiseFloor(table, '0')};`
 }
 
-/** A condition: the trigger exists and is enabled. */
+/** Returns an SQL condition that is true if the trigger exists and is enabled. */
 export const hasFloor = (table: string): string =>
   `EXISTS (SELECT FROM pg_trigger WHERE tgrelid = ${text(table)}::regclass AND tgname = '${TRIGGER}' AND tgenabled IN ('O', 'A'))`
 

@@ -27,7 +27,7 @@ export interface FencedTransactionOptions {
 const MAX_LOCK_ATTEMPTS = 5
 /** Time to find the table, which is necessary only if no store on the same pool has found it. */
 const LOCATE_TIMEOUT_MS = 30_000
-/** Errors of a connection that the server has terminated, in the words of the server and of both drivers. */
+/** Matches the messages with which the server and both drivers report a terminated connection. */
 const TERMINATED = /terminat|CONNECTION_CLOSED|ECONNRESET|EPIPE|not queryable|server conn crashed/i
 const IDLE_REMEDY = 'do slow work before it, or raise `idleMs`'
 

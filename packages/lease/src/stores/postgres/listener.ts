@@ -6,20 +6,20 @@ import type { LeaseRecord } from '../silence.ts'
 import { type Connection, ignore } from './connection.ts'
 import { decode } from './statements.ts'
 
-/** A notification that takes longer counts as lost. */
+/** Timeout after which a notification counts as lost. */
 export const NOTIFICATION_MS = 5000
-/** Interval between pings. A connection that was cut may stay silent for ever. */
+/** Interval between pings, which detect a connection that was cut without a reset. */
 const PING_MS = 120_000
 
 /** Passes the notifications on one connection to the watchers of their channels. */
 export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
-  /** Sent as a notification to find out whether any arrive. */
+  /** A unique payload, sent as a test to find out whether notifications arrive. */
   readonly token: string = uniqueText()
   /** The schema of the table. A table of the same name in another schema uses the same channels. */
   schema = ''
   readonly #connection: Connection
   readonly #heard = new AbortController()
-  /** Statements run one at a time. */
+  /** The tail of the statement queue. Statements run one at a time. */
   #asked: Promise<unknown> = Promise.resolve()
   #disarm: () => void = () => {}
 
@@ -69,7 +69,7 @@ export class PostgresListener extends ChangeListener<LeaseRecord | undefined> {
       const { schema, record } = decode(payload)
       if (schema === this.schema) for (const watcher of watchers) watcher(record)
     } catch (error) {
-      // Anybody may send notifications to this channel.
+      // The payload may be malformed, because any session can send notifications to this channel.
       this.close(error)
     }
   }

@@ -34,7 +34,7 @@ const RAW_TEXT = { getTypeParser: () => (text: string) => text }
 const isPgPool = (pool: PostgresPool): pool is PgPool =>
   hasMethods(pool, 'Client', 'rawListeners') && typeof pool.options === 'object'
 
-/** `onSource` is told before each attempt whether the connection is borrowed from the pool. */
+/** Returns a connector for a `pg` pool. `onSource` is called before each attempt with whether the connection is borrowed. */
 export function pgConnector(pool: PostgresPool, onSource: (isBorrowing: boolean) => void): Connector {
   return async (signal) => {
     if (isPgPool(pool))

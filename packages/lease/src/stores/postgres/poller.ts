@@ -6,7 +6,7 @@ import { ignore } from './connection.ts'
 
 /** A waiter times a lease from when it saw the last renewal, so a takeover is late by up to this interval. */
 const POLL_MS = 500
-/** A read without an answer is abandoned after this time, since its connection may be dead. */
+/** Timeout of a read, since its connection may be dead. */
 const READ_TIMEOUT_MS = 2000
 
 export type ReadLeases = (leases: readonly string[], signal: AbortSignal) => Promise<ReadonlyMap<string, LeaseRecord>>

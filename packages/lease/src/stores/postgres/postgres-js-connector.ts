@@ -31,7 +31,7 @@ export function postgresJsConnector(sql: PostgresJs, factory: () => PostgresJsFa
       onnotice: ignore,
       onparameter: undefined,
       onnotify: (channel: string, payload: string) => connection?.onNotification(channel, payload),
-      // Before the first answer, the driver may still be trying the other hosts of its list.
+      // Ignore closes before the first response, when the driver may still be trying the other hosts in its list.
       onclose: () => connection && closing.abort(new Error('the connection ended')),
     } as never) as Instance
     closing.signal.addEventListener('abort', () => void instance.end({ timeout: 0 }).catch(ignore))

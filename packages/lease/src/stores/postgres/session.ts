@@ -9,7 +9,7 @@ import { integer, text } from './sql-text.ts'
 export interface Session {
   readonly role: string
   readonly searchPath: string
-  /** A pooler or proxy stands between this process and the server. */
+  /** Whether the connection goes through a pooler or proxy. */
   readonly isBehindPooler: boolean
 }
 
@@ -33,7 +33,7 @@ export async function startSession(connection: Connection): Promise<Session> {
   return read('', defaults.isBehindPooler ? 'COMMIT' : '')
 }
 
-/** Follows `READ WRITE`. It keeps a read-only default that an operator has configured, for example to retire a primary. */
+/** SQL to run after `READ WRITE`. It restores a read-only default that an operator has configured, for example to retire a primary. */
 export const KEEP_CONFIGURED_READ_ONLY = `SET LOCAL default_transaction_read_only TO DEFAULT;
   SELECT set_config('transaction_read_only', current_setting('default_transaction_read_only'), true)`
 

@@ -22,7 +22,7 @@ const MAX_NAMESAKES = 5
  * UPDATE on the table.
  */
 export const postgresLeasesSql = (table: string = DEFAULT_TABLE): string =>
-  // Names are compared by their bytes: an index by the rules of a language breaks when the server's system changes them.
+  // Names use byte order, because a locale-dependent index is corrupted when the server's collation rules change.
   `CREATE TABLE IF NOT EXISTS ${quoted(partsOf(table))} (
   name text COLLATE "C" PRIMARY KEY,
   holder text,
@@ -32,11 +32,11 @@ export const postgresLeasesSql = (table: string = DEFAULT_TABLE): string =>
   renewed_at timestamptz NOT NULL
 );`
 
-/** Where a table is. */
+/** The resolved location of a lease table. */
 export interface TableLocation {
-  /** Quoted if necessary, as in notifications. */
+  /** The schema name, quoted if necessary, as in notifications. */
   readonly schema: string
-  /** Schema-qualified and quoted. */
+  /** The table name, schema-qualified and quoted. */
   readonly name: string
   /** Other schemas in which this role can use a table of the same name. Empty if the application has named the schema. */
   readonly namesakes: readonly string[]
@@ -45,7 +45,7 @@ export interface TableLocation {
 const tables = new WeakMap<Database, Map<string, Table>>()
 
 export class Table {
-  /** As the application gave it. */
+  /** The table name as the application passed it. */
   readonly givenName: string
   readonly parts: readonly string[]
   readonly #database: Database
@@ -121,7 +121,7 @@ export class Table {
         const message = `PostgreSQL does not let this role create the table ${this.givenName}: ${remedy}`
         throw new LeaseError('STORE_UNUSABLE', message, { cause: error })
       }
-      // These mean that another process created it at the same moment.
+      // These codes mean that another process created the table concurrently.
       if (code !== DUPLICATE_TABLE && code !== DUPLICATE_OBJECT && code !== UNIQUE_VIOLATION) throw error
     }
     const location = await this.locate(signal)

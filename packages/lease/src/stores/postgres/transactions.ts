@@ -4,7 +4,7 @@ import type { PostgresJs, PostgresPool } from './drivers.ts'
 
 /** An open transaction. */
 export interface Transaction {
-  /** What the application's function receives. */
+  /** The client that is passed to the application's callback. */
   readonly client: unknown
   /** Runs a statement and counts its rows. The values are not read, so the application's type parsers and transforms do not matter. */
   count(statement: string, values: unknown[]): Promise<number>
@@ -12,7 +12,7 @@ export interface Transaction {
 
 /** How a transaction is started and observed. */
 export interface TransactionSettings {
-  /** The words after `BEGIN`. */
+  /** The transaction modes that follow `BEGIN`. */
   readonly mode: string
   /** Statements that run first. */
   readonly setup: string

@@ -13,7 +13,7 @@ import { text } from './sql-text.ts'
 import { channelOf } from './statements.ts'
 import type { Table } from './table.ts'
 
-/** Where notifications do not arrive, they are tried again after this time. */
+/** Delay before notifications are tried again after they have failed to arrive. */
 const DEAF_MS = 600_000
 /** Polling continues for this time after `watch` has rejected, which covers the caller's pause before it watches again. */
 const RETRY_GAP_MS = 1500
@@ -35,7 +35,7 @@ export interface WatcherSettings {
 export class Watcher {
   readonly #settings: WatcherSettings
   readonly #poller: Poller
-  /** The signals of callers that were told that notifications do not arrive. Their next `watch` polls instead of rejecting. */
+  /** The signals of callers that already received the error about missing notifications. Their next `watch` polls instead of rejecting. */
   readonly #informed = new WeakSet<AbortSignal>()
   #listener: Promise<PostgresListener> | undefined
   #deaf: { readonly until: number; readonly error: LeaseError } | undefined
@@ -79,7 +79,7 @@ export class Watcher {
     const forget = (): void => {
       this.#listener = undefined
     }
-    // The caller must have stored this promise before a failure forgets it.
+    // Yield once, so that the caller has stored this promise before a failure clears it.
     await undefined
     let listener: PostgresListener | undefined
     try {
