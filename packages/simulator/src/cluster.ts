@@ -1,4 +1,4 @@
-/** Many members in one world. */
+/** A simulated cluster: many members in one world. */
 import { improved, lan, MAX_PING_PAYLOAD_BYTES, type Policy, type Tuning } from '@hearsay/membership'
 import {
   checkMemberName,
@@ -98,11 +98,11 @@ export class Cluster {
   readonly #stage: Stage
   readonly #cards: Cards
   readonly #names = new Set<string>()
-  /** What all formed members believe at first. */
+  /** The initial peer table that all members created by `form` share. */
   #base: Base | undefined
   #hosts = 0
 
-  /** Throws `BAD_OPTION`. */
+  /** Throws `BAD_OPTION` for invalid options. */
   constructor(init: WithTuningOverrides<ClusterOptions> = {}) {
     const options = completeTuning<ClusterOptions>(init, lan)
     demandOptions(options, clusterChecks)
@@ -151,7 +151,7 @@ export class Cluster {
     const { name, address } = options
     const port = address === undefined ? this.#newPort() : this.#portAt(address)
     if (port.life !== undefined) throw new SimulatorError('BAD_OPTION', `address: ${port.endpoint} is already in use`)
-    // A given name may be taken: two members of one name are a fault that happens.
+    // An explicit name may be a duplicate, because a name conflict is a fault worth simulating.
     if (name !== undefined) this.#names.add(name)
     return this.#add(name ?? this.#newNames(this.#nodes.length, 1)[0]!, port, options)
   }
@@ -270,7 +270,7 @@ export class Cluster {
     return { chunks, size: ports.length, liveHash }
   }
 
-  /** In whatever form the address is written. */
+  /** Returns the port for an address, after normalizing its notation. */
   #portAt(address: string): Port {
     const { ip, port } = parseAddress(address)!
     return this.network.port(formatAddress(ip, port))
@@ -284,7 +284,7 @@ export class Cluster {
     }
   }
 
-  /** Names of `count` members from `first` on. Throws `BAD_OPTION` at the first that is invalid or taken, and takes none then. */
+  /** Reserves names for `count` members from index `first`. Throws `BAD_OPTION` and reserves none if any is invalid or in use. */
   #newNames(first: number, count: number): readonly string[] {
     const made = new Set<string>()
     for (let index = first; index < first + count; index++) {
@@ -301,7 +301,7 @@ export class Cluster {
     return [...made]
   }
 
-  /** With the next number that no given name has. */
+  /** Returns the first default name from `index` on that is not already in use. */
   #numberedName(index: number): string {
     const name = `node-${String(index).padStart(5, '0')}`
     return this.#names.has(name) ? this.#numberedName(index + 1) : name

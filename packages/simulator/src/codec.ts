@@ -1,4 +1,4 @@
-/** How messages travel: by reference, or as the very bytes of production. The receiver gets the same. */
+/** Codecs that pass messages either by reference or in the production wire format. The receiver sees the same messages. */
 import {
   CHECKSUM_BYTES,
   COMPOUND_HEADER_BYTES,
@@ -56,7 +56,7 @@ export function packetBytes(parts: readonly Part[], checksum: boolean, overheadB
   return bytes
 }
 
-/** Takes messages over as they are. */
+/** Passes messages by reference, without encoding them. */
 export class ReferenceCodec implements Codec {
   readonly overheadBytes: number
   readonly madeBytes = 0
@@ -70,7 +70,7 @@ export class ReferenceCodec implements Codec {
   }
 
   unpack(parts: readonly Part[]): readonly PacketMessage[] {
-    // Most packets have one, and an array that is pushed to has room for many.
+    // Start with a literal: most packets have one message, and pushing to an empty array allocates spare capacity.
     const messages = [parts[0]!.message]
     for (let at = 1; at < parts.length; at++) messages.push(parts[at]!.message)
     return messages
@@ -81,7 +81,7 @@ export class ReferenceCodec implements Codec {
   }
 }
 
-/** Encodes, seals, opens and decodes as a member does. Throws when what comes out is not whole: that is a bug of ours. */
+/** Encodes, encrypts, decrypts and decodes as in production. Throws if decoding fails, which indicates a bug in hearsay. */
 export class ByteCodec implements Codec {
   readonly overheadBytes: number
   madeBytes = 0
@@ -111,13 +111,13 @@ export class ByteCodec implements Codec {
 
   stream(message: StreamMessage, role: StreamRole): () => StreamMessage {
     const bytes = encodeStreamMessage(message, { ...this.#seal, compression: this.#compression })
-    // The initiator's side alone begins with the label.
+    // Only the initiator's side of a stream starts with the label header.
     const header = role === 'acceptor' ? labelHeader(this.#seal.label) : new Uint8Array(0)
     this.madeBytes += header.length + bytes.length
     return () => {
       const reader = new StreamReader({ ...this.#seal, role, labelMode: 'strict' })
       reader.push(header)
-      // In pieces, as it may come.
+      // Push the bytes in two chunks, as TCP may deliver them.
       const half = bytes.length >> 1
       reader.push(bytes.subarray(0, half))
       reader.push(bytes.subarray(half))

@@ -1,4 +1,4 @@
-/** The connection of each directed pair of members, and models of delay. */
+/** The link between each directed pair of members, and delay models. */
 import type { Given } from '@hearsay/runtime'
 import type { SimNode } from './node.ts'
 
@@ -21,9 +21,9 @@ export type Link = Required<Given<LinkOptions>>
 
 export type Ends = SimNode | readonly SimNode[] | 'all'
 
-/** What may be blocked between a directed pair: everything, new streams, or data on streams. */
+/** Bit flags for what is blocked on a directed link: all traffic, new streams, or stream data. */
 export const Blockade = { cut: 1, refuse: 2, stall: 4 } as const
-/** The same bits once more for plans of faults: the end of a fault does not undo what was done by hand. */
+/** Offset of a second set of {@link Blockade} bits for fault plans, so that the end of a fault does not undo a manual block. */
 const PLANNED_SHIFT = 3
 
 /** The faults that plans apply to a directed link, in addition to its options. */
@@ -45,27 +45,27 @@ export const noFaults: LinkFaults = { loss: 0, duplicate: 0, reorder: 0, extraMs
 
 const PAIR_FACTOR = 2 ** 24
 
-/** Options of pairs, senders, receivers and all links; and what is blocked. */
+/** Holds the link options (per pair, per sender, per receiver and default) and the blocked links. */
 export class Links {
   #default: Link
   readonly #from = new Map<number, Given<LinkOptions>>()
   readonly #to = new Map<number, Given<LinkOptions>>()
   readonly #pairs = new Map<number, Given<LinkOptions>>()
-  /** By pair, on top of all rules. */
+  /** The planned faults of each pair, applied on top of all rules. */
   readonly #faults = new Map<number, LinkFaults>()
-  /** Options of pairs put together, dropped when one changes. */
+  /** Cache of the merged options of each pair, invalidated when a rule or fault changes. */
   readonly #found = new Map<number, Link>()
   #hasRules = false
   /** Bits of {@link Blockade} by pair. */
   readonly #blocked = new Map<number, number>()
-  /** By member: members of different groups do not reach each other. */
+  /** The partition group of each member. Members of different groups cannot reach each other. */
   #groups: Map<number, number> | undefined
 
   constructor(byDefault: Link) {
     this.#default = byDefault
   }
 
-  /** The options of the pair count first, then those of the sender, the receiver, and all links. */
+  /** Returns the options of a link. The pair's rule takes precedence, then the sender's, the receiver's, and the default. */
   between(from: SimNode, to: SimNode | undefined): Link {
     const isUniform = !this.#hasRules && this.#faults.size === 0
     return isUniform ? this.#default : this.#find(from.index, (to ?? from).index)
@@ -98,7 +98,7 @@ export class Links {
         for (const receiver of listed(to)) merge(this.#pairs, sender.index * PAIR_FACTOR + receiver.index, options)
   }
 
-  /** Replaces what plans of faults do to a pair. */
+  /** Replaces the faults that plans apply to a pair. */
   setFaults(from: number, to: number, faults: LinkFaults): void {
     const key = from * PAIR_FACTOR + to
     const before = this.#faults.get(key) ?? noFaults
@@ -111,7 +111,7 @@ export class Links {
     this.#setBits(key, faults.blocked << PLANNED_SHIFT, true)
   }
 
-  /** Whether nothing gets from one to another. */
+  /** Whether all traffic from one member to another is dropped. */
   isCut(from: number, to: number): boolean {
     if (this.#groups !== undefined && this.#groups.get(from) !== this.#groups.get(to)) return from !== to
     return this.isBlocked(from, to, Blockade.cut)
@@ -128,7 +128,7 @@ export class Links {
         if (sender !== receiver) this.#setBits(sender.index * PAIR_FACTOR + receiver.index, bit, on)
   }
 
-  /** Members in no group are in one together. */
+  /** Partitions the members into groups. Unlisted members form one further group. */
   partition(groups: readonly (readonly SimNode[])[]): void {
     this.#groups = new Map()
     for (const [group, nodes] of groups.entries()) for (const node of nodes) this.#groups.set(node.index, group)
@@ -154,7 +154,7 @@ function merge(rules: Map<number, Given<LinkOptions>>, key: number, options: Giv
   rules.set(key, { ...rules.get(key), ...options })
 }
 
-/** The worse of both for each option. */
+/** Combines a link with its faults, using the higher of each probability and adding the extra delay. */
 function worse(link: Link, { loss, duplicate, reorder, extraMs }: LinkFaults): Link {
   return {
     ...link,
@@ -183,9 +183,9 @@ export const uniform =
   (random) =>
     fromMs + random() * (toMs - fromMs)
 
-/** Pieces of the table: the distribution is cut off at its first and last 2,048th. */
+/** Number of intervals in the quantile table. The distribution is truncated by 1/2,048 at each end. */
 const PIECES = 1024
-/** Normal distribution: 99 % lie below this many standard deviations. */
+/** The 99th percentile of the standard normal distribution. */
 const Z99 = 2.3263478740408408
 /** Entries are rounded, so that differences between engines do not show in a trace. */
 const ROUNDING = 2 ** 20
@@ -218,7 +218,7 @@ function normalQuantile(share: number): number {
   return z
 }
 
-/** Share of the normal distribution below `z`: the series of Marsaglia (2004). */
+/** The standard normal distribution function at `z`, computed with the series of Marsaglia (2004). */
 function normalIntegral(z: number): number {
   let term = z
   let sum = z

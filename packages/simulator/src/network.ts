@@ -1,4 +1,4 @@
-/** The network between simulated members: packets and streams, and everything that happens to them on the way. */
+/** The network between simulated members: delivery of packets and streams, with delays and faults. */
 import type { Input } from '@hearsay/membership/internal'
 import { given } from '@hearsay/runtime'
 import { formatAddress, type Part, parseAddress } from '@hearsay/wire'
@@ -50,13 +50,13 @@ export interface Port {
   readonly otherNames: number[]
 }
 
-/** Every endpoint that was ever named. */
+/** The registry of all endpoints that have been used. */
 export class Ports {
   readonly #ports = new Map<string, Port>()
-  /** Most endpoints are asked for several times in a row. */
+  /** The last port found, cached because most endpoints are looked up several times in a row. */
   #last: Port | undefined
 
-  /** Creates it if it is new. */
+  /** Returns the port for an endpoint, creating it if necessary. */
   at(endpoint: string): Port {
     const known = this.#find(endpoint)
     if (known) return known
@@ -65,7 +65,7 @@ export class Ports {
     return port
   }
 
-  /** In whatever form it is written; `undefined` when it was never named. */
+  /** Returns the port for an endpoint in any notation, or `undefined` if it was never used. */
   find(endpoint: string): Port | undefined {
     const port = this.#find(endpoint)
     if (port !== undefined) return port
@@ -73,7 +73,7 @@ export class Ports {
     return parsed && this.#find(formatAddress(parsed.ip, parsed.port))
   }
 
-  /** This one will be asked for next. */
+  /** Primes the cache with a port that is about to be looked up. */
   expect(port: Port): void {
     this.#last = port
   }
@@ -261,7 +261,7 @@ export class Network {
     } else if (receiver.hasRoom) {
       counts.delivered++
       this.tell(from!, receiver.node, 'delivered', flight.parts)
-      // It may be read later, and goes back then.
+      // The receiver releases the flight when it reads the packet, which may be later.
       return receiver.receive(flight)
     } else {
       counts.lost++

@@ -39,7 +39,7 @@ export interface Maker {
   freshPort(): Port
 }
 
-/** How long `leave` and `updateMeta` wait until the news has spread. */
+/** Timeout for `leave` and `updateMeta` to propagate. */
 const SPREAD_TIMEOUT_MS = 5000
 
 /** A simulated member, created by `Cluster.form` or `Cluster.add`. */
@@ -49,14 +49,14 @@ export class SimNode {
   /** The random source for the network behaviour of its outgoing traffic. */
   readonly chance: () => number
   readonly #maker: Maker
-  /** The world's own until its rate is changed. */
+  /** The member's clock. It is the shared world clock until its rate is changed. */
   #clock: Clock
   #ownRate = 1
   #faultRate: number | undefined
   #life: Life
   #lives = 0
   #isStalled = false
-  /** It left before its end. */
+  /** Whether the process was stopped with `retire` instead of crashing. */
   #hasRetired = false
   #stalledUntil = 0
   #lastRequest = 0
@@ -93,7 +93,7 @@ export class SimNode {
   get state(): NodeState {
     if (this.#isStalled) return 'stalled'
     if (!this.#life.isRunning) return this.#hasRetired ? 'left' : 'crashed'
-    // After a rejoin it is up again.
+    // A member that left is up again after a rejoin.
     return this.machine.self.status === 'left' ? 'left' : 'up'
   }
 
@@ -210,7 +210,7 @@ export class SimNode {
     this.#life.retime(this.#clock)
   }
 
-  /** Does nothing while a later stall lasts. */
+  /** Resumes the process, unless a longer stall is still in effect. */
   #resume(until: number): void {
     if (!this.#isStalled || until < this.#stalledUntil) return
     this.#isStalled = false

@@ -1,4 +1,4 @@
-/** Checks of the options of clusters, links and worlds. */
+/** Validates the options of clusters, links and worlds. */
 import { MAX_META_BYTES, MIN_PACKET_BUDGET_BYTES } from '@hearsay/membership'
 import { checkMemberName, memberlistChecks, noResearch } from '@hearsay/membership/internal'
 import { OptionProblems } from '@hearsay/runtime'
@@ -99,7 +99,7 @@ export const formChecks: Checks<NodeOptions> = { ...commonChecks, name: ofOne, a
 
 export const badOption: ErrorFactory = (message) => new SimulatorError('BAD_OPTION', message)
 
-/** Throws {@link SimulatorError} `BAD_OPTION` with the earlier `problems`, and those of the options in the order in which they were given. */
+/** Throws `BAD_OPTION` if there are any `problems` or invalid options. Options are listed in the order in which they were given. */
 export function demandOptions<Options>(
   options: Options,
   checks: Checks<Options>,

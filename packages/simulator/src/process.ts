@@ -1,4 +1,4 @@
-/** One process of a member: the machine and the driver of production, on the time and the network of a world. */
+/** One process of a member: the production state machine and driver, running on a world's clock and network. */
 import type { Delegate, NodeSystem, System } from '@hearsay/membership'
 import {
   type Deadline,
@@ -41,17 +41,17 @@ export interface LifeOptions {
   readonly onEffect: ((effect: Effect) => void) | undefined
 }
 
-/** Something else than a packet, from a stream or the application. */
+/** A queued input other than a packet, from a stream or the application. */
 interface Parcel {
   readonly open: () => void
-  /** The process ended before it was read. */
+  /** Called if the process ends before the input is read. */
   readonly lost: (() => void) | undefined
 }
 
 /** Packets that a process reads before running other callbacks, as Node.js does. */
 const PACKETS_PER_ROUND = 32
 
-/** Inputs that a process may begin with. */
+/** The input kinds that belong to the startup of a process. */
 const beginnings: ReadonlySet<Input['kind']> = new Set(['start', 'set-seeds', 'join'])
 
 const rethrow = (error: unknown): void => {
@@ -60,7 +60,7 @@ const rethrow = (error: unknown): void => {
 
 /** One process of a member, from its start until it crashes, restarts or stops. */
 export class Life implements DrivenMachine, MembershipHost, System, Task {
-  // What every packet and timer needs comes first, so that it shares few cache lines.
+  // The fields that every packet and timer needs come first, so that they occupy few cache lines.
   readonly node: SimNode
   readonly machine: Machine
   readonly turn: MembershipDriver
@@ -69,9 +69,9 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
    * Whether it has received inputs since its start. An observer added now cannot know what the process is waiting for.
    */
   isUnderWay = false
-  /** Whether it was asked to join. */
+  /** Whether the process has received a `join` input. */
   isJoining = false
-  /** It is stalled, or has not yet read what arrived meanwhile: new packets wait behind that. */
+  /** Whether the process is stalled or still has a backlog. New packets are then queued. */
   #isBehind = false
   #stalled = false
   activity = 0
@@ -80,24 +80,24 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
   readonly #stage: Stage
   #clock: Clock
   readonly #onEffect: ((effect: Effect) => void) | undefined
-  /** The one timer of the driver: whether it is armed, and for when by the own clock and by the world. */
+  /** The driver's single timer: whether it is armed, and its due time on the process clock and in world time. */
   #isArmed = false
   #timerAt = 0
   #timerDueAt = 0
-  /** When the world calls next; later calls are ignored. */
+  /** World time of the next scheduled wake-up. Wake-ups at other times are ignored. */
   #calledAt = Number.POSITIVE_INFINITY
   readonly #disarm = (): void => {
     this.#isArmed = false
   }
   readonly streams: Streams
-  /** What waits while it is behind, in order of arrival. Only the number of packets is limited. */
+  /** The backlog of inputs, in order of arrival. Only the number of packets is limited. */
   readonly #inbox = new Fifo<PacketFlight | Parcel>()
   #waitingPackets = 0
-  /** Timers that fell due while it was stalled, in order. */
+  /** Timers that became due during a stall, in order. */
   #late: (() => void)[] = []
-  /** Callbacks that are due after the next read of the sockets, for when it runs again. */
+  /** `afterIo` callbacks that became due during a stall. */
   #soon: (() => void)[] = []
-  /** The same while the world has not called back; one call for each. */
+  /** `afterIo` callbacks that are scheduled in the world, which runs one per call. */
   readonly #asked: (() => void)[] = []
   readonly #nextAsked = (): void => {
     const callback = this.#asked.shift()!
@@ -117,7 +117,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.machine = machine(this)
   }
 
-  // The machine, as the driver sees it.
+  // Implementation of `DrivenMachine`.
 
   handle(input: Input, now: number): readonly Effect[] {
     const { observers, trace, world } = this.#stage
@@ -136,7 +136,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     return this.machine.nextDeadline()
   }
 
-  // The system of the driver.
+  // Implementation of the driver's `System`.
 
   now(): number {
     return this.#clock.now
@@ -166,7 +166,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
       else ring()
     })
     return () => {
-      // A late one has left the world.
+      // A timer that became due during a stall can no longer be cancelled in the world, hence the flag.
       isOff = true
       cancel()
     }
@@ -189,7 +189,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     else this.#ring()
   }
 
-  // The effects of the machine.
+  // Implementation of `MembershipHost`.
 
   perform(effect: Effect): void {
     const { network, trace } = this.#stage
@@ -205,14 +205,14 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
     this.#onEffect?.(effect)
   }
 
-  // What arrives.
+  // Inbound traffic.
 
-  /** Whether the receive queue has room for another packet. */
+  /** Whether the receive queue has capacity for another packet. */
   get hasRoom(): boolean {
     return !this.#isBehind || this.#waitingPackets < this.#stage.network.receiveQueue
   }
 
-  /** Receives a packet. The receive queue must have room for it. */
+  /** Receives a packet. The receive queue must not be full. */
   receive(flight: PacketFlight): void {
     if (!this.#isBehind) return this.#read(flight)
     this.#waitingPackets++
@@ -292,7 +292,7 @@ export class Life implements DrivenMachine, MembershipHost, System, Task {
   }
 }
 
-/* The system of one process, for its delegates. */
+/* The system interface that a process offers to its delegates. */
 
 /**
  * The clocks, timers and random source of one process. Its timers follow the process's clock, fire late after a stall,
@@ -313,7 +313,7 @@ export function processSystem(life: Life, number: number, world: World): Process
   const { wallNow, random } = world.system(`process ${life.node.index} ${number}`)
   return {
     now: () => life.now(),
-    // Whole milliseconds, as of Date.now().
+    // Round down to whole milliseconds, like `Date.now()`.
     wallNow: () => Math.floor(wallNow()),
     random,
     arm: (delayMs, callback) => life.after(delayMs, callback),
@@ -321,12 +321,12 @@ export function processSystem(life: Life, number: number, world: World): Process
   }
 }
 
-/** The delegates of one process, called as `Memberlist` calls them; but an error of theirs ends the run, so that a test sees it. */
+/** The delegates of one process. They are called as in `Memberlist`, but their errors end the run, so that tests see them. */
 export class ProcessDelegates extends Delegates {
   readonly #life: Life
   readonly #mergeDecisions: MergeDecisions
 
-  /** `mergeTimeoutMs`: how long a delegate may take to say whether it merges; longer is a veto. */
+  /** `mergeTimeoutMs` limits a delegate's merge decision. A timeout counts as a veto. */
   constructor(delegates: readonly Delegate[], life: Life, mergeTimeoutMs: number) {
     super(rethrow, delegates)
     this.#life = life
@@ -339,7 +339,7 @@ export class ProcessDelegates extends Delegates {
     })
   }
 
-  /** Gives them their host, before the process starts. */
+  /** Attaches the delegates to their host. Call it before the process starts. */
   attachToProcess(): void {
     const { machine, turn } = this.#life
     const input = (each: Input): void => turn.input(each)

@@ -1,10 +1,10 @@
-/** Random numbers by name: one generator for each list of labels, so that a draw in one place changes nothing elsewhere. */
+/** Labelled random generators: each list of labels has its own, so that a draw in one place does not affect another. */
 import { mixed } from '@hearsay/membership/internal'
 
-/** Rounds after which the state no longer shows its seed. */
+/** Number of initial outputs to discard, so that the state is well mixed. */
 const WARM_UP_ROUNDS = 12
 
-/** Numbers from 0 to below 1 in steps of 2^-32, the same for the same labels (sfc32 of PractRand, seeded by a hash). */
+/** Returns a generator of numbers in [0, 1) in steps of 2^-32. It is PractRand's sfc32, seeded with a hash of the labels. */
 export function labelled(...labels: readonly (string | number)[]): () => number {
   const [a, b, c, d] = hash128(labels.map((label) => `${typeof label === 'number' ? '#' : '$'}${label}`).join('\u0000'))
   const random = sfc32(a, b, c, d)
@@ -12,7 +12,7 @@ export function labelled(...labels: readonly (string | number)[]): () => number 
   return random
 }
 
-/** The state is kept in 31-bit integers that the engine needs no memory for. */
+/** The sfc32 generator. Its state is kept in small integers, which the engine does not allocate on the heap. */
 function sfc32(a: number, b: number, c: number, d: number): () => number {
   return () => {
     const sum = (((a + b) | 0) + d) | 0
@@ -25,7 +25,7 @@ function sfc32(a: number, b: number, c: number, d: number): () => number {
   }
 }
 
-/** Four words that depend on every character. */
+/** Hashes a string to four 32-bit words. */
 function hash128(text: string): [number, number, number, number] {
   let a = 0x243f6a88
   let b = 0x85a308d3 | 0

@@ -1,4 +1,4 @@
-/** Streams between simulated members: one request, at most one reply, as the driver of production speaks them. */
+/** Streams between simulated members. As in production, each carries one request and at most one reply. */
 import { type Effect, type ExchangeId, hostOf } from '@hearsay/membership/internal'
 import type { StreamMessage } from '@hearsay/wire'
 import type { Codec } from './codec.ts'
@@ -11,10 +11,10 @@ import type { World } from './world.ts'
 
 type Open = Extract<Effect, { readonly kind: 'open-stream' }>
 
-/** The first pause before a piece is sent again; each further one is twice as long, as in TCP. */
+/** Initial retransmission timeouts. Each retry doubles the timeout, as in TCP. */
 const DIAL_RETRY_MS = 1000
 const DATA_RETRY_MS = 200
-/** Ports of outgoing connections. */
+/** The ephemeral port range of outgoing connections. */
 const FIRST_EPHEMERAL_PORT = 32_768
 const EPHEMERAL_PORTS = 28_232
 
@@ -106,7 +106,7 @@ export class Exchange {
     this.#back(DATA_RETRY_MS, () => this.#fail(true, `${this.#effect.to} closed the stream: it was reset`))
   }
 
-  /** The first packet arrives. */
+  /** Handles the arrival of the connection request (SYN). */
   #knock(): void {
     const acceptor = this.#to.life
     const refused =
@@ -115,7 +115,7 @@ export class Exchange {
       const reason = `${this.#effect.to} refused the connection`
       return this.#back(DIAL_RETRY_MS, () => this.#fail(false, reason, 'refused'))
     }
-    // The system accepts also for a stalled process.
+    // The operating system accepts connections even for a stalled process.
     this.#acceptor = acceptor
     this.#acceptedAt = this.#ground.world.now
     this.#back(DIAL_RETRY_MS, () => this.#connected())
@@ -176,17 +176,17 @@ export class Exchange {
     this.#carry(this.#initiator.node, () => (this.#acceptor ?? this.#to.life)?.node, retryMs, arrived)
   }
 
-  /** `read` is called when the initiator reads the piece, which is later if it is stalled. */
+  /** Sends a segment to the initiator. `read` is called when the initiator reads it, which a stall delays. */
   #back(retryMs: number, read: () => void): void {
     const { world, network } = this.#ground
     const arrived = (): void => this.#initiator.deliver(read)
     const from = (this.#acceptor ?? this.#to.life)?.node
-    // Where no process listens, the host itself answers.
+    // If no process is listening, the host itself responds.
     if (from === undefined) world.post(network.streamDelayMs(this.#initiator.node, undefined), arrived)
     else this.#carry(from, () => this.#initiator.node, retryMs, arrived)
   }
 
-  /** One piece, sent again until it gets through or the stream is over. */
+  /** Sends one segment, and retransmits it until it arrives or the stream ends. */
   #carry(from: SimNode, to: () => SimNode | undefined, firstRetryMs: number, arrived: () => void): void {
     const { world, network } = this.#ground
     let retryMs = firstRetryMs
@@ -213,7 +213,7 @@ export class Exchange {
     this.#disarm = this.#initiator.after(this.#effect.timeoutMs, expired)
   }
 
-  /** Reports each fate once. */
+  /** Counts a stream outcome and notifies the observers, once per kind of outcome. */
   #tell(fate: StreamFate): void {
     if (this.#told.has(fate)) return
     this.#told.add(fate)

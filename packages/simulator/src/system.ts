@@ -1,4 +1,4 @@
 /** The only place of this package that touches the real event loop. */
 
-/** Settles once whatever settled promises lead to has happened. */
+/** Resolves after all pending promise callbacks have run. */
 export const afterPromises = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

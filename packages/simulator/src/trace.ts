@@ -1,4 +1,4 @@
-/** A fingerprint of everything that happened: equal when, and practically only when, two runs were the same. */
+/** A fingerprint of a run. Barring hash collisions, two runs have the same fingerprint only if they were identical. */
 import { type Effect, type Input, mixed, type Outcome } from '@hearsay/membership/internal'
 import type { PacketMessage, Part, StreamMessage } from '@hearsay/wire'
 
@@ -25,7 +25,7 @@ export class Trace {
   text(value: string): void {
     const { length } = value
     this.number(length)
-    // Two characters at a time; behind the last one is nothing.
+    // Hash two characters at a time. Reading past the end yields 0.
     for (let at = 0; at < length; at += 2) this.number((value.charCodeAt(at) << 16) | value.charCodeAt(at + 1))
   }
 
@@ -34,7 +34,7 @@ export class Trace {
     if (value === null) return this.number(0)
     const { length } = value
     this.number(length)
-    // Four at a time, likewise.
+    // Hash four bytes at a time. Reading past the end yields 0.
     for (let at = 0; at < length; at += 4)
       this.number((value[at]! << 24) | (value[at + 1]! << 16) | (value[at + 2]! << 8) | value[at + 3]!)
   }
@@ -66,11 +66,11 @@ export class Trace {
 const hex = (word: number): string => word.toString(16).padStart(8, '0')
 
 /*
- * What two runs must have in common to be the same: inputs with their whole content, and effects as far as they do not follow from
- * inputs. Of the states that members exchange only the number counts, or a large cluster would do little else than hash them.
+ * The trace covers the full content of inputs, and the parts of effects that inputs do not imply. For a push/pull it covers only the
+ * number of member entries, because hashing them would dominate the run time of a large cluster.
  */
 
-/** A number for a word of a fixed vocabulary: length, first and last letter differ between its words. */
+/** Maps a word from a fixed vocabulary to a number. Length, first letter and last letter are enough to distinguish the words. */
 const code = (word: string): number =>
   (word.length << 16) | (word.charCodeAt(0) << 8) | word.charCodeAt(word.length - 1)
 
@@ -139,7 +139,7 @@ export function packetRecord(trace: Trace, to: number, parts: readonly Part[]): 
   trace.number(sizeBytes)
 }
 
-/** Records an effect that is no packet. What was ignored does not count: tables that share records skip what changes nothing. */
+/** Records an effect other than a packet. `ignored` effects are left out, because overlay tables skip redundant entries. */
 export function effectRecord(trace: Trace, effect: Effect): void {
   if (effect.kind === 'ignored') return
   trace.number(code(effect.kind))

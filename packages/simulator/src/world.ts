@@ -14,7 +14,7 @@ export const TICKS_PER_MS = 65_536
 /** Wall time at the start of every world. */
 const WORLD_EPOCH_MS = Date.UTC(2026, 0, 1)
 
-/** Longest virtual time, and longest delay: beyond it, ticks are no whole numbers any more. */
+/** Maximum virtual time and delay. Beyond it, ticks can no longer be represented exactly. */
 const MAX_MS = 2 ** 52 / TICKS_PER_MS
 
 export class World {
@@ -27,7 +27,7 @@ export class World {
   readonly names = new Map<string, readonly string[]>()
   readonly services = new Map<string, readonly { readonly host: string; readonly port: number }[]>()
   readonly #heap = new EventHeap()
-  /** What waits until nothing more arrives at this instant. */
+  /** `afterIo` callbacks, which run after all other events at the current instant. */
   readonly #soon = new Fifo<() => void>()
   #running = false
 
@@ -174,7 +174,7 @@ export class World {
     })
   }
 
-  /** The next thing, if it is due by `untilMs`. */
+  /** Runs the next event if it is due by `untilMs`. Returns whether it ran one. */
   #step(untilMs: number): boolean {
     const at = this.#heap.nextAt
     if (at > this.now) {
@@ -192,7 +192,7 @@ export class World {
     return true
   }
 
-  /** Nothing more happened until then. */
+  /** Advances the clock to `untilMs`, if finite, when no event is due before then. */
   #pass(untilMs: number): void {
     if (untilMs < Number.POSITIVE_INFINITY) this.now = Math.max(this.now, untilMs)
   }
@@ -209,14 +209,14 @@ export class World {
   }
 }
 
-/** A time that a world can reach; throws `BAD_TIME` otherwise. */
+/** Returns `ms` if it is a valid virtual time. Throws `BAD_TIME` otherwise. */
 function demandTime(ms: number): number {
   if (typeof ms !== 'number' || !(Math.abs(ms) <= MAX_MS))
     throw new SimulatorError('BAD_TIME', `invalid time to run until: ${ms} ms`)
   return ms
 }
 
-/** The same, or `Infinity`. */
+/** Validates a time limit, which is a valid virtual time or `Infinity`. */
 const demandLimit = (ms: number): number => (ms === Number.POSITIVE_INFINITY ? ms : demandTime(ms))
 
 function found<T>(table: ReadonlyMap<string, T>, name: string): T {
@@ -257,27 +257,27 @@ export interface Task {
 const CHILDREN = 4
 const INITIAL_SLOTS = 1024
 
-/** Events by time, then by order of scheduling: a heap of numbers beside a table of tasks, so that nothing is allocated for an event. */
+/** A priority queue of events, by time and then by scheduling order. Typed arrays and a task table avoid allocation per event. */
 export class EventHeap {
   #size = 0
   #live = 0
   #asked = 0
-  /** The heap: time, order of asking, and the slot of the task. */
+  /** The heap, as parallel arrays: due time, scheduling order, and task slot. */
   #at = new Float64Array(INITIAL_SLOTS)
   #order = new Float64Array(INITIAL_SLOTS)
   #slot = new Int32Array(INITIAL_SLOTS)
-  /** By slot. */
+  /** The scheduling order of the event in each slot. */
   #orderOf = new Float64Array(INITIAL_SLOTS)
   readonly #tasks: (Task | (() => void) | undefined)[] = []
   #free = new Int32Array(INITIAL_SLOTS)
   #freeCount = 0
 
-  /** Events that were not cancelled. */
+  /** Number of pending events, excluding cancelled ones. */
   get size(): number {
     return this.#live
   }
 
-  /** When the next event is due; `Infinity` when there is none. */
+  /** The due time of the next event, or `Infinity` if there is none. */
   get nextAt(): number {
     while (this.#size > 0) {
       const slot = this.#slot[0]!
@@ -288,7 +288,7 @@ export class EventHeap {
     return Number.POSITIVE_INFINITY
   }
 
-  /** Slot and order number of the last `push`: they name the event for {@link cancel}. */
+  /** Slot and order number of the last `push`, which identify the event for {@link cancel}. */
   lastSlot = 0
   lastOrder = 0
 
@@ -304,7 +304,7 @@ export class EventHeap {
     this.#siftUp(this.#size++, at, order, slot)
   }
 
-  /** Does nothing when the event has happened. Its number stays in the heap until it comes up. */
+  /** Cancels an event unless it has already run. Its heap entry is removed when it reaches the top. */
   cancel(slot: number, order: number): void {
     if (this.#orderOf[slot] !== order || this.#tasks[slot] === undefined) return
     this.#tasks[slot] = undefined

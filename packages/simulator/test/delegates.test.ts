@@ -1,4 +1,4 @@
-// Goal: what rides on a simulated member is called as by `Memberlist`. Method: delegates that write down what they hear.
+// Goal: the delegates of a simulated member are called as by `Memberlist`. Method: delegates that record their calls.
 import { type Delegate, type DelegateHost, lan } from '@hearsay/membership'
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../src/cluster.ts'
@@ -8,7 +8,7 @@ import { brisk } from './scenario.ts'
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 const read = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 
-/** Remembers everything. */
+/** A delegate that records every call. */
 class Rider implements Delegate {
   readonly process: SimProcess
   readonly heard: string[] = []

@@ -2,7 +2,7 @@ import type { TransportStream } from '@hearsay/transport'
 import { describe, expect, it } from 'vitest'
 import { Host, type HostProcess, World } from '../src/index.ts'
 
-/** Notes what arrives on a stream. */
+/** Logs the events of a stream. */
 function read(stream: TransportStream, log: string[]): void {
   stream.receive({
     onData: (chunk) => log.push(`data ${chunk}`),

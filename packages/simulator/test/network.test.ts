@@ -6,7 +6,7 @@ import type { NetworkOptions } from '../src/network.ts'
 import type { SimNode } from '../src/node.ts'
 import { Recorder } from './recorder.ts'
 
-/** Only what a test asks for is sent. */
+/** Tuning that disables all background traffic. */
 const quiet: Tuning = {
   ...lan,
   probe: { ...lan.probe, intervalMs: 0 },
@@ -22,7 +22,7 @@ function formed(size: number, network: NetworkOptions = {}) {
   return { cluster, recorder, network: cluster.network, nodes: cluster.nodes }
 }
 
-/** So many user messages, each a packet. */
+/** Sends `count` user messages, each in its own packet. */
 function send(from: SimNode, to: SimNode, count = 1, payload = Uint8Array.of(1)): void {
   for (let request = 0; request < count; request++)
     from.input({ kind: 'send', request, to: to.name, payload, reliable: false })
@@ -56,7 +56,7 @@ describe('packets', () => {
     cluster.run(1000)
     const { counts } = network
     expect(counts.sent).toBe(4000)
-    // Binomial: deviations of 29, 21 and 18.
+    // The counts are binomial, with standard deviations of 29, 21 and 18.
     expect(Math.abs(counts.lost - 1200)).toBeLessThan(150)
     expect(Math.abs(counts.duplicated - 2800 * 0.2)).toBeLessThan(110)
     expect(Math.abs(counts.reordered - 3360 * 0.1)).toBeLessThan(95)

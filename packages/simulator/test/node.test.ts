@@ -17,10 +17,10 @@ function formed(size: number, tuning = brisk, policy: Policy = improved) {
 const messageTypes = (effect: Extract<Effect, { readonly kind: 'send-packet' }>): string[] =>
   effect.parts.map((part) => part.message.type)
 
-/** Nobody talks of a change any more that was made so long ago. */
+/** Time after which a change is no longer gossiped. */
 const LONG_GOSSIPED_MS = 1000
 
-/** What `node` believes about `other`. */
+/** Returns the status that `node` has recorded for `other`. */
 const view = (node: SimNode, other: SimNode): string | undefined => node.machine.member(other.name)?.status
 
 describe('a formed cluster', () => {
@@ -114,7 +114,7 @@ describe('a crash', () => {
         target.crash()
         const others = nodes.filter((node) => node !== target)
         expect(cluster.world.runUntil(() => others.every((node) => view(node, target) === 'dead'), 5000)).toBe(true)
-        // Long enough dead for another address, not yet forgotten.
+        // Wait until the dead member's name can be reclaimed, but not until it is reaped.
         cluster.run(cluster.world.now + 1100)
         target.restart({ incarnation, address, seeds: [seed] })
         expect(target.life).toBe(1)
@@ -167,7 +167,7 @@ describe('a leave', () => {
 })
 
 describe('a rolling restart', () => {
-  /** Members of memberlist that take somebody's return at another address for a theft of its name. */
+  /** Counts the members with memberlist's policy that mistake a restart at a new address for a name conflict. */
   function deceived(seed: number): number {
     const witnesses = new Set<SimNode>()
     const cluster = new Cluster({ seed, policy: faithful })
@@ -222,7 +222,7 @@ describe('a stall', () => {
         const last = recorder.effects.at(-1)
         return last?.node === node && last.effect.kind === 'send-packet' && messageTypes(last.effect).includes('ping')
       }
-      // The answer comes while nothing is read, and the time for it is over when that is possible again.
+      // The ack arrives during the stall, and the probe deadline passes before the process resumes.
       expect(cluster.world.runUntil(isOwnPing, 5000)).toBe(true)
       node.stall(80)
       const resumeAt = cluster.world.now + 80
@@ -272,7 +272,7 @@ describe('a stall', () => {
 
 describe('a clock', () => {
   it('that runs at another rate makes its timers come at that rate', () => {
-    // A rota goes by the clock on the wall.
+    // Disable the shared probe schedule, which follows the wall clock.
     const { cluster, recorder, nodes } = formed(20, lan, { ...improved, probeRota: false })
     nodes[0]!.setClockRate(2)
     nodes[1]!.setClockRate(0.5)
@@ -280,14 +280,14 @@ describe('a clock', () => {
     const ticks = (node: SimNode): number =>
       recorder.packets.filter(({ from, fate }) => from === node && fate === 'sent').length -
       recorder.of(node, 'packet').filter(({ input }) => input.messages.some(({ type }) => type === 'ping')).length
-    // Pings of its own are what it sent beside the answers: one a second of its clock.
+    // A member's own pings are its sent packets minus its acks: one per second on its clock.
     expect(ticks(nodes[0]!)).toBeGreaterThanOrEqual(38)
     expect(ticks(nodes[0]!)).toBeLessThanOrEqual(41)
     expect(ticks(nodes[1]!)).toBeGreaterThanOrEqual(9)
     expect(ticks(nodes[1]!)).toBeLessThanOrEqual(11)
     expect(ticks(nodes[2]!)).toBeGreaterThanOrEqual(19)
     expect(ticks(nodes[2]!)).toBeLessThanOrEqual(21)
-    // By its own clock each is on time.
+    // No member reports lag, because each timer is on time by its own clock.
     expect(nodes.flatMap((node) => recorder.of(node, 'lag'))).toEqual([])
   })
 

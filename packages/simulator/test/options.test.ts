@@ -1,4 +1,4 @@
-// Goal: options that make no sense are refused, all at once, by name. Method: one of each kind.
+// Goal: invalid options are rejected in one error that names all of them. Method: one case of each kind.
 import { lan } from '@hearsay/membership'
 import { expect, it } from 'vitest'
 import { Cluster } from '../src/cluster.ts'

@@ -1,6 +1,6 @@
 /**
- * Goal: a table that shares its records behaves like one that does not. Method: random operations on several tables of
- * one world and on plain maps; after each, everything that can be asked is compared, also what was taken before.
+ * Goal: a table with shared records behaves like a plain one. Method: random operations on several tables of one world and on plain maps.
+ * After each operation, all queries and all earlier snapshots are compared.
  */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { hashEndpoint, mixed } from '@hearsay/membership/internal'
@@ -20,7 +20,7 @@ const versionsOf = (number: number) => (number % 5 === 0 ? null : { ...defaultVe
 
 type Plain = { -readonly [Key in keyof PeerRecord]: PeerRecord[Key] } & { rttMs: number | undefined }
 
-/** The same, done simply. */
+/** A simple reference implementation of the table. */
 class Model {
   readonly records = new Map<string, Plain>()
 
@@ -89,7 +89,7 @@ function compare({ table, model }: Pair): void {
   expect(byName(table.states())).toEqual(byName(model.states()))
 }
 
-/** Tables of one world, some over a base, one of them alone. */
+/** Creates tables of one world with their models. One table has no base, and the others share one. */
 function pairs(): Pair[] {
   const cards = new Cards()
   const record = (number: number): Plain => ({
@@ -123,7 +123,7 @@ function pairs(): Pair[] {
   return all
 }
 
-/** What is done to one table: an operation, a name, a number. */
+/** A random operation on one table, with its member name and numeric arguments. */
 const operation = fc.tuple(fc.nat(2), fc.nat(9), fc.nat(NAMES - 1), fc.nat(7), fc.nat(50))
 
 function act({ table, model }: Pair, what: number, number: number, host: number, value: number): void {
@@ -192,7 +192,7 @@ describe('a table over a shared base', () => {
           if (value % 5 === 0) taken.push({ states: pair.table.states(), expected: pair.model.states() })
         }
         for (const pair of all) compare(pair)
-        // What was taken before says what was so then.
+        // Earlier snapshots still show the state at the time they were made.
         for (const { states, expected } of taken) {
           expect(states.length).toBe(expected.length)
           expect(byName(states)).toEqual(byName(expected))
@@ -208,7 +208,7 @@ describe('a table over a shared base', () => {
         const all = pairs()
         for (const [which, what, number, host, value] of operations) {
           act(all[which]!, what, number, host, value)
-          // From now on its pieces are shared with what was taken.
+          // After a snapshot, the table shares its chunks with it.
           if (value % 3 === 0) all[which]!.table.states()
         }
         for (const from of all)
@@ -218,7 +218,7 @@ describe('a table over a shared base', () => {
             for (const theirs of from.model.states()) {
               const known = ours.get(theirs.name)
               const same = known !== undefined && JSON.stringify(known) === JSON.stringify(theirs)
-              // A suspicion that both have is still one more accusation.
+              // A suspicion that both tables have still counts as another accusation.
               expect(news.has(theirs.name)).toBe(!same || theirs.state === 1)
             }
           }

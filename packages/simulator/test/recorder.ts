@@ -1,4 +1,4 @@
-/** Goal: see what a cluster did. Method: an observer that writes everything down. */
+/** An observer that records everything that a cluster does. */
 import type { Effect, Input } from '@hearsay/membership/internal'
 import type { SimNode } from '../src/node.ts'
 import type { LifecycleStep, Observer, PacketFate, StreamFate } from '../src/observer.ts'
@@ -39,17 +39,17 @@ export class Recorder implements Observer {
     this.ends.push(now)
   }
 
-  /** Packets of one fate. */
+  /** Counts the packets with a given outcome. */
   count(fate: PacketFate): number {
     return this.packets.filter((packet) => packet.fate === fate).length
   }
 
-  /** Fates of the streams from one to another, in order. */
+  /** Returns the outcomes of the streams from one member to another, in order. */
   fates(from: SimNode, to: SimNode): StreamFate[] {
     return this.streams.filter((stream) => stream.from === from && stream.to === to).map(({ fate }) => fate)
   }
 
-  /** Inputs of a kind that a member got. */
+  /** Returns the inputs of one kind that a member received. */
   of<Kind extends Input['kind']>(
     node: SimNode,
     kind: Kind,

@@ -1,8 +1,8 @@
-/** Goal: one eventful run that touches everything, for tests that compare whole runs. */
+/** One run that exercises every feature, for tests that compare whole runs. */
 import { lan, type Tuning } from '@hearsay/membership'
 import { Cluster, type ClusterOptions } from '../src/cluster.ts'
 
-/** A tenth of memberlist's numbers for a local network: more happens in a virtual second. */
+/** memberlist's LAN timing divided by ten, so that more happens per virtual second. */
 export const brisk: Tuning = {
   ...lan,
   probe: { ...lan.probe, intervalMs: 100, timeoutMs: 50 },
@@ -13,7 +13,7 @@ export const brisk: Tuning = {
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 
-/** Twenty virtual seconds of members that come, go, stall, crash, and of a network that is no better. */
+/** Runs twenty virtual seconds in which members join, leave, stall and crash on an unreliable network. */
 export function eventful(options: ClusterOptions = {}): Cluster {
   const cluster = new Cluster({ tuning: brisk, network: { loss: 0.05, duplicate: 0.02, reorder: 0.02 }, ...options })
   const { world, network } = cluster

@@ -42,7 +42,7 @@ describe('streams', () => {
     expect(recorder.streams.map(({ fate, now }) => [fate, now])).toEqual([
       ['opened', 2],
       ['answered', 4],
-      // A join asks for the state after it knows the cluster.
+      // A join requests the state in a second stream, after it has received the member list.
       ['opened', 6],
       ['answered', 8],
     ])

@@ -35,7 +35,7 @@ describe('a trace', () => {
     for (let place = 0; place < 16; place++) {
       const digits = new Map<string, number>()
       for (const hash of hashes) digits.set(hash[place]!, (digits.get(hash[place]!) ?? 0) + 1)
-      // 1250 each; the deviation of one is 34.
+      // Each digit is expected 1,250 times, with a standard deviation of 34.
       for (const count of digits.values()) expect(Math.abs(count - 1250)).toBeLessThan(220)
       expect(digits.size).toBe(16)
     }

@@ -86,9 +86,9 @@ const LATE_MS = 100
 /** An observer that counts faults and their consequences by label. */
 export class FaultCounts implements Observer {
   readonly counts = new Map<FaultLabel, number>(faultLabels.map((label) => [label, 0]))
-  /** Packets under way, of which there may be several copies. */
+  /** The packets in flight, with the number of copies of each. */
   readonly #flights = new Map<readonly Part[], { readonly atMs: number; readonly order: number; copies: number }>()
-  /** The latest that arrived, by sender and receiver. */
+  /** The highest send order delivered so far, by sender and receiver. */
   readonly #arrived = new Map<number, number>()
   readonly #crashed = new Map<SimNode, { incarnation: number; endpoint: string }>()
   readonly #oddClocks = new Map<SimNode, number>()

@@ -1,4 +1,4 @@
-/** What a plan of faults says about a stretch of time: whether anything is wrong then. Some laws hold only while nothing is. */
+/** Queries a fault plan for the faults in a time interval. Some invariants hold only while there are none. */
 import type { Effect, Input } from '@hearsay/membership/internal'
 import { isUp } from '../laws/checker.ts'
 import type { SimNode } from '../node.ts'
@@ -111,7 +111,7 @@ export class Acquaintances implements Observer {
   }
 }
 
-/** An own property of a forecast and not a method, so that spread copies written before it existed have it. */
+/** Assigned as an own property of a forecast instead of a method, so that copies made with spread syntax keep it. */
 function isHarmless(this: Forecast, except?: FaultKind): boolean {
   return !this.plan.some(({ kind }) => kind !== except && (disturbing.has(kind) || harmful.has(kind)))
 }

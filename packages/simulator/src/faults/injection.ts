@@ -1,4 +1,4 @@
-/** Carries out plans of faults on a cluster. */
+/** Applies fault plans to a cluster. */
 import { processWide } from '@hearsay/runtime/internal'
 import type { PacketMessage } from '@hearsay/wire'
 import type { Cluster } from '../cluster.ts'
@@ -33,7 +33,7 @@ export function apply(plan: FaultPlan, cluster: Cluster): Map<FaultKind, number>
   for (const fault of plan) {
     const inMs = Math.max(0, fault.atMs - world.now)
     if (isLasting(fault)) {
-      // An object of its own, also when a plan is carried out twice.
+      // Copy the fault, so that it has a distinct identity even if the plan is applied twice.
       const active = { ...fault }
       world.schedule(inMs, () => {
         count(fault)
@@ -45,14 +45,14 @@ export function apply(plan: FaultPlan, cluster: Cluster): Map<FaultKind, number>
   return done
 }
 
-/** Requests of faults are numbered from here on, apart from all others. */
+/** First request ID of injected faults, chosen so that it does not collide with other requests. */
 const FIRST_REQUEST = 1_000_000
-/** Seeds of a member that comes back. */
+/** Number of seeds given to a member that restarts or rejoins. */
 const SEED_COUNT = 3
 
 type Of<Kind extends FaultKind> = Extract<MomentaryFault, { readonly kind: Kind }>
 
-/** Faults that happen to one member at one moment. One that makes no sense by then (a crash of a crashed member) does nothing. */
+/** Applies instantaneous faults to single members. A fault that no longer applies, such as crashing a crashed member, is skipped. */
 class MomentaryFaults {
   readonly #cluster: Cluster
   #request = FIRST_REQUEST
@@ -63,7 +63,7 @@ class MomentaryFaults {
     this.#cluster = cluster
   }
 
-  /** False when it could not be done. */
+  /** Applies a fault. Returns false if it was skipped. */
   apply(fault: MomentaryFault): boolean {
     if (fault.kind === 'slander') return this.#slander(fault)
     const node = this.#up(fault.kind === 'newcomer' ? fault.via : fault.node)
@@ -107,7 +107,7 @@ class MomentaryFaults {
   }
 
   #leave(node: SimNode, { next, backMs }: Of<'leave'>): boolean {
-    // The last member stays.
+    // The last running member never leaves.
     if (this.#cluster.nodes.filter(isUp).length <= 1) return false
     node.leave()
     const { life } = node
@@ -125,7 +125,7 @@ class MomentaryFaults {
   #broadcast(node: SimNode, { count, sizeBytes, class: lane }: Of<'broadcast'>): boolean {
     for (let each = 0; each < count; each++) {
       const version = ++this.#broadcasts
-      // The first one has the full size, the others any size.
+      // The first broadcast has the full size, and the others have varying sizes.
       const payload = new Uint8Array(each === 0 ? sizeBytes : (version * 37) % (sizeBytes + 1)).fill(version % 251)
       const key = each === count - 1 ? `${node.name}-0` : `${node.name}-${each}`
       node.input({ kind: 'broadcast', item: counted({ key, names: [], version, class: lane, payload }) })
@@ -168,7 +168,7 @@ class MomentaryFaults {
 export const tellSeeds = (node: SimNode, seeds: readonly SimNode[]): void =>
   node.input({ kind: 'set-seeds', addresses: seeds.map(({ endpoint }) => endpoint) })
 
-/** A claim about a member that is not true. */
+/** Forges a claim about a member. */
 function falseClaim(
   type: Of<'slander'>['claim'],
   { name: node, machine: { table } }: SimNode,
@@ -183,7 +183,7 @@ function falseClaim(
   return { type, incarnation, node, address, port, meta: meta.length === 0 ? null : meta, versions }
 }
 
-/** A number in four bytes. */
+/** Encodes a number as four big-endian bytes. */
 function numberBytes(value: number): Uint8Array {
   const bytes = new Uint8Array(4)
   new DataView(bytes.buffer).setUint32(0, value)
@@ -192,18 +192,18 @@ function numberBytes(value: number): Uint8Array {
 
 type LinkFault = Exclude<LastingFault, { readonly kind: 'clock' }>
 
-/** Of each cluster: one plan must know the faults of the others, since the end of one must not end another. */
+/** The active faults of each cluster, shared between plans so that the end of one fault does not cancel another. */
 const byCluster = processWide('simulator.lasting-faults', () => new WeakMap<Cluster, LastingFaults>())
 
 /** Faults of links and clocks that are active on one cluster. */
 class LastingFaults {
   readonly #cluster: Cluster
-  /** In the order in which they began. */
+  /** The active faults, in the order in which they started. */
   readonly #active = new Set<LastingFault>()
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
-    // They hold for new members, too.
+    // Active faults also apply to members that are added later.
     cluster.observe({
       lifecycle: ({ index }, what) => {
         if (what !== 'start' || this.#active.size === 0) return
@@ -213,7 +213,7 @@ class LastingFaults {
     })
   }
 
-  /** Begins or ends one. */
+  /** Starts or ends a fault. */
   set(fault: LastingFault, isActive: boolean): void {
     if (isActive) this.#active.add(fault)
     else this.#active.delete(fault)
@@ -228,7 +228,7 @@ class LastingFaults {
       for (const to of nodes) if (from !== to) network.setFaults(from, to, faultsBetween(faults, from.index, to.index))
   }
 
-  /** The last one to begin counts. */
+  /** Applies the clock fault of a member. If several are active, the most recent one wins. */
   #setClock(index: number): void {
     let rate: number | undefined
     for (const fault of this.#active) if (fault.kind === 'clock' && fault.node === index) ({ rate } = fault)

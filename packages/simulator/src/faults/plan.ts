@@ -1,4 +1,4 @@
-/** Fault plans: what happens to a cluster and when, as plain data that can be printed, kept and cut down; and random plans. */
+/** Fault plans as plain data that can be printed, stored and shrunk, and a generator of random plans. */
 
 /** Member indices in the order in which they were added to the cluster, or all members. */
 export type Members = readonly number[] | 'all'
@@ -16,11 +16,11 @@ export type LastingFault =
   | ({ readonly kind: 'duplicate'; readonly share: number } & Links)
   /** Packets are delayed so that later ones overtake them, each with this probability. */
   | ({ readonly kind: 'reorder'; readonly share: number } & Links)
-  /** Everything takes about this much longer. */
+  /** Packets and stream data are delayed by about `delayMs`. */
   | ({ readonly kind: 'delay'; readonly delayMs: number } & Links)
-  /** Nothing gets through. */
+  /** The links drop all traffic. */
   | ({ readonly kind: 'cut' } & Links)
-  /** Nothing gets through between the groups. A member that is in no group reaches all of them. */
+  /** All traffic between the groups is dropped. A member that is in no group reaches all of them. */
   | { readonly kind: 'partition'; readonly groups: readonly (readonly number[])[] }
   | ({ readonly kind: 'stream-refusal' } & Links)
   | ({ readonly kind: 'stream-stall' } & Links)
@@ -136,7 +136,7 @@ class Draw {
     return this.#below(this.#options.nodes)
   }
 
-  /** About one of these durations, and over in time. */
+  /** Draws a duration near one of the given values, capped so that the fault ends by `untilMs`. */
   durationMs(...aboutMs: readonly number[]): number {
     const wantedMs = Math.ceil(this.one(...aboutMs) * (0.5 + this.#random()))
     return Math.max(1, Math.min(wantedMs, this.#options.untilMs - this.atMs))
@@ -146,7 +146,7 @@ class Draw {
     return { forMs: this.durationMs(500, 3000, 10_000, 40_000, 120_000) }
   }
 
-  /** All to all, some to all, all to some, or some to some. */
+  /** Draws a set of links: all to all, some to all, all to some, or some to some. */
   links(): Links {
     const some = (): number[] => Array.from({ length: 1 + this.#below(2) }, () => this.node())
     const which = this.#below(4)
@@ -224,9 +224,9 @@ export const fairKinds: readonly FaultKind[] = faultKinds.filter((kind) =>
   ['duplicate', 'crash', 'meta', 'leave', 'broadcast', 'newcomer', 'ping', 'send'].includes(kind),
 )
 
-/** Faults of one kind in one plan. */
+/** Maximum number of faults of one kind in a random plan. */
 const MOST_OF_A_KIND = 6
-/** Share of all kinds that is in one plan. */
+/** Probability that a random plan includes a given fault kind. */
 const KIND_SHARE = 0.45
 
 /** Generates a random fault plan. */

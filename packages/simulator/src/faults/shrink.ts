@@ -1,4 +1,4 @@
-/** The smallest plan that still breaks the same law. */
+/** Shrinks a fault plan to the smallest one that still violates the same invariant. */
 import { type Fault, type FaultPlan, isLasting } from './plan.ts'
 
 /** A fault plan and the size of its cluster. */
@@ -14,12 +14,12 @@ export interface ShrinkOptions {
   readonly onProgress?: ((scenario: Scenario, trials: number) => void) | undefined
 }
 
-/** Durations are not cut below this. */
+/** Minimum duration to which a fault is shortened. */
 const SHORTEST_MS = 100
 
 /**
  * Minimizes a failing scenario. It removes faults by delta debugging (Zeller's ddmin), then removes members, then
- * shortens durations, and repeats until nothing helps. `fails` must return whether the originally violated law is still
+ * shortens durations, and repeats until nothing helps. `fails` must return whether the original invariant is still
  * violated.
  */
 export function shrink(start: Scenario, fails: (scenario: Scenario) => boolean, options: ShrinkOptions = {}): Scenario {
@@ -68,7 +68,7 @@ function shorten(best: () => Scenario, accepts: Accepts): void {
   }
 }
 
-/** Half as long; the same object where it cannot be shorter. */
+/** Returns the fault with half its duration, or the same object if it cannot be shortened. */
 function shorter(fault: Fault): Fault {
   const half = (ms: number): number => Math.floor(ms / 2)
   if ((isLasting(fault) || fault.kind === 'stall') && half(fault.forMs) >= SHORTEST_MS)

@@ -34,7 +34,7 @@ export interface SimFile {
 }
 
 interface Inode {
-  /** Of a directory. */
+  /** The directory entries, or `undefined` for a regular file. */
   readonly entries?: Map<string, Inode>
   bytes: Uint8Array
   mtimeMs: number
@@ -57,7 +57,7 @@ export class FileSystem {
     this.#wallNow = wallNow
   }
 
-  /** Each operation takes effect when it completes, so never after a crash. `openFiles` has the files that were not closed. */
+  /** Returns a process's view of the disk. Operations take effect on completion, so never after a crash. `openFiles` tracks handles. */
   mount(loop: EventLoop, openFiles: Set<SimFile>): SimDisk {
     const io = <T>(operation: () => T): Promise<T> =>
       new Promise<void>((resolve) => loop.deliverAfter(LATENCY_MS, resolve)).then(operation)
@@ -141,7 +141,7 @@ export class FileSystem {
     return inode
   }
 
-  /** Returns the number of bytes. */
+  /** Writes at a position, and returns the number of bytes written. */
   #write(inode: Inode, content: string | Uint8Array, position: number): number {
     const written = typeof content === 'string' ? new TextEncoder().encode(content) : content
     const bytes = new Uint8Array(Math.max(inode.bytes.length, position + written.length))

@@ -4,16 +4,16 @@ import type { World } from '../world.ts'
 
 export class EventLoop {
   readonly #world: World
-  /** Cancels each timer that has not fired. */
+  /** The cancel functions of all pending timers. */
   readonly #timers = new Set<() => void>()
-  /** What became due during a pause. As in Node.js, timers run first, then I/O, then immediates. */
+  /** The callbacks that became due during a pause. As in Node.js, timers run first, then I/O, then immediates. */
   readonly #deferred = {
     timers: new Fifo<() => void>(),
     io: new Fifo<() => void>(),
     immediates: new Fifo<() => void>(),
   }
   #pausedUntil = 0
-  /** Paused, or still running what was deferred. */
+  /** Whether the loop is paused or still running deferred callbacks. */
   #isBehind = false
   #isStopped = false
 
@@ -56,7 +56,7 @@ export class EventLoop {
     this.#enter(this.#deferred.io, run)
   }
 
-  /** Runs it as an event of its own. */
+  /** Runs an I/O callback after a delay, as a separate event. */
   deliverAfter(delayMs: number, run: () => void): void {
     this.#world.post(delayMs, () => this.deliver(run))
   }
@@ -89,7 +89,7 @@ export class EventLoop {
     else run()
   }
 
-  /** One callback for each event of the world, so that promises settle in between. */
+  /** Runs one deferred callback per world event, so that promises settle in between. */
   readonly #catchUp = (): void => {
     if (this.#isStopped) return
     if (this.#world.now < this.#pausedUntil) return this.#world.postAt(this.#pausedUntil, this.#catchUp)

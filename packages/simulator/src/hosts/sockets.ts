@@ -1,4 +1,4 @@
-/** The transport of a simulated process: one of a memory network, behind the event loop of the process. */
+/** The transport of a simulated process: a memory transport whose callbacks go through the process's event loop. */
 import type {
   Address,
   DialOptions,
@@ -13,7 +13,7 @@ import type {
 import { TransportError } from '@hearsay/transport'
 import type { EventLoop } from './event-loop.ts'
 
-/** A rejection takes some time, so that a caller that retries at once cannot stop the clock. */
+/** Latency of a rejected dial. Without it, a caller that retries immediately would keep virtual time from advancing. */
 const REJECTION_MS = 0.1
 
 export class ProcessTransport implements Transport {
@@ -98,7 +98,7 @@ class ProcessStream implements TransportStream {
   readonly #rejected: ReadonlySet<Address>
   readonly #onClosed: () => void
   #handler: StreamHandler | undefined
-  /** What arrived before the handler could get it. `undefined` from then on. */
+  /** Events buffered until the handler is attached, and `undefined` afterwards. */
   #unread: StreamEvent[] | undefined = []
   #isDropped = false
   #isDestroyed = false
@@ -155,7 +155,7 @@ class ProcessStream implements TransportStream {
     else this.#inner.destroy()
   }
 
-  /** From now on nothing passes in either direction, not even a reset. */
+  /** Silently drops all further traffic in both directions, including resets. */
   drop(): void {
     this.#isDropped = true
     if (this.#isDestroyed) this.destroy()

@@ -1,4 +1,4 @@
-/** All laws, and how they are held against one cluster. */
+/** The list of built-in invariants, and the observer that checks them on a cluster. */
 import type { Effect, Input } from '@hearsay/membership/internal'
 import type { SimNode } from '../node.ts'
 import { type LifecycleStep, type Observer, Observers } from '../observer.ts'
@@ -14,7 +14,7 @@ import * as suspicion from './suspicion.ts'
 
 const isLaw = (value: object): value is CheckerFactory => 'about' in value
 
-/** All built-in laws. */
+/** All built-in invariants. */
 export const allLaws: readonly CheckerFactory[] = [records, suspicion, probing, gossip, events, detection, convergence]
   .flatMap((file): object[] => Object.values(file))
   .filter(isLaw)
@@ -32,7 +32,7 @@ export const livenessLaws: readonly CheckerFactory[] = allLaws.filter(({ isPromi
 export class Laws extends Observers {
   readonly beliefs: Beliefs
   readonly checkers: readonly Checker[]
-  /** Checkers by what came of an input: most inputs concern two or three of them. */
+  /** The `afterInput` callbacks, cached by the input's {@link Interest} bits. Most inputs concern only two or three checkers. */
   readonly #after = new Map<number, readonly NonNullable<Observer['afterInput']>[]>()
 
   constructor(setting: Setting, factories: readonly CheckerFactory[] = allLaws) {
@@ -69,7 +69,7 @@ export class Laws extends Observers {
     return interested
   }
 
-  /** The time by the member's own clock, in which its deadlines and snapshots are. */
+  /** Runs due checks, and returns the time on the member's own clock, which its deadlines and snapshots use. */
   #own(node: SimNode, now: number): number {
     this.beliefs.worldMs = now
     this.beliefs.appointments.keep(now)

@@ -1,6 +1,6 @@
 /**
- * What every machine of a cluster believes, before and after each input; what it must believe; and what the input said.
- * Worked out once for all checkers: an input costs as much as it names, and now and then a look at everything.
+ * Tracks each machine's records before and after every input, the records that the reference model expects, and the input's claims.
+ * Computed once for all checkers. An input costs time proportional to the members that it names, plus an occasional full sweep.
  */
 import { improved, type Member, type MemberStatus, type Policy, type Tuning } from '@hearsay/membership'
 import type { Deadline, Effect, ExchangeId, Input, Machine } from '@hearsay/membership/internal'
@@ -13,7 +13,7 @@ import { type Claim, claimsOf, heard, isInquiry, isQuiet, isRoutine, isUnasked, 
 import { idleStep, type ProbeStep, Probes } from './probes.ts'
 import { Reference, type ReferenceRecord } from './reference.ts'
 
-/** The configuration against which laws are checked. */
+/** The configuration against which invariants are checked. */
 export interface Setting {
   readonly tuning: Tuning
   /** The members' policy. Default: all corrections are enabled. */
@@ -22,11 +22,11 @@ export interface Setting {
   readonly policyOf?: (node: SimNode) => Partial<Policy> | undefined
   /** Packet capacity in bytes, excluding label and encryption overhead. Default 1400. */
   readonly packetBytes?: number
-  /** All members, whatever their state. Default: none, in which case cluster-wide laws are not checked. */
+  /** All members, whatever their state. Default: none, in which case cluster-wide invariants are not checked. */
   readonly nodes?: readonly SimNode[]
   /**
-   * The planned faults and the end of the run. Default: unknown, in which case laws that require the absence of faults
-   * are not checked.
+   * The planned faults and the end of the run. Default: unknown, in which case invariants that require the absence of faults are not
+   * checked.
    */
   readonly forecast?: Forecast
 }
@@ -60,9 +60,9 @@ export interface View {
   /** Health score before the current input. */
   readonly score: number
   readonly stopped: boolean
-  /** Whether it has been observed since before its first request. */
+  /** Whether the process has been observed since before its first request. */
   readonly isWhole: boolean
-  /** Push/pulls that it initiated and that are still in flight. */
+  /** The push/pulls in flight that the process initiated. */
   readonly meetings: ReadonlySet<ExchangeId>
 }
 
@@ -72,13 +72,13 @@ interface OwnView extends View {
   score: number
   stopped: boolean
   inputs: number
-  /** Streams on which it asks who is at an address. It must not believe their replies. */
+  /** Streams that only query which members are at an address. Their replies must not be merged. */
   readonly inquiries: Set<ExchangeId>
   incarnation: number
   status: MemberStatus
 }
 
-/** Inputs of one machine between two looks at all of its records. */
+/** Number of inputs to a machine between two full sweeps of its records. */
 const SWEEP_EVERY = 512
 
 const noClaims: readonly Claim[] = []
@@ -228,7 +228,7 @@ export class Beliefs implements Observer {
     return view
   }
 
-  /** Gives the reference all claims, and returns the evidence about each name before them. */
+  /** Applies the claims to the reference model. Returns the highest accepted incarnation of each name before the claims. */
   #believe(
     { reference, self }: OwnView,
     claims: readonly Claim[],
@@ -257,7 +257,7 @@ export class Beliefs implements Observer {
     return evidence
   }
 
-  /** The suspicion that ran out. Of several at nearly the same time, the machine may choose. */
+  /** Returns the record whose suspicion expired. If several expire at nearly the same time, the machine's choice is accepted. */
   #late(reference: Reference, effects: readonly Effect[]): ReferenceRecord | undefined {
     for (const effect of effects) {
       const record = effect.kind === 'event' ? reference.records.get(effect.event.member.name) : undefined
@@ -292,11 +292,11 @@ export class Beliefs implements Observer {
         isSelf,
         before,
         after,
-        // A copy: it may have to give way to what the machine believes.
+        // Copy the record, because a mismatch replaces it with the machine's record below.
         expected: expected && { ...expected },
         evidenceBefore: evidence.get(name) ?? expected?.evidence ?? 0,
         claims: claims.length === 0 ? noClaims : claims.filter((claim) => claim.node === name),
-        // The member that left was asked, and later its name moved.
+        // The outcome is open when a name moves to a new address after its departed owner was pinged.
         open: this.due?.reason === 'address-change',
       })
       if (!isSelf && !agrees(expected, after)) view.reference.adopt(name, after && beliefOf(after))

@@ -1,4 +1,4 @@
-/** Checkers: observers that hold every member of a cluster to one law each. */
+/** Checkers: observers that each check one invariant on every member of a cluster. */
 
 import type { MemberEvent, Tuning } from '@hearsay/membership'
 import type { Effect, Input } from '@hearsay/membership/internal'
@@ -7,19 +7,19 @@ import type { SimNode } from '../node.ts'
 import type { Observer } from '../observer.ts'
 import type { Beliefs, Touched } from './beliefs.ts'
 
-/** One violation of a law. */
+/** One violation of an invariant. */
 export interface Violation {
   readonly checker: string
   /** World time, in milliseconds. */
   readonly atMs: number
-  /** The member that violated the law, or `undefined` for a cluster-wide violation. */
+  /** The member that violated the invariant, or `undefined` for a cluster-wide violation. */
   readonly node: string | undefined
   readonly what: string
 }
 
-/** Checks one law on a cluster and records its violations. */
+/** Checks one invariant on a cluster and records its violations. */
 export interface Checker extends Observer, Required<About> {
-  /** Number of times the law was evaluated. A law that was never evaluated has not been verified. */
+  /** Number of times the invariant was evaluated. An invariant that was never evaluated has not been verified. */
   readonly evaluations: number
   /** The first {@link MAX_VIOLATIONS} violations. */
   readonly violations: readonly Violation[]
@@ -35,7 +35,7 @@ export interface CheckerFactory {
 
 export interface About {
   readonly name: string
-  /** The law, stated as a sentence. */
+  /** The invariant, stated as a sentence. */
   readonly law: string
   /** @deprecated Always empty. It held section numbers of an unpublished specification. */
   readonly invariants: readonly number[]
@@ -49,7 +49,7 @@ export interface About {
 /** The description passed to {@link law}. */
 type Statement = Omit<About, 'invariants'> & Partial<About>
 
-/** Bit flags for the consequences of an input. They let laws skip the most common inputs, pings and their acks. */
+/** Bit flags for the consequences of an input. They let checkers skip the most common inputs, pings and their acks. */
 export const Interest = {
   /** A record, the health score or a request may have changed, an event was emitted, or a command was given. */
   changes: 1,
@@ -65,13 +65,10 @@ export const Interest = {
   news: 32,
 } as const
 
-/** Evaluates a law once. `what` describes the violation, and is called only if `holds` is false. */
+/** Evaluates an invariant once. `what` describes the violation, and is called only if `holds` is false. */
 export type Check = (holds: boolean, node: SimNode | undefined, what: () => string) => void
 
-/**
- * The callbacks of a law: those of an observer, plus one for each record that an input touched and each effect that it
- * caused.
- */
+/** The callbacks of a checker: those of an observer, plus one for each record that an input touched and each effect that it caused. */
 export interface Watcher extends Observer {
   /** Called for each record that the input referred to or changed. */
   record?(node: SimNode, record: Touched, input: Input, now: number): void
@@ -83,8 +80,8 @@ export interface Watcher extends Observer {
 export const MAX_VIOLATIONS = 20
 
 /**
- * Defines a checker from a law and its callbacks. Machines that were already running when observation began are not
- * checked, since their behaviour may depend on unobserved inputs.
+ * Defines a checker from an invariant and its callbacks. Machines that were already running when observation began are not checked, since
+ * their behaviour may depend on unobserved inputs.
  */
 export const law = (about: Statement, watch: (beliefs: Beliefs, check: Check) => Watcher): CheckerFactory =>
   factory(about, (beliefs, check) =>
@@ -151,7 +148,7 @@ function observer({ record, event, sent, ...rest }: Watcher, beliefs: Beliefs): 
 export const isUp = (node: SimNode): boolean =>
   node.running !== undefined && node.state !== 'stalled' && node.machine.self.status === 'alive'
 
-/** Remembers which members are up. Returns a function that gives those that have been up since, without a restart. */
+/** Snapshots the members that are up. The returned function lists those that are still up and have not restarted. */
 export function witnesses(nodes: readonly SimNode[]): () => SimNode[] {
   const there = nodes.filter(isUp).map((node) => ({ node, life: node.life }))
   return () => there.filter(({ node, life }) => isUp(node) && node.life === life).map(({ node }) => node)
@@ -167,7 +164,7 @@ export class Appointments {
     this.#nextMs = Math.min(this.#nextMs, atMs)
   }
 
-  /** Runs those that are due. Cheap while none is. */
+  /** Runs the checks that are due. Returns immediately if there are none. */
   keep(nowMs: number): void {
     if (nowMs < this.#nextMs) return
     const due = this.#waiting.filter(({ atMs }) => atMs <= nowMs)
@@ -177,7 +174,7 @@ export class Appointments {
   }
 }
 
-/* How long things may take at most, in milliseconds. */
+/* Upper bounds on protocol durations, in milliseconds. */
 
 /** Upper bound for gossip to spread: one round per doubling of the cluster, times two as a margin. */
 export function gossipBoundMs({ gossip, probe }: Tuning, n: number): number {

@@ -1,4 +1,4 @@
-/** What an input says about members, whichever way it came. */
+/** Extracts the membership claims from an input, whether it is a packet or a push/pull. */
 import type { Deadline, Input } from '@hearsay/membership/internal'
 import { formatAddress, type PacketMessage, type Part, type PushPull, type StreamMessage } from '@hearsay/wire'
 import { Interest } from './checker.ts'
@@ -40,7 +40,7 @@ export function claimsOf(input: Input, self: string): readonly Claim[] {
   }
 }
 
-/** Whether a request only asks for the members of the other side: a push/pull without members and without the application's state. */
+/** Whether a request only queries the peer's member list: a push/pull with no members and no application state. */
 export const isInquiry = (message: StreamMessage): boolean =>
   message.type === 'push-pull' &&
   message.userState.length === 0 &&
@@ -60,7 +60,7 @@ function ofState(state: PushPull, self: string): Claim[] {
   return Array.from(state.nodes).flatMap(({ name: node, state: number, ...rest }) => {
     const { incarnation } = rest
     if (number === 0) return [ofMessage({ type: 'alive', node, ...rest })!]
-    // A dead member of another state is only suspected, in our own name.
+    // A member that the remote state lists as dead is only suspected, with the local member as the accuser.
     if (number === 1 || number === 2) return [ofMessage({ type: 'suspect', node, incarnation, from: self })!]
     return number === 3 ? [ofMessage({ type: 'dead', node, incarnation, from: node })!] : []
   })
@@ -69,9 +69,9 @@ function ofState(state: PushPull, self: string): Claim[] {
 const endpointOf = (address: Uint8Array | null, port: number): string | undefined =>
   address === null ? undefined : formatAddress(address, port)
 
-/* What may come of an input, for {@link Interest}: most change nothing. */
+/* Classification of inputs and effects into {@link Interest} bits. Most change no record. */
 
-/** Timers that change nothing of what is believed. */
+/** Timers that change no member record. */
 const routine: ReadonlySet<string> = new Set([
   'gossip',
   'probe-tick',
@@ -92,24 +92,24 @@ export const isQuiet: ReadonlySet<string> = new Set([
   'clusters-merged',
   'declared-dead',
 ])
-/** Of messages that are no claims: bits of {@link Interest}. */
+/** The {@link Interest} bits of received messages that are not claims. */
 export const heard: Readonly<Record<string, number>> = {
   ack: Interest.answers,
   nack: Interest.answers,
   'indirect-ping': Interest.relays,
 }
 
-/** Most packets are a single ping or ack. */
+/** Returns the {@link Interest} bits of a sent packet. Most packets are a single ping or ack. */
 export function ofPacket(parts: readonly Part[]): number {
   const type = parts.length === 1 ? parts[0]!.message.type : undefined
   return type === 'ping' || type === 'ack' ? Interest.packets : Interest.packets | Interest.news
 }
 
-/** Whether the input is one of those that come all the time. */
+/** Whether the input is a packet or a routine timer. */
 export const isRoutine = (input: Input, due: Deadline | undefined): boolean =>
   input.kind === 'packet' || (input.kind === 'deadline' && (due === undefined || routine.has(due.reason)))
 
-/** Whether messages are only answers that no ping waits for. */
+/** Whether the messages are all acks or nacks that match no pending ping. */
 export function isUnasked(
   messages: readonly PacketMessage[],
   { probes, stopped }: { readonly probes: Probes; readonly stopped: boolean },

@@ -1,4 +1,4 @@
-/** Laws about the end of changes: members agree, and become quiet. */
+/** Invariants for the time after the last change: members converge, and gossip stops. */
 import type { Forecast } from '../faults/forecast.ts'
 import type { SimNode } from '../node.ts'
 import { sameBytes } from '../overlay/storage.ts'
@@ -26,7 +26,7 @@ export const convergence = promise(
     end(now) {
       const up = beliefs.nodes.filter(isUp)
       if (now - forecast.healedAtMs < reunionBoundMs(beliefs.setting.tuning, up.length)) return
-      // In memberlist, a member that left goes on answering, and does not contradict those who take it for alive.
+      // In memberlist, a member that left keeps responding, and does not correct peers that still list it as alive.
       const isSilent = (node: SimNode): boolean =>
         node.machine.self.status === 'left' && !beliefs.policyOf(node).hearings
       const silent = new Set(beliefs.nodes.filter(isSilent).map(({ name }) => name))
@@ -53,7 +53,7 @@ export const convergence = promise(
   }),
 )
 
-/** While it goes on answering: a member that stops at once may be found dead where its good-bye was missed. */
+/** Applies only while the departed member keeps responding. If it stops at once, peers that missed its leave may declare it dead. */
 export const gracefulLeave = promise(
   {
     name: 'graceful-leave',
@@ -67,9 +67,9 @@ export const gracefulLeave = promise(
         if (what !== 'leave') return
         const { tuning } = beliefs.setting
         const n = beliefs.nodes.length
-        // A member that gossip missed learns it from the next exchange of states, or when it probes the one that left.
+        // A member that gossip missed learns of the leave from the next push/pull, or when it probes the departed member.
         const untilMs = now + Math.max(disseminationBoundMs(tuning, n), probingBoundMs(tuning, n))
-        // In memberlist, a member that gossip missed may never learn it.
+        // In memberlist, a member that gossip missed may never learn of the leave.
         if (!beliefs.policyOf(node).directGoodbye) return
         if (!forecast.isFair(now - longestSuspicionMs(tuning, n), untilMs)) return
         const { name } = node
@@ -90,7 +90,7 @@ export const gracefulLeave = promise(
       },
       event(node, { type, member: { name, address } }) {
         const left = type === 'fail' ? leaving.get(name)?.node : undefined
-        // At an address that it had before, it did die.
+        // A death declared for the member's former address is correct.
         if (left?.state === 'left' && left.endpoint === address)
           check(false, node, () => `${name} left and still responds, but was declared dead`)
       },
@@ -98,7 +98,7 @@ export const gracefulLeave = promise(
   },
 )
 
-/** What all members believe of one, some time after its restart. `hasMoved`: it came back at another address. */
+/** Checks that all members list a restarted member as alive within a bound. `hasMoved` selects restarts at a new address. */
 function afterRestart(
   { appointments, nodes }: Beliefs,
   check: Check,
@@ -135,7 +135,7 @@ export const restartRecovery = promise(
   },
   (beliefs, check, forecast) => {
     const { tuning } = beliefs.setting
-    // An echo of the accusation, and then a push/pull of each member.
+    // Allow time for an echo of the accusation, followed by a push/pull from each member.
     const boundMs = (n: number): number => tuning.gossip.toTheDeadMs / 3 + disseminationBoundMs(tuning, n)
     return afterRestart(beliefs, check, forecast, false, boundMs)
   },
@@ -154,7 +154,7 @@ export const movedRestart = promise(
   },
 )
 
-/** The end of a run, in which traffic is counted. */
+/** Length of the window at the end of a run in which traffic is counted. */
 const WINDOW_MS = 30_000
 
 export const quiescence = promise(
@@ -181,9 +181,9 @@ export const quiescence = promise(
         for (const node of up) {
           const { control, local, relayed, user } = node.machine.queueDepths()
           const items = control.items + local.items + relayed.items + user.items
-          // A member that is alone cannot send them.
+          // A member without peers cannot drain its queues.
           if (up.length > 1) check(items === 0, node, () => `${items} items are still queued`)
-          // Where the run did not end as planned, the window was another one.
+          // If the run did not end at the planned time, the traffic was counted over the wrong window.
           if (now !== endsAtMs) continue
           const { pings, rest } = traffic.get(node) ?? { pings: 0, rest: 0 }
           const ticks = WINDOW_MS / tuning.probe.intervalMs

@@ -1,4 +1,4 @@
-/** Laws about failure detection: who is suspected and declared dead, and who is not. */
+/** Invariants of failure detection: which members must, and must not, be suspected and declared dead. */
 import type { Fault } from '../faults/plan.ts'
 import {
   detectionBoundMs,
@@ -80,7 +80,7 @@ export const noFalseDeath = promise(
   }),
 )
 
-/** That the members which it accused live in the end is a matter of `convergence`. */
+/** `convergence` checks that the members accused by the deaf member end up alive. */
 export const deafMember = promise(
   {
     name: 'deaf-member',
@@ -95,7 +95,7 @@ export const deafMember = promise(
       const { intervalMs, awarenessMaxMultiplier } = tuning.probe
       const enoughMs = (3 * n + 30) * intervalMs + longestSuspicionMs(tuning, n) + gossipBoundMs(tuning, n)
       const node = beliefs.nodes[cut.to[0]!]
-      // In a smaller cluster suspicions are so short that it has no member left to probe before its health is at its worst.
+      // In a smaller cluster, suspicions are so short that the member runs out of probe targets before its health score peaks.
       if (!node || cut.forMs < enoughMs || n < Math.max(4, tuning.suspicion.multiplier)) return
       const { healthScore, self } = node.machine
       const isWorst = healthScore === awarenessMaxMultiplier - 1

@@ -1,4 +1,4 @@
-/** Laws about what an application is told: events, the ends of its requests, and silence after a stop. */
+/** Invariants of what an application observes: events, the settlement of requests, and no activity after a stop. */
 import type { MemberEvent } from '@hearsay/membership'
 import type { Input, Machine, RequestId } from '@hearsay/membership/internal'
 import type { SimNode } from '../node.ts'
@@ -9,7 +9,7 @@ import { type Check, law } from './checker.ts'
 type Type = MemberEvent['type']
 type Standing = 'unknown' | 'alive' | 'suspect' | 'gone'
 
-/** Which events may follow, and what they lead to. */
+/** The allowed events in each state, and the state that each leads to. */
 const next: Readonly<Record<Standing, Partial<Record<Type, Standing>>>> = {
   unknown: { join: 'alive' },
   alive: { update: 'alive', suspect: 'suspect', leave: 'gone', fail: 'gone' },
@@ -31,7 +31,7 @@ export const eventGrammar = law(
         standings.set(node.machine, known)
         for (const { name, status } of beliefs.viewOf(node)?.records.values() ?? [])
           known.set(name, status === 'alive' || status === 'suspect' ? status : 'gone')
-        // The start reports its own arrival, unless the cluster was formed before.
+        // Starting emits a join event for the member itself, unless it is part of a formed cluster.
         known.delete(beliefs.view.self)
       },
       afterInput(node, input, effects) {
@@ -100,7 +100,7 @@ export const eventOrder = law(
 
 interface Request {
   readonly kind: Input['kind']
-  /** Of the member's own clock; infinite where only streams bound it. */
+  /** The deadline on the member's own clock, or `Infinity` if only stream timeouts bound the request. */
   readonly deadlineMs: number
 }
 

@@ -1,4 +1,4 @@
-/** Laws about what is sent: the queue, packets, and the targets of gossip. */
+/** Invariants of outgoing traffic: the broadcast queue, packets, and gossip targets. */
 import type { Broadcast, BroadcastEnd, Member } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
@@ -6,7 +6,7 @@ import type { SimNode } from '../node.ts'
 import { Interest, law } from './checker.ts'
 import { isInquiry } from './claims.ts'
 
-/** In clusters up to this size our members send a broadcast to each other member, and twice more. */
+/** In clusters up to this size, a broadcast is sent to every other member, plus two more times. */
 const SMALL_CLUSTER = 9
 
 export const transmissions = law(
@@ -16,7 +16,7 @@ export const transmissions = law(
     interest: Interest.news,
   },
   (beliefs, check) => {
-    /** A queued item is sent as one and the same part each time. */
+    /** Transmission counts by part. A queued item reuses the same part object for every transmission. */
     const sent = new WeakMap<Part, { times: number; limit: number }>()
     return {
       afterInput(node, _input, effects) {
@@ -42,7 +42,7 @@ export const transmissions = law(
   },
 )
 
-/** Bytes around the parts of a packet: the head of a compound, the length of each part, the checksum. */
+/** Packet framing overhead: the compound header, the length of each part, and the checksum. */
 const COMPOUND_BYTES = 2
 const LENGTH_BYTES = 2
 const CHECKSUM_BYTES = 5
@@ -72,7 +72,7 @@ export const packetBudget = law(
   }),
 )
 
-/** As far as it shows: what was accepted waits to be gossiped, or was sent with this very input. */
+/** Checks what is observable: an accepted claim is either queued for gossip or was sent by the same input. */
 export const newsQueued = law(
   {
     name: 'news-queued',
@@ -113,7 +113,7 @@ export const controlItems = law(
 /** Bytes sent to one member in a gossip round, after which it gets no further packet. */
 const MAX_BURST_BYTES = 20 * 1024
 
-/** What is wrong with several packets to one member. */
+/** Returns the problem with a gossip round that sends several packets to one member, if there is one. */
 function burstProblem(effects: readonly Effect[]): string | undefined {
   const got = new Map<string, readonly Part[]>()
   for (const effect of effects) {
@@ -146,7 +146,7 @@ export const gossipTargets = law(
       const addresses = new Set(eligible.map(({ address }) => address))
       const targets = effects.flatMap((effect) => (effect.kind === 'send-packet' ? [effect.to] : []))
       for (const to of targets) check(addresses.has(to), node, () => `it gossips to ${to}, where no member listens`)
-      // Two names may be at one address, one of them a former one.
+      // Two names may share an address, if one is a former member.
       if (addresses.size < eligible.length) return
       const count = new Set(targets).size
       const isOnce = count === targets.length || beliefs.policyOf(node).gossipBursts === true
@@ -167,7 +167,7 @@ export const formerAddresses = law(
     interest: Interest.news | Interest.changes,
   },
   (beliefs, check) => {
-    /** Where the inquiries of searches lead. */
+    /** The destination of each pending query for a lost member, by exchange ID. */
     const searches = new WeakMap<object, Map<number, string>>()
     return {
       afterInput(node, input, effects) {
@@ -245,7 +245,7 @@ export const queueEndings = law(
         for (const { node, life, item } of waiting) {
           const count = item.ends.length
           const { items } = node.machine.queueDepths()[item.class]
-          // A crash ends nothing.
+          // A crash does not finish the queued items.
           const mayBeOpen = node.life !== life || node.state === 'crashed' || items > 0
           const isRight = count === 1 || (count === 0 && mayBeOpen)
           check(

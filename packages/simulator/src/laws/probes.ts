@@ -1,4 +1,4 @@
-/** The probes of one member, as its packets, streams and deadlines show them. */
+/** Reconstructs one member's probes from its packets, streams and deadlines. */
 import type { Policy, Tuning } from '@hearsay/membership'
 import type { Deadline, Effect, Input } from '@hearsay/membership/internal'
 import type { Part } from '@hearsay/wire'
@@ -54,7 +54,7 @@ export interface ProbingView {
 
 const none: ProbeRound[] = []
 
-/** A process that stood still reads what arrived before it handles its deadlines: they may all be late by this much. */
+/** Longest expected stall. A resumed process reads its input before handling deadlines, so any deadline may be this late. */
 const LONGEST_STALL_MS = 60_000
 
 export class Probes {
@@ -62,9 +62,9 @@ export class Probes {
   readonly #policy: Pick<Policy, 'lagAwareness' | 'earlyNacks'>
   readonly #unsettled: ProbeRound[] = []
   #round: ProbeRound | undefined
-  /** Numbers of every ping that it sent lately, and when. */
+  /** The recently sent pings and their send times, by sequence number. */
   readonly #asked = new Map<number, { readonly atMs: number; readonly isProbe: boolean }>()
-  /** When the oldest of them are forgotten next. */
+  /** The time at which old pings are next pruned. */
   #forgetsAtMs = 0
 
   constructor(tuning: Tuning, policy: Pick<Policy, 'lagAwareness' | 'earlyNacks'>) {
@@ -131,14 +131,14 @@ export class Probes {
     const { timeoutMs } = this.#tuning.probe
     const conclusive = !round.contacted && !(this.#policy.lagAwareness && round.lagMs > timeoutMs / 2)
     if (!conclusive || round.expectedNacks === 0) return { ...idleStep, expired: round, conclusive }
-    // Nacks may still be under way: they are counted two timeouts and a fifth after the ping.
+    // Nacks may still be in flight, so they are counted 2.2 probe timeouts after the ping.
     if (!this.#policy.earlyNacks || round.startedAtMs + 2.2 * timeoutMs <= round.deadlineMs)
       return { ...idleStep, expired: round, conclusive, settled: round }
     this.#unsettled.push(round)
     return { ...idleStep, expired: round, conclusive }
   }
 
-  /** Finds the probes among the pings that were sent: those that no request of this input explains. */
+  /** Finds the probes among the sent pings: those that no request in this input accounts for. */
   #watch(
     input: Input,
     due: Deadline | undefined,
@@ -161,7 +161,7 @@ export class Probes {
         this.#round.relays.push(effect.to)
         if (message.nack) this.#round.expectedNacks++
       }
-      // A ping behind a leave message asks whether that has arrived.
+      // A ping that follows a leave message confirms its delivery, and is not a probe.
       const behind = message.type === 'dead' && input.kind === 'leave' ? effect.parts[1]?.message : undefined
       if (behind?.type === 'ping') this.#remember(behind.seqNo, false, now)
       if (message.type !== 'ping') continue
@@ -203,13 +203,13 @@ export class Probes {
   }
 }
 
-/** A ping with the good-bye of its target asks whether it is really gone, since another member claims its name. */
+/** Whether a ping carries its target's leave message. Such a ping verifies the departure when another member claims the name. */
 function asksWhoLeft([ping, farewell]: readonly Part[]): boolean {
   const target = ping?.message.type === 'ping' ? ping.message.node : undefined
   return farewell?.message.type === 'dead' && farewell.message.node === target && farewell.message.from === target
 }
 
-/** Whether a ping to `node` was asked for: by the application, or by another member that wants it relayed. */
+/** Whether a ping to `node` was requested by the application, or by another member as an indirect ping. */
 function explained(input: Input, node: string, onBehalf: Map<string, number>): boolean {
   if (input.kind === 'ping') return true
   if (input.kind !== 'packet') return false

@@ -1,4 +1,4 @@
-/** Laws about probes: their targets, the time for an answer, and what a failed probe costs. */
+/** Invariants of probing: targets, timeouts, and the effect of a failed probe on the health score. */
 import { MAX_WHOLE_ROUND, type Machine } from '@hearsay/membership/internal'
 import type { SimNode } from '../node.ts'
 import { sameRecord } from './beliefs.ts'
@@ -29,7 +29,7 @@ export const probeTargets = law(
   (beliefs, check) => ({
     afterInput(node, _input, effects) {
       const { view, touched, probe } = beliefs
-      // The status may have changed with this very input: then both count.
+      // If this input changed the status, both the old and the new status are accepted.
       const statuses = (name: string): (string | undefined)[] => [
         view.records.get(name)?.status,
         touched.find((each) => each.name === name)?.before?.status,
@@ -58,9 +58,9 @@ export const probeTargets = law(
 )
 
 interface Turns {
-  /** Turns since the membership last changed. */
+  /** Number of probes since the membership last changed. */
   count: number
-  /** At which of them each member was last probed. */
+  /** The value of `count` when each member was last probed. */
   readonly last: Map<string, number>
 }
 
@@ -81,13 +81,13 @@ export const probeFairness = law(
         const isStable = touched.every(
           ({ before, after }) => before?.status === after?.status && before !== undefined && after !== undefined,
         )
-        // With a rota, turns that a process missed while it stood still are not made up for.
+        // With a shared probe schedule, probes missed during a pause are skipped.
         if (!isStable || (followsRota && input.kind === 'lag')) {
           mine.count = 0
           mine.last.clear()
         }
         for (const { target } of probe.began) {
-          // A member whose address another one claims may be probed out of turn: that does not count.
+          // A member whose address is contested may be probed out of turn, and such probes are not counted.
           if (!view.reference.contested.has(target)) mine.count++
           mine.last.set(target, mine.count)
           const n = view.records.size
@@ -110,9 +110,9 @@ export const probeVerdict = law(
     law: 'A member is suspected only after its probe has timed out, and never while a timely ack is unread',
   },
   (beliefs, check) => {
-    /** Acks that have arrived and were not read: how many of each number, by node. */
+    /** Counts of delivered but unread acks, by node and sequence number. */
     const unread = new Map<SimNode, Map<number, number>>()
-    // What arrives at a member that runs is read before it counts as delivered.
+    // A running member reads a packet before it is reported as delivered.
     let readBy: SimNode | undefined
     let read = -1
     const count = (node: SimNode, seqNo: number, by: number): void => {
@@ -152,7 +152,7 @@ export const probeVerdict = law(
         if (!expired) return
         const { deadlineMs, seqNo } = expired
         check(now >= deadlineMs, node, () => `it suspects ${name} at ${now}, but the probe lasts until ${deadlineMs}`)
-        // memberlist does not read first: a deliberate difference.
+        // memberlist does not read pending packets before a verdict. hearsay differs on purpose.
         if (beliefs.policyOf(node).lagAwareness)
           check(!unread.get(node)?.has(seqNo), node, () => `it suspects ${name}, whose ack is unread`)
       },

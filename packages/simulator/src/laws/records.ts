@@ -1,17 +1,17 @@
-/** Laws about records: what a member believes of others, and of itself. */
+/** Invariants of the records that a member keeps about its peers and itself. */
 import type { Member } from '@hearsay/membership'
 import { MAX_QUEUED_BYTES, MAX_QUEUED_ITEMS, type Machine } from '@hearsay/membership/internal'
 import { agrees, sameRecord } from './beliefs.ts'
 import { Interest, law } from './checker.ts'
 import type { Claim } from './claims.ts'
 
-/** For messages: `alive@3`, or `unknown`. */
+/** Formats a record for messages, as `alive@3` or `unknown`. */
 const shown = (record: Pick<Member, 'status' | 'incarnation'> | undefined): string =>
   record ? `${record.status}@${record.incarnation}` : 'unknown'
 const listed = (claims: readonly Claim[]): string =>
   claims.map(({ type, incarnation, from }) => `${type}@${incarnation} from ${from}`).join(', ')
 
-/** With suspicions and their ends. Most of the laws below follow from it, and say more plainly what is wrong. */
+/** Compares records with the reference model, including suspicions. It implies most other record invariants, which give clearer errors. */
 export const precedence = law(
   {
     name: 'precedence',
@@ -29,7 +29,7 @@ export const precedence = law(
   }),
 )
 
-/** The evidence is what this checker counted of all claims, not what the machine says. */
+/** Uses the highest incarnation that the checker has seen in claims, not the value that the machine reports. */
 export const evidenceOrder = law(
   {
     name: 'evidence-order',
@@ -46,7 +46,7 @@ export const evidenceOrder = law(
   }),
 )
 
-/** The next number is the last of 32 bits, which nothing could outbid. */
+/** The highest allowed incarnation. The next value is the 32-bit maximum, which no claim could supersede. */
 const HIGHEST = 2 ** 32 - 2
 
 export const incarnationOrder = law(
@@ -66,16 +66,16 @@ export const incarnationOrder = law(
   }),
 )
 
-/** That the last metadata wins is a matter of `convergence`. */
+/** `convergence` checks that the latest metadata eventually wins. */
 export const metadataOrder = law(
   {
     name: 'metadata-order',
     law: 'Members hold only metadata that its owner published, and never revert to an older version',
   },
   (beliefs, check) => {
-    /** By name: what it published, oldest first. */
+    /** The metadata that each member has published, oldest first, by name. */
     const published = new Map<string, string[]>()
-    /** Names that began again, or in whose name another one spoke: theirs have no order. */
+    /** Names whose member restarted or was the subject of a forged claim. Their metadata versions have no defined order. */
     const unordered = new Set<string>()
     const seen = new WeakMap<Machine, Map<string, number>>()
     const publish = ({ name, meta }: Member): void => {
@@ -90,12 +90,12 @@ export const metadataOrder = law(
       },
       record(node, { name, isSelf, before: known, after, claims }) {
         if (!after) {
-          // memberlist forgets with the record what it could be compared with.
+          // memberlist discards the incarnation with the record, so it cannot recognize older metadata afterwards.
           if (!beliefs.policyOf(node).evidenceMemory) seen.get(node.machine)?.delete(name)
           return
         }
         if (isSelf) {
-          // What it had when the observation began was published, too.
+          // The metadata that a member had when observation began also counts as published.
           if (known && !published.has(name)) publish(known)
           return publish(after)
         }
@@ -161,7 +161,7 @@ export const selfStatus = law(
   },
 )
 
-/** What events cannot show. */
+/** Catches record changes that no event reveals. */
 export const silentRecords = law(
   {
     name: 'silent-records',
@@ -198,7 +198,7 @@ export const addressChange = law(
       const { deadNodeReclaimMs } = beliefs.setting.tuning
       const { status, address } = before
       const sinceMs = now - before.statusSinceMs
-      // It may have left with the very input that moved it.
+      // The member may have left in the same input that changed its address.
       const hasLeft = status === 'left' || claims.some(({ type }) => type === 'dead')
       const isReclaimed = status === 'dead' && deadNodeReclaimMs > 0 && sinceMs > deadNodeReclaimMs
       const what = (): string => `${name} moved from ${address} to ${after.address}, ${status} for ${sinceMs} ms`
@@ -216,7 +216,7 @@ export const nameConflict = law(
     event(node, { type, member: { name } }) {
       if (type !== 'conflict') return
       const { before, after, claims = [] } = beliefs.touched.find((each) => each.name === name) ?? {}
-      // Other claims of the same input may have changed it, and so may that of the owner, who was asked whether it is there.
+      // Skip inputs whose other claims may have changed the record, including the owner's reply to the conflict check.
       if (!before || claims.length !== 1 || claims[0]!.address === before.address) return
       const isUnchanged = after !== undefined && sameRecord(before, after)
       check(isUnchanged, node, () => `${name} changed in a conflict: ${shown(before)} to ${shown(after)}`)
@@ -241,7 +241,7 @@ export const reaping = law(
   }),
 )
 
-/** Inputs between two looks at the queues. */
+/** Number of inputs between two checks of the queue sizes. */
 const EVERY = 64
 
 export const memoryBounds = law(

@@ -1,6 +1,6 @@
 /**
- * A second implementation of the protocol in its plainest form: what one member must believe after the claims that it
- * heard. It does without speed, bytes, I/O and the code of the machine.
+ * A minimal second implementation of the protocol: the records that a member must hold after the claims that it has received. It has no
+ * optimizations, encoding or I/O, and shares no code with the machine.
  */
 import type { MemberStatus, Policy, Tuning } from '@hearsay/membership'
 import type { Claim } from './claims.ts'
@@ -39,7 +39,7 @@ export interface ReferenceOptions {
 const ACCUSATIONS_FROM = 2 ** 32 - 2 ** 16
 const ALIVES_TO = 2 ** 32 - 2
 
-/** How much longer than the record its tombstone is kept. */
+/** Lifetime of a tombstone, as a multiple of the gossip-to-the-dead period. */
 const TOMBSTONE_FACTOR = 10
 
 interface Tombstone {
@@ -53,7 +53,7 @@ export class Reference {
   readonly records = new Map<string, ReferenceRecord>()
   /** Names whose address was claimed by another member, until they are reaped. They may be probed out of turn. */
   readonly contested = new Set<string>()
-  /** What was known of names that were forgotten. */
+  /** Tombstones of reaped members, by name. */
   readonly #forgotten = new Map<string, Tombstone>()
   readonly #options: ReferenceOptions
   readonly #self: string
@@ -136,7 +136,7 @@ export class Reference {
     record.status = 'alive'
     record.episode = undefined
     record.incarnation = incarnation
-    // At a new address the history begins anew.
+    // A new address resets the highest accepted incarnation.
     record.evidence = moved ? incarnation : Math.max(record.evidence, incarnation)
     record.address = address
   }
@@ -144,7 +144,7 @@ export class Reference {
   #newcomer(name: string, incarnation: number, address: string, now: number): void {
     if (incarnation === 0) return
     const stone = this.#forgotten.get(name)
-    // An old claim about a member that is gone.
+    // Ignore a stale claim about a reaped member.
     if (stone && stone.untilMs > now && stone.address === address && incarnation <= stone.evidence) return
     this.#forgotten.delete(name)
     this.#crowd(address)
@@ -152,22 +152,22 @@ export class Reference {
     this.records.set(name, { name, status: 'alive', incarnation, evidence, address, sinceMs: now, episode: undefined })
   }
 
-  /** A member comes to an address: others that are recorded there may be probed out of turn. */
+  /** Marks the members recorded at an address as contested, because another member has appeared there. */
   #crowd(address: string): void {
     if (!this.#options.policy.provenTakeover) return
     for (const each of this.records.values()) if (each.address === address) this.#contest(each)
   }
 
-  /** It may be probed out of turn, and its suspicion end early. */
+  /** Marks a member as contested: it may be probed out of turn, and its suspicion may end early. */
   #contest({ name, episode }: ReferenceRecord): void {
     this.contested.add(name)
     if (episode) episode.isOpen = true
   }
 
-  /** Whether a known name may move at once. */
+  /** Whether a known name may move to another address immediately. */
   #moves(record: ReferenceRecord, claim: Claim, now: number): boolean {
     const { provenTakeover } = this.#options.policy
-    // A member that left is first asked whether it is really gone.
+    // A member that left is first pinged to verify that it is gone.
     if (this.#reclaimable(record, now)) return !(provenTakeover && record.status === 'left')
     if (provenTakeover && claim.incarnation > record.incarnation) this.#contest(record)
     return false
@@ -178,7 +178,7 @@ export class Reference {
     return status === 'left' || (status === 'dead' && deadNodeReclaimMs > 0 && now - sinceMs > deadNodeReclaimMs)
   }
 
-  /** An accusation is believed. */
+  /** Applies a suspect or dead claim to a record. */
   #accuse(record: ReferenceRecord, claim: Omit<Claim, 'address' | 'meta'>, now: number): void {
     const { type, node, from, incarnation } = claim
     record.status = type === 'suspect' ? 'suspect' : from === node ? 'left' : 'dead'

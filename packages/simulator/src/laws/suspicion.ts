@@ -1,4 +1,4 @@
-/** Laws about suspicions: how long they last, who confirms them, and how the accused answers. */
+/** Invariants of suspicions: their duration, their confirmation, and their refutation. */
 import type { Tuning } from '@hearsay/membership'
 import type { Machine } from '@hearsay/membership/internal'
 import type { Fault } from '../faults/plan.ts'
@@ -34,7 +34,7 @@ export const suspicionEpisode = law(
   }),
 )
 
-/** Fractions of a millisecond that a sum of times may be off. */
+/** Tolerance for rounding errors in sums of times. */
 const ROUNDING_MS = 0.001
 
 export const suspicionDeadline = law(
@@ -83,7 +83,7 @@ export const confirmations = law(
     interest: Interest.news | Interest.changes,
   },
   (beliefs, check) => {
-    /** Accusers passed on, of each suspicion. One may end and another begin at the same instant, when a stall is over. */
+    /** The gossiped accusers of each suspicion. Keyed by episode, because after a stall one may end and another start at the same time. */
     const passedOn = new WeakMap<ReferenceEpisode, Set<string>>()
     return {
       event(node, { type, member, evidence: { confirmedBy } }) {
@@ -94,13 +94,13 @@ export const confirmations = law(
       },
       sent(node, { parts }) {
         const { reference, self } = beliefs.view
-        // A ping to the accused itself carries the accusation: that is not passing it on.
+        // A ping to the suspect carries the accusation, which does not count as gossip.
         const isPing = parts[0]?.message.type === 'ping' && parts.length === 2
         for (const { message } of parts) {
           if (message.type !== 'suspect' || (isPing && message.from === self)) continue
           const { from, node: accused } = message
           const episode = reference.records.get(accused)?.episode
-          // Who accused is unknown if the suspicion was taken over from the machine.
+          // The accuser is unknown if the reference model copied the suspicion from the machine.
           if (!episode || episode.isOpen) continue
           const accusers = passedOn.get(episode) ?? new Set<string>()
           passedOn.set(episode, accusers)
@@ -120,20 +120,20 @@ export const confirmations = law(
   },
 )
 
-/** Beside the longest suspicion: one that began while something was wrong may end in a death long after. */
+/** Margin added to the longest suspicion, because one that began during a fault may end in a death long afterwards. */
 const MARGIN_MS = 10_000
 
 /**
- * The latest time at which the accused learns of a suspicion and answers. Gossip may miss it: of nine members with memberlist's
- * preset for one machine, which sends everything twice, in one of eight cases. Ours ask the accused before the shortest timeout is
- * over; otherwise the next probe by the member that suspects it carries the accusation.
+ * Upper bound for a suspect to learn of a suspicion and refute it. Gossip may miss the suspect: with nine members and memberlist's local
+ * preset, which sends everything twice, it does so in one case of eight. With hearings, the suspect is pinged before the minimum timeout.
+ * Otherwise the accuser's next probe carries the accusation.
  */
 function latestMs(tuning: Tuning, n: number, withHearings: boolean): number {
   const shortestMs = shortestSuspicionMs(tuning, n)
   return withHearings ? shortestMs : Math.max(shortestMs, probingBoundMs(tuning, n))
 }
 
-/** After these a suspicion may rightly end in death: of a member that moved, and after a forged verdict. */
+/** Whether a fault can legitimately make a suspicion end in death: packet loss, a change of address, or a forged dead claim. */
 const isUnfit = (fault: Fault): boolean =>
   fault.kind === 'loss' ||
   (fault.kind === 'crash' && fault.address === 'new') ||
@@ -154,7 +154,7 @@ export const refutation = promise(
         const accused = beliefs.nodes.find((each) => each.name === name)
         const { tuning } = beliefs.setting
         const { worldMs } = beliefs
-        // Where a member was before it moved, nothing answers.
+        // A suspicion of a member's former address cannot be refuted.
         if (type === 'suspect' && accused?.endpoint === address)
           suspicions.set(name, { atMs: worldMs, life: accused.life })
         if (type !== 'alive' && type !== 'fail') return
@@ -175,7 +175,7 @@ export const refutation = promise(
 /** Accusations with this incarnation or a higher one are ignored. */
 const CEILING = 2 ** 32 - 2 ** 16
 
-/** Without it, no promise about live members could hold. */
+/** Every liveness property of live members depends on this invariant. */
 export const selfDefence = law(
   {
     name: 'self-defence',

@@ -1,4 +1,4 @@
-/** Memory that all members of a world share: what members say of themselves, and chunks of records. */
+/** Storage shared by all members of a world: interned member descriptions, and chunks of records. */
 import type { PeerTable } from '@hearsay/membership'
 import { Circle, hashEndpoint, sameVersions } from '@hearsay/membership/internal'
 import { canonicalIp, formatAddress, type NodeState, type Versions } from '@hearsay/wire'
@@ -8,22 +8,22 @@ import { type Port, Ports } from '../network.ts'
 export interface Card {
   readonly id: number
   readonly name: string
-  /** As received. */
+  /** The IP address, in the form in which it was received. */
   readonly address: Uint8Array
   readonly port: number
   readonly placeHash: number
   readonly place: Port
   readonly meta: Uint8Array
   readonly versions: Versions | null
-  /** Its last entry in a push/pull: most say the same again. */
+  /** The card's last push/pull entry, cached because most entries repeat. */
   lastState: NodeState | undefined
 }
 
 /** All names and cards of a world. */
 export class Cards {
-  /** By number. */
+  /** The member names, by name index. */
   readonly names: string[] = []
-  /** By number. */
+  /** The cards, by ID. */
   readonly cards: Card[] = []
   readonly circles = new Circles()
   readonly #nameIndex = new Map<string, number>()
@@ -36,12 +36,12 @@ export class Cards {
     this.#ports = ports
   }
 
-  /** The number of a name, -1 for an unknown one. */
+  /** Returns the index of a name, or -1 if it is unknown. */
   find(name: string): number {
     return this.#nameIndex.get(name) ?? -1
   }
 
-  /** The number of a name, which may be new. */
+  /** Returns the index of a name, registering the name if it is new. */
   nameIndex(name: string): number {
     const known = this.#nameIndex.get(name)
     if (known !== undefined) return known
@@ -52,12 +52,12 @@ export class Cards {
     return index
   }
 
-  /** In whatever form the endpoint is written. */
+  /** Returns the port for an endpoint in any notation. */
   portAt(endpoint: string): Port | undefined {
     return this.#ports.find(endpoint)
   }
 
-  /** Most callers send something there next. */
+  /** Returns a card's endpoint, and primes the port cache because most callers send to it next. */
   endpoint({ place }: Card): string {
     this.#ports.expect(place)
     return place.endpoint
@@ -95,14 +95,14 @@ export class Cards {
     return card
   }
 
-  /** A copy. Most members have the same versions, and shared ones are read faster. */
+  /** Returns an interned copy of the versions. Most members have the same ones, and a shared object is faster to read. */
   #own(versions: Versions | null): Versions | null {
     if (versions !== null && !sameVersions(versions, this.#latestVersions)) this.#latestVersions = { ...versions }
     return versions && this.#latestVersions
   }
 }
 
-/** An IPv4 address in IPv6 is the same as the IPv4 address. */
+/** Whether a card has this address and port. An IPv4-mapped IPv6 address equals the IPv4 address. */
 export const isAt = (card: Card, address: Uint8Array, port: number): boolean =>
   card.port === port && (sameBytes(card.address, address) || sameBytes(canonicalIp(card.address), canonicalIp(address)))
 
@@ -113,7 +113,7 @@ export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   return true
 }
 
-/* What a member believes of 64 others, 20 bytes each, in one piece of memory. */
+/* A chunk holds one member's records of 64 peers, 20 bytes each, in a single buffer. */
 
 export const CHUNK_RECORDS = 64
 /** Record `i` is in chunk `i >> CHUNK_SHIFT`, at place `i & CHUNK_MASK`. */
@@ -132,9 +132,9 @@ const STATE_MASK = 7
 export class Chunk {
   readonly #bytes: ArrayBuffer
   readonly #since: Float64Array
-  /** Card and state, incarnation, evidence. */
+  /** Three words per record: card ID and state, incarnation, and highest accepted incarnation. */
   readonly #words: Uint32Array
-  /** Suspected records: claims about them always matter. */
+  /** Number of suspect records. Merging cannot skip them, because a repeated suspicion counts as an accusation. */
   suspectCount = 0
 
   constructor(from?: Chunk) {
@@ -190,7 +190,7 @@ export class Chunk {
     this.#words[at * WORDS_EACH + 2] = evidence
   }
 
-  /** Whether a push/pull of both says the same about a record. */
+  /** Whether both chunks yield the same push/pull entry for a record. */
   agrees(other: Chunk, at: number): boolean {
     const word = at * WORDS_EACH
     return this.#words[word] === other.#words[word] && this.#words[word + 1] === other.#words[word + 1]
@@ -202,12 +202,12 @@ export class Chunk {
   }
 }
 
-/** Without records: what tables begin with. Shared, therefore never changed. */
+/** The empty chunk that tables start with. It is shared, so it must never be modified. */
 export const emptyChunk = new Chunk()
 
-/* Orders of members, shared by all tables that agree on who is alive. */
+/* Member orderings, shared by all tables that have the same live members. */
 
-/** The last used ones are kept: members go from one to the next within an interval. */
+/** Number of recent orderings to cache. All members move from one ordering to the next within an interval. */
 const KEPT = 8
 
 interface Kept {
@@ -219,7 +219,7 @@ interface Kept {
 export class Circles {
   readonly #kept: Kept[] = []
 
-  /** All tables with the same live members get the same one. */
+  /** Returns an ordering, shared by all tables with the same live members. */
   get(table: PeerTable, number: number): Circle {
     const { liveHash } = table
     const known = this.#kept.find((each) => each.number === number && each.liveHash === liveHash)

@@ -1,4 +1,4 @@
-/** A peer table for thousands of members: common beliefs are stored once, and each member stores only its differences. */
+/** A peer table for thousands of members: common records are stored once, and each member stores only its differences. */
 import type { MemberStatus, PeerRecord, PeerTable } from '@hearsay/membership'
 import { type Circle, mixed, statuses } from '@hearsay/membership/internal'
 import { formatAddress, type NodeState, type NodeStates, type Versions } from '@hearsay/wire'
@@ -18,34 +18,34 @@ import {
 const NOBODY = -1
 const noneOwned = new Uint8Array(0)
 
-/** What all members of a formed cluster believe at first. */
+/** The initial records of all members of a formed cluster. */
 export interface Base {
   readonly chunks: Chunk[]
-  /** Records in them, all alive. */
+  /** Number of records in the chunks. All of them are alive. */
   readonly size: number
   readonly liveHash: number
 }
 
 /**
- * Chunks of 64 records, shared until somebody changes one: then it gets a chunk of its own. The index of a record is the
- * number of its name in the world, the same in every table.
+ * A peer table made of copy-on-write chunks of 64 records. The index of a record is the world-wide index of its name, so it is the same in
+ * every table.
  */
 export class OverlayTable implements PeerTable {
   readonly selfIndex: number
   readonly #cards: Cards
-  /** Other tables have the same list: it is copied before it changes. */
+  /** Whether other tables share the chunk list, so that it must be copied before a change. */
   #isListShared: boolean
   #chunks: Chunk[]
-  /** By chunk: 1 when no other table shares it. */
+  /** One flag per chunk: 1 if no other table shares it. */
   #owned = noneOwned
-  /** Kept apart, so that a measurement does not copy a chunk. */
+  /** Round-trip times, stored separately so that a measurement does not copy a chunk. */
   readonly #rtts = new Map<number, number>()
   #size = 0
   #liveCount = 0
   #liveHash = 0
   #capacity = 0
 
-  /** Without a base it has only `self`; else `self` must be in the base. */
+  /** Without a `base`, the table contains only `self`. Otherwise `self` must be in the base. */
   constructor(cards: Cards, self: PeerRecord, base?: Base) {
     this.#cards = cards
     this.#chunks = base ? base.chunks : []
@@ -89,7 +89,7 @@ export class OverlayTable implements PeerTable {
     if (port === undefined) return NOBODY
     for (let at = -1, index = port.name; index >= 0; index = port.otherNames[++at] ?? NOBODY) {
       const state = this.#state(index)
-      // It may have moved.
+      // The member may have moved to another endpoint.
       if (state === State.hole || this.#card(index).place !== port) continue
       if (state <= State.suspect) return index
       gone = index
@@ -267,9 +267,9 @@ export class OverlayTable implements PeerTable {
   }
 }
 
-/* The states of a whole table as a push/pull carries them: shared chunks, of which entries are made when they are read. */
+/* The push/pull state of a whole table: shared chunks, from which entries are created on demand. */
 
-/** A table at one moment: from then on, the table copies these chunks before it changes them. */
+/** A snapshot of a table. The table copies these chunks before it modifies them. */
 export class OverlayStates implements NodeStates {
   readonly length: number
   readonly cards: Cards
@@ -287,8 +287,8 @@ export class OverlayStates implements NodeStates {
   }
 
   /**
-   * Entries that could change something in a table of these chunks. What both sides say of a record changes nothing,
-   * unless it is suspected: then it is one more accusation.
+   * Returns the entries that could change a table with the given chunks. Identical records are skipped, except suspect ones, which count
+   * as another accusation.
    */
   newsFor(chunks: readonly Chunk[]): NodeState[] {
     const news: NodeState[] = []

@@ -1,4 +1,4 @@
-/** Histories by hand: members whose machines say what the test wants them to say. */
+/** Hand-written histories: fake members whose state and effects the test controls. */
 import { lan, type Member, type MemberEvent, type QueueDepth } from '@hearsay/membership'
 import type { Deadline, Effect, Input, Machine } from '@hearsay/membership/internal'
 import { type NodeState, type PacketMessage, Part, type StreamMessage } from '@hearsay/wire'
@@ -8,7 +8,7 @@ import type { Setting } from '../../src/laws/beliefs.ts'
 import type { CheckerFactory, Violation } from '../../src/laws/checker.ts'
 import type { SimNode } from '../../src/node.ts'
 
-/** One belief. */
+/** Creates a member record. */
 export const member = (name: string, changes: Partial<Member> = {}): Member => ({
   name,
   address: addressOf(name),
@@ -22,12 +22,12 @@ export const member = (name: string, changes: Partial<Member> = {}): Member => (
   ...changes,
 })
 
-/** `b` is at 10.0.0.98:7946. */
+/** Derives an address from a name. For example, `b` is at 10.0.0.98:7946. */
 export const addressOf = (name: string): string => `10.0.0.${name.charCodeAt(0)}:7946`
 
 const noItems: QueueDepth = { items: 0, bytes: 0 }
 
-/** A machine of glass. */
+/** A fake state machine whose state the test sets directly. */
 export class FakeMachine {
   readonly records = new Map<string, Member>()
   healthScore = 0
@@ -72,7 +72,7 @@ export class FakeMachine {
   }
 }
 
-/** A process of glass. */
+/** A fake simulated member that wraps a {@link FakeMachine}. */
 export class FakeNode {
   readonly name: string
   readonly index: number
@@ -92,17 +92,17 @@ export class FakeNode {
   }
 }
 
-/** One step: what comes in, what the machine then is, and what it asks for. */
+/** One step of a history: the input, the machine's resulting state, and its effects. */
 export interface Step {
   readonly input: Input
   readonly at: number
-  /** For deadlines: what fires. */
+  /** The reason of the deadline that fires, for a deadline input. */
   readonly due?: Deadline['reason']
   readonly effects?: readonly Effect[]
   readonly leaves?: (machine: FakeMachine, node: FakeNode) => void
 }
 
-/** Members `a`, `b`, `c`, …, of whom `a` is watched; all know each other. */
+/** A history of members `a`, `b`, `c`, …, which all know each other. Steps apply to `a` by default. */
 export class History {
   readonly nodes: FakeNode[]
   readonly laws: Laws
@@ -126,7 +126,7 @@ export class History {
     return this.nodes[0]!
   }
 
-  /** The next step of `a`, or of another. */
+  /** Applies a step to `a`, or to the given node. */
   step({ input, at, due, effects = [], leaves }: Step, node = this.a): this {
     this.#now = at
     const [real, { machine }] = [node as unknown as SimNode, node]
@@ -144,7 +144,7 @@ export class History {
     return this
   }
 
-  /** What the law has to say at the end; it must have been put to the test. */
+  /** Ends the run and returns the violations. Fails if the invariant was never evaluated. */
   end(at = 1e9): readonly Violation[] {
     this.laws.end(at)
     const { name, evaluations } = this.laws.checkers[0]!
@@ -153,7 +153,7 @@ export class History {
   }
 }
 
-/** Puts a belief in place of the one before. */
+/** Returns a function that replaces a member record. */
 export const set =
   (name: string, changes: Partial<Member>) =>
   (machine: FakeMachine): void => {
@@ -204,7 +204,7 @@ export const ping = (node: string, seqNo: number): PacketMessage => ({
   sourceNode: 'a',
 })
 
-/** A packet of these messages. */
+/** Creates the effect of sending these messages in one packet. */
 export const send = (to: string, ...messages: PacketMessage[]): Effect =>
   sendParts(to, ...messages.map((each) => new Part(each)))
 
@@ -216,7 +216,7 @@ export const sendParts = (to: string, ...parts: Part[]): Effect => ({
   lane: 'gossip',
 })
 
-/** An event that shows a member like this. */
+/** Creates an event effect for a member with the given fields. */
 export const event = (
   type: MemberEvent['type'],
   shown: Member,
@@ -228,5 +228,5 @@ export const event = (
 
 export const deadline: Input = { kind: 'deadline' }
 
-/** Of type {@link Machine} for code that asks for one. */
+/** Casts a fake to {@link Machine}, for code that requires that type. */
 export const asMachine = (machine: FakeMachine): Machine => machine as unknown as Machine

@@ -1,5 +1,5 @@
-// Goal: laws can be held against any cluster, and report nothing of healthy ones, whenever they begin and whatever they are told.
-// Method: real members, of which the swarm has shown that they keep the laws; what differs is who watches.
+// Goal: the checkers report no violations on a healthy cluster, regardless of when they are attached and how they are configured.
+// Method: real members, which the randomized simulations show to satisfy the invariants. Only the observer's setup varies.
 import { lan } from '@hearsay/membership'
 import type { Effect } from '@hearsay/membership/internal'
 import { describe, expect, it } from 'vitest'

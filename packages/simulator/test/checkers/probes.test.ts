@@ -143,7 +143,7 @@ describe('probe-targets', () => {
 })
 
 describe('probe-fairness', () => {
-  /** `.`: the process stood still. */
+  /** Builds a history of probes to the named members. A `.` stands for a process pause. */
   const order = (names: string, first?: Input) => {
     const history = new History(probeFairness, { names: 'abcd' })
     let at = 0

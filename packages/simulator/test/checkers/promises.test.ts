@@ -14,12 +14,12 @@ const loss: FaultPlan = [{ kind: 'loss', from: 'all', to: 'all', share: 0.3, atM
 const history = (factory: CheckerFactory, plan: FaultPlan = [], names = 'abc'): History =>
   new History(factory, { forecast: new Forecast(plan, END), names })
 
-/** All others hold `b` for this. */
+/** Sets the status of `b` in the tables of all other members. */
 const holding = (each: History, status: 'alive' | 'suspect' | 'dead' | 'left', changes = {}): void => {
   for (const node of each.nodes) if (node.name !== 'b') set('b', { status, ...changes })(node.machine)
 }
 
-/** No law is tested in vain, except where its condition is the point. */
+/** Returns the violations without requiring that the invariant was evaluated, for tests of its preconditions. */
 const verdict = (each: History): readonly unknown[] => {
   each.laws.end(END)
   return each.laws.violations
@@ -153,7 +153,7 @@ describe('graceful-leave', () => {
     each.step({ input: { kind: 'rejoin', request: 1 }, at: 110_000 }, b)
     b.state = 'left'
     each.lifecycle(b, 'leave', 160_000)
-    // When the first would have to be known, nobody can know the second yet.
+    // By the deadline of the first leave, no member can know of the second yet.
     each.step({ input: packet(alive('c', 1)), at: 190_000 })
     holding(each, 'left')
     expect(each.step({ input: packet(alive('c', 1)), at: gone }).end(END)).toEqual([])

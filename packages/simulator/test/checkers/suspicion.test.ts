@@ -61,7 +61,7 @@ describe('suspicion-deadline', () => {
     expect(ended(25_000, 'c')).toEqual([])
     expect(ended(12_381, 'c', 'd')).toEqual([])
     expect(ended(5000, 'c', 'd', 'e')).toEqual([])
-    // The first accuser is none of them, and nobody counts twice.
+    // The first accuser is not a confirmer, and no confirmer counts twice.
     expect(ended(25_000, 'c', 'c')).toEqual([])
     expect(ended(12_381, 'c', 'd', 'd')).toEqual([])
   })
