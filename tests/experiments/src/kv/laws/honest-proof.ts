@@ -1,7 +1,7 @@
 import { holds } from '../reading.ts'
 import { kvLaw } from './law.ts'
 
-/** Issue 6.4: only what is proven is said. */
+/** `whenPropagated` reports only the members that are proven to have the value. */
 export const honestProof = kvLaw(
   {
     name: 'honest-proof',
