@@ -12,14 +12,14 @@ import { clock } from './system.ts'
 
 /** Time limit of a login. It is independent of the calls that wait for it, because hashing the password may take longer than they allow. */
 const LOGIN_MS = 10_000
-/** Range of the pause before a further login, when etcd rejects a new token too. Each change of a user or role outdates all JWTs. */
+/** Backoff range before another login when etcd also rejects a new token. Every change to a user or role invalidates all JWTs. */
 const RELOGIN_MS = [20, 1000] as const
 
 export class Authenticator {
   readonly #members: MemberSelector
   readonly #credentials: Credentials | undefined
   readonly #closing: AbortSignal
-  /** Shared by all calls. The token is empty while the cluster has authentication disabled. */
+  /** The current login, shared by all calls. The token is empty while the cluster has authentication disabled. */
   #login: Promise<string> | undefined
 
   constructor(members: MemberSelector, credentials: Credentials | undefined, closing: AbortSignal) {
@@ -75,7 +75,7 @@ export class Authenticator {
         sendWithFailover(this.#members, call, '', deadline),
       )
     } catch (error) {
-      // Clients get their credentials first, so that authentication can be enabled without an outage.
+      // Credentials may be configured before authentication is enabled, so that enabling it causes no outage.
       if (isFailure(error, 'auth-disabled')) return ''
       this.discardToken()
       throw error instanceof EtcdError ? error : new EtcdError('AUTH_FAILED', `the login to etcd failed: ${error}`)

@@ -157,7 +157,7 @@ export class EtcdClient {
     if (this.#closing.signal.aborted) throw closed()
     const { signal, end } = this.#scope(options.signal)
     if (signal.aborted) return end()
-    // Not left to `finally`, which does not run while the consumer holds on to an update.
+    // Monitoring stops on abort rather than in `finally`, which does not run while the generator is suspended at a `yield`.
     whenAborted(signal, this.#members.monitor())
     const context = {
       members: this.#members,
@@ -199,7 +199,7 @@ export class EtcdClient {
     }
   }
 
-  /** A signal that aborts with `given`, with `close()` and with `end()`. `AbortSignal.any` would leave a reference in the long-lived signals. */
+  /** Returns a signal that aborts with `given`, `close()` or `end()`. `AbortSignal.any` would leak references in long-lived signals. */
   #scope(given: AbortSignal | undefined): { readonly signal: AbortSignal; readonly end: () => void } {
     const scope = new AbortController()
     const parents = given ? [given, this.#closing.signal] : [this.#closing.signal]

@@ -15,7 +15,7 @@ const IDLE_MS = 60_000
 /** Bounds of {@link Connection.patienceMs}. */
 export const SHORTEST_PATIENCE_MS = 250
 const LONGEST_PATIENCE_MS = 1000
-/** Error codes of HTTP/2. */
+/** HTTP/2 error codes. */
 const REFUSED_STREAM = 7
 const CANCEL = 8
 
@@ -32,7 +32,7 @@ export class Connection {
   #error: NodeJS.ErrnoException | undefined
   #isAwaitingAck = false
   #hasPeerSettings = false
-  /** Moving average of the time that calls took. */
+  /** Moving average of call latency. */
   #latencyMs = 0
 
   constructor(endpoint: Endpoint) {
@@ -50,17 +50,20 @@ export class Connection {
     session.on('goaway', () => this.retire()).on('close', () => this.retire())
   }
 
-  /** Aborts when the connection stops taking new calls. */
+  /** Aborts when the connection stops accepting new calls. */
   get retired(): AbortSignal {
     return this.#retiring.signal
   }
 
-  /** How long a response may take before the member is in doubt. It follows the latency, so that a distant or busy member is not doubted on every call. */
+  /**
+   * Time to wait for a response before suspecting the member. It adapts to latency, so a distant or busy member is not always
+   * suspected.
+   */
   get patienceMs(): number {
     return Math.min(Math.max(3 * this.#latencyMs, SHORTEST_PATIENCE_MS), LONGEST_PATIENCE_MS)
   }
 
-  /** Takes no more calls, and closes when the calls in flight have ended. */
+  /** Stops accepting calls, and closes the connection once the calls in flight have ended. */
   retire(): void {
     this.#retiring.abort()
     this.#cancelIdleTimer()
@@ -72,7 +75,7 @@ export class Connection {
   }
 
   /**
-   * Asks the peer for an acknowledgement. Returns false if the previous one is still outstanding.
+   * Requests an acknowledgement from the peer. Returns false if the previous one is still outstanding.
    *
    * An empty SETTINGS frame is used because etcd, by default, closes connections that send a PING more often than every five seconds.
    */
@@ -160,7 +163,7 @@ export class Connection {
     }
     this.#openStreams++
     this.#cancelIdleTimer()
-    // The reader of the stream gets its error. This listener only prevents an uncaught exception while nobody reads.
+    // The stream's reader receives its errors. This listener only prevents an uncaught exception while there is no reader.
     stream.on('error', () => {})
     stream.once('close', () => {
       if (--this.#openStreams > 0) return
@@ -170,10 +173,10 @@ export class Connection {
     return stream
   }
 
-  /** Prefers the error of the connection, which explains more than that of a stream. */
+  /** Classifies a stream failure, preferring the connection's error, which is more informative than the stream's. */
   #failure(kind: 'refused' | 'indeterminate', streamError: unknown): AttemptFailure {
     const { code = '', message, reason } = (this.#error ?? streamError) as NodeJS.ErrnoException & { reason?: string }
-    // A TLS error on an established connection says nothing about a request that was in flight.
+    // A TLS error on an established connection does not prove that a request in flight went unprocessed.
     const isHandshake = TLS_ERROR.test(code) && !this.#hasPeerSettings
     // OpenSSL's message is mostly source locations, and an `AggregateError` of several addresses has none.
     return new AttemptFailure(isHandshake ? 'tls' : kind, (code.startsWith('ERR_SSL_') && reason) || message || code)

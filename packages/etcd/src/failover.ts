@@ -9,9 +9,12 @@ import type { Request } from './requests.ts'
 import type { Decoder } from './responses.ts'
 import { clock } from './system.ts'
 
-/** A repeatable request is sent again to a healthy member after this time, which then doubles. It may have been forwarded to a leader that died. */
+/**
+ * Initial delay before a repeatable request is resent to a healthy member, which may have forwarded it to a dead leader. It then
+ * doubles.
+ */
 const RESEND_AFTER_MS = 1000
-/** Range of the pause after a failed attempt. */
+/** Backoff range after a failed attempt. */
 const RETRY_MS = [5, 400] as const
 /** Maximum number of hedged attempts of one repeatable request in flight. Another attempt cancels the oldest. */
 const MAX_COPIES_IN_FLIGHT = 3
@@ -78,7 +81,7 @@ export async function sendWithFailover<Result>(
         else members.suspect()
       }
     }
-    // A search that fails says nothing about a write that is still in flight.
+    // A failed member search does not determine the outcome of a write that is still in flight.
     sendUntilDone().catch((error) => reject(isRepeatable || inFlight.size === 0 ? error : outcomeUnknown(lastFailure)))
   })
 
@@ -87,7 +90,7 @@ export async function sendWithFailover<Result>(
   } catch (error) {
     if (!deadline.aborted || error !== deadline.reason) throw error
     const failure = members.problem ?? lastFailure
-    // The caller's deadline may be shorter than the patience of the connection.
+    // The caller's deadline may expire before the connection's response timeout would suspect the member.
     if (inFlight.size > 0) members.suspect()
     throw inFlight.size > 0 && !isRepeatable ? outcomeUnknown(lastFailure) : unavailable(failure)
   } finally {

@@ -1,4 +1,4 @@
-/** Chooses the member that the client talks to, and replaces it when it stops answering. */
+/** Selects the etcd member that the client connects to, and fails over when it stops responding. */
 import { droppable, unlessAborted, whenAborted } from '@hearsay/runtime'
 import { backoff, messageOf, pause } from '@hearsay/runtime/internal'
 import { Connection, SHORTEST_PATIENCE_MS } from './connection.ts'
@@ -12,19 +12,19 @@ import { clock, type Endpoint } from './system.ts'
 const RECONNECT_AFTER_MS = 750
 /** Duration of a search. The next search starts over with new connections. */
 const SEARCH_MS = 5000
-/** Range of the pause between two health checks of a member that failed the first. */
+/** Backoff range between health checks of a member that failed the first one. */
 const RECHECK_MS = [25, 400] as const
 /** Interval between heartbeats while a watch is open. Without them, a silent member looks like a key that does not change. */
 const HEARTBEAT_MS = 1000
 
 /**
- * Keeps one connection. When that connection is in doubt, a search checks its health and then that of the other members, and the first to pass
- * takes over. A search outlives the call that started it, so that callers with short deadlines fail over too.
+ * Maintains one connection. When it is suspect, a search health-checks it and then the other members, and the first to pass is used. A
+ * search outlives the call that started it, so that callers with short deadlines fail over too.
  */
 export class MemberSelector {
   readonly #endpoints: readonly Endpoint[]
   readonly #closing: AbortSignal
-  /** Why each endpoint has not passed its health check, since a search last succeeded. */
+  /** The last health check failure of each endpoint since the last successful search. */
   readonly #failures = new Map<Endpoint, unknown>()
   #current: Connection | undefined
   #search: Promise<void> | undefined
@@ -42,7 +42,7 @@ export class MemberSelector {
     return this.#usable?.endpoint.url
   }
 
-  /** Describes why no member is available. `undefined`: one is. */
+  /** Describes why no member is available, or is `undefined` if one is. */
   get problem(): string | undefined {
     if (this.#usable && !this.#search) return undefined
     const describe = (endpoint: Endpoint): string =>
@@ -54,7 +54,7 @@ export class MemberSelector {
     return this.#current?.retired.aborted ? undefined : this.#current
   }
 
-  /** Waits for a connection that is not in doubt. */
+  /** Waits for a connection that is not suspect. */
   async connection(signal: AbortSignal): Promise<Connection> {
     for (;;) {
       signal.throwIfAborted()
@@ -85,7 +85,7 @@ export class MemberSelector {
 
   async #findMember(): Promise<void> {
     const former = this.#usable
-    // How long each candidate is checked alone, before the next one joins.
+    // Each candidate is checked alone for this long before the next check starts.
     const headStartMs = former?.patienceMs ?? SHORTEST_PATIENCE_MS
     const done = new AbortController()
     const stopListening = whenAborted(this.#closing, () => done.abort())

@@ -71,7 +71,7 @@ const pem = mustWithoutValue(
   (value) => (typeof value === 'string' || value instanceof Uint8Array) && Buffer.from(value).includes('-----BEGIN '),
 )
 
-// No message shows an endpoint, since a URL may contain a password.
+// Error messages never include an endpoint, because a URL may contain a password.
 const checks: Checks<EtcdClientOptions> = {
   endpoints: required(
     mustWithoutValue(

@@ -45,7 +45,7 @@ export function rangeResponse(fields: FieldReader): RangeResult {
   return { revision, entries }
 }
 
-/** For responses of which only the header matters. */
+/** Decodes a response of which only the header's revision is needed. */
 export const revisionResponse = (fields: FieldReader): { revision: number } => ({ revision: readResponse(fields, {}) })
 
 export function deleteResponse(fields: FieldReader): { revision: number; deleted: number } {
@@ -64,7 +64,7 @@ export function txnResponse(fields: FieldReader): TransactionResult {
   return { revision, succeeded, results }
 }
 
-/** The responses to a grant, a keep-alive and a question for the remaining time share these fields. */
+/** Decodes a lease grant, keep-alive or time-to-live response, which share these fields. */
 export function leaseResponse(fields: FieldReader): { id: bigint; ttlSeconds: number } {
   const lease = { id: 0n, ttlSeconds: 0 }
   readFields(fields, { 2: () => (lease.id = fields.int64()), 3: () => (lease.ttlSeconds = fields.int53()) })
@@ -122,7 +122,7 @@ function readEntry(fields: FieldReader): Entry {
   return entry
 }
 
-/** Functions that each read the field with their number. */
+/** Field readers by field number. */
 type Readers = Readonly<Record<number, () => unknown>>
 
 /** Reads a message whose first field is a `ResponseHeader`. Returns the revision in that header. */

@@ -10,14 +10,14 @@ import { decode, type WatchResponse, watchResponse } from './responses.ts'
 import { clock } from './system.ts'
 import type { Keys, RangeResult, WatchUpdate } from './types.ts'
 
-/** Range of the pause before a watch is resumed. */
+/** Backoff range before a watch is resumed. */
 const RESUME_MS = [5, 1000] as const
-/** A stream that lasted this long resets the pause before resuming. */
+/** A stream that lasted this long resets the resume backoff. */
 const STABLE_MS = 2000
 /** The gRPC status under which an unknown reason for a cancellation is classified. The watch is then retried. */
 const UNKNOWN_STATUS = 2
 
-/** What a watch needs of its client. */
+/** The parts of the client that a watch uses. */
 export interface WatchContext {
   readonly members: MemberSelector
   readonly authenticator: Authenticator
@@ -39,7 +39,7 @@ export async function* watchKeys(
   keys: Keys,
   signal: AbortSignal,
 ): AsyncGenerator<WatchUpdate, void> {
-  /** The revision up to which all changes were yielded. `undefined`: a snapshot is needed. */
+  /** The revision up to which all changes were yielded, or `undefined` if a snapshot is needed. */
   let revision: number | undefined
   let isReportedUnavailable = false
   let hasRetriedDenial = false
@@ -58,7 +58,7 @@ export async function* watchKeys(
       // Resumes one revision early. If history is compacted at the start revision, etcd 3.4 omits a deletion at that revision without an error.
       stream = await openStream(context, keys, isResuming ? revision : revision + 1, signal)
       hasRetriedDenial = false
-      // The cluster was restored from a backup, and would stay silent until it reaches our revision again.
+      // The cluster was restored from a backup, and would send nothing until it reached the known revision again.
       if (stream.revision < revision) revision = undefined
       else {
         if (isReportedUnavailable) yield { type: 'changes', revision, changes: [] }
@@ -71,7 +71,7 @@ export async function* watchKeys(
             break
           }
           if (changes.length === 0 || signal.aborted) continue
-          // Not that of the last change: if they are out of order, a resumed watch would repeat one.
+          // Uses the highest revision, not the last: if changes are out of order, a resumed watch would otherwise repeat one.
           revision = changes.reduce((highest, { entry }) => Math.max(highest, entry.modRevision), known)
           yield { type: 'changes', revision, changes }
         }

@@ -1,4 +1,4 @@
-// Goal: mistakes in options and arguments are refused before anything is sent, and no message shows a secret.
+// Goal: invalid options and arguments are rejected before anything is sent, and no error message contains a secret.
 import { inspect } from 'node:util'
 import { expect, it } from 'vitest'
 import { createEtcdClient, type EtcdClient } from '../src/index.ts'

@@ -1,4 +1,4 @@
-/** What a ring store needs of etcd or Consul: bytes under keys, compare-and-swap, and a feed of changes. */
+/** The interface that a ring store requires from etcd or Consul: reads, compare-and-swap, and a change feed. */
 import type { RingStoreError } from './errors.ts'
 
 /** One key, or all keys that start with a prefix. */
@@ -10,11 +10,11 @@ export const covers = (scope: Scope, key: string): boolean =>
 /** The state of a key at one time. */
 export interface KeyState {
   readonly key: string
-  /** `undefined`: the key does not exist. */
+  /** The stored value, or `undefined` if the key does not exist. */
   readonly bytes: Uint8Array | undefined
   /** The revision of the last write. For a missing key, a revision at which it was missing. */
   readonly revision: number
-  /** The true revision may be higher, so this one cannot be used for compare-and-swap. */
+  /** Whether the true revision may be higher, in which case this one cannot be used for compare-and-swap. */
   readonly isLowerBound?: boolean
 }
 
@@ -30,12 +30,12 @@ export type SwapResult =
   | { readonly isWritten: false; readonly state?: KeyState }
 
 export interface WatchListener {
-  /** `isRewound`: the revision went backwards, as after a restore from a backup. */
+  /** Receives the full state. `isRewound` means that the revision went backwards, as after a restore from a backup. */
   onSnapshot(snapshot: Snapshot, isRewound: boolean): void
   onChanges(states: readonly KeyState[]): void
-  /** Whether the next change would be reported without delay. */
+  /** Reports whether the next change would be delivered without delay. */
   onLive(isLive: boolean): void
-  /** The watch keeps trying. */
+  /** Reports a failure. The watch keeps retrying. */
   onFailure(error: RingStoreError): void
 }
 
@@ -47,7 +47,7 @@ export interface Backend {
   read(scope: Scope, signal: AbortSignal): Promise<Snapshot>
   /** Writes unless the key has changed since `expected`. */
   swap(expected: KeyState, bytes: Uint8Array, signal: AbortSignal): Promise<SwapResult>
-  /** Runs until the signal aborts, or rejects. */
+  /** Watches a scope until the signal aborts. Rejects if the watch fails. */
   watch(scope: Scope, listener: WatchListener, signal: AbortSignal): Promise<void>
   close(): void
 }

@@ -1,10 +1,10 @@
 import { EventStream } from '@hearsay/runtime'
 
-/** Tells watchers that a key has changed. Changes that a watcher has not read yet count as one. */
+/** Notifies watchers that a key has changed. Unread changes are coalesced. */
 export class ChangeSignals {
   readonly #watchers = new Set<{ readonly key: string; readonly stream: EventStream<string> }>()
 
-  /** Ends when one of the signals aborts. */
+  /** Yields the key after each change, until one of the signals aborts. */
   watch(key: string, signals: readonly AbortSignal[]): AsyncIterableIterator<string> {
     const stream = new EventStream<string>({ signals, capacity: () => 1, onEnd: () => this.#watchers.delete(watcher) })
     const watcher = { key, stream }

@@ -10,14 +10,14 @@ import { emptyValue, type RingValue, stateAs } from './values.ts'
 
 /** Maximum number of attempts per update. dskit makes ten. */
 const MAX_CAS_ATTEMPTS = 20
-/** Range of the random pause after a repeated conflict, which spreads out writers that started together. */
+/** Backoff range after a repeated conflict. The jitter spreads out writers that started together. */
 const CONFLICT_PAUSE_MS = [5, 500] as const
 
 export interface Edit<State> {
   readonly key: string
   readonly type: ValueType<State>
   readonly fn: (state: State) => State
-  /** Whether the replica is probably current. The first attempt then saves the read. */
+  /** Whether the replica is probably current, so that the first attempt can skip the read. */
   readonly trustsReplica: boolean
   readonly signal: AbortSignal
 }
@@ -62,7 +62,7 @@ interface Write {
   readonly bytes: Uint8Array
 }
 
-/** `undefined`: the edit changes nothing. */
+/** Applies the edit to `base` and encodes the result. Returns `undefined` if the edit changes nothing. */
 function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write | undefined {
   if (base.current instanceof RingStoreError) throw base.current
   const state = stateAs(base.current, type) as State | undefined
@@ -73,7 +73,7 @@ function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write 
     )
   const next = fn(state)
   if (next === state) return undefined
-  // dskit removes tombstones only from what it gossips. Here its readers would count them as instances.
+  // dskit strips tombstones only from gossiped values. In etcd or Consul, its readers would count them as instances.
   const stored = type.dropTombstones(next, undefined).state
   const names = type.names(stored)
   const hidden = new Map(base.current.hidden)
@@ -82,7 +82,10 @@ function plan<State>(base: ReplicaEntry, { key, type, fn }: Edit<State>): Write 
   return { base, value, bytes: withHiddenEntries(type.encode(stored), hidden) }
 }
 
-/** Only a write is verified by the server. An edit that fails or changes nothing may have seen stale data, and runs again after a read. */
+/**
+ * Plans a write from the replica. The server verifies only writes, so an edit that fails or changes nothing may have seen stale data,
+ * and runs again after a read.
+ */
 function planFromReplica<State>(entry: ReplicaEntry | undefined, edit: Edit<State>): Write | undefined {
   try {
     return entry && !entry.state.isLowerBound ? plan(entry, edit) : undefined

@@ -4,7 +4,7 @@ import { RingStoreError } from './errors.ts'
 import type { Replica } from './replica.ts'
 import { clock } from './system.ts'
 
-/** Range of the pause before a failed watch starts again. */
+/** Backoff range before a failed watch restarts. */
 const RESTART_MS = [100, 5000] as const
 
 /** Keeps a replica up to date with one scope, and restarts the watch after any error, since access may be granted later. */

@@ -1,6 +1,6 @@
 /**
- * Entries of a stored ring that hearsay's readers never see: those dated 0, which decoding drops as gossip does, and tombstones. In etcd and
- * Consul dskit keeps both, so a write has to put them back.
+ * Entries of a stored ring that hearsay's readers never see: tombstones, and entries with timestamp 0, which decoding drops as gossip
+ * does. dskit keeps both in etcd and Consul, so a write must preserve them.
  */
 import { compressSnappy, concatBytes, FieldReader, uncompressSnappy, WireType } from '@hearsay/encoding'
 import { MAX_RING_BYTES } from '@hearsay/ring/internal'
@@ -8,7 +8,7 @@ import { MAX_RING_BYTES } from '@hearsay/ring/internal'
 /** Encoded protobuf fields by the name of their entry. */
 export type HiddenEntries = ReadonlyMap<string, Uint8Array>
 
-/** The fields of a protobuf map entry. */
+/** Field numbers of a protobuf map entry. */
 const KEY_FIELD = 1
 const VALUE_FIELD = 2
 
@@ -30,7 +30,7 @@ export function hiddenEntries(message: Uint8Array, mapCount: number, visible: re
   return hidden
 }
 
-/** `undefined` for an entry without a value, which dskit never writes. */
+/** Returns the key of a map entry, or `undefined` for an entry without a value, which dskit never writes. */
 function nameOf(entry: Uint8Array): string | undefined {
   const fields = new FieldReader(entry)
   let name = ''

@@ -1,4 +1,4 @@
-/** Several stores as one, to move rings between them at run time: dskit's `multi`. */
+/** Combines several stores so that rings can migrate between them at run time, like dskit's `multi`. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import type { RingLogger, RingStore } from '@hearsay/ring'
 import { EventStream, loggerOf, ThrottledLogger, unlessAborted } from '@hearsay/runtime'
@@ -58,7 +58,7 @@ const checks: Checks<MultiRingStoreOptions> = {
   logger: loggerWith('warn'),
 }
 
-/** The gossip store and the remote stores take a signal, which keeps copies from piling up behind a hanging one. */
+/** An `update` that accepts a signal, as the gossip and remote stores do. It keeps mirrored writes from piling up behind a hung one. */
 type CancellableUpdate = <State>(
   key: string,
   type: ValueType<State>,
@@ -73,7 +73,7 @@ export class MultiRingStore implements RingStore {
   readonly #logger: ThrottledLogger
   readonly #switchListeners = new Set<() => void>()
   #primary: string
-  /** Answers for the keys that the primary store does not have yet. */
+  /** The previous primary store, which serves reads of keys that the primary does not have yet. */
   #formerPrimary: RingStore | undefined
   #isMirroring: boolean
   #mirrorWrites = 0
@@ -126,7 +126,7 @@ export class MultiRingStore implements RingStore {
       const { changed } = await primary.update(key, type, fn)
       const value = this.#isMirroring ? primary.get(key, type) : undefined
       if (value === undefined) return { changed }
-      // A partition ring has no heartbeats, so it would never arrive if only changes were copied.
+      // A partition ring has no heartbeats, so it would never be mirrored if only changes were copied.
       const targets = [...this.#stores].filter(([, store]) => store !== primary && (changed || !store.get(key, type)))
       // Unlike dskit's plain copy, `replace` keeps a newer heartbeat of an instance that has switched already.
       const copy = (current: State): State =>

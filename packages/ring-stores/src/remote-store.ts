@@ -52,7 +52,7 @@ export class RemoteRingStore implements RingStore {
   readonly #closing = new AbortController()
   readonly #changes = new ChangeSignals()
   readonly #feeds: Feed[] = []
-  /** The last update of each key. Updates of one process take turns, so that they do not conflict with each other. */
+  /** The last queued update of each key. Local updates are serialized so that they do not conflict with each other. */
   readonly #lastUpdates = new Map<string, Promise<unknown>>()
   readonly #replica = new Replica({
     onChange: (key) => this.#changes.notify(key),
@@ -77,7 +77,7 @@ export class RemoteRingStore implements RingStore {
   load(key: string): Promise<void> {
     return cancellable(undefined, async () => {
       await this.#feedOf(key)?.started
-      // The key has its own feed by now if that of the prefix cannot deliver it.
+      // If the prefix feed cannot deliver the key, the key has its own feed by now.
       await this.#feedOf(key)?.started
       if (this.#closing.signal.aborted) throw stopped()
       const problem = this.problem(key)
@@ -122,7 +122,7 @@ export class RemoteRingStore implements RingStore {
         const edit = { key, type, fn, trustsReplica: feed?.isLive ?? false, signal }
         return compareAndSwap(this.#backend, this.#replica, edit)
       }
-      // `withTimeout` gives the update a signal of its own, which leaves no listener on the long-lived one.
+      // `withTimeout` gives the update its own signal, which leaves no listener on the long-lived one.
       const update = withTimeout(clock, Number.POSITIVE_INFINITY, options.signal ?? closing, run)
       const turn = Promise.allSettled([previous, update]).then(() => {
         if (this.#lastUpdates.get(key) === turn) this.#lastUpdates.delete(key)
@@ -174,7 +174,7 @@ export class RemoteRingStore implements RingStore {
     this.#backend.close()
   }
 
-  /** Starts the feed on first use. `undefined` after {@link close}. */
+  /** Returns the feed for a key, starting it on first use. Returns `undefined` after {@link close}. */
   #feedOf(key: string): Feed | undefined {
     const { signal } = this.#closing
     if (signal.aborted) return undefined
@@ -198,7 +198,7 @@ export class RemoteRingStore implements RingStore {
     return this.#feeds.findLast(({ scope }) => covers(scope, key))
   }
 
-  /** The feed of a prefix does not repeat a value that was skipped, and delivers nothing if the prefix holds too much. */
+  /** Whether a key needs its own feed. A prefix feed does not repeat a skipped value, and delivers nothing if the prefix is too large. */
   #needsOwnFeed(key: string, { scope, problem }: Feed): boolean {
     if ('key' in scope || !this.#replica.requested.has(key)) return false
     return problem?.code === 'TOO_LARGE' || this.#replica.mayHaveSkipped(key)

@@ -1,4 +1,4 @@
-/** The local copy of the followed keys. Orders what watches and writes report, and keeps the last good ring of each key. */
+/** The local copy of the watched keys. Orders the results of watches and writes, and keeps the last valid ring of each key. */
 import { equalBytes } from '@hearsay/encoding'
 import { covers, type KeyState, type Scope, type Snapshot } from './backend.ts'
 import { RingStoreError } from './errors.ts'
@@ -11,7 +11,7 @@ const MAX_SKIPPED_KEYS = 100_000
 
 export interface ReplicaEntry {
   readonly state: KeyState
-  /** What `state` holds. */
+  /** The decoded value of `state`, or the decoding error. */
   readonly current: RingValue | RingStoreError
   /** The last ring that could be decoded. It outlives a deletion, as in dskit, so that lookups survive a store that lost its data. */
   readonly lastGood: RingValue | undefined
@@ -21,7 +21,7 @@ export interface ReplicaListener {
   onChange(key: string): void
   onDeleted(key: string): void
   onInvalid(key: string, error: RingStoreError): void
-  /** A ring was skipped because of {@link MAX_FOLLOWED_KEYS}. */
+  /** Called when a ring is skipped because of {@link MAX_FOLLOWED_KEYS}. */
   onFull(): void
 }
 
@@ -63,7 +63,7 @@ export class Replica {
     for (const state of states) this.applyWatched(state, isRewound)
   }
 
-  /** A watch can lag behind our own write, so an older revision is ignored unless the store was rewound. */
+  /** Applies a watched state. A watch can lag behind a local write, so an older revision is ignored unless the store was rewound. */
   applyWatched(state: KeyState, isRewound = false): void {
     const known = this.#entries.get(state.key)
     if (known) {
@@ -73,7 +73,7 @@ export class Replica {
     else if (isRewound || this.#skipped.get(state.key) !== state.revision) this.#discover(state)
   }
 
-  /** Keeps a key that nobody has requested only if it holds a ring. Loki, Mimir and Tempo keep other values beside their rings. */
+  /** Keeps an unrequested key only if it holds a ring. Loki, Mimir and Tempo store other values next to their rings. */
   #discover(state: KeyState): void {
     const entry = this.#entryOf(state)
     if (entry.lastGood && this.#entries.size < MAX_FOLLOWED_KEYS) this.#set(entry)
@@ -103,7 +103,10 @@ export class Replica {
     if (known?.lastGood && known.state.bytes === undefined) this.#set({ ...known, lastGood: undefined })
   }
 
-  /** A missing key carries the revision of the whole store, which says nothing against a write whose revision is not known. */
+  /**
+   * Whether `known` is at least as new as a response. A missing key has the whole store's revision, so it cannot supersede a write
+   * whose revision is unknown.
+   */
   #supersedes(known: KeyState, response: KeyState): boolean {
     return known.revision >= response.revision && !(response.isLowerBound && known.bytes === undefined)
   }

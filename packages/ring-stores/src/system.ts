@@ -10,7 +10,7 @@ export const clock: Clock = { ...nodeClock, random: () => Math.random() }
 
 export interface HttpRequest {
   readonly method: 'GET' | 'PUT'
-  /** Sent as it is, so it must be percent-encoded. */
+  /** The request path. It is sent unchanged, so it must be percent-encoded. */
   readonly path: string
   readonly headers: Readonly<Record<string, string>>
   readonly body?: Uint8Array | undefined
@@ -21,7 +21,7 @@ export interface HttpRequest {
 export interface HttpResponse {
   readonly status: number
   readonly headers: IncomingHttpHeaders
-  /** `undefined`: it exceeds `maxResponseBytes`. */
+  /** The response body, or `undefined` if it exceeds `maxResponseBytes`. */
   readonly body: Buffer | undefined
 }
 

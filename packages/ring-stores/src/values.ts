@@ -20,10 +20,10 @@ export const emptyValue: RingValue = { type: undefined, state: undefined }
 const VARINT_FIELD_1 = 0x08
 const BYTES_FIELD_2 = 0x12
 
-/** Reused for the look at the first bytes, which saves an allocation for most rings. */
+/** Scratch buffer for decompressing a value to inspect it, which saves an allocation for most rings. */
 const scratch = new Uint8Array(64 * 1024)
 
-/** Both kinds start with a map in field 1, whose keys are names or partition numbers. Only a partition ring has a field 2. */
+/** Detects the ring type. Both start with a map in field 1, keyed by name or by partition id. Only a partition ring has a field 2. */
 function typeOf(message: Uint8Array): AnyValueType {
   if (message[0] === BYTES_FIELD_2) return partitionRingDesc
   let lengthEnd = 1
@@ -31,7 +31,7 @@ function typeOf(message: Uint8Array): AnyValueType {
   return message[lengthEnd + 1] === VARINT_FIELD_1 ? partitionRingDesc : ringDesc
 }
 
-/** `previous` lets the result share objects with the last version. */
+/** Decodes a stored value. `previous` lets the result share objects with the last version. */
 export function decodeValue(key: string, bytes: Uint8Array, previous?: RingValue): RingValue | RingStoreError {
   try {
     const message = uncompressSnappy(bytes, MAX_RING_BYTES, scratch)
@@ -49,13 +49,16 @@ export function decodeValue(key: string, bytes: Uint8Array, previous?: RingValue
   }
 }
 
-/** The state of a value as `type`; `undefined` if it is of another type. */
+/** Returns a value's state as `type`, or `undefined` if it has another type. */
 export const stateAs = (value: RingValue, type: AnyValueType): unknown =>
   value.type === undefined ? type.empty() : value.type.codecId === type.codecId ? value.state : undefined
 
 export const isRingType = ({ codecId }: AnyValueType): boolean =>
   codecId === ringDesc.codecId || codecId === partitionRingDesc.codecId
 
-/** Only the name can tell what an empty value is. Mimir, Loki and Tempo have "partitions" in the keys of partition rings. */
+/**
+ * Whether a key holds an instance ring. An empty value is classified by key: Mimir, Loki and Tempo put "partitions" in those of
+ * partition rings.
+ */
 export const holdsInstances = (key: string, { type }: RingValue): boolean =>
   type ? type.codecId === ringDesc.codecId : !key.includes('partitions')

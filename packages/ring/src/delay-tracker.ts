@@ -1,13 +1,13 @@
 /**
- * Measures how long changes take to reach this member, as dskit does: members put beacons with the time into the store, and look how old the
- * beacons of others are when they arrive. This is as exact as the clocks of the members agree.
+ * Measures propagation delay as dskit does: members write timestamped beacons to the store and record the age of other members' beacons
+ * on arrival. Accuracy is limited by the clock skew between members.
  */
 import type { HistogramCounts, KvStore, UnixMs } from '@hearsay/kv'
 import type { Given, ProblemLogger } from '@hearsay/runtime'
 import { type Checks, type Clock, hexDigits, number, pause, stringOf } from '@hearsay/runtime/internal'
 import { type Beacons, beacon, DELAY_TRACKER_KEY, propagationDelayTracker } from './other-dskit-values.ts'
 
-/** The member that measures. */
+/** The local member, which publishes and measures beacons. */
 interface TrackerHost {
   readonly name: string
   readonly kv: KvStore
@@ -37,16 +37,16 @@ export interface DelayMetrics extends HistogramCounts {
   readonly beaconsReceived: number
 }
 
-/** Publishes and measures, from `start` to `close`. */
+/** Publishes beacons and measures their delay between `start` and `close`. */
 export class DelayTracker {
   readonly #node: TrackerHost
   readonly #logger: ProblemLogger | undefined
   readonly #options: Required<Given<DelayTrackerOptions>>
   readonly #clock: Clock
   readonly #closing = new AbortController()
-  /** Ids of beacons that are not measured any more: our own, and those that were measured. */
+  /** Ids of beacons to skip: those published locally and those already measured. */
   readonly #seen = new Set<string>()
-  /** Our beacon on its way into the store: it must not be forgotten because it is not there yet. */
+  /** Id of the local beacon being written. It must stay in `#seen` although the store does not contain it yet. */
   #publishing: string | undefined
   #startedAtMs = 0
   #published = 0
@@ -64,7 +64,7 @@ export class DelayTracker {
     this.#clock = clock
   }
 
-  /** Begins, once the first round of joining is over. */
+  /** Starts publishing and measuring. Call it after the first join round completes. */
   start(): void {
     this.#startedAtMs = this.#clock.wallNow()
     void this.#measureAll()
@@ -95,14 +95,14 @@ export class DelayTracker {
     }
   }
 
-  /** Deletes beacons that are too old, and publishes one unless there is a recent one. */
+  /** Deletes expired beacons, and publishes a new one unless a recent one exists. */
   async #publish(): Promise<void> {
     const { kv, name } = this.#node
     const { beaconIntervalMs, beaconLifetimeMs } = this.#options
     const now = this.#clock.wallNow()
     const live = kv.get(DELAY_TRACKER_KEY, propagationDelayTracker) ?? propagationDelayTracker.empty()
     const isRecent = [...live.values()].some(({ publishedAt }) => now - Number(publishedAt) < beaconIntervalMs)
-    // dskit's ids are not 0 either.
+    // As in dskit, a beacon id is never 0.
     const id = isRecent ? undefined : String(BigInt(`0x${hexDigits(this.#clock, 16)}`) || 1n)
     if (id !== undefined) this.#seen.add(id)
     this.#publishing = id
@@ -126,7 +126,7 @@ export class DelayTracker {
 
   #measure(id: string, publishedAtMs: number, publishedBy: string): void {
     this.#seen.add(id)
-    // An older beacon came with the state of a member that we joined. Its age says nothing about gossip.
+    // A beacon published before the start arrived in a full state sync, so its age does not measure gossip delay.
     if (publishedAtMs < this.#startedAtMs) return
     this.#received++
     const delayMs = this.#clock.wallNow() - publishedAtMs

@@ -1,4 +1,4 @@
-/** Released names that have moved or changed. Each is a declaration, because the build drops a tag on a re-export. */
+/** Deprecated exports that have moved or been renamed. Each is a declaration, because the build drops the tag from a re-export. */
 import * as internal from './internal.ts'
 import type { LifecyclerMetrics } from './lifecycler/registration.ts'
 

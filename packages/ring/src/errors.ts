@@ -94,13 +94,13 @@ export class RingError extends Error {
   }
 }
 
-/** The error for wrong options. `where` says whose options they are. */
+/** Creates the error factory for invalid options. `where` is appended to the message to identify their owner. */
 export const invalidOptions =
   (where = ''): ErrorFactory =>
   (message) =>
     new RingError('OPTION_INVALID', message + where)
 
-/** Throws {@link RingError} COPY_INCOMPATIBLE when a ring is from a version whose rings cannot be mixed with `ours`. */
+/** Throws {@link RingError} COPY_INCOMPATIBLE if `ring` comes from a package version that is incompatible with `ours`. */
 export function demandCompatible(ring: unknown, ours: object): void {
   if (areIncompatible(ring, ours))
     throw new RingError('COPY_INCOMPATIBLE', `the ring cannot be read: ${INCOMPATIBLE_COPY}`)

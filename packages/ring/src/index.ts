@@ -1,6 +1,6 @@
-/** A ring in an application: join, look up, follow changes. */
+/** Hash rings for applications: joining, key lookups and change notifications. */
 
-/** Former names. */
+/** Deprecated names. */
 export * from './deprecated.ts'
 export { RingError, type RingErrorCode } from './errors.ts'
 /** The ring as a value in the store. */
@@ -17,7 +17,7 @@ export {
 export type { InstanceJson, RingDescJson } from './instances/json.ts'
 export { ringDesc } from './instances/merge-and-tombstones.ts'
 export { RingDesc, type RingEdit } from './instances/ring-desc.ts'
-/** Lifecyclers without a store, and where tokens come from. */
+/** Lifecycler state machines and their delegates. */
 export * from './lifecycler/classic-lifecycler.ts'
 export {
   BasicLifecycler,
@@ -74,7 +74,7 @@ export { GoRandom, shardSeed } from './lookup/shuffle-shards.ts'
 export type { InstanceCounts } from './lookup/topology.ts'
 /** Failure detection for rings. */
 export { type MemberDeathWatch, type WatchDeathsOptions, watchDeaths } from './members/watch-deaths.ts'
-/** Other values of dskit. */
+/** Other dskit value types. */
 export * from './other-dskit-values.ts'
 /** Partition rings. */
 export { partitionRingDesc } from './partitions/merge-and-tombstones.ts'

@@ -7,7 +7,7 @@ export interface RingOptions
     FullRingOptions,
     'replicationFactor' | 'zoneAwareness' | 'excludedZones' | 'heartbeatPeriodMs' | 'heartbeatTimeoutMs'
   > {
-  /** The instance as `new Ring` takes it. `instanceId`, `address` and `zone` override its fields. Default: this node. */
+  /** The instance, as passed to `new Ring`. `instanceId`, `address` and `zone` override its fields. Default: this node. */
   readonly instance?: RingInstanceOptions | undefined
   /** The instance id in the ring. Default: the node's name. */
   readonly instanceId?: string | undefined

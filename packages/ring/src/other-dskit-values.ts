@@ -7,8 +7,8 @@ import { MAX_SKEW_MS } from './instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from './protobuf-record.ts'
 
 /**
- * From which of several Prometheus replicas Mimir's HA tracker accepts samples: one value for each tenant and Prometheus cluster,
- * codec id `replicaDesc`. There are tens of thousands of them.
+ * Mimir's HA tracker elects the Prometheus replica whose samples are accepted. It stores one value with codec id `replicaDesc` per
+ * tenant and Prometheus cluster, so there can be tens of thousands.
  */
 
 /** Maximum uncompressed size of an HA tracker value to decode. It holds only a name and a few numbers. */
@@ -26,11 +26,11 @@ const replicaRecord = recordCodec({
 export interface ReplicaDesc {
   /** The elected replica, or empty if there is none. */
   readonly replica: string
-  /** When its last samples arrived. */
+  /** When the replica's last samples arrived. */
   readonly receivedAt: Int64
-  /** When it was marked for deletion, which happens some time before the key is deleted. */
+  /** When the election was marked for deletion, which happens some time before the key is deleted. */
   readonly deletedAt: Int64
-  /** When it was elected. */
+  /** When the replica was elected. */
   readonly electedAt: Int64
   /** How often the elected replica changed. */
   readonly electedChanges: Int64
@@ -47,7 +47,7 @@ export interface ReplicaDescJson {
   readonly elected_changes: number | string
 }
 
-/** The first time that is too far in the future. */
+/** Reports the latest of a value's timestamps if it is too far in the future. */
 function implausibleTimes(
   name: string,
   times: Partial<Record<'receivedAt' | 'deletedAt' | 'electedAt' | 'publishedAt', Int64>>,
@@ -65,8 +65,8 @@ function isGreater<Value>(a: Value, b: Value, fields: readonly (keyof Value)[]):
 }
 
 /**
- * dskit's rule: of the same replica the later samples win, then a mark for deletion; of two replicas the later election, then the later
- * samples. Where dskit finds no winner the larger value wins, so that all members agree.
+ * Applies dskit's rule. For the same replica, later samples win, then a deletion mark. For different replicas, the later election wins,
+ * then later samples. Ties that dskit leaves open go to the larger value, so that all members agree.
  */
 const winsElection = (theirs: ReplicaDesc, ours: ReplicaDesc): boolean =>
   theirs.replica === ours.replica
@@ -87,7 +87,7 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
   decode: (bytes) => replicaRecord.decode(uncompressSnappy(bytes, MAX_REPLICA_BYTES)),
   merge: mergeReplicas,
   replace: mergeReplicas,
-  // The whole value, as in dskit: successive updates never take one another's place in the queue.
+  // As in dskit, the name covers the whole value, so successive updates never replace each other in the broadcast queue.
   names: (value) =>
     value.replica === ''
       ? []
@@ -117,8 +117,8 @@ export const replicaDesc: ValueType<ReplicaDesc, ReplicaDescJson> = {
 }
 
 /**
- * Beacons that members of dskit's clusters publish to measure how long changes take to reach them: one value under one key, codec id
- * `propagationDelayTracker`.
+ * Beacons that members of dskit clusters publish to measure propagation delay. They are stored as one value under one key, with codec
+ * id `propagationDelayTracker`.
  */
 
 /** The key of the beacons, without any prefix. */
@@ -162,7 +162,7 @@ export const beacon = (publishedAt: UnixMs, publishedBy: string): Beacon => ({
   publishedBy,
 })
 
-/** The later beacon wins, then the one that was deleted later. The name decides what dskit leaves open. */
+/** The later beacon wins, then the one deleted later. The publisher's name breaks ties that dskit leaves open. */
 const wins = (theirs: Beacon, ours: Beacon): boolean =>
   isGreater(theirs, ours, ['publishedAt', 'deletedAt', 'publishedBy'])
 

@@ -1,4 +1,4 @@
-/** Small protobuf messages as plain objects. Fields that this version does not know are kept, and written back behind the others. */
+/** Codecs between small protobuf messages and plain objects. Unknown fields are preserved and written after the known ones. */
 import { ByteWriter, concatBytes, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
 import { MapField, writeField } from './instances/encode.ts'
 import { type Int64, tokenList } from './instances/instance-desc.ts'
@@ -8,7 +8,7 @@ interface Kinds {
   int64: Int64
   bool: boolean
   text: string
-  /** Packed; ascending and without duplicates once read. */
+  /** A packed token list, sorted and deduplicated when decoded. */
   tokens: Uint32Array
 }
 const defaults: Kinds = { int32: 0, int64: 0, bool: false, text: '', tokens: new Uint32Array(0) }
@@ -16,19 +16,19 @@ const defaults: Kinds = { int32: 0, int64: 0, bool: false, text: '', tokens: new
 /** The number and the kind of each field, in ascending order of the numbers. */
 type Fields = Readonly<Record<string, readonly [number: number, kind: keyof Kinds]>>
 
-/** What a message says. */
+/** A decoded message with the fields `F`. */
 export type ProtobufRecord<F extends Fields> = { readonly [Name in keyof F]: Kinds[F[Name][1]] } & {
-  /** Fields that this version does not know, as they came. */
+  /** Encoded fields unknown to this version, as received. */
   readonly unknown: Uint8Array
 }
 
-/** How to read and write one type of message. */
+/** The encoder and decoder of one message type. */
 export interface RecordCodec<Value> {
-  /** Every field with its default. */
+  /** The message with every field at its default. */
   readonly empty: Value
-  /** Canonical: fields in ascending order, defaults left out. */
+  /** Encodes canonically: fields in ascending order, with defaults omitted. */
   encode(value: Value): Uint8Array
-  /** Throws `DecodeError`. */
+  /** Decodes a message. Throws `DecodeError`. */
   decode(bytes: Uint8Array): Value
 }
 
@@ -44,7 +44,7 @@ export function recordCodec<const F extends Fields>(fields: F): RecordCodec<Prot
     empty: empty as ProtobufRecord<F>,
     encode(value) {
       const values = value as Readonly<Record<string, Kinds[keyof Kinds]>>
-      // Room for everything but long strings, so that tokens are not copied because the buffer grew.
+      // The buffer is sized for everything except long strings, so that growing it never copies the tokens.
       const tokenCount = all.reduce(
         (sum, { name, kind }) => sum + (kind === 'tokens' ? (values[name] as Uint32Array).length : 0),
         0,
@@ -77,7 +77,7 @@ export function recordCodec<const F extends Fields>(fields: F): RecordCodec<Prot
   }
 }
 
-/** Reads an entry of a protobuf map; what is missing is `missing`, or no bytes. */
+/** Reads a protobuf map entry. An absent key gives `missing`, and an absent value gives empty bytes. */
 export function readMapEntry<Key>(fields: FieldReader, readKey: (fields: FieldReader) => Key, missing: Key) {
   let key = missing
   let value: Uint8Array = new Uint8Array(0)

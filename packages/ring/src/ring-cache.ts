@@ -1,13 +1,13 @@
-/** The rings of a node: one ring object for each key and options. */
+/** Caches a node's rings, with one `Ring` per key and set of options. */
 import type { Ring } from './ring.ts'
 
 export class RingCache {
-  /** By key and options. */
+  /** The rings by key and options. */
   readonly #rings = new Map<string, Ring>()
   /** The newest ring of each key. */
   readonly #latest = new Map<string, Ring>()
 
-  /** Without options, the ring of that key in which we take part, or else the newest one. */
+  /** Returns the ring for a key and options. Without options, returns the key's joined ring, or else its newest one. */
   get(key: string, options: object, create: () => Ring): Ring {
     const given = Object.entries(options).filter(([, value]) => value !== undefined)
     const usual = given.length === 0 ? this.#usual(key) : undefined

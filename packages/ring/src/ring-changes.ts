@@ -9,7 +9,7 @@ import { firstWhere } from './lookup/token-index.ts'
 import type { MemberMarks } from './members/marks.ts'
 import { nodeSystem, type RingSystem } from './system.ts'
 
-/** What changes in a ring between two moments, and the stream of such changes. */
+/** Differences between ring snapshots, and streams of such changes. */
 
 /** Detects dead instances before their heartbeats time out, typically from cluster membership. */
 export interface DeathWatch {
@@ -23,19 +23,19 @@ export interface DeathWatch {
   readonly marks?: MemberMarks | undefined
 }
 
-/** Leaves instances that are known to be dead out of rings, and remembers the results. */
+/** Filters instances known to be dead out of ring views, and caches the results. */
 export class DeadInstances {
   readonly #deaths: DeathWatch | undefined
   #version = 0
   #known = new WeakMap<RingView, RingView>()
-  /** The last new result, from which the one after a heartbeat is derived. */
+  /** The most recently computed result, from which the result after a heartbeat is derived. */
   #latest: RingMoment | undefined
 
   constructor(deaths: DeathWatch | undefined) {
     this.#deaths = deaths
   }
 
-  /** The ring without dead instances: the same view when there are none. */
+  /** Returns the view without dead instances, or the same view if there are none. */
   leftOut(view: RingView): RingView {
     const deaths = this.#deaths
     if (deaths === undefined || deaths.version === 0) return view
@@ -141,7 +141,7 @@ export class RingChange {
   }
 }
 
-/** What differs between two moments of a ring; `undefined` when only heartbeats do. */
+/** Returns the difference between two snapshots of a ring, or `undefined` if only heartbeats differ. */
 export function changeBetween(before: RingMoment, now: RingMoment, self: string): RingChange | undefined {
   if (routeAlike(before.view, now.view) && routeAlike(before.alive, now.alive)) return undefined
   const old = new Map(before.view.instances.map((instance) => [instance.id, instance]))
@@ -166,26 +166,26 @@ const isAlive = ({ view, alive }: RingMoment, { id }: InstanceView): boolean =>
 const differs = (a: InstanceView, b: InstanceView): boolean =>
   a.isReadOnly !== b.isReadOnly || a.isHeartbeatHealthy !== b.isHeartbeatHealthy || !isSameInstance(a, b)
 
-/** Whether address, zone, tokens and, unless it does not matter, the state are the same. */
+/** Whether address, zone and tokens are equal, and also the state if `mindsState` is set. */
 export const isSameInstance = (a: InstanceView, b: InstanceView, mindsState = true): boolean =>
   a.address === b.address &&
   a.zone === b.zone &&
   (!mindsState || a.stateNumber === b.stateNumber) &&
   sameTokens(a.tokens, b.tokens)
 
-/** Where a stream of changes comes from. */
+/** The source of a change stream. */
 export interface ChangeSource<Change> {
-  /** What has changed since the last call; `undefined` when nothing has. */
+  /** Returns the change since the last call, or `undefined` if there is none. */
   readonly read: () => Change | undefined
-  /** Something whenever there may be a change, until the signal aborts. */
+  /** Yields an arbitrary value whenever there may be a change, until the signal aborts. */
   readonly watch: (ended: AbortSignal) => AsyncIterable<unknown>
-  /** Each ends the stream. */
+  /** Signals that end the stream when any of them aborts. */
   readonly signals: readonly (AbortSignal | undefined)[]
 }
 
 /**
- * Changes for one reader. They are worked out when they are read, so that several may come as one, and a slow reader costs nothing. `push`
- * says that there may be another.
+ * Creates a change stream for one reader. Changes are computed on read, so they may be coalesced and a slow reader buffers nothing.
+ * `push` signals that there may be another change.
  */
 export function changeStream<Change>({ read, watch, signals }: ChangeSource<Change>): EventStream<Change, undefined> {
   const ended = new AbortController()
@@ -207,7 +207,7 @@ export function changeStream<Change>({ read, watch, signals }: ChangeSource<Chan
 }
 
 /**
- * The items of a generator, as an iterator that ends at once when it is told to, also while a reader waits.
+ * Wraps a generator in an iterator whose `return` takes effect immediately, even while a reader is waiting.
  * @deprecated `EventStream` of `@hearsay/runtime` does this.
  */
 export function endable<T>(
@@ -228,7 +228,7 @@ export function endable<T>(
   }
 }
 
-/** Waiting for a ring: until an instance is in a state, until the ring has settled, until the next process may be restarted. */
+/** Waiting on a ring: for an instance's state, for stability, and for readiness during a rollout. */
 
 /** A ring that can be read repeatedly, such as a `Ring`. */
 export interface ViewSource {
@@ -306,7 +306,7 @@ function until(
   })
 }
 
-/** Ends early when the signal aborts. */
+/** Resolves after `ms`, or earlier if the signal aborts. */
 const pause = (ms: number, system: Pick<RingSystem, 'arm'>, signal: AbortSignal | undefined): Promise<void> =>
   new Promise((resolve) => {
     const disarm = system.arm(ms, end, true)

@@ -1,4 +1,4 @@
-/** What a ring is told: where it is, who we are in it, how to read it, how to join and how to leave. */
+/** The options of a ring and their validation: store, local instance, lookups, joining and leaving. */
 import type { ValueType } from '@hearsay/kv/contract'
 import { loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
 import {
@@ -62,7 +62,7 @@ export interface RingLogger {
   warn(message: string, fields?: object): void
 }
 
-/** The logger that the options of a ring, an owner or a pool stand for. One that is simulated does not speak for the process. */
+/** Resolves the logger of a ring, a partition owner or a pool. With a custom `system`, the default is to emit no process warnings. */
 export const ringLoggerOf = ({
   system,
   logger = system ? false : undefined,
@@ -144,18 +144,18 @@ function checkOptionsOfNodeRing(problems: OptionProblems, options: RingOptions):
   checkOptions(problems, Object.fromEntries(entries.filter(isKnown)), { ...ringChecks, instance: checkedLater })
 }
 
-/** dskit's default. */
+/** The default heartbeat period, as in dskit. */
 const HEARTBEAT_PERIOD_MS = 15_000
 /** Heartbeats per timeout when the timeout is shorter than usual, so that a few can be lost safely. */
 const HEARTBEATS_PER_TIMEOUT = 4
 
-/** Our heartbeat period in milliseconds. */
+/** Returns the local instance's heartbeat period in milliseconds. */
 export const heartbeatPeriodOf = ({
   heartbeatTimeoutMs = DEFAULT_HEARTBEAT_TIMEOUT_MS,
   heartbeatPeriodMs = Math.min(HEARTBEAT_PERIOD_MS, heartbeatTimeoutMs / HEARTBEATS_PER_TIMEOUT),
 }: RingOptions): number => heartbeatPeriodMs
 
-/** Throws {@link RingError} OPTION_INVALID when there are no options, or no store in them: nothing else can be checked then. */
+/** Throws {@link RingError} OPTION_INVALID if the options or their store are missing, since nothing else can be validated then. */
 export function demandStore(options: { readonly store: RingStore }): void {
   const problems = new OptionProblems()
   if (problems.group(options, 'options')) checkStore(problems, options.store, 'store')
@@ -228,7 +228,7 @@ export interface JoinOptions {
   readonly joinAfterMs?: number | undefined
 }
 
-/** Tokens of an instance, unless `JoinOptions` say otherwise. */
+/** Default number of tokens per instance. */
 export const DEFAULT_TOKENS = 128
 const MAX_TOKENS = 65_536
 

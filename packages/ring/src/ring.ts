@@ -1,4 +1,4 @@
-/** A hash ring as an application uses it: join, leave, look keys up, follow changes. */
+/** The application-facing hash ring: joining, leaving, key lookups and change notifications. */
 
 import type { UnixMs } from '@hearsay/kv/contract'
 import { shown, whenAborted } from '@hearsay/runtime'
@@ -105,16 +105,16 @@ export class Ring {
   /** This instance. */
   readonly instance: RingInstanceOptions
   readonly #options: RingOptions
-  /** Heartbeats alone decide, unless a reader asks for more. */
+  /** Options for views. They omit `deaths`, so health depends on heartbeats unless a reader sets `followsMembership`. */
   readonly #viewOptions: ViewOptions
   readonly #system: RingSystem
   readonly #closing = new AbortController()
   readonly #dead: DeadInstances
-  /** Separate, so that lookups in shards do not displace the latest result for the whole ring. */
+  /** A separate cache for shards, so that shard lookups do not evict the latest result for the whole ring. */
   readonly #deadInShards: DeadInstances
   readonly #numericKeys: NumericKeys
   #last: Registration | undefined
-  /** Calls of {@link leave}. */
+  /** Number of calls to {@link leave}, used to cancel a join that is waiting. */
   #leaves = 0
   #viewed: { readonly ring: RingDesc; readonly version: number; readonly view: RingView } | undefined
 
@@ -143,7 +143,7 @@ export class Ring {
       )
   }
 
-  /** The options for reading that this ring was given. One that was left at its default is `undefined`. */
+  /** The read options passed to this ring. An option left at its default is `undefined`. */
   get reading(): Reading {
     const { replicationFactor, zoneAwareness, heartbeatTimeoutMs } = this.#viewOptions
     return { replicationFactor, zoneAwareness, heartbeatTimeoutMs }
@@ -262,7 +262,7 @@ export class Ring {
     if (reading === undefined) return view
     const { followsMembership, ...rules } = reading
     const deaths = followsMembership ? this.#options.deaths : undefined
-    // Tools that read with other options probe the ring by token.
+    // Tools that read with other options probe the ring by token, so numeric keys cause no warning.
     const options = { ...this.#viewOptions, ...rules, deaths, marks: deaths?.marks, onNumericKey: undefined }
     return new RingView(ring, wallNow, options, view)
   }
@@ -286,7 +286,7 @@ export class Ring {
       })
       const stored = store.entry?.(this.key)?.state
       if (removed === undefined || !(stored instanceof RingDesc) || stored.get(id) !== undefined) return
-      // A store with a short tombstone timeout has dropped it as expired, without telling its peers.
+      // A store with a short tombstone timeout dropped the backdated tombstone without gossiping it, so a current one is written.
       const renewed = tombstone(removed, this.#system.wallNow())
       await store.update(this.key, ringDesc, (ring) => ring.with([[id, renewed]]))
     })
@@ -427,7 +427,7 @@ export class Ring {
       const change = changeBetween(before, now, this.instance.id)
       before = now
       disarm()
-      // Heartbeats time out without any news from the store.
+      // A heartbeat timeout causes no store event, so it needs a timer.
       const { validUntil } = now.view
       if (validUntil < Number.POSITIVE_INFINITY)
         disarm = this.#system.arm(validUntil - this.#system.wallNow() + 1, notify)
@@ -470,7 +470,7 @@ export class Ring {
     return { view, alive: this.#dead.leftOut(view) }
   }
 
-  /** Our registration, until it is over. */
+  /** The current registration, or `undefined` once it has ended. */
   get #registration(): Registration | undefined {
     return this.#last?.isOver ? undefined : this.#last
   }
@@ -497,7 +497,7 @@ export class Ring {
   }
 }
 
-/** The owner of a key in a view, as the instance `self` sees it; `undefined` when there is none. */
+/** Returns a key's owner in a view, or `undefined` if there is none. `self` is the id of the local instance. */
 function keyOwner(
   view: RingView,
   self: string,

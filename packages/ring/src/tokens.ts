@@ -1,4 +1,4 @@
-/** Where the tokens of an instance come from: random ones, spread-minimizing ones, or those of its last run. */
+/** Token sources for an instance: random, spread-minimizing, or saved by the previous run. */
 import { compareText } from '@hearsay/encoding'
 import { messageOf } from '@hearsay/runtime/internal'
 import { RingError } from './errors.ts'
@@ -31,7 +31,7 @@ export function randomTokens(random: () => number): TokenGenerator {
   return {
     generate(count, taken) {
       const drawn = new Set<number>()
-      // With more than half of all tokens taken, free ones would be hard to find.
+      // The count is capped at half of all tokens, beyond which free ones would be hard to find.
       while (drawn.size < Math.min(count, 2 ** 31)) {
         const token = Math.floor(random() * 2 ** 32)
         if (!taken.has(token)) drawn.add(token)
@@ -41,7 +41,7 @@ export function randomTokens(random: () => number): TokenGenerator {
   }
 }
 
-/** In a heap of numbers, whose largest is at 0, replaces that by another number. */
+/** Replaces the root of a max-heap and restores the heap order. */
 function replaceHead(heap: Float64Array, length: number, number: number): void {
   let at = 0
   for (;;) {
@@ -69,11 +69,11 @@ function push(heap: Float64Array, length: number, number: number): void {
 }
 
 /*
- * dskit's spread-minimizing tokens: each new instance takes parts of the largest gaps of the instances that own most, until it has its share. So its
- * tokens follow from its number, in every program.
+ * dskit's spread-minimizing tokens: each new instance splits the largest gaps of the instances that own the most keys, until it has its
+ * share. Its tokens therefore depend only on its number, and are the same in every program.
  */
 
-/** Tokens of each instance. */
+/** Number of spread-minimizing tokens per instance. */
 export const SPREAD_TOKENS = 512
 /**
  * Maximum number of zones with spread-minimizing tokens. A zone's tokens are congruent modulo this number, so zones
@@ -83,20 +83,20 @@ export const MAX_SPREAD_ZONES = 8
 /** Maximum number of instances per zone with spread-minimizing tokens. It equals the instance limit of a ring. */
 export const MAX_SPREAD_INSTANCES = 131_072
 
-/** Where the ring wraps: the last multiple of the number of zones. */
+/** The wrap-around point of the ring: the largest token that is a multiple of the maximum number of zones. */
 const TOP = RING_SIZE - MAX_SPREAD_ZONES
-/** Possible tokens of one zone. */
+/** Number of possible tokens in one zone. */
 const PLACES = RING_SIZE / MAX_SPREAD_ZONES
 
 /** The tokens of one zone's instances. */
 export class SpreadTable {
   readonly #zone: number
-  /** For each instance a heap of its gaps, packed by {@link packGap}: the longest first, then the one that ends at the larger token. */
+  /** Per instance, a max-heap of its gaps packed by {@link packGap}, ordered by length and then by end token. */
   readonly #gaps: Float64Array[] = []
-  /** A heap of the instances: the one that owns most first, then the later one. Each number packs the owned keys and the instance. */
+  /** A max-heap of the instances, ordered by owned keys and then by instance number. Each element packs both. */
   readonly #donors = new Float64Array(MAX_SPREAD_INSTANCES)
 
-  /** `zone` is the position of the zone among all, 0 to 7. */
+  /** `zone` is the zone's index, from 0 to 7. */
   constructor(zone: number) {
     this.#zone = zone
   }
@@ -117,19 +117,19 @@ export class SpreadTable {
     const instance = this.#gaps.length
     const gaps = new Float64Array(SPREAD_TOKENS)
     const owned = instance === 0 ? this.#fillFirst(gaps) : this.#fillFromOthers(instance, gaps)
-    // A descending list is a heap.
+    // An array sorted in descending order is a valid max-heap.
     this.#gaps.push(gaps.sort().reverse())
     push(this.#donors, instance, (owned / MAX_SPREAD_ZONES) * MAX_SPREAD_INSTANCES + instance)
   }
 
-  /** The first instance's tokens have equal distances. */
+  /** Spaces the first instance's tokens evenly. */
   #fillFirst(gaps: Float64Array): number {
     const length = RING_SIZE / SPREAD_TOKENS
     for (let at = 0; at < SPREAD_TOKENS; at++) gaps[at] = packGap(length, at * length)
     return RING_SIZE
   }
 
-  /** A later instance takes parts of the longest gaps of those that own most. Returns how many keys it got. */
+  /** Splits the longest gaps of the instances that own the most keys. Returns the number of keys that the new instance gets. */
   #fillFromOthers(instance: number, created: Float64Array): number {
     const donors = this.#donors
     const target = RING_SIZE / (instance + 1)
@@ -147,7 +147,7 @@ export class SpreadTable {
       const steps = Math.floor(gap / PLACES)
       const length = steps * MAX_SPREAD_ZONES
       if (length <= step) {
-        // It owns many keys, but in small gaps.
+        // This donor owns many keys, but its gaps are too small to split.
         aside.push(donor)
         donorCount--
         replaceHead(donors, donorCount, donors[donorCount]!)
@@ -168,8 +168,8 @@ export class SpreadTable {
 }
 
 /**
- * The token that takes `step` keys from the start of the gap between two others. Beyond the top of the ring it is larger by 8 than the sum, as in
- * dskit. Throws {@link RingError} TOKENS_IMPOSSIBLE when there is none.
+ * Returns the token that takes `step` keys from the start of the gap between two tokens. On wrap-around it is 8 larger than the sum, as
+ * in dskit. Throws {@link RingError} TOKENS_IMPOSSIBLE if there is no such token.
  */
 export function placeToken(from: number, to: number, step: number): number {
   const isPossible =
@@ -186,7 +186,7 @@ export function placeToken(from: number, to: number, step: number): number {
   return room < step ? step - room : (from + step) >>> 0
 }
 
-/** One number, so that gaps compare fast: the length in steps of the number of zones, and the token at the end. */
+/** Packs a gap's length and end token, both divided by the maximum number of zones, into one number for fast comparison. */
 const packGap = (length: number, token: number): number => (length / MAX_SPREAD_ZONES) * PLACES + (token >>> 3)
 
 const table = new SpreadTable(0)
@@ -244,7 +244,7 @@ export function spreadMinimizingTokens(
   }
 }
 
-/** The number after the last dash. Throws {@link RingError} TOKENS_IMPOSSIBLE when there is none. */
+/** Returns the number after the last dash of an instance id. Throws {@link RingError} TOKENS_IMPOSSIBLE if there is none. */
 export function instanceIndexOf(instanceId: string): number {
   const digits = /-(\d+)$/.exec(instanceId)?.[1]
   const index = Number(digits)
@@ -265,14 +265,14 @@ export interface TokenStore {
   remove(): Promise<void>
 }
 
-/** The content of a tokens file: dskit's, with the name of the instance, which dskit ignores. */
+/** Formats a tokens file in dskit's format, plus the instance id, which dskit ignores. */
 export function formatTokensFile(instanceId: string, tokens: Uint32Array): string {
   return `${JSON.stringify({ tokens: Array.from(tokens), instance: instanceId })}\n`
 }
 
 /**
- * The tokens in a file, ascending and without duplicates. Throws {@link RingError}: TOKENS_FILE_DAMAGED when it cannot be read,
- * TOKENS_FILE_FOREIGN when it belongs to another instance, since two instances must not share tokens. Files of dskit name no instance.
+ * Parses a tokens file into sorted, unique tokens. Throws {@link RingError} TOKENS_FILE_DAMAGED if it is corrupt, or
+ * TOKENS_FILE_FOREIGN if it belongs to another instance, since instances must not share tokens. dskit's files have no instance id.
  */
 export function parseTokensFile(instanceId: string, text: string): Uint32Array {
   let instance: unknown

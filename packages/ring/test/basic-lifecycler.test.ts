@@ -1,4 +1,4 @@
-// The lifecycler of one instance, with a simulated clock and ring.
+// Tests BasicLifecycler with a simulated clock and ring.
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
 import { InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'

@@ -1,4 +1,4 @@
-// The lifecycler of an ingester, with a simulated clock and ring.
+// Tests ClassicLifecycler with a simulated clock and ring.
 import { describe, expect, it } from 'vitest'
 import { InstanceState } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'

@@ -1,4 +1,4 @@
-// The pool keeps one client for each address while its server is in the ring and healthy. On virtual time.
+// The pool keeps one client per address while its server is in the ring and healthy. The tests run on virtual time.
 import { asUnixMs } from '@hearsay/kv'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'

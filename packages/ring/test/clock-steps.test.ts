@@ -58,13 +58,13 @@ describe.each([30, 600, 3500])('an instance whose tombstone is %i s ahead of its
     const join = () => ring.join({ lifecycler, tokens: 4 })
     const steps = [join, () => advance(15_000), () => ring.setReadOnly(true), () => ring.leave(), join]
     for (const step of steps) {
-      // Time advances only where a step says so, so a step that waits for a retry never ends.
+      // Time advances only explicitly, so a step that waits for a retry would hang.
       await step()
       expect(winsInDskit(entry(), previous)).toBe(true)
       previous = entry()
     }
     expect(ring.owner('job')).toMatchObject({ isLocal: true })
-    // One second per write: any more would keep a crashed instance healthy for longer.
+    // Each write adds one second. A larger step would keep a crashed instance healthy for longer.
     expect(entry().timestamp).toBeLessThanOrEqual(now + ahead + 10)
   })
 

@@ -1,5 +1,5 @@
-// Our hand-written protobuf against protobuf-es, both ways, over random rings. Maps have no order in protobuf, so contents are
-// compared, not bytes.
+// Checks the hand-written protobuf codec against protobuf-es in both directions, over random rings. Protobuf maps are unordered, so
+// contents are compared instead of bytes.
 import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf'
 import {
   FileDescriptorProtoSchema,
@@ -61,7 +61,7 @@ const schema = create(FileDescriptorProtoSchema, {
 })
 const desc = createFileRegistry(schema, () => undefined).getMessage('ring.Desc')!
 
-/** An instance as protobuf-es has it, as far as a schema knows. */
+/** Converts an entry to its protobuf-es form, without the fields unknown to the schema. */
 const theirs = (entry: InstanceDesc) => ({
   addr: entry.addr,
   timestamp: BigInt(entry.timestamp),

@@ -1,4 +1,4 @@
-// Rings have the bytes that Go writes and reads: recorded ones, then random rings, then garbage.
+// Checks that the ring codec is byte-compatible with Go, using recorded rings, random rings and corrupt input.
 import { compressSnappy, DecodeError, FieldWriter, uncompressSnappy } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -10,7 +10,7 @@ import { RingDesc } from '../src/instances/ring-desc.ts'
 import { partitionRingDesc } from '../src/partitions/merge-and-tombstones.ts'
 import { anyRing, decodeRingMessage, I, plain, ring } from './rings.ts'
 
-/** Reads one entry, also one that a ring would drop. */
+/** Decodes one entry, even one that a ring would drop. */
 const decodeInstance = (bytes: Uint8Array): InstanceDesc =>
   new InstanceReader(bytes.slice(), undefined, 0).read(0, bytes.length)
 
@@ -118,7 +118,7 @@ describe('unusual bytes of a ring', () => {
 
   it('may have map entries without key or value, and repeated keys, of which the last counts', () => {
     expect(decodeRingMessage(hex('0a04 1202 1005')).get('')?.timestamp).toBe(5)
-    // Without a value it is dated 0, which no store would accept.
+    // An entry without a value has timestamp 0, which no store accepts.
     expect(decodeRingMessage(hex('0a03 0a0161')).size).toBe(0)
     const twice = decodeRingMessage(hex('0a0a 0a0161 1205 1005 0a0178  0a07 0a0161 1202 1006'))
     expect(twice.get('a')).toMatchObject({ timestamp: 6, addr: '' })
@@ -211,13 +211,13 @@ describe('encoding', () => {
         }
       }),
     )
-    // Spelled differently, they say the same, and are written in the one way.
+    // Non-canonical encodings of the same entry are rewritten canonically.
     for (const odd of ['1005 0a0161', '0a0161 108500', '0a0161 1005 1800', '0a0161 1005 3200', '0a8100 61 1005'])
       expect(encodeInstance(decodeInstance(hex(odd)))).toEqual(hex('0a0161 1005'))
-    // A token in more bytes than it takes, and a length likewise.
+    // A padded token varint, and a padded length varint.
     for (const odd of ['3202 8100', '328100 01'])
       expect(encodeInstance(decodeInstance(hex(odd)))).toEqual(hex('320101'))
-    // The fifth byte has bits beyond the 32nd, which are cut off: as long as the canonical form, but not it.
+    // The fifth byte has bits beyond the 32nd, which are truncated. The encoding has the canonical length but is not canonical.
     expect(encodeInstance(decodeInstance(hex('3205 808080807f')))).toEqual(hex('3205 80808080 0f'))
   })
 
@@ -241,7 +241,7 @@ describe('encoding', () => {
     expect(bufferBehind(ringBytes)).toBe(ringBytes.length)
     expect(bufferBehind(bytes(ringBytes, other))).toBeLessThan(2 ** 15)
     expect(encodeRingMessage(decodeRing(compressSnappy(bytes(ringBytes, other))))).toEqual(ringBytes)
-    // Nor room for the tokens that such a message might have held.
+    // The token buffer sized for the whole message is not retained either.
     const { tokens: kept } = decodeRing(compressSnappy(bytes(ringBytes, other))).get('ingester-0')!
     expect([...kept]).toEqual(tokens)
     expect(kept.buffer.byteLength).toBeLessThan(2 ** 15)

@@ -1,4 +1,4 @@
-// Which instance holds a token that several claim.
+// Tests the resolution of tokens that several instances claim.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { InstanceDesc, InstanceState } from '../src/instances/instance-desc.ts'
@@ -79,7 +79,7 @@ describe('a token that several instances claim', () => {
         for (const id of names) {
           const generator = { generate: () => new Uint32Array(0) }
           const own = new OwnEntry({ instance: { id, address: '' }, tokenCount: 0, generator, heartbeatPeriodMs: 1000 })
-          // What was found out about one ring is used for the next.
+          // The entry reuses its cached comparisons from one ring to the next.
           for (const any of [one, other, one])
             if (any.get(id)?.isTombstone === false)
               expect([...own.renewed(any, false, NOW).get(id)!.tokens]).toEqual(held(any)[id])
@@ -89,7 +89,7 @@ describe('a token that several instances claim', () => {
   })
 
   it('has the same holder when that is worked out from an earlier result', () => {
-    // Many tokens that stay and few that move, now and then one that is contested: what pieces are copied for.
+    // Most tokens stay, few move and some are contested, which exercises the incremental update.
     const instance = fc.record({
       tokens: fc.uniqueArray(fc.integer({ min: 0, max: 60_000 }), { minLength: 20, maxLength: 40 }),
       state: fc.constantFrom(0, 0, 1),
@@ -118,7 +118,7 @@ describe('a token that several instances claim', () => {
           }
           const comparable = ({ lost, change: _, ...settled }: TokenOwnership) => ({
             ...settled,
-            // Those of one token come in any order.
+            // The losers of one token may be in any order.
             lost: Array.from(lost.tokens, (token, index) => `${token} ${lost.owners[index]}`).sort(),
           })
           const derived = resolveTokens(entries, former)
@@ -132,7 +132,7 @@ describe('a token that several instances claim', () => {
           shapes.contested += Number(former.ownership.lost.tokens.length > 0)
         },
       ),
-      // Rings of a thousand tokens are not made smaller in any useful time.
+      // Shrinking rings with a thousand tokens would take too long.
       { endOnFailure: true },
     )
     expect(shapes.shifted).toBeGreaterThan(5)

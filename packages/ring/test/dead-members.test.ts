@@ -1,5 +1,5 @@
-// Goal: the instances of a ring follow the members in whose processes they run. Method: events of members, and instances as daemons and Go
-// programs register them.
+// Goal: a ring instance is dead when the member that runs it is. Method: membership events, and instances as daemons and Go programs
+// register them.
 import { expect, it } from 'vitest'
 import { DeadMembers } from '../src/members/dead-members.ts'
 import { markOfMember } from '../src/members/marks.ts'
@@ -24,7 +24,7 @@ it('an instance is dead with the member at its address, whatever their names', (
   tell('join', 'host-0a1b2c3d', '10.0.0.1:7946')
   tell('fail', 'host-0a1b2c3d', '10.0.0.1:7946')
   expect([isDead('host', '10.0.0.1:7946'), isDead('host', '10.0.0.2:7946')]).toEqual([true, false])
-  // The process is back under another random name, before or after the death of the former one is known.
+  // The process restarts under a new random name, before or after the previous one is declared dead.
   tell('join', 'host-ffffffff', '10.0.0.1:7946')
   expect(isDead('host', '10.0.0.1:7946')).toBe(false)
   tell('fail', 'host-0a1b2c3d', '10.0.0.1:7946')

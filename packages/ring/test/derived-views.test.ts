@@ -109,7 +109,7 @@ function replicasOf(view: RingView, key: number, operation: number): string {
   }
 }
 
-/** Everything that a reader can learn from a moment. */
+/** Serializes everything that a reader can observe in a snapshot. */
 const answersOf = ({ view, alive }: RingMoment): string =>
   [
     view.validUntil,

@@ -1,4 +1,4 @@
-// A batch ends as with DoBatch of dskit, and cleans up once.
+// Checks that doBatch settles like dskit's DoBatch, and runs its cleanup once.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PartitionRingDesc, partition } from '../src/partitions/partition-ring-desc.ts'
@@ -18,7 +18,7 @@ const status = (code: number): Error => Object.assign(new Error(String(code)), {
 const ringOf = (set: Replicas<Server>): BatchRing<Server> => ({ instances: set.instances, get: () => set })
 const three = ringOf({ instances: ['a', 'b', 'c'].map(server), maxErrors: 1 })
 
-/** A batch whose replicas answer in the order in which the test tells them to. */
+/** Starts a batch whose replicas respond in the order that the test chooses. */
 function begin(ring: BatchRing<Server>, keys: readonly number[] = [1], signal?: AbortSignal) {
   const replicas = new Map<string, { resolve(): void; reject(error: Error): void }>()
   const told: string[] = []
@@ -39,7 +39,7 @@ function begin(ring: BatchRing<Server>, keys: readonly number[] = [1], signal?: 
   )
   return {
     told,
-    /** `ok` or the code of an error; what the batch has come to after it. */
+    /** Responds with `ok` or an error code, and returns the batch's outcome so far. */
     async answer(address: string, outcome: 'ok' | number): Promise<unknown> {
       if (outcome === 'ok') replicas.get(address)!.resolve()
       else replicas.get(address)!.reject(status(outcome))
@@ -153,7 +153,7 @@ describe('a batch', () => {
   })
 })
 
-/** What the answers so far decide, looked at afresh; of several keys the first that the last answer has doomed. */
+/** Recomputes the outcome from the responses so far. If the last response fails several keys, the first of them decides. */
 function naiveEnd(
   keys: readonly (readonly number[])[],
   maxErrors: (key: number) => number,
@@ -165,7 +165,7 @@ function naiveEnd(
     const count = (outcome: 'ok' | number): number => heard.filter((each) => each === outcome).length
     const isDoomed = count(400) > maxErrors(key) || count(500) > maxErrors(key)
     if (count('ok') >= replicas.length - maxErrors(key)) return 'ok'
-    // All have answered: the last error is the one to tell.
+    // Once all replicas have responded, the last error is reported.
     if (isDoomed || heard.length === replicas.length) return String(heard.findLast((each) => each !== 'ok'))
     return undefined
   })

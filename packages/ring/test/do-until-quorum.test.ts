@@ -1,4 +1,5 @@
-// Instances are asked as with DoUntilQuorum of dskit; every result is returned or cleaned up once, and no call goes on. On virtual time.
+// Checks on virtual time that doUntilQuorum behaves like dskit's DoUntilQuorum, returns or cleans up every result once, and leaves no
+// call running.
 import { getEventListeners } from 'node:events'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -17,7 +18,7 @@ interface Server {
   readonly id: string
   readonly zone: string
 }
-/** `a1`: the first of zone a. */
+/** Creates a server whose zone is the first letter of its id: `a1` is in zone a. */
 const server = (id: string): Server => ({ id, zone: id[0]! })
 const inZones = (maxUnavailableZones: number, ...ids: string[]): Replicas<Server> => ({
   instances: ids.map(server),
@@ -26,16 +27,14 @@ const inZones = (maxUnavailableZones: number, ...ids: string[]): Replicas<Server
 })
 const alike = (maxErrors: number, ...ids: string[]): Replicas<Server> => ({ instances: ids.map(server), maxErrors })
 
-/**
- * After how many milliseconds an instance answers, and whether it succeeds. `deaf`: it does not care for its signal.
- */
+/** An instance's response delay in milliseconds, and whether it succeeds. A `deaf` instance ignores its abort signal. */
 interface Answer {
   readonly afterMs: number
   readonly fails?: boolean
   readonly deaf?: boolean
 }
 
-/** Instances on virtual time, and a log of what happens to them. */
+/** Simulated instances on virtual time, with an event log. */
 class Replies {
   readonly system = new VirtualSystem()
   readonly log: string[] = []
@@ -56,7 +55,7 @@ class Replies {
     }
   }
 
-  /** What it has come to when the time is over. */
+  /** Advances time by `afterMs` and returns the outcome. */
   async end(outcome: Promise<string[]>, afterMs = 100_000): Promise<unknown> {
     let end: unknown = 'open'
     outcome.then(

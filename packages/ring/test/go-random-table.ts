@@ -1,14 +1,14 @@
 /**
- * The constants of Go's seeded generator, worked out from what they are: the state of an additive
- * lagged Fibonacci generator after 7.8 * 10^12 steps from a simple start. There is a short way: with y(n) = y(n-607)
- * + y(n-273), y(k+N) is a sum of r_j * y(k+j), where r is X^N modulo X^607 - X^334 - 1.
+ * Derives the constants of Go's seeded generator from their definition: the state of an additive lagged Fibonacci generator after 7.8 *
+ * 10^12 steps from a simple start. It jumps ahead: with y(n) = y(n-607) + y(n-273), y(k+N) is the sum of r_j * y(k+j), where r is X^N
+ * modulo X^607 - X^334 - 1.
  */
 const LAG = 607
 const TAP = 273
 const STEPS = 7_800_000_000_000n
 const WORD = (1n << 64n) - 1n
 
-/** Polynomials are one big integer, a coefficient every 144 bits: the product of two has sums below 2^138. */
+/** Bits per coefficient when a polynomial is packed into one big integer. The coefficients of a product stay below 2^138. */
 const SLOT = 144n
 const SLOT_MASK = (1n << SLOT) - 1n
 
@@ -25,7 +25,7 @@ export function constantsOfGo(): bigint[] {
   return table
 }
 
-/** y(-606) ... y(606); the first 607 are the start, the rest follows. */
+/** Returns y(-606) ... y(606). The first 607 are the initial state, and the rest follow from the recurrence. */
 function startingHistory(): bigint[] {
   let x = 1n
   const next = (): bigint => {
@@ -40,7 +40,7 @@ function startingHistory(): bigint[] {
   return history
 }
 
-/** Where the generator keeps its n-th number. */
+/** Returns the state index of the generator's n-th number. */
 const placeOf = (n: number): number => (((334 - n) % LAG) + LAG) % LAG
 
 /** The coefficients of X^exponent modulo X^607 - X^334 - 1. */

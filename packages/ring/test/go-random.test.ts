@@ -1,4 +1,4 @@
-// The numbers of Go's math/rand: recorded ones, the constants against their definition, single draws against the whole generator.
+// Checks the port of Go's math/rand against recorded output, the definition of its constants, and a naive full generator.
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { constantsOfGo } from './go-random-table.ts'
 
 const MODULUS = 2n ** 31n - 1n
 
-/** The seed of a Go program, as 64 bits. */
+/** Reduces a 64-bit Go seed. */
 const seedOf = (seed: bigint): number => reduceSeed(Number(BigInt.asIntN(32, seed >> 32n)), Number(seed & 0xffff_ffffn))
 
 const draws = (seed: number, count: number): number[] => {
@@ -70,7 +70,7 @@ describe('seeds of shards', () => {
   })
 })
 
-/** The generator of Go's math/rand in its plainest form, in integers of any size. */
+/** A naive implementation of Go's math/rand generator, using bigints. */
 function naiveDraws(seed: bigint, count: number): number[] {
   let x = ((seed % MODULUS) + MODULUS) % MODULUS || 89_482_311n
   const next = (): bigint => {

@@ -1,4 +1,4 @@
-// The HA tracker's value merges as in dskit, and the same for all members where dskit's do not agree.
+// Checks that the HA tracker's value merges as in dskit, and converges in the cases where dskit does not.
 import { uncompressSnappy } from '@hearsay/encoding'
 import { asUnixMs } from '@hearsay/kv'
 import { checkLaws } from '@hearsay/kv/laws'
@@ -10,7 +10,7 @@ const NOW = asUnixMs(1_700_000_000_000)
 checkLaws(replicaDesc, {
   describe,
   it,
-  // Elections as there are: who is elected later has been elected more often, and its samples come later.
+  // Generates realistic elections: a later election has a higher change count and later samples.
   arbitraryState(random, wallNow) {
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
     const election = pick([1, 2, 3])
@@ -39,7 +39,7 @@ describe('the elected replica', () => {
     expect([winner(old, late), winner(late, old)]).toEqual([late, late])
     expect([winner(old, marked), winner(marked, old)]).toEqual([marked, marked])
     expect(winner(marked, late)).toBe(late)
-    // The reference leaves these apart.
+    // dskit does not converge for this pair.
     const [first, second] = [value('a', 10, 5), value('a', 10, 6)]
     expect([winner(first, second), winner(second, first)]).toEqual([second, second])
   })

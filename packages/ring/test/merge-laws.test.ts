@@ -1,4 +1,4 @@
-// Rings keep the laws that the store demands of a type of value.
+// Checks that rings satisfy the merge laws that the store requires of a value type.
 import { checkLaws } from '@hearsay/kv/laws'
 import { describe, it } from 'vitest'
 import { InstanceDesc } from '../src/instances/instance-desc.ts'
@@ -13,7 +13,7 @@ checkLaws(ringDesc, {
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
     const entry = (): InstanceDesc =>
       new InstanceDesc({
-        // A few seconds, and the very first: ties and tombstones of all ages.
+        // Timestamps from the last few seconds and from the epoch produce ties and tombstones of all ages.
         timestamp: pick([0, 1, ...[0, 1, 2, 3].map((ago) => Math.floor(wallNow / 1000) - ago)]),
         state: pick([0, 1, 2, 3, 4, 4, 9]),
         tokens: Array.from({ length: pick([0, 1, 4]) }, () => Math.floor(random() * 9)),

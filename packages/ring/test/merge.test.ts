@@ -1,4 +1,4 @@
-// How rings merge: case by case, then the laws over random rings.
+// Tests ring merging with individual cases, then checks the merge laws over random rings.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -33,7 +33,7 @@ describe('merging', () => {
   })
 
   it('bytes with an entry that every store rejects are not passed on as they came', () => {
-    // Beside z an entry v, of which everything is zero.
+    // The message has entry z, plus an entry v whose fields are all zero.
     const message = Buffer.concat([
       encodeRingMessage(ring({ z: I(1, 'ACTIVE', [9]) })),
       Buffer.from('0a050a01761200', 'hex'),
@@ -311,8 +311,8 @@ describe('the laws', () => {
   })
 
   it('the result is that of dskit where dskit keeps the laws', () => {
-    // One version for each name and second, dates above 0, no token shared: then the rule of 2.1 needs no more than
-    // "strictly newer replaces, and a removal of the same second".
+    // With one version per name and second, positive timestamps and no shared tokens, dskit's rule reduces to: a strictly newer entry
+    // wins, and so does a removal from the same second.
     const tame = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 4 })), { maxLength: 6 })
     const toRing = (versions: [string, number][]) =>
       ring(

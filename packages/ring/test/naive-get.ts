@@ -1,4 +1,4 @@
-/** A plain implementation of lookups, with sets and maps, to compare the fast one with. */
+/** A naive lookup implementation with sets and maps, used as an oracle for the fast one. */
 
 export interface NaiveInstance {
   readonly name: string
@@ -12,7 +12,7 @@ export interface NaiveQuery {
   readonly rf: number
   readonly configuredRf: number
   readonly isZoneAware: boolean
-  /** States that extend. */
+  /** States that extend the replica set. */
   readonly extending: ReadonlySet<number>
 }
 

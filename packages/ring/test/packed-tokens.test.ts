@@ -1,4 +1,4 @@
-// The fast reader and writer of tokens against the general ones, with lists of all kinds, whole and damaged.
+// Checks the fast token decoder and encoder against the general ones, with valid and corrupt lists.
 import { DecodeError, FieldReader, FieldWriter, RepeatedUint32 } from '@hearsay/encoding'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -15,7 +15,7 @@ const sorted = (tokens: readonly number[]): number[] => [...tokens].sort((a, b) 
 const ascending = (tokens: readonly number[]): number[] => sorted([...new Set(tokens)])
 const oneTwice = (tokens: readonly number[]): number[] => sorted([...ascending(tokens), ...tokens.slice(0, 1)])
 
-/** The field as written, and where its content begins. */
+/** Returns the encoded field and the offset of its content. */
 function packed(tokens: readonly number[]) {
   const fields = new FieldWriter()
   fields.packedUint32(6, tokens)

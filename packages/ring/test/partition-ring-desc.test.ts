@@ -1,5 +1,4 @@
-// Partition rings keep the laws that the store demands of a type of value, and have dskit's bytes and JSON. protobuf-es reads and writes
-// the same.
+// Checks that partition rings satisfy the store's merge laws, match dskit's binary and JSON forms, and agree with protobuf-es.
 import { create, createFileRegistry, fromBinary, toBinary } from '@bufbuild/protobuf'
 import {
   FileDescriptorProtoSchema,
@@ -30,7 +29,7 @@ checkLaws(partitionRingDesc, {
   it,
   arbitraryState(random, wallNow) {
     const pick = <T>(list: readonly T[]): T => list[Math.floor(random() * list.length)]!
-    // A few seconds, the very first, and the far future: ties and tombstones of all ages.
+    // Timestamps from the last few seconds, the epoch and the far future produce ties and tombstones of all ages.
     const time = () => pick([0, 1, ...[0, 1, 2, 90_000].map((ago) => Math.floor(wallNow / 1000) - ago), wallNow])
     const any = (id: number): PartitionDesc =>
       partition({
@@ -50,7 +49,7 @@ checkLaws(partitionRingDesc, {
       ]),
     )
   },
-  // What JSON does not show, fields of a newer writer, must not get lost either.
+  // Unknown fields from a newer writer, which JSON omits, must be preserved too.
   view: (ring) => ({
     ...partitionRingDesc.toJson(ring),
     unknown: Object.fromEntries(Array.from(ring.partitions, ([id, { unknown }]) => [id, [...unknown]])),
@@ -222,7 +221,7 @@ describe('a partition ring in bytes', () => {
   it('is what protobuf-es reads and writes', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
-        // It keeps maps in plain objects, and so loses this name, which ours does not: see the next test.
+        // protobuf-es keeps maps in plain objects and loses this name. The next test covers it.
         fc.pre(!any.owners.has('__proto__'))
         const bytes = uncompressSnappy(partitionRingDesc.encode(any), 2 ** 20)
         const read = fromBinary(desc, bytes) as unknown as {

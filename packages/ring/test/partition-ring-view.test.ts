@@ -1,4 +1,4 @@
-// Partition rings are read as in dskit: recorded results, and a plain implementation for random rings.
+// Checks partition ring lookups against results recorded from dskit, and against a naive implementation for random rings.
 import { asUnixMs } from '@hearsay/kv'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -161,7 +161,7 @@ function nextAfter(tokens: readonly OwnedToken[], key: number): OwnedToken {
   return tokens.reduce((best, each) => (distance(each) < distance(best) ? each : best))
 }
 
-/** dskit's choice of a shard, in its plainest form. */
+/** A naive implementation of dskit's shard selection. */
 function naiveShard(all: readonly PartitionDesc[], identifier: string, asked: number, until?: number): number[] {
   const ring = all.flatMap(tokensWithOwner).sort((a, b) => a.token - b.token)
   const random = new GoRandom(shardSeed(identifier))

@@ -1,4 +1,4 @@
-// Goal: who uses a ring or a pool of clients without a node and without a logger is told what needs action. On real time, which is short.
+// Goal: a ring or client pool used without a node or a logger emits process warnings. The tests use short real timers.
 import { KvStore } from '@hearsay/kv'
 import { afterEach, expect, it, vi } from 'vitest'
 import { ClientPool, PartitionRing, Ring } from '../src/index.ts'

@@ -1,4 +1,4 @@
-// Beacons are dskit's, in bytes and in how they merge.
+// Checks that beacons are encoded and merged as in dskit.
 import { compressSnappy, uncompressSnappy } from '@hearsay/encoding'
 import { asUnixMs } from '@hearsay/kv'
 import { checkLaws } from '@hearsay/kv/laws'

@@ -1,4 +1,4 @@
-// When an orchestrator may continue with the next process.
+// Tests the readiness check that lets an orchestrator continue a rollout.
 import { describe, expect, it } from 'vitest'
 import { RingView } from '../src/lookup/ring-view.ts'
 import { Readiness } from '../src/ring-changes.ts'

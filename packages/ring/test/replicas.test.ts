@@ -1,4 +1,4 @@
-// Keys find the same instances as in dskit: recorded results, and a plain implementation for random rings.
+// Checks replica lookups against results recorded from dskit, and against a naive implementation for random rings.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
@@ -112,7 +112,7 @@ describe('the replicas of a key', () => {
       const { instances, maxErrors } = view.get(key)
       expect(new Set(instances.map(({ zone }) => zone))).toEqual(new Set(zoneList))
       expect(instances).toHaveLength(3)
-      // Whether the LEAVING one comes first is seen from the plain owner within the zone.
+      // The owner in a ring of this zone alone shows whether the LEAVING instance comes first.
       const inZone = new RingView(RingDesc.of([...leaving].filter(([, { zone }]) => zone === 'zone-c')), now)
       const isMet = inZone.owner(key)!.instance.state === 'LEAVING'
       expect(maxErrors).toBe(isMet ? 0 : 1)
@@ -196,7 +196,7 @@ describe('the replicas of a key', () => {
             name,
             new InstanceDesc({ timestamp: 1000, zone, state, tokens }),
           ])
-          // The candidates are seen by how many there are, and by those that serve.
+          // Candidates are checked through their count and through the instances that serve.
           let candidates = 0
           const strategy = {
             supportsExpansion: true,
@@ -222,7 +222,7 @@ describe('the replicas of a key', () => {
       ),
       { numRuns: 2000 },
     )
-    // The random rings did reach what is difficult.
+    // The random rings must have covered the difficult cases.
     expect(shapes.extended).toBeGreaterThan(20)
     expect(shapes.partial).toBeGreaterThan(20)
   })

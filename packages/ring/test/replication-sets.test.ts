@@ -1,4 +1,4 @@
-// Which instances have to be asked about all keys, and how many may fail.
+// Tests which instances a query over all keys must call, and how many may fail.
 import { describe, expect, it } from 'vitest'
 import type { InstanceDesc } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'

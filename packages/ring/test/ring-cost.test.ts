@@ -1,4 +1,4 @@
-// Memory and time of a large ring. Times are compared with that of the same work in full, never with a limit.
+// Tests the memory and CPU cost of a large ring. Times are compared with a baseline operation, never with an absolute limit.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
@@ -11,7 +11,7 @@ const now = at(1000)
 const options = { zoneAwareness: true }
 
 let state = 1
-/** The next of many numbers of 32 bits that look random and never come twice (a full cycle modulo 2^32). */
+/** Returns the next of a sequence of unique pseudo-random 32-bit numbers (a full cycle modulo 2^32). */
 function nextToken(): number {
   state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
   return state
@@ -22,7 +22,7 @@ const instance = (index: number): [string, InstanceDesc] => {
 }
 const large = RingDesc.of(Array.from({ length: 1000 }, (_, index) => instance(index)))
 
-/** Processor time of one go, in microseconds. */
+/** Returns the CPU time of one run, in microseconds. */
 function timeOf(act: () => unknown): number {
   const started = process.cpuUsage()
   act()
@@ -30,7 +30,7 @@ function timeOf(act: () => unknown): number {
   return user + system
 }
 
-/** What the first costs, measured by the second. The fastest of some goes count, which take turns: others may be at work. */
+/** Returns the cost of `act` relative to `other`. Runs alternate and the fastest counts, to discount other load on the machine. */
 function costBeside(act: () => unknown, other: () => unknown, goes = 25): number {
   const pairs = Array.from({ length: goes }, () => [timeOf(act), timeOf(other)] as const)
   return Math.min(...pairs.map(([time]) => time)) / Math.min(...pairs.map(([, time]) => time))
@@ -39,9 +39,9 @@ function costBeside(act: () => unknown, other: () => unknown, goes = 25): number
 setFlagsFromString('--expose-gc')
 const collectGarbage: () => void = runInNewContext('gc')
 
-/** Bytes outside of the heap, where tokens are, that something refers to. */
+/** Returns the reachable off-heap bytes, which is where tokens are stored. */
 function bytesInUse(): number {
-  // Twice: what the first run finds is given back only then.
+  // Collects twice, because memory found by the first collection is released only during the second.
   for (let run = 0; run < 2; run++) collectGarbage()
   return process.memoryUsage().arrayBuffers
 }
@@ -56,14 +56,14 @@ describe('a ring of 1,000 instances with 512 tokens each', () => {
     const own = (bytesInUse() - before) / view.tokenCount
     const inEntries = 4
     expect(own + inEntries).toBeLessThanOrEqual(16)
-    // Measured at all: a token and its owner take eight.
+    // Sanity check of the measurement: a token and its owner take eight bytes.
     expect(own).toBeGreaterThan(8)
     expect(view.tokenCount).toBe(512_000)
   })
 
   it('is updated for one instance in at most a fifth of the time that it takes to build', () => {
     const first = new RingView(large, now, options)
-    // A ring that nobody asks anything is worked out when somebody does.
+    // Indexes are lazy, so a lookup forces them to be built.
     first.get(1)
     const next = large.with([instance(500)])
     const changing = () => new RingView(next, now, options, first).get(1)
@@ -75,7 +75,7 @@ describe('a ring of 1,000 instances with 512 tokens each', () => {
     const again = (size: number) => () => {
       for (let time = 0; time < 50_000; time++) view.shard('tenant-1', size)
     }
-    // The first goes are the slower ones, and do not count.
+    // The slower warm-up runs do not count.
     expect(costBeside(again(900), again(3))).toBeLessThan(4)
   })
 })

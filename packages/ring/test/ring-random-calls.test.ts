@@ -1,4 +1,4 @@
-// Random calls of a ring in random order, with a store that is slow and sometimes refuses.
+// Calls a ring's methods in random order, with a store that is slow and sometimes fails.
 import type { ValueType } from '@hearsay/kv/contract'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { Ring } from '../src/ring.ts'
 import type { JoinOptions } from '../src/ring-options.ts'
 import { VirtualStore, VirtualSystem } from './virtual-store.ts'
 
-/** Takes its time before and after, and fails one update in ten; all of it follows from `random`. */
+/** A store that adds delays before and after each update and fails one in ten, all driven by `random`. */
 class MoodyStore extends VirtualStore {
   random = (): number => 0
 
@@ -61,7 +61,7 @@ it('settles every call and leaves no timer, in any order of calls', async () => 
           .finally(() => waiting--)
         await system.advance(thenMs)
       }
-      // In steps: what a long chain of promises arms late is still heard.
+      // Time advances in steps, so that timers armed late by a long promise chain still fire.
       for (let second = 0; second < 60; second++) await system.advance(1000)
       expect(waiting).toBe(0)
       const { state } = store.ring.get('me') ?? { state: InstanceState.LEFT }

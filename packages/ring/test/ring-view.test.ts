@@ -1,4 +1,4 @@
-// What readers see of a ring at one moment.
+// Tests the contents of a ring snapshot.
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -77,7 +77,7 @@ describe('heartbeats', () => {
           expect(healthOf(any, (wallNow + 10_000_000_000) as typeof NOW)).toEqual(healthOf(any, wallNow))
           return
         }
-        // Beyond 2^51 milliseconds a half of one is lost.
+        // Beyond 2^51 milliseconds, floating-point precision is too low for this check.
         if (validUntil > 2 ** 51) return
         if (validUntil > wallNow)
           expect(healthOf(any, (validUntil - 0.5) as typeof NOW)).toEqual(healthOf(any, wallNow))

@@ -270,7 +270,7 @@ describe('joining', () => {
     for (const token of a.instances()[0]!.tokens) expect(saved).toContain(token)
     await system.advance(60_000)
     expect(store.ring.get('a')!.tokens).toHaveLength(tokens)
-    // The same of an entry that a crash left behind.
+    // The token count also applies to an entry left by a crash.
     await a.close()
     store.receive(store.ring.with([['a', store.ring.get('a')!.with({ timestamp: 1_000_100, tokens: saved })]]))
     const again = member('a')
@@ -546,7 +546,7 @@ describe('changes', () => {
     expect(death).toMatchObject({ joined: [], left: [], changed: ['b'], lost: [] })
     expect(death.gained.every(({ from, to }) => from === 'b' && to === 'a')).toBe(true)
     expect([a.owns(theirs), a.shard('t', 0).owns(theirs), a.owner(theirs)!.replicas.length]).toEqual([true, true, 1])
-    // What dskit's clients find does not depend on it.
+    // Replica lookups ignore deaths, to match dskit's clients.
     expect(a.replicas(theirs, { op: 'read' }).instances).toHaveLength(2)
     const reading = { followsMembership: true }
     expect(a.view(reading).instances.map(({ isHeartbeatHealthy }) => isHeartbeatHealthy)).toEqual([true, false])

@@ -1,4 +1,4 @@
-/** What the tests of this package share: short ways to write entries and rings, and random ones. */
+/** Shared test helpers: shorthand constructors and random generators for entries and rings. */
 import { compressSnappy } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
 import fc from 'fast-check'
@@ -11,7 +11,7 @@ import {
 } from '../src/instances/instance-desc.ts'
 import { RingDesc } from '../src/instances/ring-desc.ts'
 
-/** A short way to write an entry. */
+/** Shorthand for creating an entry. */
 export const I = (
   timestamp: number | bigint,
   state: InstanceStateName = 'ACTIVE',
@@ -24,7 +24,7 @@ export const ring = (entries: Record<string, InstanceDesc>): RingDesc => RingDes
 /** Wall-clock time at a number of Unix seconds. */
 export const at = (seconds: number): UnixMs => (seconds * 1000) as UnixMs
 
-/** What a ring says, in a form that `toEqual` compares well. */
+/** Converts a ring to a plain object for comparison with `toEqual`. */
 export const plain = (desc: RingDesc): Record<string, unknown> =>
   Object.fromEntries(
     Array.from(desc, ([name, entry]) => {
@@ -33,10 +33,10 @@ export const plain = (desc: RingDesc): Record<string, unknown> =>
     }),
   )
 
-/** A few names, so that rings meet; two of them sort differently by UTF-16 than by bytes. */
+/** A small set of names, so that random rings overlap. Two of them sort differently in UTF-16 than in UTF-8. */
 export const names = ['a', 'b', 'c', 'd', '\uFB00', '\u{1F600}']
 
-/** The clock of random rings: timestamps lie around it, some beyond what is believed. */
+/** The current time for random rings. Their timestamps are near it, and some are implausibly far ahead. */
 export const NOW = at(100_000)
 
 const timestamps = fc.oneof(
@@ -46,7 +46,7 @@ const timestamps = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(2n ** 62n, 2n ** 62n + 1n, -(2n ** 62n)) },
 )
 
-/** Entries that tie, claim each other's tokens, and are dated anywhere. */
+/** Random entries with timestamp ties, token conflicts and arbitrary dates. */
 export const anyEntry: fc.Arbitrary<InstanceDesc> = fc
   .record({
     timestamp: timestamps,

@@ -12,7 +12,7 @@ const zoneList = ['zone-a', 'zone-b', 'zone-c']
 const zoneAware = { zoneAwareness: true }
 const ids = (view: RingView): string[] => view.instances.map(({ id }) => id)
 
-/** So many instances in each zone, with the tokens that spread best. */
+/** Creates a ring with the given number of instances in each zone, using spread-minimizing tokens. */
 function evenRing(perZone: readonly number[], besides: InstanceInit = {}): RingDesc {
   const entries = zoneList.flatMap((zone, zoneIndex) =>
     Array.from({ length: perZone[zoneIndex]! }, (_, index): [string, InstanceDesc] => {
@@ -79,7 +79,7 @@ describe('a shard', () => {
     const since = (seconds: number) => view.shard('tenant-1', 3, { since: at(seconds) })
     expect(ids(since(900))).toEqual([...ids(lasting), 'ingester-zone-a-1', 'ingester-zone-b-0'].sort())
     expect(ids(since(901))).toEqual(ids(lasting))
-    // Nobody knows when: it is taken as recent enough.
+    // An unknown change time is treated as within the lookback window.
     expect(ids(new RingView(readOnly(0), now, zoneAware).shard('tenant-1', 3, { since: at(901) }))).toHaveLength(5)
   })
 
@@ -149,7 +149,7 @@ describe('a shard', () => {
       if (gone.length === 1) expect(next).toContain('ingester-zone-a-4')
       changed += gone.length
     }
-    // Two of five there, so the newcomer is in about 40 % of them.
+    // The zone contributes two of its five instances, so the new one is in about 40% of the shards.
     expect(changed / 2000).toBeGreaterThan(0.3)
     expect(changed / 2000).toBeLessThan(0.5)
   })

@@ -1,4 +1,4 @@
-/** A lifecycler, a clock and a ring: inputs and times in, edits applied to a store with real merge rules, deadlines out. */
+/** Runs a lifecycler against a simulated clock and a ring with the real merge rules. */
 
 import { type InstanceDesc, InstanceState, stateName } from '../src/instances/instance-desc.ts'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
@@ -17,19 +17,19 @@ import { at } from './rings.ts'
 
 type Told = Exclude<LifecyclerEffect, { kind: 'edit' | 'written' | 'leaving' }>
 
-/** Everything the machine reports is in `told`; what the store held after each of its edits in `written`. */
+/** A lifecycler harness. `told` records the reported effects, and `written` records the stored entry after each edit. */
 export class SimulatedLifecycler {
   readonly machine: Lifecycler
   readonly told: Told[] = []
   readonly written: { state: string; tokens: number; timestamp: number; registered: number }[] = []
-  /** With tombstones, as the store holds it. */
+  /** The stored ring, including tombstones. */
   ring = RingDesc.empty
-  /** Seconds. */
+  /** The simulated time in seconds. */
   time = 1000
-  /** How far the wall clock is ahead of it. */
+  /** Offset of the wall clock from `time`. */
   wallAhead = 0
   isStoreBroken = false
-  /** What `leaving` is not answered before. */
+  /** The earliest time at which `leaving` is answered with `handed-over`. */
   handsOverAt = 0
   edits = 0
 
@@ -37,7 +37,7 @@ export class SimulatedLifecycler {
     this.machine = machine
   }
 
-  /** With the basic lifecycler: ACTIVE at once, four tokens, LEAVING at the end. */
+  /** Creates a basic lifecycler that registers as ACTIVE with four tokens and advertises LEAVING when it leaves. */
   static basic(
     { state = InstanceState.ACTIVE, ...options }: Partial<BasicLifecyclerOptions> & { state?: number } = {},
     wrap: (next: LifecyclerDelegate) => LifecyclerDelegate = (next) => next,
@@ -46,7 +46,7 @@ export class SimulatedLifecycler {
     return new SimulatedLifecycler(new BasicLifecycler({ ...usual(), delegate, ...options }))
   }
 
-  /** With the classic one. */
+  /** Creates a classic lifecycler. */
   static classic(options: Partial<ClassicLifecyclerOptions> = {}): SimulatedLifecycler {
     return new SimulatedLifecycler(new ClassicLifecycler({ ...usual(), ...options }))
   }
@@ -69,7 +69,7 @@ export class SimulatedLifecycler {
     }
   }
 
-  /** Lets time pass, deadline by deadline. */
+  /** Advances time, firing each deadline on the way. */
   pass(seconds: number): void {
     const end = this.time + seconds
     for (;;) {
@@ -85,7 +85,7 @@ export class SimulatedLifecycler {
     return at(this.time + this.wallAhead)
   }
 
-  /** Without tombstones, as the store shows it. */
+  /** The ring without tombstones, as the store exposes it. */
   get visible(): RingDesc {
     return ringDesc.dropTombstones(this.ring, undefined).state
   }
@@ -104,7 +104,7 @@ export class SimulatedLifecycler {
       this.say({ kind: 'edit-failed', cause: new Error('broken'), isFinal: false })
       return
     }
-    // Twice, as a store does that lost against another writer: the function has to bear it.
+    // The edit runs twice, as it would after a write conflict, and must tolerate that.
     edit(this.visible)
     this.ring = ringDesc.replace(this.ring, edit(this.visible), this.wallNow).state
     this.say({ kind: 'edited', ring: this.visible })

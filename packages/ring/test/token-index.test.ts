@@ -1,4 +1,4 @@
-// The index finds the place of a key for any tokens, new or updated.
+// Checks that a new or updated token index locates keys for any token distribution.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { indexTokens, reindexTokens, type TokenIndex } from '../src/lookup/token-index.ts'
@@ -9,7 +9,7 @@ const token = fc.oneof(
   fc.integer({ min: 0, max: 40 }),
   fc.integer({ min: MAX - 40, max: MAX }),
 )
-/** Tokens spread over all, or so many in a row that nobody would look at them one by one. */
+/** Tokens that are either evenly spread, or too dense for a linear search within a bucket. */
 const some = fc.oneof(
   fc.uniqueArray(token, { maxLength: 200 }),
   fc
@@ -44,7 +44,7 @@ describe('a token index', () => {
         let tokens = sorted(first)
         let index = indexTokens(tokens)
         for (const next of changes) {
-          // Half of what is there goes, and what comes was not there; a token may do both.
+          // Removes half of the tokens and adds only absent ones. A token may be both removed and added.
           const removed = tokens.filter((_, at) => at % 2 === next.length % 2)
           const kept = new Set(tokens.filter((each) => !removed.includes(each)))
           const added = sorted(next.filter((each) => !kept.has(each)))

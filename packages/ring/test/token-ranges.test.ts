@@ -1,4 +1,4 @@
-// The ranges of keys that an instance is a replica of, against a lookup of each key.
+// Checks an instance's replica key ranges against a lookup of each key.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -38,7 +38,7 @@ describe('token ranges', () => {
     ],
     [[99], [100], [0, 98, 100, LAST], [99, 99]],
     [[0], [LAST], [LAST, LAST], [0, LAST - 1]],
-    // dskit loses this one.
+    // dskit omits a range in this case.
     [[1], [0], [0, 0], [1, LAST]],
   ])('tokens %j and %j', (a, b, ofA, ofB) => {
     expect(rangesOf(two(a, b), 'A')).toEqual(ofA)
@@ -61,7 +61,7 @@ describe('token ranges', () => {
           strategy,
           heartbeatTimeoutMs: 1e15,
         })
-        // With as many replicas as zones an unnamed zone is one like the others, as in dskit.
+        // If the replication factor equals the number of zones, the unnamed zone is treated like any other, as in dskit.
         fc.pre(!zoneAwareness || !view.zones.includes(''))
         if (view.tokenCount === 0) return
         for (const { id } of view.instances) {

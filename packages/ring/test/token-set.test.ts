@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { TokenSet } from '../src/lookup/token-set.ts'
 
 it('a token set contains exactly the tokens of its lists', () => {
-  // So many that absent tokens share buckets with present ones.
+  // The set is large enough that absent tokens share buckets with present ones.
   const all = Uint32Array.from({ length: 12_000 }, (_, index) => Math.imul(index * index + index, 48_271)).sort()
   const lists = [all.filter((_, at) => at % 6 === 0), all.filter((_, at) => at % 6 === 1), Uint32Array.of(2 ** 32 - 1)]
   const expected = new Set(lists.flatMap((list) => [...list]))

@@ -1,4 +1,4 @@
-// Tokens files are dskit's; damaged ones, and those of other instances, are refused.
+// Checks that tokens files use dskit's format, and that corrupt files and those of other instances are rejected.
 import { describe, expect, it } from 'vitest'
 import { RingError } from '../src/errors.ts'
 import { formatTokensFile, parseTokensFile } from '../src/tokens.ts'

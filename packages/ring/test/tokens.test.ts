@@ -1,4 +1,4 @@
-// Tokens are distinct and free; the spread-minimizing ones are those of dskit.
+// Checks that generated tokens are unique and unused, and that spread-minimizing tokens match dskit's.
 import { createHash } from 'node:crypto'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -19,7 +19,7 @@ describe('random tokens', () => {
         fc.integer({ min: -1, max: 9 }),
         (draws, count) => {
           const taken = new Set([1, 2, 3])
-          // Fifty values only: collisions are the rule.
+          // With only fifty possible values, collisions are frequent.
           const random = () => draws.next().value! / 2 ** 32
           const tokens = [...randomTokens(random).generate(count, taken)]
           expect(tokens).toHaveLength(Math.max(0, count))
@@ -85,7 +85,7 @@ describe('spread-minimising tokens', () => {
       spreadMinimizingTokens('x-9', 'a', ['a']),
     ]
     expect(free.map((each) => each.waitsFor?.(RingDesc.empty))).toEqual([undefined, undefined])
-    // Leading zeros are lost on the way, as in dskit.
+    // Leading zeros are dropped from the predecessor's id, as in dskit.
     expect(spreadMinimizingTokens('x-007', 'a', ['a'], { joinInOrder: true }).waitsFor?.(RingDesc.empty)).toBe('x-6')
   })
 
@@ -140,7 +140,7 @@ describe('32-bit FNV-1a', () => {
 })
 
 describe('merging lists of tokens', () => {
-  /** Tokens that are spread, and some that crowd in one place. */
+  /** Generates token lists that are mostly evenly spread, with one dense cluster. */
   const listsOf = (count: number, each: number, crowded: number): Uint32Array[] =>
     Array.from({ length: count }, (_, list) =>
       Uint32Array.from({ length: each }, (_, at) => {

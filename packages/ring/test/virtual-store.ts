@@ -1,11 +1,11 @@
-/** A store and a clock for tests: a key's value with its tombstones kept and hidden, as the real store does it. */
+/** A store and a clock for tests. Like the real store, it keeps tombstones but hides them from readers. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import type { RingStore } from '../src/ring-options.ts'
 import type { RingSystem } from '../src/system.ts'
 
-/** Time that passes only when told to. Timers run in order of their moment, then of their making. */
+/** A manually advanced clock. Timers fire in order of due time, then of creation. */
 export class VirtualSystem implements RingSystem {
   /** Monotonic milliseconds. */
   time = 0
@@ -23,13 +23,13 @@ export class VirtualSystem implements RingSystem {
       this.#timers = this.#timers.filter((other) => other !== timer)
     }
   }
-  /** A small multiplicative generator: good enough for tokens, the same in every run. */
+  /** A small deterministic multiplicative generator, good enough for tokens. */
   random = (): number => {
     this.#seed = (this.#seed * 48271) % 0x7fff_ffff
     return this.#seed / 0x7fff_ffff
   }
 
-  /** Lets time pass; what is due runs at its moment, and the promises it starts go on at once. */
+  /** Advances time, firing each timer at its due time and flushing the promises that it starts. */
   async advance(ms: number): Promise<void> {
     const end = this.time + ms
     await settle()
@@ -54,18 +54,18 @@ export class VirtualSystem implements RingSystem {
   }
 }
 
-/** Lets promises that are ready go on. */
+/** Flushes pending promise continuations. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 20; turn++) await Promise.resolve()
 }
 
-/** A store in which several rings may meet. It holds one value, a ring of instances unless told otherwise. */
+/** A store that several rings can share. It holds one value, by default an instance ring. */
 export class VirtualStore<Value = RingDesc> implements RingStore {
   readonly system: VirtualSystem
   readonly #type: ValueType<Value>
-  /** With tombstones. */
+  /** The stored value, including tombstones. */
   ring: Value
-  /** What every update fails with, while set. */
+  /** While set, every update rejects with this error. */
   failure: Error | undefined
   #visible: { of: Value; ring: Value } | undefined
   #watchers = new Set<() => void>()
@@ -88,7 +88,7 @@ export class VirtualStore<Value = RingDesc> implements RingStore {
     return { changed: this.#store(this.#type.replace(this.ring, next, this.system.wallNow())) }
   }
 
-  /** News from elsewhere. */
+  /** Merges a value as if it had been received from a peer. */
   receive(incoming: Value): boolean {
     return this.#store(this.#type.merge(this.ring, incoming, this.system.wallNow()))
   }

@@ -1,4 +1,4 @@
-// Waiting ends when the ring is as wanted, and not before. The clock runs only while the test waits.
+// Checks that a wait resolves when its condition holds, and not earlier. The clock advances only while the test waits.
 import { describe, expect, it } from 'vitest'
 import type { RingDesc } from '../src/instances/ring-desc.ts'
 import { operations } from '../src/lookup/replicas.ts'
@@ -6,7 +6,7 @@ import { RingView } from '../src/lookup/ring-view.ts'
 import { whenInState, whenStable } from '../src/ring-changes.ts'
 import { at, I, ring } from './rings.ts'
 
-/** A ring that is another one from each of some moments on. */
+/** Creates a ring source that switches to each version at the given time. */
 function play(versions: Readonly<Record<number, RingDesc>>) {
   let now = 0
   const system = {

@@ -21,16 +21,16 @@ export class Frame {
     return prefixOf(this.#name, this.#key) + this.#id
   }
 
-  /** The runs that may be waiting for a call from this one. */
+  /** The invocations that may be waiting for a call made by this one. */
   get chain(): readonly string[] {
     return [...(this.#callers ?? []), this.link].slice(-MAX_CHAIN_LENGTH)
   }
 }
 
-/** Nested calls of sharded states in which a cycle is detected. A longer cycle ends after `methodTimeoutMs`. */
+/** Maximum depth of nested sharded state calls in which a cycle is detected. A longer cycle ends after `methodTimeoutMs`. */
 export const MAX_CHAIN_LENGTH = 32
 
-/** How the links of all runs of a key begin. */
+/** Returns the prefix shared by the chain links of all invocations on a key. */
 export const prefixOf = (name: string, key: string): string => `${name}/${key}\0`
 
 export const frames = new AsyncLocalStorage<Frame>()

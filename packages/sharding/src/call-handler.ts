@@ -1,4 +1,4 @@
-/** Admits the calls of other members, and of this one, in the order in which each caller made them. */
+/** Admits local and remote calls in the order in which each caller made them. */
 import type { RequestContext } from '@hearsay/node'
 import { shown } from '@hearsay/runtime'
 import { holderError } from './errors.ts'
@@ -6,14 +6,14 @@ import type { Settings } from './options.ts'
 import { type CallReply, parseCall } from './protocol.ts'
 import type { Shards } from './shards.ts'
 
-/** Ids of admitted calls that are remembered for each caller. A call whose predecessor was forgotten is refused, and sent again. */
+/** Number of admitted call ids remembered per caller. A call whose predecessor was forgotten is refused and resent. */
 const REMEMBERED_CALLS = 1024
 
 export class CallHandler {
   readonly #settings: Settings
   readonly #shards: Shards
   readonly #keyAdded: () => void
-  /** By member, and then by id modulo the length. */
+  /** The admitted call ids per member, indexed by id modulo `REMEMBERED_CALLS`. */
   readonly #admitted = new Map<string, Uint32Array>()
 
   constructor(settings: Settings, shards: Shards, keyAdded: () => void) {
@@ -29,7 +29,7 @@ export class CallHandler {
     const refusal = this.#shards.refusalFor(shard)
     if (refusal) return refusal
     const admitted = this.#admittedOf(context.from)
-    // The previous call was refused or has been overtaken, and this one must not run before it.
+    // The previous call was refused or has not arrived yet, and this one must not run before it.
     if (after !== 0 && admitted[after % REMEMBERED_CALLS] !== after) return { refused: 'order' } // mutant: keep-order
     admitted[id % REMEMBERED_CALLS] = id
     const method = methods.get(methodName)

@@ -1,6 +1,6 @@
 /**
- * Sends calls to the holders of their keys. The calls for one key are pipelined to one member. When one is refused, so are those behind it,
- * and all are sent again in their original order.
+ * Sends calls to the holders of their keys. The calls for one key are pipelined to one member. When one is refused, so are all later
+ * ones, and they are resent in their original order.
  */
 import { decodeData, encodeData } from '@hearsay/encoding/plain-data'
 import type { HearsayNode, MessagingError } from '@hearsay/node'
@@ -12,16 +12,16 @@ import { DEFAULT_CALL_TIMEOUT_MS, type Settings } from './options.ts'
 import type { Placement } from './placement.ts'
 import { type CallReply, MAX_ARGUMENTS, type Refusal, requestName, SHARD_COUNT, shardOf } from './protocol.ts'
 
-/** The delay before refused calls are sent again doubles from the first to the last. */
+/** Bounds of the exponential backoff before refused calls are resent. */
 const FIRST_RETRY_MS = 2
 const LAST_RETRY_MS = 100
-/** A call is not sent again in the last part of its time, where a timeout would make its outcome unknown. */
+/** Final fraction of a call's timeout in which it is not resent, because a timeout would make its outcome unknown. */
 const RESERVED_SHARE = 0.1
-/** By then the ring no longer lists a member that has said that it is leaving. */
+/** How long to avoid a member that announced its departure. By then the ring no longer lists it. */
 const AVOID_MS = 5000
 const MAX_ID = 0x7fff_ffff
 
-/** With these, the handler has not run. */
+/** Error codes which mean that the handler did not run. */
 const notHandled: ReadonlySet<string> = new Set(['UNKNOWN_MEMBER', 'UNREACHABLE', 'NO_HANDLER', 'TOO_MANY_REQUESTS'])
 
 const reasons: Readonly<Record<Refusal['refused'], string>> = {
@@ -32,7 +32,7 @@ const reasons: Readonly<Record<Refusal['refused'], string>> = {
   minority: 'fewer hosts than minMembers are alive',
 }
 
-/** Whether it was the request that exceeded the 20 MiB of a body, and not its answer. The margin is for the key and the chain. */
+/** Whether the request, rather than its response, exceeded the 20 MiB body limit. The margin allows for the key and the chain. */
 const isTooLarge = (args: unknown): boolean =>
   encodeData(args, 'arguments', (message) => new TypeError(message)).length > 20 * 1024 * 1024 - 64 * 1024
 
@@ -48,7 +48,7 @@ class Call {
     this.resolve = resolve
     this.reject = reject
   })
-  /** Sends it in its caller's context. Set once it has had to wait. */
+  /** Resends the call in its caller's async context. Set when the call is first queued. */
   send: (() => void) | undefined
 
   constructor(method: string, args: unknown[], frame: Frame | undefined, order: number, startMs: number) {
@@ -85,13 +85,13 @@ export class Caller {
   readonly #placement: Placement
   readonly #requestName: string
   readonly #lanes = new Map<string, Lane>()
-  /** A method is a caller of its own. Otherwise its call could wait behind one that waits for the method. */
+  /** Separate lanes for calls made by each running method. Otherwise such a call could queue behind one that waits for that method. */
   readonly #nestedLanes = new WeakMap<Frame, Map<string, Lane>>()
-  /** The member that last served each shard. It goes on doing so after the ring has changed, until the handover. */
+  /** The member that last served each shard. It keeps serving after a ring change until the handover. */
   readonly #holders = new Array<string | undefined>(SHARD_COUNT)
-  /** The calls in flight, by member. */
+  /** The number of calls in flight, by member. */
   readonly #inFlight = new Map<string, number>()
-  /** Until when each member that is leaving is not called. */
+  /** For each leaving member, the time until which it is not called. */
   readonly #leavingUntilMs = new Map<string, number>()
   #lastId: number
   #lastOrder = 0
@@ -102,7 +102,7 @@ export class Caller {
     this.#settings = settings
     this.#placement = placement
     this.#requestName = requestName(settings.name, 'call')
-    // The holder may remember the ids of an earlier process with this name.
+    // Ids start at a random value, because the holder may remember those of a previous process with this name.
     this.#lastId = Math.floor(settings.system.random() * MAX_ID)
   }
 
@@ -136,7 +136,7 @@ export class Caller {
     return this.#inFlight.has(member)
   }
 
-  /** The process of a member has ended, and another one may take its name. */
+  /** Stops avoiding a member whose process has ended, since a new process may reuse its name. */
   forget(member: string): void {
     this.#leavingUntilMs.delete(member)
   }
@@ -268,7 +268,7 @@ export class Caller {
     for (const call of calls) call.send!()
   }
 
-  /** Only a mistake of the caller is an unhandled rejection, as with requests. */
+  /** Rejects a call. As with requests, only a caller's mistake can become an unhandled rejection. */
   #fail(lane: Lane, call: Call, code: ShardingErrorCode, message: string, cause?: unknown): void {
     if (code !== 'INVALID_ARGUMENT') droppable(call.promise)
     call.reject(new ShardingError(code, `${this.#describe(lane, call)}: ${message}`, cause ? { cause } : {}))

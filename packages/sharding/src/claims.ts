@@ -1,6 +1,6 @@
 /**
- * Starts the shards that nobody holds: at first, and after a crash. The owner asks every live member twice. If none was busy with a shard at
- * either time or in between, there was an instant at which it had no holder and was not in transit.
+ * Claims shards without a holder, at startup and after a crash. The owner polls every live member twice. If none was using a shard at
+ * either poll or in between, there was an instant at which it had no holder and was not in transit.
  */
 import type { HearsayNode, MessagingError } from '@hearsay/node'
 import { backoff, pause } from '@hearsay/runtime/internal'
@@ -12,7 +12,7 @@ const CLAIM_TIMEOUT_MS = 5000
 const FIRST_RETRY_MS = 10
 const LAST_RETRY_MS = 500
 
-/** The answer of a member that does not use this state. */
+/** The reply assumed for a member that does not use this state. */
 const uninvolved: ClaimReply = { busy: [], bootId: '', version: 0, isHost: false }
 
 export class Claims {
@@ -50,7 +50,8 @@ export class Claims {
     const { shards, members, since = Number.POSITIVE_INFINITY } = parseClaim(body)
     const { all, version, placement } = this.#shards
     const asked = new Set(members)
-    // Otherwise the claimant overlooks a possible holder, or a later claimant could overlook it.
+    // The claimant must be known here and must poll every known member. Otherwise it could miss a holder, or a later claimant could
+    // miss it.
     const isComplete = placement.isLive(from) && placement.liveMembers().every((member) => asked.has(member))
     const isBusy = (shard: Shard): boolean => shard.isClaiming || isInUse(shard, since) || shard.isPresent // mutant: deny-held
     const busy = isComplete ? shards.filter((index) => isBusy(all[index]!)) : shards
@@ -62,11 +63,11 @@ export class Claims {
     const members = this.#shards.placement.liveMembers()
     const others = members.filter((member) => member !== this.#node.name)
     const replies = await Promise.all(others.map((member) => this.#ask(member, { shards: [], members })))
-    // With `save`, nothing is lost by overlooking a member that does not answer.
+    // With `save`, ignoring an unresponsive member loses no state.
     return replies.every((reply) => (reply ? !reply.isHost : this.#settings.save !== undefined))
   }
 
-  /** Returns those of `hosts` that are leaving or do not answer. They may have told their callers before this member started. */
+  /** Returns the `hosts` that are leaving or unresponsive. They may have notified their callers before this member started. */
   async findLeaving(hosts: readonly string[]): Promise<string[]> {
     const replies = await Promise.all(hosts.map((host) => this.#ask(host, { shards: [], members: [] })))
     return hosts.filter((_, at) => replies[at] !== uninvolved && !replies[at]?.isHost)
@@ -101,7 +102,7 @@ export class Claims {
     }
   }
 
-  /** Resolves with `undefined` if the member does not answer. */
+  /** Sends a claim request. Resolves with `undefined` if the member does not respond. */
   async #ask(member: string, claim: Claim): Promise<ClaimReply | undefined> {
     try {
       const name = requestName(this.#settings.name, 'claim')

@@ -8,13 +8,13 @@ import type { Lineage } from './protocol.ts'
 const invalid = (message: string): Error => new TypeError(message)
 
 export class Copy {
-  /** Identifies the call of `load` from which it descends. */
+  /** Random id of the `load` call that this copy descends from. */
   readonly #origin: number
-  /** By the local monotonic clock. */
+  /** When the state was loaded, by the local monotonic clock. */
   readonly #loadedAtMs: number
-  /** The methods that have run on it since. */
+  /** Number of methods that have run on the state since it was loaded. */
   callCount: number
-  /** `undefined` until it is restored. */
+  /** The application's object, or `undefined` while the copy is a snapshot. */
   state: object | undefined
   #bytes: Uint8Array | undefined
 
@@ -41,7 +41,10 @@ export class Copy {
     return [this.#origin, nowMs - this.#loadedAtMs, this.callCount]
   }
 
-  /** The copy that was loaded last has the later fencing token. Two from the same load are left by a handover whose outcome was unknown. */
+  /**
+   * Whether this copy wins a conflict. The later load wins, as it has the later fencing token. Two copies from one load, left by a
+   * handover with an unknown outcome, are compared by call count.
+   */
   supersedes(other: Copy): boolean {
     return this.#origin === other.#origin ? this.callCount > other.callCount : this.#loadedAtMs > other.#loadedAtMs
   }

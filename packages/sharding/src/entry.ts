@@ -1,4 +1,4 @@
-/** One key on its holder: its copy, and the calls that wait for it. Whatever touches the copy runs one at a time. */
+/** One key on its holder: its copy and its queued calls. All operations on the copy are serialized. */
 import { encodeData } from '@hearsay/encoding/plain-data'
 import { Fifo } from '@hearsay/runtime'
 import { backoff, detached, inCurrentContext, isThenable, messageOf, pause } from '@hearsay/runtime/internal'
@@ -23,21 +23,21 @@ export interface Invocation {
   readonly method: (state: object, ...args: unknown[]) => unknown
   readonly args: readonly unknown[]
   readonly chain: readonly string[] | undefined
-  /** Its signal aborts when the caller no longer waits. */
+  /** The request context, whose signal aborts when the caller stops waiting. */
   readonly context: { readonly signal: AbortSignal }
-  /** Called at once if the call is refused while it waits. */
+  /** Called synchronously if the call is refused while queued. */
   refused(): void
 }
 
 interface Waiting {
   readonly invocation: Invocation
-  /** Runs in the context of its request. */
+  /** Starts the call in the async context of its request. */
   readonly start: () => void
   readonly resolve: (reply: CallReply) => void
   readonly reject: (error: unknown) => void
 }
 
-/** The delay before a failed `save` is repeated doubles from the first to the last. */
+/** Bounds of the exponential backoff before a failed `save` is retried. */
 const FIRST_RETRY_MS = 50
 const LAST_RETRY_MS = 2000
 
@@ -51,12 +51,12 @@ export class Entry {
   #waiting: Fifo<Waiting> | undefined
   #isRunning = false
   #frame: Frame | undefined
-  /** Handovers that have announced a copy of the key, and have yet to deliver it. */
+  /** Number of handovers that have announced a copy of the key but not yet delivered it. */
   #awaitedCopies = 0
   #arrived: Copy[] | undefined
-  /** Set once the key has to go. It is called when nothing runs, and no call runs afterwards. */
+  /** The pending handover or retirement. It runs once the key is idle, and no call runs afterwards. */
   #depart: (() => void) | undefined
-  /** A method that has timed out still has the live object, because the state has no snapshot. */
+  /** Whether a timed-out method still holds the live object, because taking a snapshot failed. */
   #isStuck = false
   /** A `save` that has timed out, and could still overwrite a later one. */
   #lateSave: Promise<void> | undefined
@@ -69,12 +69,12 @@ export class Entry {
     this.usedAtMs = shard.settings.system.now()
   }
 
-  /** Whether it is running something, or waiting for a copy. */
+  /** Whether the entry is running an operation or waiting for a copy. */
   get isBusy(): boolean {
     return this.#isRunning || this.#awaitedCopies > 0
   }
 
-  /** Whether it has a copy, or is about to get one. */
+  /** Whether the entry has a copy or is about to get one. */
   get isLive(): boolean {
     return this.#copy !== undefined || this.isBusy
   }
@@ -83,7 +83,7 @@ export class Entry {
     return this.#waiting?.length ?? 0
   }
 
-  /** Whether a method that led to a call is running, here or on the previous holder. */
+  /** Whether a method in a call's chain is running on this key, here or on the previous holder. */
   waitsFor(chain: readonly string[]): boolean {
     const prefix = prefixOf(this.#settings.name, this.key)
     if (this.#awaitedCopies > 0 && chain.some((link) => link.startsWith(prefix))) return true
@@ -117,14 +117,14 @@ export class Entry {
     this.#awaitedCopies++
   }
 
-  /** Ends an {@link expectCopy}. */
+  /** Completes an {@link expectCopy}, with or without a copy. */
   receiveCopy(copy: Copy | undefined): void {
     this.#awaitedCopies--
     if (copy) this.#arrived = [...(this.#arrived ?? []), copy]
     this.advance()
   }
 
-  /** Passes the copy, as a snapshot, to `send` when nothing is running. A copy without a snapshot is saved instead. */
+  /** Passes the copy to `send` as a snapshot once the key is idle. If the snapshot fails, the copy is saved instead. */
   handOver(send: (copy: Copy | undefined) => void): void {
     this.#depart = () => {
       try {
@@ -140,7 +140,7 @@ export class Entry {
     this.advance()
   }
 
-  /** Saves and unloads the copy when nothing is running, because no member can take it. Resolves with false if it is lost. */
+  /** Saves and unloads the copy once the key is idle, because no member can accept it. Resolves with false if the state is lost. */
   retire(untilMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#depart = () => {
@@ -153,7 +153,7 @@ export class Entry {
     })
   }
 
-  /** Saves and unloads an idle copy. It stays if `save` fails, or if a call arrives meanwhile. */
+  /** Saves and unloads an idle copy. The copy stays loaded if `save` fails or a call arrives meanwhile. */
   async unload(): Promise<void> {
     if (this.isBusy || this.#copy === undefined || this.#depart || !this.#shard.isServing) return
     if (this.#isStuck || this.#lateSave) return
@@ -167,7 +167,7 @@ export class Entry {
     })
   }
 
-  /** Starts whatever is next. */
+  /** Starts the next operation: an arrived copy, a departure, or a queued call. */
   advance(): void {
     while (!this.#isRunning) {
       const arrived = this.#arrived?.shift()
@@ -190,7 +190,7 @@ export class Entry {
     else start()
   }
 
-  /** The usual case, which needs no promise if the method is synchronous. */
+  /** Fast path for an idle, loaded key. It needs no promise if the method is synchronous. */
   #callNow(state: object, { method, args, chain }: Invocation): CallReply | Promise<CallReply> {
     const frame = new Frame(this.#settings.name, this.key, chain)
     this.#frame = frame
@@ -237,7 +237,7 @@ export class Entry {
     }
   }
 
-  /** Leaves the object to a callback that has timed out, so that it cannot interfere with later methods. */
+  /** Replaces the object with a snapshot, so that a timed-out callback that still holds it cannot interfere with later methods. */
   #abandonState({ finished }: TimeoutError): void {
     try {
       this.#copy?.detach(this.#settings)
@@ -264,7 +264,7 @@ export class Entry {
     } catch (error) {
       reportCallback(this.#settings, callback, this.key, error)
       const failure = holderError('LOAD_FAILED', `${callback} failed: ${messageOf(error)}`)
-      // Otherwise each of them would wait for its own attempt.
+      // Queued calls fail too, because each would otherwise wait for its own load attempt.
       this.#rejectWaiting(failure)
       throw failure
     }
@@ -290,7 +290,7 @@ export class Entry {
     reportConflict(settings, this.key, 'save() found a newer version')
   }
 
-  /** Unloads a copy that cannot be handed over. Tries to save it until `untilMs`, and resolves with whether it has. */
+  /** Unloads a copy that cannot be handed over. Retries saving it until `untilMs`, and resolves with whether that succeeded. */
   async #saveOrLose(cause: unknown, untilMs: number): Promise<boolean> {
     const { save, system } = this.#settings
     const nextDelayMs = backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())

@@ -1,4 +1,4 @@
-/** The part of a member that holds keys. It follows the ring: it claims or accepts what it owns, and hands over the rest. */
+/** Holds a member's keys. It follows the ring, claiming or accepting the shards that it owns and handing over the rest. */
 import type { HearsayNode, RequestHandler } from '@hearsay/node'
 import { pause } from '@hearsay/runtime/internal'
 import { CallHandler } from './call-handler.ts'
@@ -13,10 +13,10 @@ import { reportLoss } from './reports.ts'
 import { Shards } from './shards.ts'
 import { Unloading } from './unloading.ts'
 
-/** Interval of the checks for idle keys, silent handovers and calls that wait for a shard. */
+/** Interval between checks for idle keys, stalled handovers and calls waiting for a shard. */
 const SWEEP_MS = 1000
 const LEAVE_POLL_MS = 10
-/** How long a host that has handed everything over waits for the last calls to it. */
+/** How long a host that has handed over all shards waits for calls in flight to drain. */
 const LEAVING_TIMEOUT_MS = 2000
 
 export class Host {
@@ -62,7 +62,7 @@ export class Host {
     )
   }
 
-  /** Must be called after the placement was refreshed. */
+  /** Starts the handovers and claims that the placement requires. Call it after refreshing the placement. */
   rebalance(): void {
     this.shards.review()
     this.#incoming.review()
@@ -78,24 +78,24 @@ export class Host {
     this.#calls.forget(member)
   }
 
-  /** Resolves when the node closes. */
+  /** Runs the periodic checks. Resolves when the node closes. */
   async sweep(): Promise<void> {
     for (;;) {
       await pause(this.#settings.system, SWEEP_MS, this.#closed, false)
       if (this.#closed.aborted) return
-      // No event reports that the only seed has turned out to be this member.
+      // Polls the join state, because no event reports that the only seed turned out to be this member.
       if (!this.shards.placement.hasJoined) {
         this.shards.placement.refresh()
         this.rebalance()
       }
       this.#incoming.review()
       void this.#unloading.run()
-      // The callers send them again, and know that they did not run if their time ends.
+      // Refusing makes callers resend, so that on a timeout they know that the method did not run.
       for (const shard of this.shards.all) if (!shard.isHeld) shard.refuseWaiting({ refused: 'unclaimed' })
     }
   }
 
-  /** Resolves when this member has nothing left, or the node closes. The ring must list it as leaving. */
+  /** Hands over or saves all shards, and resolves when none is left or the node closes. The ring must list this member as leaving. */
   async leave(): Promise<void> {
     const { system } = this.#settings
     const { all, placement } = this.shards
@@ -115,14 +115,17 @@ export class Host {
     await this.#stopCallers() // mutant: stop-callers
   }
 
-  /** Reports the keys that a node has left the cluster with. */
+  /** Reports as lost the keys that the node still held when it left the cluster. */
   reportRest(): void {
     const error = new Error('leave() ran out of time; raise its timeoutMs')
     const kept = this.shards.all.flatMap((shard) => shard.liveEntries().map(({ key }) => key))
     for (const key of [...kept, ...this.#outgoing.unacknowledgedKeys()]) reportLoss(this.#settings, key, error)
   }
 
-  /** A call or delivery that is in flight when this member closes would have an unknown outcome. */
+  /**
+   * Asks other members to drain their calls and deliveries, whose outcome would be unknown if this member closed while they were in
+   * flight.
+   */
   async #stopCallers(): Promise<void> {
     const name = requestName(this.#settings.name, 'leaving')
     const others = this.shards.placement.liveMembers().filter((member) => member !== this.#node.name)

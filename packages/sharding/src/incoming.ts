@@ -6,9 +6,9 @@ import type { Settings } from './options.ts'
 import { HANDOVER_TIMEOUT_MS, parseDelivery, parseOffer, requestName } from './protocol.ts'
 import type { Shards } from './shards.ts'
 
-/** Finished handovers that are remembered, so that a repeated offer or delivery gets the same answer. */
+/** Maximum number of finished handovers remembered, so that a repeated offer or delivery gets the same response. */
 export const MAX_REMEMBERED_HANDOVERS = 4096
-/** After this time without news, the sender is asked whether it still knows a handover. It may have restarted. */
+/** Idle time after which the sender is asked whether a handover is still active, since it may have restarted. */
 const STATUS_AFTER_MS = 1000
 
 interface Transfer {
@@ -24,7 +24,7 @@ export class Incoming {
   readonly #settings: Settings
   readonly #shards: Shards
   readonly #unfinished = new Map<string, Transfer>()
-  /** Oldest first. */
+  /** The outcomes of finished handovers by id, oldest first. */
   readonly #finished = new Map<string, { readonly accepted: readonly number[]; readonly isComplete: boolean }>()
 
   constructor(node: HearsayNode, settings: Settings, shards: Shards) {
@@ -33,7 +33,10 @@ export class Incoming {
     this.#shards = shards
   }
 
-  /** Returns the shards that are accepted. Accepting one that this member does not own would only send it back. */
+  /**
+   * Handles an offer and returns the accepted shards. Shards that this member does not own are declined, as it would only send them
+   * back.
+   */
   offered(body: unknown, from: string): readonly number[] {
     const { id, shards } = parseOffer(body)
     const known = this.#unfinished.get(id) ?? this.#finished.get(id) // mutant: remember-offer

@@ -34,7 +34,7 @@ export interface ShardedStateOptions<
    * version, which discards this copy. Default: none, so state exists only in memory.
    */
   readonly save?: ((key: string, state: State) => unknown) | undefined
-  /** What callers can do with a key. Arguments and results are plain data. */
+  /** The methods that callers can invoke on a key. Arguments and results are plain data. */
   readonly methods: M
   /** Converts the state to plain data or bytes for a handover. Default: the state is plain data. */
   readonly snapshot?: ((state: State) => Snapshot) | undefined
@@ -48,15 +48,15 @@ export interface ShardedStateOptions<
   readonly minMembers?: number | undefined
   /** A key without calls is saved and unloaded after this time. Default: 5 minutes with `save`, and otherwise never. */
   readonly idleMs?: number | undefined
-  /** Live keys on one member. With `save`, the least recently used ones are unloaded before it is reached. Default: 100,000. */
+  /** Maximum live keys on one member. With `save`, the least recently used are unloaded before the limit is reached. Default: 100,000. */
   readonly maxKeys?: number | undefined
-  /** Calls that wait for one key, at the holder and at each caller. Default: 10,000. */
+  /** Maximum calls queued for one key, at the holder and at each caller. Default: 10,000. */
   readonly maxQueuedCalls?: number | undefined
-  /** Size of a snapshot, up to 16 MiB. A larger state is moved through `save` and `load`. Default: 4 MiB. */
+  /** Maximum size of a snapshot, up to 16 MiB. A larger state is moved through `save` and `load`. Default: 4 MiB. */
   readonly maxSnapshotBytes?: number | undefined
-  /** Time for one method, `load`, `save` or `onConflict`. Default: 10 s. */
+  /** Timeout for one method, `load`, `save` or `onConflict`. Default: 10 s. */
   readonly methodTimeoutMs?: number | undefined
-  /** Time for a call, including its wait for the key. Default: 30 s. */
+  /** Timeout for a call, including its wait for the key. Default: 30 s. */
   readonly callTimeoutMs?: number | undefined
   /** Receives warnings; `false` disables them. Default: `process.emitWarning`. */
   readonly logger?: Pick<Logger, 'warn'> | false | undefined
@@ -98,7 +98,7 @@ const defaults = {
 
 const isMethods = (value: unknown): boolean => {
   const entries = typeof value === 'object' && value !== null ? Object.entries(value) : []
-  // An object with `then` would be taken for a promise.
+  // An object with a `then` method would be treated as a promise.
   return entries.length > 0 && entries.every(([name, method]) => typeof method === 'function' && name !== 'then')
 }
 

@@ -18,9 +18,9 @@ import {
 } from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
 
-/** An offer takes no more shards once it has this many keys, since their calls wait until the keys are delivered. */
+/** Key count at which no more shards are added to an offer, since calls to its keys are blocked until they are delivered. */
 const KEYS_PER_OFFER = 128
-/** A delivery takes no more snapshots once it has this size. */
+/** Size at which no more snapshots are added to a delivery. */
 const BYTES_PER_DELIVERY = 256 * 1024
 const FIRST_RETRY_MS = 5
 const LAST_RETRY_MS = 200
@@ -30,7 +30,7 @@ interface Transfer {
   readonly to: string
   readonly shards: Shard[]
   readonly ready: Fifo<readonly [key: string, copy: Copy | undefined]>
-  /** Keys that are neither delivered nor taken back. */
+  /** Keys that have been neither delivered nor restored locally. */
   readonly remaining: Set<string>
   isSending: boolean
   hasFailed: boolean
@@ -46,7 +46,7 @@ export class Outgoing {
   /** Members to which offers are being made. */
   readonly #receivers = new Set<string>()
   #lastId = 0
-  /** No further offers are made. */
+  /** Whether new offers are suspended. */
   isStopped = false
 
   /** `changed` is called when a handover has ended. */
@@ -88,7 +88,7 @@ export class Outgoing {
     const newBackoff = (): (() => number) => backoff(FIRST_RETRY_MS, LAST_RETRY_MS, () => system.random())
     let nextDelayMs = newBackoff()
     this.#receivers.add(to)
-    // Starts at another shard each time, so that those which are declined do not hold up the rest.
+    // Starts at a different shard each time, so that declined shards do not block the rest.
     for (let from = 0, batch = this.#nextBatch(to, from); batch.size > 0; batch = this.#nextBatch(to, from)) {
       from = Array.from(batch.keys()).at(-1)!.index + 1
       if (await this.#offer(to, batch)) nextDelayMs = newBackoff()
@@ -181,14 +181,17 @@ export class Outgoing {
     this.#changed()
   }
 
-  /** The copy goes to the shard's next owner. That cannot claim the shard before, because this member is busy with it. */
+  /** Restores an undelivered copy for the shard's next owner, which cannot claim the shard while this member reports it as busy. */
   #takeBack(key: string, copy: Copy | undefined): void {
     const entry = this.#shards.of(key).entry(key)
     entry.expectCopy()
     entry.receiveCopy(copy)
   }
 
-  /** Repeats a request whose outcome is unknown, which is idempotent. Resolves with `undefined` if it was not handled, or the member is gone. */
+  /**
+   * Sends an idempotent request, retrying while its outcome is unknown. Resolves with `undefined` if it was not handled or the member
+   * is gone.
+   */
   async #ask(to: string, kind: 'offer' | 'deliver', body: Offer | Delivery): Promise<unknown> {
     const { name, system } = this.#settings
     const untilMs = system.now() + HANDOVER_TIMEOUT_MS

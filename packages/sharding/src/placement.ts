@@ -1,4 +1,4 @@
-/** Who should hold each shard, according to this member's view of the ring. Who does is decided by claims and handovers. */
+/** The owner of each shard according to this member's view of the ring. Claims and handovers determine the actual holder. */
 import type { HearsayNode, Ring } from '@hearsay/node'
 import { SHARD_COUNT } from './protocol.ts'
 
@@ -10,9 +10,9 @@ export class Placement {
   readonly #minMembers: number
   #owners: (string | undefined)[] = []
   #callable = new Set<string>()
-  /** False while none of the seeds has answered and no member is known. The cluster may be running elsewhere. */
+  /** Whether this member has joined. False while no seed has responded and no peer is known, as the cluster may be running elsewhere. */
   hasJoined = false
-  /** Whether it has joined and at least `minMembers` hosts are alive, counting those that are still handing over. */
+  /** Whether this member has joined and at least `minMembers` hosts are alive, counting those that are still handing over. */
   hasQuorum = false
   /** Whether any host accepts shards. */
   hasOwners = false
@@ -24,10 +24,10 @@ export class Placement {
     this.refresh()
   }
 
-  /** Must be called when the ring or the membership has changed. */
+  /** Recomputes the placement. Call it after every ring or membership change. */
   refresh(): void {
     const hosts = this.#ring.instances().filter(({ id }) => this.isLive(id))
-    // A call that is written to a vanished host would have an unknown outcome, instead of going to the next holder.
+    // Suspect hosts are excluded: a call sent to a crashed host would have an unknown outcome instead of going to the next holder.
     this.#callable = new Set(hosts.flatMap(({ id }) => (this.#node.member(id)?.status === 'alive' ? [id] : [])))
     this.#owners = new Array(SHARD_COUNT)
     this.hasJoined ||= this.#node.joined || this.liveMembers().length > 1
@@ -54,7 +54,7 @@ export class Placement {
     return status === 'alive' || status === 'suspect'
   }
 
-  /** Including this member, and members that are not hosts. */
+  /** Returns the alive and suspect members, including this member and members that are not hosts. */
   liveMembers(): string[] {
     return this.#node
       .members()

@@ -5,7 +5,7 @@ import { holderError } from './errors.ts'
 export const SHARD_COUNT = 1024
 /** Maximum length of a key of a sharded state, in UTF-16 code units. */
 export const MAX_KEY_LENGTH = 512
-/** Arguments of one call of a sharded state. */
+/** Maximum number of arguments in one call of a sharded state. */
 export const MAX_ARGUMENTS = 64
 
 /** Time after which a handover gives up on a member that is alive but does not answer, or on a `save` that keeps failing. */
@@ -23,8 +23,8 @@ export function shardOf(key: string): number {
 }
 
 /**
- * `after`: the id of the caller's previous call for the key if that is still in flight, and otherwise 0. `args` is array-like, because arrays
- * cannot carry `undefined`. `chain`: the keys whose methods led to this call.
+ * The body of a call request. `after` is the id of the caller's previous call for the key if that is still in flight, otherwise 0.
+ * `args` is array-like, because arrays cannot carry `undefined`. `chain` lists the invocations that led to this call.
  */
 export type CallBody = readonly [
   key: string,
@@ -38,14 +38,14 @@ export type CallBody = readonly [
 /** The method did not run, and the call may be sent again. */
 export interface Refusal {
   readonly refused: 'moved' | 'order' | 'unclaimed' | 'minority' | 'unjoined'
-  /** The member that got the shard. */
+  /** The member to which the shard was handed over. */
   readonly to?: string | undefined
 }
 
 /** A result, which is absent if `undefined`; an encoded result; or a refusal. */
 export type CallReply = readonly [result?: unknown] | Uint8Array | Refusal
 
-/** Asks whether a member has anything to do with some shards. */
+/** A request that checks whether a member is using any of these shards. */
 export interface Claim {
   readonly shards: readonly number[]
   /** The live members in the claimant's view. */
@@ -58,26 +58,26 @@ export interface ClaimReply {
   readonly busy: readonly number[]
   readonly bootId: string
   readonly version: number
-  /** Whether it is a host that is not leaving, whatever the ring says so far. */
+  /** Whether the member is a host that is not leaving, even if the ring does not show that yet. */
   readonly isHost: boolean
 }
 
 /** `isHeld` is false for copies that the sender has kept from a failed handover. */
 export type OfferedShard = readonly [index: number, isHeld: boolean, keys: readonly string[]]
 
-/** The reply lists the shards that were accepted. */
+/** A request that offers shards to their new owner. The reply lists the accepted shards. */
 export interface Offer {
   readonly id: string
   readonly shards: readonly OfferedShard[]
 }
 
-/** Of a copy: the id of its load, the time since, and the methods that have run since. */
+/** The history of a copy: the id of its load, the time since that load, and the number of methods run since. */
 export type Lineage = readonly [origin: number, ageMs: number, callCount: number]
 
-/** A key without a snapshot has no live copy any more. */
+/** A key in a delivery. It has no snapshot if it no longer has a live copy. */
 export type DeliveredKey = readonly [key: string] | readonly [key: string, snapshot: Uint8Array, lineage: Lineage]
 
-/** The reply says whether the receiver has taken the keys. */
+/** A request that carries the snapshots of an accepted offer. The reply says whether the receiver accepted the keys. */
 export interface Delivery {
   readonly id: string
   readonly keys: readonly DeliveredKey[]

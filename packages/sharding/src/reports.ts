@@ -12,7 +12,7 @@ export function reportConflict({ log, name }: Settings, key: string, remedy: str
   log.warn('conflict', `a key had two copies, and the older one was discarded; ${remedy}`, fields)
 }
 
-/** Not throttled, so that the log names every key. */
+/** Logs the loss of a key's state. The warning is not throttled, so that the log names every key. */
 export function reportLoss({ logger, name }: Settings, key: string, error: unknown): void {
   const fields = { state: name, key, error: stackOf(error), code: 'HEARSAY_SHARDING_STATE_LOST' } as const
   logger.warn('the state of a key could be neither handed over nor saved, so its unsaved changes are lost', fields)

@@ -16,15 +16,15 @@ export type KeyMethods<M> = {
     : never
 }
 
-/** What this member holds at the moment. */
+/** The keys and shards that this member currently holds. */
 export interface ShardingMetrics {
-  /** Keys in memory. */
+  /** Number of keys in memory. */
   readonly keys: number
-  /** Shards, out of 1,024 in the cluster. */
+  /** Number of shards held, out of 1,024 in the cluster. */
   readonly shards: number
 }
 
-/** The result of {@link shardedState}. It ends with its node. */
+/** The result of {@link shardedState}. It closes with its node. */
 export interface ShardedState<M> {
   /** Returns the methods of a key, which run on the member that holds it. Throws a {@link ShardingError} INVALID_ARGUMENT for an invalid key. */
   for(key: string): KeyMethods<M>
@@ -63,7 +63,7 @@ async function start(node: HearsayNode, settings: Settings): Promise<{ caller: C
   const closed = new AbortController()
   const placement = new Placement(node, ring, settings.minMembers)
   const caller = new Caller(node, settings, placement)
-  // A member that only calls answers claims too, since it may know of a host that the claimant does not.
+  // A call-only member also responds to claims, since it may know of a host that the claimant does not.
   const host = new Host(node, settings, placement, closed.signal)
   const changes = ring.changes({ signal: closed.signal })
   let isHosting = false

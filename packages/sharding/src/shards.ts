@@ -9,16 +9,16 @@ export class Shard implements EntryShard {
   readonly settings: Settings
   readonly entries = new Map<string, Entry>()
   readonly #table: Shards
-  /** Only the holder runs methods. Without crashes or false deaths, a shard has at most one. */
+  /** Whether this member holds the shard. Only the holder runs methods, and there is at most one barring crashes or false deaths. */
   isHeld = false
-  /** It is being offered to another member, or saved by the last one. No method starts. */
+  /** Whether the shard is being offered to another member or saved by the last host. No method starts while it is frozen. */
   isFrozen = false
   isClaiming = false
-  /** Handovers of this member that have yet to deliver keys of it. */
+  /** Number of outgoing handovers that still have keys of this shard to deliver. */
   outgoingCount = 0
-  /** The table's version when it was last acquired or released. */
+  /** The table's version when the shard was last acquired or released. */
   version = 0
-  /** The member to which it was last handed over. */
+  /** The member to which the shard was last handed over. */
   givenTo: string | undefined
 
   constructor(index: number, table: Shards, settings: Settings) {
@@ -35,7 +35,7 @@ export class Shard implements EntryShard {
     return this.isHeld && !this.isFrozen && this.#table.placement.hasQuorum // mutant: freeze
   }
 
-  /** Whether it is held, or has copies from a handover that failed. */
+  /** Whether the shard is held, or has copies left from a failed handover. */
   get isPresent(): boolean {
     return this.isHeld || (this.entries.size > 0 && this.liveEntries().length > 0)
   }
@@ -93,7 +93,7 @@ export class Shards {
     return this.all[shardOf(key)]!
   }
 
-  /** Why a call can neither run nor wait here. The owner of a shard lets calls wait until the shard arrives. */
+  /** Returns why a call can neither run nor wait on this member. A shard's owner queues calls until the shard arrives. */
   refusalFor(shard: Shard): Refusal | undefined {
     if (!shard.isHeld && !this.placement.isOwner(shard.index)) return { refused: 'moved', to: shard.givenTo }
     if (this.placement.hasQuorum) return undefined

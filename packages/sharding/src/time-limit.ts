@@ -3,7 +3,7 @@ import { isThenable } from '@hearsay/runtime/internal'
 import type { Settings } from './options.ts'
 
 export class TimeoutError extends Error {
-  /** Resolves if the callback finishes after all. */
+  /** Resolves if the timed-out callback eventually settles. */
   readonly finished: Promise<void>
 
   constructor(timeoutMs: number, pending: Promise<unknown>) {

@@ -4,9 +4,9 @@ import type { Settings } from './options.ts'
 import { HANDOVER_TIMEOUT_MS } from './protocol.ts'
 import type { Shard, Shards } from './shards.ts'
 
-/** Calls of `save` that are in flight at once, for idle keys of a sharded state. */
+/** Maximum number of concurrent `save` calls for the idle keys of a sharded state. */
 export const MAX_CONCURRENT_SAVES = 32
-/** Unloading starts at the first share of `maxKeys`, and goes down to the second. */
+/** Fractions of `maxKeys` at which unloading starts and stops. */
 const HIGH_WATER = 0.9
 const LOW_WATER = 0.8
 
@@ -14,7 +14,7 @@ export class Unloading {
   readonly #settings: Settings
   readonly #shards: Shards
   #isRunning = false
-  /** The last run did not get below the high-water mark, so the next waits for the timer. */
+  /** Whether the last run failed to get below the high-water mark, in which case the next run waits for the timer. */
   #isStuck = false
 
   constructor(settings: Settings, shards: Shards) {
@@ -45,7 +45,7 @@ export class Unloading {
     this.#isStuck = this.#shards.keyCount >= keyCount && this.#isFull
   }
 
-  /** Saves shards that no member can take, and releases them. Until then, a new host cannot claim them and load stale state. */
+  /** Saves and releases shards that no member can accept. Until they are saved, a new host cannot claim them and load stale state. */
   async retire(shards: readonly Shard[]): Promise<void> {
     for (const shard of shards) {
       shard.isFrozen = true

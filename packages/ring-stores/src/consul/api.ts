@@ -19,7 +19,7 @@ export interface ReadOptions {
 
 interface ApiSettings {
   readonly name: string
-  /** Precedes `/v1`. Empty, or a path without a trailing slash. */
+  /** The path prefix before `/v1`: empty, or a path without a trailing slash. */
   readonly basePath: string
   readonly token: string | undefined
   readonly namespace: string | undefined
@@ -56,7 +56,7 @@ export class ConsulApi {
     const waitMs = index ? WAIT_MS + WAIT_MS / 16 : 0
     const response = await this.#send(name, query.filter(Boolean).join('&'), undefined, waitMs, signal)
     if (response.status !== 200 && response.status !== 404) throw this.#failure(name, response)
-    // Without the header, a 404 is that of a proxy or another server, and does not mean that the ring is gone.
+    // A 404 without this header comes from a proxy or another server, and does not mean that the ring was deleted.
     const header = String(response.headers['x-consul-index'])
     const revision = /^\d+$/.test(header) ? Number(header) : Number.NaN
     const states = response.status === 404 ? [] : statesOf(response.text)
@@ -64,7 +64,7 @@ export class ConsulApi {
     return { revision, states }
   }
 
-  /** Resolves with `false` if the key's `ModifyIndex` is not `index`. 0: the key must not exist. */
+  /** Resolves with `false` if the key's `ModifyIndex` is not `index`. An index of 0 requires that the key does not exist. */
   async compareAndSet(key: string, index: number, bytes: Uint8Array, signal: AbortSignal): Promise<boolean> {
     const response = await this.#send(key, `cas=${index}`, bytes, 0, signal)
     if (response.status !== 200) throw this.#failure(key, response)
@@ -164,7 +164,7 @@ const isEntry = ({ Key, Value, ModifyIndex }: Entry): boolean =>
   Number.isSafeInteger(ModifyIndex) &&
   ModifyIndex >= 0
 
-/** `undefined`: the text is not a list of Consul's entries. */
+/** Parses a list of Consul entries. Returns `undefined` if the text is not such a list. */
 function statesOf(text: string): readonly KeyState[] | undefined {
   try {
     const entries: readonly Entry[] = JSON.parse(text)

@@ -40,7 +40,7 @@ export function consulBackend(api: ConsulApi, settings: WatchSettings): Backend 
         }
         listener.onLive(index > 0)
         const snapshot = await read(scope, { consistency, index }, signal)
-        // An index of 0 would not block. A lower index must replace ours, or queries would block in spite of changes.
+        // An index of 0 would not block. A lower index must replace the current one, or queries would block despite changes.
         const next = Math.max(snapshot.revision, 1)
         listener.onSnapshot(snapshot, next < index)
         index = next

@@ -60,7 +60,7 @@ const tlsObject = mustWithoutValue(
   (value) => Object.prototype.toString.call(value) === '[object Object]',
 )
 
-// No message shows the address, since a URL may contain a password.
+// Error messages never include the address, because a URL may contain a password.
 const checks: Checks<ConsulRingStoreOptions> = {
   ...remoteStoreChecks,
   address: required(

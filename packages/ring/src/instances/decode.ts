@@ -1,4 +1,4 @@
-/** Reads a ring from protobuf inside a block of snappy. What repeats an earlier version of the ring is shared with it, not read again. */
+/** Decodes a ring from snappy-compressed protobuf. Data that is unchanged from an earlier version is shared instead of decoded again. */
 import {
   BytePages,
   concatBytes,
@@ -25,19 +25,19 @@ import { RingDesc } from './ring-desc.ts'
 /** Maximum uncompressed size of a ring to decode. 20,000 instances with 512 tokens each take 50 MB. */
 export const MAX_RING_BYTES = 64 * 1024 * 1024
 
-/** Room for an instance with 3,000 tokens. */
+/** Size of the scratch buffer for heartbeats, enough for an instance with 3,000 tokens. */
 const HEARTBEAT_BYTES = 16 * 1024
 
-/** Instances read without a pause, which takes a fifth of a millisecond with 512 tokens each; fewer if they have more. */
+/** Maximum instances decoded per step: about 0.2 ms at 512 tokens each. `BYTES_A_STEP` ends a step earlier for larger entries. */
 const INSTANCES_A_STEP = 32
 const BYTES_A_STEP = 96 * 1024
 
-// Heartbeats are uncompressed into this buffer, since nothing of them is kept: a new one for each would double the time.
+// Scratch buffer for decompressing heartbeats, whose bytes are not retained. Allocating one per message would double the time.
 const room = new Uint8Array(HEARTBEAT_BYTES)
 
 /**
- * Reads a ring that {@link encodeRing}, or a Go peer, wrote. `known`, an earlier version, only saves time and memory. Nothing of the result
- * refers to `bytes`. Throws `DecodeError`.
+ * Decodes a ring written by {@link encodeRing} or by a Go peer. `known`, an earlier version, only saves time and memory. The result
+ * does not reference `bytes`. Throws `DecodeError`.
  */
 export function decodeRing(bytes: Uint8Array, known: RingDesc = RingDesc.empty): RingDesc {
   const message = uncompressSnappy(bytes, MAX_RING_BYTES, room)
@@ -48,7 +48,7 @@ export function decodeRing(bytes: Uint8Array, known: RingDesc = RingDesc.empty):
   return reader.finish()
 }
 
-/** The same as {@link decodeRing}, with a pause after every few instances. */
+/** Like {@link decodeRing}, but yields after every few instances. */
 export function* decodeRingInSteps(
   bytes: Uint8Array,
   known: RingDesc = RingDesc.empty,
@@ -59,7 +59,7 @@ export function* decodeRingInSteps(
   return reader.finish()
 }
 
-/** False: there were no more. */
+/** Decodes one step's worth of instances. Returns false at the end of the message. */
 function readSome(reader: RingReader): boolean {
   const end = reader.offset + BYTES_A_STEP
   for (let count = 0; count < INSTANCES_A_STEP && reader.offset < end; count++) if (!reader.next()) return false
@@ -69,10 +69,10 @@ function readSome(reader: RingReader): boolean {
 /** Maximum number of instances in a ring to decode. */
 export const MAX_RING_INSTANCES = 131_072
 
-/** Bytes of a ring for each token, to estimate how many tokens there are. Nearly all tokens have five bytes. */
+/** Average encoded bytes per token, used to estimate a ring's token count. Nearly all tokens take five bytes. */
 const BYTES_A_TOKEN = 4.9
 
-/** Reads a ring from protobuf, one instance after the other. */
+/** Decodes a ring from protobuf, one instance at a time. */
 class RingReader {
   readonly #message: Uint8Array
   readonly #fields: FieldReader
@@ -80,12 +80,12 @@ class RingReader {
   readonly #instances: InstanceReader
   readonly #known: RingDesc
   readonly #pages = new BytePages()
-  /** Whether entries may keep parts of the message, and so all of it in memory: only in the first version of a ring. */
+  /** Whether entries may reference the message, which keeps all of it in memory. True only for the first version of a ring. */
   readonly #sharesMessage: boolean
   readonly #names: string[] = []
   readonly #entries: InstanceDesc[] = []
 
-  /** The reader keeps `message`. */
+  /** The reader retains `message`. */
   constructor(message: Uint8Array, known: RingDesc) {
     this.#message = message
     this.#fields = new FieldReader(message)
@@ -99,12 +99,12 @@ class RingReader {
     )
   }
 
-  /** Bytes that were read so far. */
+  /** Number of bytes read so far. */
   get offset(): number {
     return this.#fields.offset
   }
 
-  /** Reads an instance. False: there was no other. Throws `DecodeError`. */
+  /** Decodes the next instance. Returns false at the end of the message. Throws `DecodeError`. */
   next(): boolean {
     const fields = this.#fields
     while (fields.next()) {
@@ -120,16 +120,16 @@ class RingReader {
     return false
   }
 
-  /** The ring, once {@link next} has read all. */
+  /** Returns the decoded ring. Call it after {@link next} has returned false. */
   finish(): RingDesc {
     const ring = RingDesc.ofColumns(this.#names, this.#entries, this.#known)
-    // `RingDesc.empty` is shared.
+    // `RingDesc.empty` is shared, so it must not be flagged.
     if (ring.size > 0 && ring.size < this.#entries.length) ring.isAbridged = true
     if (this.#sharesMessage) this.#release(ring)
     return ring
   }
 
-  /** If the ring uses little of the message, it gets copies of that, so that the message and the large list of tokens can be freed. */
+  /** If the ring uses at most half of the message, copies those parts so that the message and the large token buffer can be freed. */
   #release(ring: RingDesc): void {
     let kept = 0
     ring.forEach((_, { received }) => {
@@ -162,7 +162,10 @@ class RingReader {
   }
 }
 
-/** A buffer for many lists of tokens: one for each list would take as long as reading it. `free` is where the unused part begins. */
+/**
+ * Allocates a buffer shared by many token lists, because one allocation per list costs as much as decoding it. `free` is the first
+ * unused index.
+ */
 const pageOf = (count: number) => ({ tokens: new Uint32Array(count), free: 0 })
 const PAGE_TOKENS = 8192
 let commonPage = pageOf(0)
@@ -170,23 +173,23 @@ let commonPage = pageOf(0)
 const MAX_LAST_BYTE = 0x0f
 
 /**
- * Reads lists of packed tokens that ascend, as in all rings. Tokens are spread over 32 bits, so fifteen of sixteen take five bytes, and so do all
- * after the first of these: they are read four at a time.
+ * Decodes packed token lists in ascending order, the usual case. Tokens are spread over 32 bits, so 15 in 16 take five bytes, as do all
+ * tokens after the first such one. Five-byte tokens are decoded four at a time.
  */
 export class SpreadTokenReader {
   readonly #view: DataView
   #page = commonPage
 
   /**
-   * `count`: an estimate of the tokens. For many there is one large buffer, made first: V8 collects garbage when it makes buffers, and nothing
-   * has to be moved yet.
+   * `count` is the estimated number of tokens. A large count gets one buffer up front: allocating a buffer can trigger a V8 garbage
+   * collection, which is cheapest before any entries exist.
    */
   constructor(bytes: Uint8Array, count = 0) {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
     if (count > PAGE_TOKENS) this.#page = pageOf(count)
   }
 
-  /** The tokens from `start` to `end`; `undefined` for an unusual list, valid or not, which has to be read in another way. */
+  /** Decodes the tokens from `start` to `end`. Returns `undefined` for an unusual list, valid or not, which needs the general decoder. */
   read(start: number, end: number): Uint32Array | undefined {
     const most = (end - start) >>> 2
     if (most > PAGE_TOKENS / 4) return undefined
@@ -203,7 +206,7 @@ export class SpreadTokenReader {
   }
 }
 
-/** Writes the tokens to a list from `first` on; returns their number, or -1 for an unusual list. */
+/** Decodes tokens into `tokens` starting at index `first`. Returns their count, or -1 for an unusual list. */
 function readInto(tokens: Uint32Array, first: number, view: DataView, start: number, end: number): number {
   let index = first
   let at = start
@@ -257,7 +260,7 @@ function readInto(tokens: Uint32Array, first: number, view: DataView, start: num
   return index - first
 }
 
-/** The token of the five bytes of a varint, the first four of which are `word`: joins seven bits of each to pairs, then the pairs. */
+/** Decodes a five-byte varint whose first four bytes are `word`: merges the 7-bit groups into pairs, then merges the pairs. */
 function joined(word: number, last: number): number {
   const pairs = (word & 0x007f_007f) | ((word >>> 1) & 0x3f80_3f80)
   return ((pairs & 0x3fff) | ((pairs >>> 2) & 0x0fff_c000) | (last << 28)) >>> 0
@@ -275,7 +278,7 @@ export function demandEntrySize(size: number): void {
     throw new DecodeError('too-large', 0, `the entry is too large: ${size} bytes, and the limit is ${MAX_ENTRY_BYTES}`)
 }
 
-// Addresses and zones: the same strings come again and again.
+// Interns addresses and zones, which repeat across entries and messages.
 const texts = new TextCache()
 
 const empty = new InstanceDesc()
@@ -283,19 +286,19 @@ const nowhere: Places = { tokensStart: 0, tokensEnd: 0, dateStart: 0, dateEnd: 0
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
 
-/** Reads the entries of a ring, all from the same bytes. There are thousands, so it allocates nothing that is not kept. */
+/** Decodes the entries of a ring from one buffer. A ring has thousands of entries, so temporary allocations are avoided. */
 export class InstanceReader {
   readonly #bytes: Uint8Array
   readonly #fields: FieldReader
   readonly #spreadTokens: SpreadTokenReader
   readonly #pages: BytePages | undefined
-  /** Of the entry that is being read. */
+  /** Fields of the entry being decoded. */
   #draft: Writable<InstanceFields> = empty.fields()
   #places: Writable<Places> = { ...nowhere }
-  /** Where the packed tokens begin, if all are in one field; else -1. */
+  /** Offset of the packed tokens if they are all in one field, otherwise -1. */
   #packedTokens = -1
 
-  /** Entries keep copies of their bytes in `pages`, or else parts of `bytes`. `tokenCount`: an estimate of all tokens. */
+  /** Entries copy their bytes into `pages` if it is given, and otherwise reference `bytes`. `tokenCount` estimates the total. */
   constructor(bytes: Uint8Array, pages: BytePages | undefined, tokenCount: number) {
     this.#bytes = bytes
     this.#fields = new FieldReader(bytes)
@@ -303,7 +306,7 @@ export class InstanceReader {
     this.#pages = pages
   }
 
-  /** The entry from `start` to `end`. `known`, an earlier entry of the instance, only saves time and memory. Throws `DecodeError`. */
+  /** Decodes the entry from `start` to `end`. `known`, the instance's earlier entry, only saves time and memory. Throws `DecodeError`. */
   read(start: number, end: number, known?: InstanceDesc): InstanceDesc {
     const timestamp = known?.received?.dateIn(this.#bytes, start, end)
     if (known !== undefined && timestamp !== undefined) return known.withDate(timestamp)
@@ -313,12 +316,12 @@ export class InstanceReader {
     const tokens = ascending ?? asKnown(this.#anyTokens(start, end), known)
     this.#draft.tokens = tokens
     const entry = new InstanceDesc(this.#draft, ascending)
-    // Whether these bytes are canonical is found out when they are needed: mostly a newer entry comes before that.
+    // The canonical-form check is deferred until needed, because a newer entry usually arrives first.
     if (isOrderly && (entry.tokens === tokens || tokens.length === 0)) entry.received = this.#receivedBytes(start, end)
     return entry
   }
 
-  /** Reads all fields but the tokens. Returns whether each was there once, in ascending order. */
+  /** Decodes every field except the tokens. Returns whether each field appeared once, in ascending order. */
   #readFields(start: number, end: number): boolean {
     const fields = this.#fields
     const draft: Writable<InstanceFields> = empty.fields()
@@ -341,7 +344,7 @@ export class InstanceReader {
           break
         case Field.timestamp:
           draft.timestamp = fields.integer()
-          // After a tag of one byte, as we write it.
+          // The timestamp's position is recorded only after a one-byte tag, which is the canonical form.
           places.dateStart = (this.#bytes[fields.start]! < 0x80 ? fields.start + 1 : fields.offset) - start
           places.dateEnd = fields.offset - start
           break
@@ -393,7 +396,10 @@ export class InstanceReader {
     places.tokensEnd = fields.offset - start
   }
 
-  /** Mostly these are the tokens of `known`: then it is the same list, so that later comparisons are fast. `undefined`: see {@link #anyTokens}. */
+  /**
+   * Fast path for packed tokens. Reuses the array of `known` if the tokens are equal, so that later comparisons are fast. Returns
+   * `undefined` if {@link #anyTokens} is needed.
+   */
   #usualTokens(start: number, known: InstanceDesc | undefined): Uint32Array | undefined {
     if (this.#packedTokens < 0) return undefined
     const fieldStart = start + this.#places.tokensStart
@@ -403,7 +409,7 @@ export class InstanceReader {
     return list && asKnown(list, known)
   }
 
-  /** Tokens in any order, in one field or in many. */
+  /** Slow path: decodes tokens in any order, from one field or several. */
   #anyTokens(start: number, end: number): Uint32Array {
     if (this.#places.tokensEnd === 0) return empty.tokens
     const tokens = new RepeatedUint32()
@@ -436,17 +442,17 @@ function readVersion(fields: FieldReader, versions: Map<bigint, bigint>): void {
 }
 
 /*
- * Nearly all gossip about a ring is one instance with the same entry as before and a new date. Such a message is compared, not read:
+ * Most ring gossip is a heartbeat: one instance's unchanged entry with a new timestamp. Such a message is compared, not decoded:
  *
  *     0a <length>              map entry, to the end of the message
  *        0a <length> <name>
- *        12 <length> <entry>   to the end, too
+ *        12 <length> <entry>   also to the end of the message
  */
 
-/** Shorter strings have one byte for their length. */
+/** Lengths below this value are encoded in one byte. */
 const SHORT = 0x80
 
-/** The ring of a message that is a heartbeat of an instance of `known`; `undefined` for any other message. */
+/** Decodes a message that is a heartbeat of an instance in `known`. Returns `undefined` for any other message. */
 function readHeartbeat(message: Uint8Array, known: RingDesc): RingDesc | undefined {
   const pair = lastField(message, 0, INSTANCES)
   if (pair < 0 || message[pair] !== tagOf(MapField.key)) return undefined
@@ -461,7 +467,7 @@ function readHeartbeat(message: Uint8Array, known: RingDesc): RingDesc | undefin
   return RingDesc.single(name, before.withDate(timestamp))
 }
 
-/** Where the content of the field at `at` begins, if it continues to the end of the message; else -1. */
+/** Returns the content offset of the field at `at` if the field extends to the end of the message, otherwise -1. */
 function lastField(message: Uint8Array, at: number, field: number): number {
   if (message[at] !== tagOf(field)) return -1
   let start = at + 1

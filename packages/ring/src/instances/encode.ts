@@ -20,18 +20,18 @@ import {
 import { Field, INSTANCES, type InstanceDesc, type Int64, type Places } from './instance-desc.ts'
 import type { RingDesc } from './ring-desc.ts'
 
-/** The fields of an entry of a protobuf map. */
+/** Field numbers of a protobuf map entry. */
 export const MapField = { key: 1, value: 2 } as const
 
-/** The top bit of each byte of a word: set where a varint continues. */
+/** The varint continuation bits of the four bytes in a word. */
 export const GOES_ON = 0x80808080 | 0
-/** Tokens from here on take five bytes, the last of which has four bits. */
+/** Smallest token whose varint takes five bytes. The fifth byte holds four bits. */
 export const LONG = 0x1000_0000
 
-/** Entries from this size on are mostly tokens, in which nothing repeats. Without compression a ring is one or two per cent longer. */
+/** Entries of at least this size are left uncompressed. They are mostly random tokens, so compression would save only 1-2%. */
 const PLAIN_ENTRY_BYTES = 1024
 
-/** A ring as the store carries it: {@link encodeRingMessage} in a snappy block. The empty ring is the single byte 00. */
+/** Encodes a ring for the store: {@link encodeRingMessage} in a snappy block. The empty ring is the single byte 00. */
 export function encodeRing(ring: RingDesc): Uint8Array {
   const block = new SnappyPieces()
   let small = new ByteWriter()
@@ -53,7 +53,7 @@ export function encodeRing(ring: RingDesc): Uint8Array {
   return block.finish()
 }
 
-/** A ring as protobuf: entries in byte order of their names, all canonical, so that equal rings give equal bytes. */
+/** Encodes a ring as protobuf, with canonical entries in byte order of their names, so that equal rings give equal bytes. */
 export function encodeRingMessage(ring: RingDesc): Uint8Array {
   const parts: Uint8Array[] = []
   ring.forEach((name, entry) => {
@@ -63,7 +63,7 @@ export function encodeRingMessage(ring: RingDesc): Uint8Array {
   return concatBytes(parts)
 }
 
-/** The bytes before an entry: the header of the map entry, the name, and the header of the entry. */
+/** Encodes the prefix of an entry: the map entry's header, the name, and the entry's own header. */
 function pairHead(name: string, size: number): Uint8Array {
   const nameBytes = textSize(name)
   const pairBytes = delimitedSize(MapField.key, nameBytes) + delimitedSize(MapField.value, size)
@@ -77,8 +77,8 @@ function pairHead(name: string, size: number): Uint8Array {
 }
 
 /**
- * An entry as a protobuf `InstanceDesc`, canonically: fields in ascending order, defaults left out, versions by key, unknown fields at the end.
- * Cached: never write into it.
+ * Encodes an entry as a canonical protobuf `InstanceDesc`: fields in ascending order, defaults omitted, versions sorted by key, unknown
+ * fields last. The result is cached: do not modify it.
  */
 export function encodeInstance(entry: InstanceDesc): Uint8Array {
   entry.encoded ??=
@@ -91,12 +91,12 @@ export function encodeInstance(entry: InstanceDesc): Uint8Array {
   return entry.encoded
 }
 
-/** An entry in the bytes in which it was received, canonical or not, if it was; else as {@link encodeInstance} writes it. */
+/** Returns the bytes in which an entry was received, canonical or not. Falls back to {@link encodeInstance}. */
 export function bytesOf(entry: InstanceDesc): Uint8Array {
   return entry.encoded ?? entry.received?.dated(entry.timestamp) ?? encodeInstance(entry)
 }
 
-/** The bytes in which an entry was received, if they are canonical. */
+/** Returns the bytes in which an entry was received, if they are canonical. */
 function canonicalAsReceived(entry: InstanceDesc): Uint8Array | undefined {
   const { received } = entry
   if (received === undefined || received.isCanonical === false) return undefined
@@ -105,7 +105,7 @@ function canonicalAsReceived(entry: InstanceDesc): Uint8Array | undefined {
   return received.isCanonical ? bytes : undefined
 }
 
-/** Whether {@link encodeInstance} would write these bytes. The tokens, which are most of an entry, are not encoded for that. */
+/** Whether {@link encodeInstance} would produce these bytes. Avoids encoding the tokens, which are most of an entry. */
 function isCanonical(bytes: Uint8Array, { tokensStart, tokensEnd }: Places, entry: InstanceDesc): boolean {
   const head = write(entry, 0, (fields) => writeHead(fields, entry))
   const tail = write(entry, 0, (fields) => writeTail(fields, entry))
@@ -119,7 +119,7 @@ function isCanonical(bytes: Uint8Array, { tokensStart, tokensEnd }: Places, entr
   )
 }
 
-/** Whether every token has as few bytes as possible: then the sizes add up, and no fifth byte has bits beyond the 32nd. */
+/** Whether every token has its shortest encoding: the sizes add up, and no fifth byte has bits beyond the 32nd. */
 function isCanonicallyPacked(field: Uint8Array, tokens: Uint32Array): boolean {
   if (tokens.length === 0 || (field[0]! & 7) !== WireType.bytes) return false
   const size = packedUint32Size(tokens)
@@ -144,11 +144,14 @@ function writeTokens(fields: FieldWriter, tokens: Uint32Array): void {
   else fields.bytes(Field.tokens, packed)
 }
 
-/** Longer lists do not fit the buffer. */
+/** Maximum number of tokens that fit in the packing buffer. */
 const PACKED_TOKENS = 2048
 const packed = new DataView(new ArrayBuffer(5 * PACKED_TOKENS))
 
-/** Packs tokens that ascend, as `SpreadTokenReader` reads them. The next call overwrites the result; `undefined` for a list that is too long. */
+/**
+ * Packs ascending tokens in the form that `SpreadTokenReader` decodes. The next call overwrites the result. Returns `undefined` if the
+ * list is too long.
+ */
 export function packSpreadTokens(tokens: Uint32Array): Uint8Array | undefined {
   if (tokens.length > PACKED_TOKENS) return undefined
   let at = 0
@@ -167,7 +170,7 @@ export function packSpreadTokens(tokens: Uint32Array): Uint8Array | undefined {
   return new Uint8Array(packed.buffer, 0, at)
 }
 
-/** The lower 28 bits of a token as the first four bytes of a varint. */
+/** Encodes the lower 28 bits of a token as the first four bytes of a varint. */
 function spread(token: number): number {
   const pairs = (token & 0x3fff) | ((token & 0x0fff_c000) << 2)
   return (pairs & 0x007f_007f) | ((pairs & 0x3f80_3f80) << 1) | GOES_ON
@@ -188,7 +191,7 @@ function writeTail(fields: FieldWriter, entry: InstanceDesc): void {
   fields.raw(entry.unknown)
 }
 
-/** Writes a field, unless it has its default. */
+/** Writes a field unless it has its default value. */
 export function writeField(fields: FieldWriter, number: number, value: Int64 | boolean | string | Uint32Array): void {
   if (!value) return
   if (typeof value === 'object') fields.packedUint32(number, value)
@@ -198,11 +201,11 @@ export function writeField(fields: FieldWriter, number: number, value: Int64 | b
   else fields.int(number, value)
 }
 
-/** Most entries are written to this buffer, and copied: that is faster than a new buffer for each. */
+/** Size of the scratch buffer in which most entries are encoded. Copying out of it is faster than allocating a buffer per entry. */
 const SHARED_BYTES = 16 * 1024
 const shared = new ByteWriter(SHARED_BYTES)
 
-/** With a buffer that never has to grow: UTF-8 has at most three bytes for a UTF-16 unit. */
+/** Encodes into a buffer sized for the worst case, so it never grows. UTF-8 needs at most three bytes per UTF-16 code unit. */
 function write(entry: InstanceDesc, tokenCount: number, fill: (fields: FieldWriter) => void): Uint8Array {
   const { addr, zone, id, versions, unknown } = entry
   const texts = 3 * (addr.length + zone.length + id.length)

@@ -168,8 +168,8 @@ export function sameTokens(a: Uint32Array, b: Uint32Array): boolean {
 }
 
 /**
- * Tokens ascending and without duplicates; the same array when it is so already. Throws {@link RingError} OPTION_INVALID, which names the
- * instance, for a number that is not a whole one of 32 bits.
+ * Returns the tokens sorted and deduplicated, or the same array if they already are. Throws {@link RingError} OPTION_INVALID, naming
+ * the instance, for a value that is not an unsigned 32-bit integer.
  */
 export function tokenList(tokens: Uint32Array | readonly number[], instance = ''): Uint32Array {
   const list = tokens instanceof Uint32Array ? tokens : Uint32Array.from(tokens)
@@ -197,7 +197,7 @@ function isStrictlyAscending(list: Uint32Array): boolean {
   return true
 }
 
-/** Equal values have one form, so that `===` compares them. */
+/** Normalizes a 64-bit integer to a single representation, so that `===` compares values. */
 function int64(value: Int64): Int64 {
   if (typeof value === 'number') {
     if (!Number.isSafeInteger(value)) throw new RangeError(`not a safe integer: ${value}`)
@@ -207,7 +207,7 @@ function int64(value: Int64): Int64 {
   return asInt64(value)
 }
 
-/** A number where it is exact. */
+/** Converts a `bigint` to a number if that is exact. */
 export const asInt64 = (value: bigint): Int64 => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
 
 /** Instance states and their wire values. LEFT marks a tombstone, which readers never see. */
@@ -234,31 +234,31 @@ export function stateNumber(name: string): number | undefined {
   return Object.hasOwn(InstanceState, name) ? InstanceState[name as InstanceStateName] : undefined
 }
 
-/** Where two fields are in the bytes of an entry. A missing field ends where it begins. */
+/** Offsets of the tokens and the timestamp in an encoded entry. A missing field has an empty range. */
 export interface Places {
-  /** The tokens, with their header. */
+  /** Start of the tokens field, including its header. */
   readonly tokensStart: number
   readonly tokensEnd: number
-  /** The date of the heartbeat, without its header. */
+  /** Start of the heartbeat timestamp, excluding its header. */
   readonly dateStart: number
   readonly dateEnd: number
 }
 
-/** Bytes of a varint that always fit a number. */
+/** Longest varint, in bytes, that always fits in a number. */
 const NUMBER_BYTES = 7
 
 /**
- * The bytes in which an entry was received. Nearly all gossip about a ring is an instance with the same entry and a new date: such entries
- * share one object, and the bytes are compared instead of read.
+ * The bytes in which an entry was received. Most ring gossip changes only an entry's timestamp. Such entries share one object, and
+ * their bytes are compared instead of decoded.
  */
 export class ReceivedEntry implements Places {
-  /** Bytes. */
+  /** Size of the entry in bytes. */
   readonly size: number
   readonly tokensStart: number
   readonly tokensEnd: number
   readonly dateStart: number
   readonly dateEnd: number
-  /** Whether we would write the same bytes, whatever the date; `undefined`: not known yet. */
+  /** Whether the bytes are the canonical encoding, ignoring the timestamp, or `undefined` if not yet checked. */
   isCanonical: boolean | undefined
   readonly #source: Uint8Array
   readonly #start: number
@@ -271,7 +271,7 @@ export class ReceivedEntry implements Places {
     this.tokensStart = tokensStart
     this.tokensEnd = tokensEnd
     this.dateStart = dateStart
-    // Zero, and dates with more bytes than necessary, are not canonical: such entries are always read.
+    // A zero or padded timestamp is not canonical, so such entries are always fully decoded.
     const isShort = dateEnd - dateStart <= NUMBER_BYTES && source[start + dateEnd - 1] !== 0
     this.dateEnd = isShort ? dateEnd : dateStart
     this.isCanonical = undefined
@@ -285,13 +285,13 @@ export class ReceivedEntry implements Places {
     return this.#bytes
   }
 
-  /** Whether the tokens of both are the same bytes. */
+  /** Whether both entries have byte-identical tokens. */
   hasTokensOf(other: ReceivedEntry): boolean {
-    // The other one may be from another copy of this package, so only its methods are used.
+    // `other` may come from another copy of this package, so only its methods are used.
     return other.hasTokensIn(this.#source, this.#start + this.tokensStart, this.#start + this.tokensEnd)
   }
 
-  /** Whether the tokens are the same bytes as a field from `start` to `end`, with its header. */
+  /** Whether the tokens field, including its header, equals `bytes` from `start` to `end`. */
   hasTokensIn(bytes: Uint8Array, start: number, end: number): boolean {
     const size = this.tokensEnd - this.tokensStart
     return (
@@ -299,12 +299,12 @@ export class ReceivedEntry implements Places {
     )
   }
 
-  /** A copy that does not refer to other entries' bytes. */
+  /** Returns a copy in `pages` that does not retain the source message. */
   in(pages: BytePages): ReceivedEntry {
     return new ReceivedEntry(pages.copy(this.bytes), 0, this.size, this)
   }
 
-  /** The date of an entry from `start` to `end` whose other bytes are the same; `undefined` for any other entry. */
+  /** Returns the timestamp of the entry from `start` to `end` if all its other bytes equal this entry's, otherwise `undefined`. */
   dateIn(bytes: Uint8Array, start = 0, end = bytes.length): number | undefined {
     const { size, dateStart, dateEnd } = this
     if (dateEnd === dateStart || end - start !== size) return undefined
@@ -323,7 +323,7 @@ export class ReceivedEntry implements Places {
     return isRest ? value : undefined
   }
 
-  /** The bytes with another date, which {@link dateIn} has read. */
+  /** Returns the bytes with the timestamp replaced by one that {@link dateIn} returned. */
   dated(timestamp: Int64): Uint8Array {
     const { bytes, dateStart, dateEnd } = this
     let copy: Uint8Array | undefined
@@ -340,12 +340,12 @@ export class ReceivedEntry implements Places {
   }
 }
 
-/** The field of the ring that is a map of instances. Field 2 is reserved. */
+/** Field number of the ring's instance map. Field 2 is reserved. */
 export const INSTANCES = 1
-/** Names of instances, which come again and again. */
+/** Interns instance names, which repeat across messages. */
 export const instanceNames = new TextCache()
 
-/** The numbers of an entry's fields. 4 and 5 are reserved: skipped, never written. */
+/** Field numbers of an entry. Fields 4 and 5 are reserved: they are skipped and never written. */
 export const Field = {
   addr: 1,
   timestamp: 2,

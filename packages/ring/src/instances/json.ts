@@ -1,4 +1,4 @@
-/** A ring as JSON, with the names of dskit's own JSON, and readers for the fields of any such JSON. */
+/** JSON conversion of rings, using dskit's property names, and field readers shared with other dskit value types. */
 import { decodeText, encodeText } from '@hearsay/encoding'
 import { RingError } from '../errors.ts'
 import { asInt64, InstanceDesc, InstanceState, type Int64, stateName, stateNumber } from './instance-desc.ts'
@@ -27,12 +27,12 @@ export interface RingDescJson {
   readonly ingesters: { readonly [name: string]: InstanceJson }
 }
 
-/** Leaves out fields that this version does not know. */
+/** Converts a ring to JSON, omitting fields unknown to this version. */
 export function ringToJson(ring: RingDesc): RingDescJson {
   return { ingesters: Object.fromEntries(Array.from(ring, ([name, entry]) => [name, instanceToJson(entry)])) }
 }
 
-/** Tokens may be in any order and repeat; unknown properties are ignored. Throws `RingError` JSON_INVALID. */
+/** Parses a ring from JSON. Tokens may be unsorted or repeated, and unknown properties are ignored. Throws `RingError` JSON_INVALID. */
 export function ringFromJson(json: unknown): RingDesc {
   const { ingesters } = object(json, '$')
   return RingDesc.of(
@@ -72,7 +72,7 @@ function instanceFromJson(json: unknown, path: string): InstanceDesc {
     readOnly: boolean(fields.read_only, `${path}.read_only`),
     versions: versionsFromJson(fields.versions, `${path}.versions`),
   })
-  // Every store would reject it.
+  // Every store would reject an entry without a positive timestamp.
   if (entry.isVoid) fail(`${path}.timestamp`, 'must be greater than 0')
   return entry
 }
@@ -95,7 +95,7 @@ function versionsFromJson(json: unknown, path: string): ReadonlyMap<bigint, bigi
 
 /* Readers of single fields. They throw {@link RingError} JSON_INVALID with the path of the problem. */
 
-/** Tokens in any order; none when they are missing or null. */
+/** Reads tokens in any order. A missing or null value gives an empty list. */
 export function tokens(json: unknown, path: string): Uint32Array {
   if (json === undefined || json === null) return new Uint32Array(0)
   if (!Array.isArray(json)) fail(path, `not an array: ${show(json)}`)
@@ -106,12 +106,12 @@ export function tokens(json: unknown, path: string): Uint32Array {
   )
 }
 
-/** A number where it is exact, else a decimal string. */
+/** Returns a number if that is exact, otherwise a decimal string. */
 export function int64ToJson(value: Int64): number | string {
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value)
 }
 
-/** A number from 0 on; 0 when missing. */
+/** Reads a non-negative timestamp. A missing value gives 0. */
 export function timestamp(json: unknown, path: string): Int64 {
   const value = json === undefined ? 0n : wholeNumber(json, path)
   if (value < 0n) fail(path, `must not be negative: ${show(json)}`)
@@ -129,17 +129,17 @@ function wholeNumber(json: unknown, path: string): bigint {
   return fail(path, `not an integer: ${show(json)}`)
 }
 
-/** Empty when missing. */
+/** Reads a string. A missing value gives the empty string. */
 export function text(json: unknown, path: string): string {
   if (json === undefined) return ''
   if (typeof json !== 'string') fail(path, `not a string: ${show(json)}`)
-  // Texts of Go peers may be any bytes. They are decoded to strings that encode to the same bytes, with surrogates in them.
+  // Go strings may hold any bytes, which are decoded losslessly as lone surrogates. Only surrogates that round-trip are accepted.
   if (/\p{Surrogate}/u.test(json) && decodeText(encodeText(json)) !== json)
     fail(path, `contains a lone surrogate: ${show(json)}`)
   return json
 }
 
-/** False when missing. */
+/** Reads a boolean. A missing value gives false. */
 export function boolean(json: unknown, path: string): boolean {
   if (json === undefined) return false
   return typeof json === 'boolean' ? json : fail(path, `not a boolean: ${show(json)}`)
@@ -150,7 +150,7 @@ export function object(json: unknown, path: string): { readonly [name: string]: 
   return json as { readonly [name: string]: unknown }
 }
 
-/** The properties of an object as a map. `read` makes an entry of each, and is given its path. */
+/** Converts an object's properties to a map. `read` receives each property with its path and returns the map entry. */
 export function mapOf<Key, Value>(
   json: unknown,
   path: string,
@@ -162,13 +162,13 @@ export function mapOf<Key, Value>(
 
 const MAX_SHOWN_CHARACTERS = 40
 
-/** A value in an error message. */
+/** Formats a value for an error message. */
 export function show(json: unknown): string {
   let shown: string
   try {
     shown = typeof json === 'number' ? String(json) : (JSON.stringify(json) ?? 'missing')
   } catch {
-    // A `bigint`, or an object with a cycle.
+    // `JSON.stringify` throws on a `bigint` or a cyclic object.
     shown = String(json)
   }
   return shown.length > MAX_SHOWN_CHARACTERS ? `${shown.slice(0, MAX_SHOWN_CHARACTERS)}…` : shown
@@ -178,7 +178,7 @@ export function fail(path: string, problem: string): never {
   throw new RingError('JSON_INVALID', `${path}: ${problem}`)
 }
 
-/** 0 when missing. */
+/** Reads a signed 32-bit integer. A missing value gives 0. */
 export function int32(json: unknown, path: string): number {
   if (json === undefined) return 0
   return typeof json === 'number' && (json | 0) === json ? json : fail(path, `not a 32-bit integer: ${show(json)}`)

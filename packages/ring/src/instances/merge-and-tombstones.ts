@@ -1,7 +1,7 @@
 /**
- * How two copies of a ring become one, and why a removed instance stays removed: it leaves a tombstone, which wins against older
- * entries. Each entry is a last-writer register. Tokens that two entries claim stay in both: readers work out who holds them
- * (`lookup/topology.ts`). So the merge is idempotent, commutative and associative for any input.
+ * Merging of rings. Each entry is a last-writer-wins register, and a removed instance leaves a tombstone that wins against older
+ * entries. A token claimed by two entries stays in both, and readers resolve the conflict (`lookup/topology.ts`). The merge is
+ * therefore idempotent, commutative and associative for any input.
  */
 
 import { compareBytes, equalBytes } from '@hearsay/encoding'
@@ -34,18 +34,18 @@ export const ringDesc: ValueType<RingDesc, RingDescJson> = {
   fromJson: ringFromJson,
 }
 
-/** Merges two rings: of each name the entry that wins by {@link compareEntries}. */
+/** Merges two rings, keeping for each name the entry that wins by {@link compareEntries}. */
 export function mergeRings(state: RingDesc, incoming: RingDesc, wallNow: UnixMs): Merged<RingDesc> {
   const changes = winners(state, incoming, wallNow)
-  // When all of it is news it is passed on as it came, unless it came with entries that every store rejects.
+  // If every incoming entry wins, the message is forwarded as received, unless it also had entries that every store rejects.
   const isAllNews = changes.length > 0 && changes.length === incoming.size && !incoming.isAbridged
   if (isAllNews) return { state: state.with(changes), change: incoming }
   return applied(state, changes)
 }
 
 /**
- * A local edit that makes the ring `next`, like a compare-and-swap in dskit. A changed entry has to win as in a merge, so an edit must
- * raise its timestamp. An entry that is missing from `next` becomes a tombstone.
+ * Applies a local edit that replaces the ring with `next`, like a compare-and-swap in dskit. A changed entry must win as in a merge, so
+ * the edit must raise its timestamp. An entry missing from `next` becomes a tombstone.
  */
 export function replaceRing(state: RingDesc, next: RingDesc, wallNow: UnixMs): Merged<RingDesc> {
   const changes = winners(state, next, wallNow)
@@ -55,19 +55,19 @@ export function replaceRing(state: RingDesc, next: RingDesc, wallNow: UnixMs): M
   return applied(state, changes)
 }
 
-/** Drops tombstones dated strictly before `olderThan`, all of them when it is `undefined`. */
+/** Drops tombstones strictly older than `olderThan`, or all tombstones if it is `undefined`. */
 export function dropTombstones(ring: RingDesc, olderThan: UnixMs | undefined): Trimmed<RingDesc> {
   const state = ring.withoutTombstones(olderThan ?? Number.POSITIVE_INFINITY)
   return { state, removedCount: ring.size - state.size, remainingCount: state.tombstoneCount }
 }
 
-/** The tombstone that removes an entry: without tokens, the other fields as before. */
+/** Returns the tombstone for an entry. It has no tokens and keeps the other fields. */
 export const tombstone = (entry: InstanceDesc, wallNow: UnixMs): InstanceDesc =>
   entry.with({ state: InstanceState.LEFT, timestamp: removalSecond(entry.timestamp, wallNow) })
 
 /**
- * The date of a tombstone, in Unix seconds: now, or the date of the removed entry if that is ahead of our clock. With an earlier date
- * peers would reject the tombstone and keep the entry.
+ * Returns a tombstone's timestamp in Unix seconds: the current time, or the removed entry's timestamp if that is ahead of the local
+ * clock. Peers would reject an earlier tombstone and keep the entry.
  */
 export function removalSecond(former: Int64, wallNow: UnixMs): Int64 {
   const now = Math.floor(wallNow / 1000)
@@ -75,8 +75,8 @@ export function removalSecond(former: Int64, wallNow: UnixMs): Int64 {
 }
 
 /**
- * The date of a new version of an entry, in Unix seconds: now, or a second after the former date, so that a second change within one
- * second, or after the clock was set back, still wins. Never further ahead than peers accept.
+ * Returns the timestamp for a new version of an entry, in Unix seconds: the current time, but at least one second after `former`, so
+ * that a change still wins within the same second or after the clock was set back. Never exceeds the skew that peers accept.
  */
 export function nextSecond(former: Int64, wallNow: UnixMs): number {
   const now = Math.floor(wallNow / 1000)
@@ -105,7 +105,7 @@ function applied(state: RingDesc, changes: readonly (readonly [string, InstanceD
  */
 export const MAX_SKEW_MS = MAX_CLOCK_DIFFERENCE_MS
 
-/** Whether a timestamp, in Unix seconds, is at most {@link MAX_SKEW_MS} ahead of our clock. */
+/** Whether a timestamp, in Unix seconds, is at most {@link MAX_SKEW_MS} ahead of the local clock. */
 export const isPlausible = (timestamp: Int64, wallNow: UnixMs): boolean =>
   Number(timestamp) * 1000 <= wallNow + MAX_SKEW_MS
 
@@ -117,7 +117,7 @@ function implausibleEntries(ring: RingDesc, wallNow: UnixMs): ImplausibleEntry[]
   return found
 }
 
-/** Compares the dates of two versions: a plausible one wins against one from the far future, then the later one. */
+/** Compares two timestamps. A plausible one wins against one in the far future; otherwise the later one wins. */
 export function compareTimestamps(a: Int64, b: Int64, wallNow: UnixMs): number {
   const plausible = Number(isPlausible(a, wallNow)) - Number(isPlausible(b, wallNow))
   if (plausible !== 0) return plausible
@@ -125,10 +125,10 @@ export function compareTimestamps(a: Int64, b: Int64, wallNow: UnixMs): number {
 }
 
 /**
- * Which of two entries of one name wins: positive when `a` does, 0 only when both say the same. A total order, so that all members keep
+ * Compares two entries with the same name: positive if `a` wins, 0 only if they are equal. The order is total, so all members keep
  * the same entry:
  *
- * 1. the better date by {@link compareTimestamps};
+ * 1. the winning timestamp by {@link compareTimestamps};
  * 2. LEFT wins against every other state;
  * 3. the larger canonical encoding, byte by byte. dskit keeps its own entry in this case.
  */
@@ -139,7 +139,7 @@ export function compareEntries(a: InstanceDesc, b: InstanceDesc, wallNow: UnixMs
   return haveSameBytes(a, b) ? 0 : compareBytes(encodeInstance(a), encodeInstance(b))
 }
 
-/** Whether two entries of one date came in the same bytes. That saves finding out whether those are canonical. */
+/** Whether two entries with the same timestamp were received as identical bytes, which avoids the canonical-form check. */
 function haveSameBytes(a: InstanceDesc, b: InstanceDesc): boolean {
   if (a.received === undefined || b.received === undefined) return false
   return a.received === b.received || equalBytes(a.received.dated(a.timestamp), b.received.dated(b.timestamp))

@@ -1,33 +1,33 @@
-/** A ring as the store holds it: an immutable list of entries, cut into chunks that successive versions share. */
+/** A ring as stored: an immutable list of entries, split into chunks that successive versions share. */
 
 import { compareText } from '@hearsay/encoding'
 import { brandValue } from '@hearsay/runtime/internal'
 import { firstWhere } from '../lookup/token-index.ts'
 import type { InstanceDesc } from './instance-desc.ts'
 
-/** Entries in one chunk, which is what a write copies: 0.08 µs, while a copy of a Map with 1000 entries takes 48 µs. */
+/** Entries per chunk. A write copies one chunk in 0.08 µs, whereas copying a Map with 1000 entries takes 48 µs. */
 const CHUNK_SIZE = 32
 
-/** Counts of some entries. */
+/** Entry and tombstone counts of a chunk or a ring. */
 interface Census {
   /** Number of entries. */
   readonly size: number
-  /** Number of tombstones among them. */
+  /** Number of entries that are tombstones. */
   readonly tombstoneCount: number
-  /** When the oldest of them is dated, in Unix seconds; `Infinity` when there are none. */
+  /** Timestamp of the oldest tombstone in Unix seconds, or `Infinity` if there is none. */
   readonly oldestTombstone: number
 }
 
-/** Neighbours in a ring. Immutable. */
+/** An immutable run of adjacent entries in a ring. */
 class Chunk implements Census {
-  /** An empty slot is `undefined`. */
+  /** The entries by slot. An empty slot is `undefined`. */
   readonly entries: readonly (InstanceDesc | undefined)[]
   readonly size: number
   readonly tombstoneCount: number
   readonly oldestTombstone: number
   #live: Chunk | undefined
 
-  /** `census`: of these entries, if it is known. */
+  /** Pass `census` if the counts for these entries are already known. */
   constructor(entries: readonly (InstanceDesc | undefined)[], census: Census = censusOf(entries)) {
     this.entries = entries
     this.size = census.size
@@ -35,7 +35,7 @@ class Chunk implements Census {
     this.oldestTombstone = census.oldestTombstone
   }
 
-  /** Replaces an entry when the counts stay the same, since neither is a tombstone; else `undefined`. */
+  /** Returns a chunk with one live entry replaced by another, which keeps the counts. Returns `undefined` for any other edit. */
   renewed(slot: number, entry: InstanceDesc): Chunk | undefined {
     const before = this.entries[slot]
     if (before === undefined || before === entry || before.isTombstone || entry.isTombstone || entry.isVoid)
@@ -45,10 +45,10 @@ class Chunk implements Census {
     return new Chunk(entries, this)
   }
 
-  /** Without tombstones dated before `limitMs`; the same chunk when there are none. */
+  /** Returns a chunk without the tombstones older than `limitMs`, or this chunk if there are none. */
   withoutTombstones(limitMs: number): Chunk {
     if (this.oldestTombstone * 1000 >= limitMs) return this
-    // Readers need this with every version of a ring, and most chunks are in many versions.
+    // The tombstone-free chunk is cached: readers need it for every ring version, and most chunks are shared by many versions.
     if (limitMs !== Number.POSITIVE_INFINITY) return this.#without(limitMs)
     this.#live ??= this.#without(limitMs)
     return this.#live
@@ -75,11 +75,11 @@ function censusOf(entries: readonly (InstanceDesc | undefined)[]): Census {
   return { size, tombstoneCount, oldestTombstone }
 }
 
-/** Sets entries in a list of chunks. Changed chunks are copied, once for successive edits of neighbours. */
+/** Copy-on-write editor for a list of chunks. Consecutive edits within one chunk copy it only once. */
 class ChunkEditor {
   readonly #before: readonly Chunk[]
   #after: Chunk[] | undefined
-  /** The chunk that is being edited; -1: none. */
+  /** Index of the chunk being edited, or -1 if there is none. */
   #at = -1
   #entries: (InstanceDesc | undefined)[] = []
 
@@ -99,7 +99,7 @@ class ChunkEditor {
     this.#entries[slot % CHUNK_SIZE] = entry
   }
 
-  /** The same list when nothing changed. */
+  /** Returns the edited chunks, or the original list if nothing changed. */
   finish(): readonly Chunk[] {
     this.#close()
     return this.#after ?? this.#before
@@ -113,14 +113,14 @@ class ChunkEditor {
   }
 }
 
-/** Lookups by binary search before an index builds its map. Each registration makes a new index, which may be asked only once or twice. */
+/** Number of binary searches before an index builds its map. Each registration creates an index that may be used only once or twice. */
 const SEARCHES_BEFORE_MAP = 16
-/** Up to so many new names are inserted one by one. More are sorted together with the old ones. */
+/** Maximum number of new names inserted one by one. With more, all names are sorted again. */
 const FEW_NEW_NAMES = 8
 
-/** The slot of each name. Shared by all versions of a ring with the same names. */
+/** Maps names to slots. Shared by all versions of a ring that have the same names. */
 class NameIndex {
-  /** In byte order. */
+  /** The names, in byte order. */
   readonly names: readonly string[]
   #slots: Map<string, number> | undefined
   #searchCount = 0
@@ -129,7 +129,7 @@ class NameIndex {
     this.names = names
   }
 
-  /** The slot of a name; -1 when it has none. `guess` is checked first: mostly the slot after that of the last name. */
+  /** Returns the slot of a name, or -1 if it has none. `guess`, usually the slot after the previous result, is checked first. */
   slotOf(name: string, guess = 0): number {
     const { names } = this
     if (names[guess] === name) return guess
@@ -206,7 +206,7 @@ export class RingDesc implements Census {
       return like.#emptied().with(names.map((name, at) => [name, entries[at]!] as const))
     if (isAscending(names) && !entries.some(({ isVoid }) => isVoid)) return RingDesc.#ofSorted(names, entries)
     const order = Array.from(names.keys()).sort((a, b) => compareText(names[a]!, names[b]!))
-    // The sort is stable, so the last one of a name is still the last.
+    // The sort is stable, so the last entry for a repeated name stays last.
     const kept = order.filter((at, place) => names[at] !== names[order[place + 1]!] && !entries[at]!.isVoid)
     return RingDesc.#ofSorted(
       kept.map((at) => names[at]!),
@@ -320,7 +320,7 @@ export class RingDesc implements Census {
     return this.#with(this.#chunks.map((chunk) => chunk.withoutTombstones(limitMs)))
   }
 
-  /** A fast way for most edits: another entry of an existing instance. `undefined` for any other edit. */
+  /** Fast path for the most common edit, replacing an existing instance's entry. Returns `undefined` for any other edit. */
   #renewed(name: string, entry: InstanceDesc | undefined): RingDesc | undefined {
     const slot = entry === undefined ? -1 : this.#index.slotOf(name)
     if (entry === undefined || slot < 0) return undefined
@@ -354,7 +354,7 @@ export class RingDesc implements Census {
     return RingDesc.#ofSorted(names, entries as InstanceDesc[])
   }
 
-  /** The same names without entries, to be filled. */
+  /** Returns a ring with the same name index and empty slots. */
   #emptied(): RingDesc {
     const empty = new Chunk(Array.from({ length: CHUNK_SIZE }, () => undefined))
     return new RingDesc(
@@ -363,7 +363,7 @@ export class RingDesc implements Census {
     )
   }
 
-  /** A ring from another copy of this package has other private members. */
+  /** Whether private members are accessible, which they are not for a ring from another copy of this package. */
   static #isOfThisCopy(ring: RingDesc): boolean {
     return #index in ring
   }
@@ -398,7 +398,7 @@ function sumOf(chunks: readonly Chunk[]): Census {
 export const insertionPoint = (names: readonly string[], name: string): number =>
   firstWhere(names.length, (slot) => compareText(names[slot]!, name) >= 0)
 
-/** Strictly: no name is there twice. */
+/** Whether the names are strictly ascending, with no duplicates. */
 function isAscending(names: readonly string[]): boolean {
   for (let at = 1; at < names.length; at++) if (compareText(names[at - 1]!, names[at]!) >= 0) return false
   return true

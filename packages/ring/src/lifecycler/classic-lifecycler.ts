@@ -1,6 +1,6 @@
 /**
- * The lifecycler of dskit's ingesters: PENDING without tokens, JOINING while the tokens are observed, then ACTIVE, and LEAVING before the
- * entry is removed. It gives a {@link BasicLifecycler}, which writes the entry, one step after the other.
+ * The lifecycler of dskit's ingesters: PENDING without tokens, JOINING while the tokens are observed, then ACTIVE, and LEAVING before
+ * the entry is removed. It drives a {@link BasicLifecycler}, which writes the entry, through these steps.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import { RingError } from '../errors.ts'
@@ -27,14 +27,14 @@ export interface ClassicLifecyclerOptions extends Omit<BasicLifecyclerOptions, '
   readonly joinAfterMs?: number | undefined
 }
 
-/** Between two checks whether the instance that `waitsFor` names has joined. */
+/** Interval between checks that the preceding instance, named by `waitsFor`, has registered. */
 const CHECK_EVERY_MS = 1000
-/** After that it joins anyway. */
+/** Maximum wait for the preceding instance to register. The instance then joins regardless. */
 const CHECK_FOR_MS = 300_000
 
 const { PENDING, JOINING, ACTIVE, LEAVING } = InstanceState
 
-/** The changes of state that `set-state` may ask for. */
+/** The state transitions that `set-state` allows. */
 const allowedChanges: { readonly [from: number]: readonly number[] } = {
   [PENDING]: [JOINING, ACTIVE],
   [JOINING]: [PENDING, ACTIVE],
@@ -42,9 +42,9 @@ const allowedChanges: { readonly [from: number]: readonly number[] } = {
 }
 
 type Stage =
-  /** `activating`: the tokens were observed, and ACTIVE is being written. `settled`: the state changes only when it is told to. */
+  /** `activating`: the tokens were observed, and ACTIVE is being written. `settled`: the state changes only on request. */
   | { readonly name: 'starting' | 'claiming' | 'activating' | 'settled' }
-  /** PENDING, until it may take its tokens. */
+  /** The instance is PENDING until it may claim its tokens. */
   | { readonly name: 'pending'; readonly checkAt: number; readonly joinBy: number }
 
 /**
@@ -90,7 +90,7 @@ export class ClassicLifecycler implements Lifecycler {
     return basic !== undefined && basic.at < own.at ? basic : own
   }
 
-  /** Takes the next step when the basic lifecycler has finished one, and passes on everything else. */
+  /** Starts the next stage when the basic lifecycler completes one, and forwards all other effects. */
   #follow(effect: LifecyclerEffect, now: number, wallNow: UnixMs): readonly LifecyclerEffect[] {
     const { name } = this.#stage
     if (effect.kind === 'written' && name === 'activating' && effect.entry.state === ACTIVE) {
@@ -128,7 +128,7 @@ export class ClassicLifecycler implements Lifecycler {
   }
 }
 
-/** What an ingester takes over from the entry and the saved tokens of its last run. */
+/** Creates the delegate that restores an ingester's state and tokens from its previous entry or its saved tokens. */
 const registerAsBefore = (saved: Uint32Array, tokenCount: number): LifecyclerDelegate => ({
   stoppingState: LEAVING,
   register: ({ found, fillUp }) => {
@@ -136,10 +136,10 @@ const registerAsBefore = (saved: Uint32Array, tokenCount: number): LifecyclerDel
       const isComplete = saved.length > 0 && saved.length >= tokenCount
       return { state: isComplete ? ACTIVE : PENDING, tokens: someTokens(saved, tokenCount) }
     }
-    // The number of tokens may have changed since then.
+    // The configured token count may have changed since the previous run.
     if (found.state === LEAVING || found.state === ACTIVE)
       return { state: ACTIVE, tokens: someTokens(fillUp(found.tokens), tokenCount) }
-    // In any other state it had not joined yet, and starts again.
+    // Any other state means that the previous run had not finished joining, so the join restarts.
     return { state: PENDING, tokens: someTokens(found.tokens, tokenCount) }
   },
 })

@@ -1,4 +1,4 @@
-/** Keeps an instance whose id nobody chose from taking over the entry of another program. Go servers also default to the host name. */
+/** Prevents an instance with a default id from taking over another program's entry. Go servers also default to the host name. */
 import { RingError } from '../errors.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
 import { isOfHearsay } from '../members/marks.ts'

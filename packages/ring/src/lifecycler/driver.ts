@@ -1,4 +1,4 @@
-/** Runs lifecyclers: their edits go to a store, their deadlines to a timer. */
+/** Runs lifecyclers by applying their edits to a store and scheduling their deadlines on a timer. */
 import type { UnixMs, ValueType } from '@hearsay/kv/contract'
 import { type DeadlineInput, Driver } from '@hearsay/runtime'
 import { causeOf, detached, isInstance, textProperty } from '@hearsay/runtime/internal'
@@ -6,19 +6,19 @@ import { RingError } from '../errors.ts'
 import type { RingStore } from '../ring-options.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 
-/** The inputs of every lifecycler. */
+/** The inputs common to all lifecyclers. */
 export type CommonInput<Ring> =
   | { readonly kind: 'deadline'; readonly ring: Ring }
   | { readonly kind: 'edited'; readonly ring: Ring }
   | { readonly kind: 'edit-failed'; readonly cause: unknown; readonly isFinal: boolean }
 
-/** The effect that every lifecycler has. */
+/** The effect common to all lifecyclers: an edit of the stored ring. */
 export interface EditEffect<Ring> {
   readonly kind: 'edit'
   readonly edit: (ring: Ring) => Ring
 }
 
-/** What a lifecycler needs to run. */
+/** Options of {@link driveLifecycler}. */
 export interface DriverOptions<Ring, Input, Effect extends { readonly kind: string }> {
   readonly key: string
   readonly type: ValueType<Ring>
@@ -33,9 +33,9 @@ export interface DriverOptions<Ring, Input, Effect extends { readonly kind: stri
    * `stored` returns the ring with all tombstones. It may be expensive, so call it only for a missing entry.
    */
   readonly withOwnTombstones: (ring: Ring, stored: () => Ring | undefined) => Ring
-  /** Is given every effect but edits. */
+  /** Called with every effect except edits. */
   readonly onEffect: (effect: Exclude<Effect, { readonly kind: 'edit' }>) => void
-  /** Whether a caller is waiting: the process must not end before. Heartbeats alone do not keep it running. */
+  /** Whether a caller is waiting, in which case timers keep the process alive. Heartbeats alone do not. */
   readonly isAwaited: () => boolean
 }
 
@@ -100,7 +100,7 @@ export function driveLifecycler<
         if (isEdit<Ring>(effect)) void detached(change, effect.edit)
         else onEffect(effect as Exclude<Effect, { kind: 'edit' }>)
       },
-      // A timer from before a caller began to wait does not keep the process running.
+      // Re-arms the timer when a caller starts or stops waiting, so that it keeps the process alive only during the wait.
       afterEffects: () => {
         if (timer === undefined || timer.isHeld === isAwaited()) return
         const { at, fire } = timer
@@ -119,7 +119,7 @@ export function driveLifecycler<
   return driver
 }
 
-/** The end of the message of a failed join. A failure without a `cause` means that every write lost the merge. */
+/** Returns the advice appended to a failed join's message. A failure without a `cause` means that every write lost the merge. */
 export const joinAdvice = (cause: unknown): string =>
   cause === undefined
     ? ": the ring keeps another entry or tombstone with this id, probably dated ahead of this host's clock. Correct the clock if it is behind; otherwise wait until it has passed that date, or use another instance id"
@@ -134,10 +134,10 @@ const codeOf = (error: unknown): unknown => textProperty(error, 'code')
 const storeClosed = (key: string, cause: unknown): RingError =>
   new RingError('CLOSED', `the store that holds ring ${key} was closed`, { cause })
 
-/** Errors of a store whose key can never hold the ring. */
+/** Store error codes which mean that the key can never hold the ring. */
 const finalCodes: readonly unknown[] = ['CODEC_MISMATCH', 'COPY_INCOMPATIBLE', 'KEY_EMPTY', 'KEY_INVALID']
 
-/** Whether another attempt cannot help. Stores wrap what an edit throws. */
+/** Whether an error is not retryable. Follows `cause`, because stores wrap errors thrown by an edit. */
 const isFinal = (error: unknown): boolean =>
   isInstance(error, RingError) ||
   finalCodes.includes(codeOf(error)) ||

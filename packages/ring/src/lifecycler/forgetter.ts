@@ -1,4 +1,4 @@
-/** The automatic removal of silent instances by one registration: which ones it may remove, and the log of those that it did. */
+/** Auto-forget for one registration: selects the silent instances that may be removed, and logs each removal. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -11,14 +11,14 @@ import { SilenceWatch } from './silence-watch.ts'
 
 export class Forgetter {
   readonly #options: RingOptions
-  /** What the latest edit removed. A store may run an edit several times, and may fail to write it. */
+  /** The entries removed by the latest edit. A store may run an edit several times, and may fail to write it. */
   readonly #removed = new Map<string, InstanceDesc>()
 
   constructor(options: RingOptions) {
     this.#options = options
   }
 
-  /** Adds the removal to the heartbeats of a delegate, if the options ask for it. */
+  /** Adds auto-forget to a delegate's heartbeats if the options enable it. */
   wrap(next: LifecyclerDelegate): LifecyclerDelegate {
     const { instance, system = nodeSystem, autoForgetAfterMs, autoForgetOnlyHearsay, deaths } = this.#options
     if (autoForgetAfterMs === undefined) return next

@@ -1,7 +1,7 @@
 /**
- * Keeps one instance in one ring: registers it, writes heartbeats, restores a removed entry, replaces tokens that other instances took, and
- * removes it in the end. A machine without timers, clock and store: inputs and times go in, edits of the ring and the next deadline come
- * out. At most one edit is under way.
+ * Keeps one instance registered in one ring: registers it, writes heartbeats, restores a removed entry, replaces lost tokens, and
+ * finally removes it. This is a state machine without I/O: it receives inputs and times, and returns ring edits and the next deadline.
+ * At most one edit is in flight.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
@@ -79,7 +79,7 @@ export interface Lifecycler {
 
 /** Maximum number of attempts to join or to leave, as in dskit. */
 export const MAX_EDIT_ATTEMPTS = 10
-/** Between two attempts: a second later a new date may win. */
+/** Delay between attempts. Timestamps have one-second resolution, so the next attempt has a later one and may win. */
 export const RETRY_AFTER_MS = 1000
 
 /** Options of a {@link BasicLifecycler}. Times are in milliseconds. */
@@ -96,14 +96,14 @@ export interface BasicLifecyclerOptions extends OwnEntryOptions {
   readonly keepOnLeave?: boolean | undefined
 }
 
-/** `retryAt`: the last attempt failed. */
+/** The lifecycler's phase with its data. `retryAt` is set after a failed attempt. */
 type Phase =
   | { readonly name: 'idle' | 'running' | 'gone' }
   | { readonly name: 'registering'; readonly by: Registration; readonly attempts: number; readonly retryAt?: number }
   | { readonly name: 'observing'; readonly periodMs: number; readonly until: number }
-  /** `isWritten`: the ring shows it. `isShown`: `leaving` was reported. */
+  /** `isWritten`: the stored entry has the stopping state. `isShown`: the `leaving` effect was emitted. */
   | { readonly name: 'leaving'; readonly isWritten: boolean; readonly isShown: boolean; readonly until?: number }
-  /** `keeps`: the entry stays, but does not show LEAVING yet. */
+  /** `keeps`: the entry stays in the ring, but its LEAVING state has not been written yet. */
   | { readonly name: 'removing'; readonly keeps: boolean; readonly attempts: number; readonly retryAt?: number }
 
 /** What to register, and how long to observe the tokens. */
@@ -118,11 +118,11 @@ export class BasicLifecycler implements Lifecycler {
   readonly #entry: OwnEntry
   #phase: Phase = { name: 'idle' }
   #isEditing = false
-  /** There is something to write as soon as the edit under way is over. */
+  /** Whether another write is needed once the edit in flight completes. */
   #isDirty = false
   #heartbeatAt: number | undefined
   #keepsEntry: boolean
-  /** Of the input that is being handled. */
+  /** Monotonic time of the input being handled. */
   #now = 0
   #wallNow = 0 as UnixMs
   #effects: LifecyclerEffect[] = []
@@ -226,7 +226,7 @@ export class BasicLifecycler implements Lifecycler {
     this.#effects = []
   }
 
-  /** Timers may be early. */
+  /** Handles a `deadline` input, ignoring a timer that fired early. */
   #deadline(): void {
     const deadline = this.nextDeadline()
     if (deadline === undefined || deadline.at > this.#now) return
@@ -242,7 +242,7 @@ export class BasicLifecycler implements Lifecycler {
   #setState(state: number): void {
     this.#entry.state = state
     const phase = this.#phase
-    // The state of the delegate is out of date.
+    // The requested state overrides the one that the delegate registers with.
     if (phase.name === 'registering') {
       const place: Registration['place'] = (moment) => ({ ...phase.by.place(moment), state })
       this.#phase = { ...phase, by: { ...phase.by, place } }
@@ -254,7 +254,7 @@ export class BasicLifecycler implements Lifecycler {
     if (this.#isLeaving) return
     if (this.#phase.name === 'idle') return this.#end({ kind: 'left' })
     this.#entry.state = this.#options.delegate.stoppingState ?? this.#entry.state
-    // Before the first registration there is nothing to show, but the edit under way may still register us.
+    // Before the first registration there is no entry to mark as leaving, but the edit in flight may still create one.
     this.#phase = this.#entry.isKnown
       ? { name: 'leaving', isWritten: false, isShown: false }
       : { name: 'removing', keeps: false, attempts: 1 }
@@ -265,7 +265,7 @@ export class BasicLifecycler implements Lifecycler {
     return this.#phase.name === 'leaving' || this.#phase.name === 'removing'
   }
 
-  /** Writes now, or after the edit under way. */
+  /** Writes immediately, or after the edit in flight completes. */
   #write(): void {
     if (this.#isEditing) this.#isDirty = true
     else if (this.#phase.name !== 'idle') this.#edit()
@@ -280,7 +280,7 @@ export class BasicLifecycler implements Lifecycler {
     this.#effects.push({ kind: 'edit', edit: (ring) => this.#next(ring, wallNow) })
   }
 
-  /** The ring without our entry, or with its newest version. */
+  /** Returns the ring with this instance's entry updated or removed, depending on the phase. */
   #next(ring: RingDesc, wallNow: UnixMs): RingDesc {
     const { instance, delegate, replaceLostTokens = true } = this.#options
     const phase = this.#phase
@@ -296,7 +296,7 @@ export class BasicLifecycler implements Lifecycler {
     if (written) this.#report(written)
     const phase = this.#phase
     const hasLostTokens = phase.name === 'observing' && !written?.hasSameTokens
-    // The replacements have to be observed for a whole period again.
+    // Replacement tokens must be observed for a full period again.
     if (hasLostTokens) this.#observe(phase.periodMs)
     if (this.#isDirty) return this.#edit()
     switch (phase.name) {
@@ -326,7 +326,7 @@ export class BasicLifecycler implements Lifecycler {
     if (otherAddress !== undefined) this.#effects.push({ kind: 'id-in-use', address: otherAddress })
     for (const what of repairs) this.#effects.push({ kind: 'repaired', what })
     const isSettled = this.#phase.name === 'observing' || this.#phase.name === 'running'
-    // Whoever has our id replaces the whole entry, tokens included: one problem, reported once.
+    // An instance with the same id replaces the whole entry, tokens included. That is reported only as `id-in-use`.
     if (isSettled && lostCount > 0 && otherAddress === undefined)
       this.#effects.push({ kind: 'tokens-lost', count: lostCount })
   }
@@ -353,7 +353,7 @@ export class BasicLifecycler implements Lifecycler {
     this.#effects.push({ kind: 'joined' })
   }
 
-  /** Once: heartbeats while we wait for `handed-over` come here, too. */
+  /** Emits `leaving` once. Heartbeats written while waiting for `handed-over` also call this method. */
   #showLeaving(): void {
     if (this.#phase.name !== 'leaving' || this.#phase.isShown) return
     this.#phase = { ...this.#phase, isShown: true }
@@ -374,13 +374,13 @@ export class BasicLifecycler implements Lifecycler {
     this.#write()
   }
 
-  /** The last write lost against a newer entry, or was refused. */
+  /** Schedules a retry after a write lost against a newer entry or was rejected. */
   #tryAgain(cause: unknown): void {
     const phase = this.#phase
     if (phase.name !== 'registering' && phase.name !== 'removing') return
     const attempts = phase.attempts + 1
     if (attempts > MAX_EDIT_ATTEMPTS) return this.#giveUp(cause)
-    // Mostly our own tombstone of this second, or of the next, has won: a later date is enough, without waiting.
+    // Usually the write lost to this instance's own tombstone from this second or the next, so a later timestamp wins at once.
     const delayMs = cause === undefined && attempts <= 3 ? 0 : RETRY_AFTER_MS
     this.#phase = { ...phase, attempts, retryAt: this.#now + delayMs }
   }

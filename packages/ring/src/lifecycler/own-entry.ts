@@ -1,4 +1,4 @@
-/** Our own entry in a ring: what is registered, what a heartbeat writes, and what the store made of it. */
+/** The local instance's entry in a ring: builds registrations and heartbeats, and checks what the store kept. */
 import { equalBytes } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { encodeInstance } from '../instances/encode.ts'
@@ -29,26 +29,26 @@ export interface OwnEntryOptions {
   readonly heartbeatPeriodMs: number
 }
 
-/** Our entry in the store after an edit. */
+/** The local instance's entry in the store after an edit. */
 export interface WrittenEntry {
   readonly entry: InstanceDesc
-  /** Whether the store took and kept what we wrote. */
+  /** Whether the store accepted and kept the written entry. */
   readonly isAsWritten: boolean
   readonly hasSameTokens: boolean
-  /** Tokens that went to another instance, or to none. */
+  /** Number of tokens lost, whether or not another instance now holds them. */
   readonly lostCount: number
-  /** What was invalid in the entry before. */
+  /** The invalid fields that the write repaired. */
   readonly repairs: readonly Repair[]
-  /** The claims of that write. */
+  /** The token claims included in the write. */
   readonly claims: readonly Claim[]
-  /** The address that another instance with our id had written into our entry, before that write. */
+  /** The address that another instance with the same id had put in the entry before the write. */
   readonly otherAddress: string | undefined
 }
 
 /** What was invalid in the instance's entry: a registration time in the future, or an unknown state. */
 export type Repair = 'registered-timestamp' | 'state'
 
-/** A claim of another instance's tokens; granted if it was LEAVING. */
+/** A claim of another instance's tokens. It is granted if that instance was LEAVING. */
 interface Claim {
   readonly from: string
   readonly isGranted: boolean
@@ -56,24 +56,24 @@ interface Claim {
 
 const noTokens = new Uint32Array(0)
 
-/** Our entry. The last version is remembered, as another instance may remove it. */
+/** The local instance's entry. The last version is remembered, because another instance may remove it from the ring. */
 export class OwnEntry {
-  /** The state to write, a number of `InstanceState`. */
+  /** The `InstanceState` value to write. */
   state = 0
   readonly #options: OwnEntryOptions
-  /** What the ring held of us last. */
+  /** The last version of the entry seen in the ring. */
   #last: InstanceDesc | undefined
-  /** Whether the ring has had our address since we started. */
+  /** Whether the stored entry has had this instance's address since the start. */
   #hasWritten = false
-  /** The flag to write, until the ring has it. */
+  /** The pending read-only flag, cleared once the ring has it. */
   #readOnly: boolean | undefined
   /** Instances whose tokens the next write claims. */
   readonly #predecessors = new Set<string>()
-  /** Of the edit under way; its last call counts. */
+  /** What the edit in flight wrote. If the store runs the edit several times, the last run counts. */
   #attempt:
     | (Pick<WrittenEntry, 'repairs' | 'claims' | 'otherAddress'> & { readonly entry: InstanceDesc | undefined })
     | undefined
-  /** Lists of other instances that have none of our tokens: they are the same lists with nearly every heartbeat. */
+  /** Cache of other instances' token arrays that do not overlap `tokens`. The arrays rarely change between heartbeats. */
   #compared: { readonly tokens: Uint32Array; readonly without: WeakSet<Uint32Array> } = {
     tokens: noTokens,
     without: new WeakSet(),
@@ -83,12 +83,12 @@ export class OwnEntry {
     this.#options = options
   }
 
-  /** Whether it was in the ring since we started. */
+  /** Whether the entry has been seen in the ring since the start. */
   get isKnown(): boolean {
     return this.#last !== undefined
   }
 
-  /** False: there is nothing to write. The flag of an entry that an earlier process left is not known yet. */
+  /** Sets the read-only flag and returns whether a write is needed. Before the entry is first read, a write is always needed. */
   setReadOnly(readOnly: boolean): boolean {
     if (readOnly === (this.#readOnly ?? this.#last?.readOnly)) return false
     this.#readOnly = readOnly
@@ -99,18 +99,18 @@ export class OwnEntry {
     this.#predecessors.add(id)
   }
 
-  /** The ring with our entry as `register` wants it. `attempt` counts from 1. */
+  /** Returns the ring with the entry registered as `register` specifies. `attempt` counts from 1. */
   registered(ring: RingDesc, register: LifecyclerDelegate['register'], attempt: number, wallNow: UnixMs): RingDesc {
     const known = liveEntry(ring, this.#options.instance.id)
     const isNew = known === undefined && this.#last === undefined
     const found = isNew ? undefined : { state: known?.state ?? this.state, tokens: this.#held(ring) }
     const { tokenCount } = this.#options
     const place = register({ ring, found, fillUp: (tokens) => this.#filledUp(ring, tokens, tokenCount) })
-    // A store without `entry` may hide a tombstone that is dated ahead of our clock: growing steps get past it.
+    // A store without `entry` may hide a tombstone dated ahead of the local clock. Exponentially growing offsets get past it.
     return this.#written(ring, place, 2 ** (attempt - 1) - 1, wallNow)
   }
 
-  /** The ring with our next heartbeat. `replacesTokens`: new tokens for those that other instances took. */
+  /** Returns the ring with the next heartbeat. If `replacesTokens` is set, tokens lost to other instances are replaced. */
   renewed(ring: RingDesc, replacesTokens: boolean, wallNow: UnixMs): RingDesc {
     const held = this.#held(ring)
     const kept = replacesTokens ? this.#filledUp(ring, held, this.#last?.tokens.length ?? 0) : held
@@ -118,13 +118,13 @@ export class OwnEntry {
       const isGranted = liveEntry(ring, from)?.state === InstanceState.LEAVING
       return { from, isGranted }
     })
-    // A LEAVING instance loses each token that another instance has, too.
+    // Adding the tokens is enough, because a LEAVING instance loses every token conflict.
     const claimed = claims.flatMap(({ from, isGranted }) => (isGranted ? [...ring.get(from)!.tokens] : []))
     const tokens = claimed.length === 0 ? kept : tokenList([...kept, ...claimed])
     return this.#written(ring, { state: this.state, tokens }, 0, wallNow, claims)
   }
 
-  /** Remembers what the store holds of us; `undefined`: nothing. */
+  /** Records the stored entry after an edit. Returns `undefined` if the ring has no live entry for this instance. */
   learn(ring: RingDesc): WrittenEntry | undefined {
     const entry = liveEntry(ring, this.#options.instance.id)
     if (entry === undefined) return undefined
@@ -152,8 +152,9 @@ export class OwnEntry {
   }
 
   /**
-   * An existing entry keeps its registered timestamp, even 0. A missing one is registered now, since readers of shuffle shards have to know
-   * that other instances served our keys in between. `aheadSeconds` are added to the date of a missing entry.
+   * Returns the ring with the entry written. An existing entry keeps its registered timestamp, even 0. A missing one gets the current
+   * time, because shuffle shard readers must know that other instances served its keys meanwhile. `aheadSeconds` is added to the
+   * timestamp of a missing entry.
    */
   #written(ring: RingDesc, place: Place, aheadSeconds: number, wallNow: UnixMs, claims: readonly Claim[] = []) {
     const { instance, heartbeatPeriodMs } = this.#options
@@ -162,7 +163,7 @@ export class OwnEntry {
     const known = liveEntry(ring, id)
     const before = known ?? this.#last
     const now = Math.floor(wallNow / 1000)
-    // The smallest step that wins: an entry dated in the future looks healthy until then, even after a crash.
+    // Uses the smallest timestamp that wins, because an entry dated in the future looks healthy until then, even after a crash.
     const timestamp =
       existing === undefined
         ? Math.max(now + aheadSeconds, nextSecond(this.#last?.timestamp ?? 0, wallNow))
@@ -180,20 +181,20 @@ export class OwnEntry {
       id,
       versions,
     })
-    // Each heartbeat adds a second: several in one second would run away from the clock.
+    // Each heartbeat adds at least a second, so sub-second heartbeats are skipped to keep the timestamp from outrunning the clock.
     const isAhead =
       heartbeatPeriodMs < 1000 && known !== undefined && known.timestamp > now && saysTheSame(known, entry)
     const next = isAhead ? ring : ring.with([[id, entry]])
     const repairs: Repair[] = []
     if (known !== undefined && !isRegistered) repairs.push('registered-timestamp')
     if (known !== undefined && stateNumber(stateName(known.state)) === undefined) repairs.push('state')
-    // An entry that is there before we have written any is that of an earlier run.
+    // An entry found before the first write belongs to a previous run, so it is not an id conflict.
     const otherAddress = this.#hasWritten && known !== undefined && known.addr !== address ? known.addr : undefined
     this.#attempt = { entry: next.get(id), repairs, claims, otherAddress }
     return next
   }
 
-  /** Our tokens without those that another instance holds; the remembered ones when we are not in the ring. */
+  /** Returns this instance's tokens minus those won by other instances, or the remembered tokens if its entry is missing. */
   #held(ring: RingDesc): Uint32Array {
     const { id } = this.#options.instance
     const own = liveEntry(ring, id)
@@ -212,7 +213,7 @@ export class OwnEntry {
     return lost.size === 0 ? own.tokens : own.tokens.filter((token) => !lost.has(token))
   }
 
-  /** `held`, and as many new tokens as are missing, which no other instance has. */
+  /** Returns `held` plus enough new tokens to reach `count`. The new tokens are unused in the ring. */
   #filledUp(ring: RingDesc, held: Uint32Array, count: number): Uint32Array {
     if (held.length >= count) return held
     const { instance, generator } = this.#options
@@ -236,13 +237,13 @@ function liveEntry(ring: RingDesc, id: string): InstanceDesc | undefined {
   return entry?.isTombstone ? undefined : entry
 }
 
-/** Whether two versions of an entry differ in their date only. */
+/** Whether two versions of an entry differ only in their timestamp. */
 const saysTheSame = (a: InstanceDesc, b: InstanceDesc): boolean =>
   equalBytes(encodeInstance(a), encodeInstance(b.with({ timestamp: a.timestamp })))
 
 /*
- * Delegates of a `BasicLifecycler`: what to register, what else a heartbeat changes, how to leave. Plain objects that wrap one another; the
- * outermost is asked first.
+ * Delegates of a `BasicLifecycler` choose what to register, what else a heartbeat changes, and how to leave. They are plain objects
+ * that wrap one another, and the outermost is called first.
  */
 
 /** An `InstanceState` value and a set of tokens. */
@@ -285,7 +286,7 @@ export const atMostTokens = (count: number, next: LifecyclerDelegate): Lifecycle
   },
 })
 
-/** At most so many of these tokens, from all around the ring. */
+/** Returns at most `count` of these tokens, sampled evenly around the ring. */
 export const someTokens = (tokens: Uint32Array, count: number): Uint32Array =>
   tokens.length <= count
     ? tokens
@@ -323,7 +324,7 @@ export const autoForget = (
   next: LifecyclerDelegate,
   witness?: { silentFor(durationMs: number, ring: RingDesc, wallNow: UnixMs): ReadonlySet<string> },
 ): LifecyclerDelegate => {
-  /** Since when all others are silent, and when we last looked. */
+  /** When all other instances were first seen to be silent. `lookedAt` is the time of the previous check. */
   let aloneSince: number | undefined
   let lookedAt = Number.NEGATIVE_INFINITY
   const heartbeat = (ring: RingDesc, wallNow: UnixMs): RingDesc => {
@@ -336,7 +337,7 @@ export const autoForget = (
     if (!isAlone) aloneSince = undefined
     else if (aloneSince === undefined || wasSuspended) aloneSince = wallNow
     const isUncertain = aloneSince !== undefined && wallNow - aloneSince < periodMs / 2
-    // Half of the period, since the witness sees a heartbeat only with our next one.
+    // Half of the period is used, because the witness observes other heartbeats only at each local heartbeat.
     const confirmed = witness?.silentFor(periodMs / 2, ring, wallNow)
     const forgotten = isUncertain
       ? []

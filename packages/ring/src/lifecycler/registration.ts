@@ -1,4 +1,4 @@
-/** One registration of an instance in a ring, from joining until it has left: runs its lifecycler, and keeps its callers waiting. */
+/** One registration of an instance in a ring, from join to leave. Runs the lifecycler and settles its callers' promises. */
 
 import {
   type Driver,
@@ -58,18 +58,18 @@ export interface ShutdownStep {
 
 type Hook = (signal: AbortSignal) => Promise<void> | void
 
-/** See the file's comment. */
+/** Runs one instance's lifecycler and shutdown hooks, from join to leave. */
 export class Registration {
-  /** Resolves when the instance has joined; rejects with a {@link RingError} when it has not. */
+  /** Resolves when the instance has joined, or rejects with a {@link RingError} if the join fails. */
   readonly joined: Promise<void>
-  /** The hooks that have run while we left. */
+  /** The shutdown hooks that ran during the leave. */
   readonly shutdown: ShutdownStep[] = []
   readonly #options: RingOptions
   readonly #join: JoinOptions
   readonly #joining = deferred()
   readonly #leaving = deferred()
   readonly #requests = new PendingRequests()
-  /** Aborts when there is no more time for hooks. */
+  /** Aborted when the time for shutdown hooks runs out. */
   readonly #outOfTime = new AbortController()
   readonly #started: Promise<void>
   readonly #logger: Pick<ProblemLogger, 'warn'>
@@ -80,10 +80,10 @@ export class Registration {
   #stopWatchingClock: (() => void) | undefined
   #driver: Driver<LifecyclerInput, LifecyclerEffect> | undefined
   #entry: InstanceDesc | undefined
-  /** Why the latest edit was refused. Stores wrap what an edit throws. */
+  /** The id conflict that rejected the latest edit. Kept here because stores wrap errors thrown by an edit. */
   #idConflict: RingError | undefined
   #isLeaving = false
-  /** The reason for later calls to fail, once the registration is over. */
+  /** The error that later calls reject with, once the registration has ended. */
   #ended: RingError | undefined
   #heartbeats = 0
   #heartbeatFailures = 0
@@ -104,12 +104,12 @@ export class Registration {
     this.#started = this.#start()
   }
 
-  /** Leaving, or gone. */
+  /** Whether `leave` has been called. */
   get isLeaving(): boolean {
     return this.#isLeaving
   }
 
-  /** Has left, failed or was closed. */
+  /** Whether the registration has ended by leaving, failing or being closed. */
   get isOver(): boolean {
     return this.#ended !== undefined
   }
@@ -135,7 +135,7 @@ export class Registration {
     if (forgetTokens) await this.#options.tokenStore?.remove()
   }
 
-  /** Asks the lifecycler to change our entry. Resolves when the ring has the change. */
+  /** Submits a change of the entry to the lifecycler. Resolves when the ring contains the change. */
   async request(request: EntryRequest): Promise<void> {
     if (this.#driver === undefined) await this.#started
     if (this.#ended !== undefined) throw this.#ended
@@ -145,7 +145,7 @@ export class Registration {
     return done
   }
 
-  /** Ends without leaving: the entry will time out. Resolves when the tokens file is written. */
+  /** Stops without leaving, so the entry will time out. Resolves when the tokens file is written. */
   close(): Promise<void> {
     this.#end(new RingError('CLOSED', `the ring ${this.#options.key} was closed`))
     detached(() => this.#outOfTime.abort())
@@ -156,7 +156,7 @@ export class Registration {
     const { key, store, system = nodeSystem, instance } = this.#options
     let savedTokens: Uint32Array | undefined
     try {
-      // Without a tokens file nothing is awaited: the entry is on its way when `join` returns.
+      // Without a tokens file nothing is awaited, so the first write is already in flight when `join` returns.
       if (this.#tokenSaver !== undefined) savedTokens = await this.#tokenSaver.load()
     } catch (cause) {
       // Joining now would overwrite a file that may still be needed.
@@ -197,7 +197,7 @@ export class Registration {
     this.#driver?.input(keepEntry === undefined ? { kind: 'leave' } : { kind: 'leave', keepEntry })
   }
 
-  /** Other instances own our keys now: hands the data over, or else saves it. */
+  /** Runs the transfer hook once other instances own the keys, and falls back to the flush hook. */
   async #handOver(): Promise<void> {
     const { onLeaving, onFlush } = this.#join
     const isHandedOver = await this.#measure('transfer', onLeaving, 'onLeaving failed', 'HEARSAY_LEAVING_HOOK_FAILED')
@@ -220,7 +220,7 @@ export class Registration {
     return isDone
   }
 
-  /** Runs a hook for as long as there is time. An error in it does not stop the leaving. True: it did its work. */
+  /** Runs a hook until it settles or time runs out, and returns whether it succeeded. An error is logged, and the leave continues. */
   async #run(hook: Hook | undefined, complaint: string, code: ProblemFields['code']): Promise<boolean> {
     if (hook === undefined) return true
     const { signal } = this.#outOfTime
@@ -320,7 +320,7 @@ export class Registration {
   }
 }
 
-/** Why the tokens of an instance cannot be claimed. */
+/** Creates the error for claiming the tokens of an instance that is not LEAVING. */
 export const notLeaving = (id: string, key: string): RingError =>
   new RingError('INSTANCE_HEALTHY', `instance ${id} of ${key} is not LEAVING, so its tokens cannot be claimed`)
 
@@ -346,14 +346,14 @@ function lifecyclerOf(
   return new BasicLifecycler({ ...common, delegate: leaveOnStopping(wrap(atMostTokens(tokenCount, register))) })
 }
 
-/** A change of our entry that a caller may ask for. */
+/** A change of the local instance's entry that a caller can request. */
 export type EntryRequest = Extract<LifecyclerInput, { kind: 'set-state' | 'set-read-only' | 'claim-tokens' }>
 
-/** The requests that the ring does not have yet. */
+/** The requested changes that the ring does not contain yet. */
 class PendingRequests {
   readonly #pending: { request: EntryRequest; readonly done: Deferred }[] = []
 
-  /** Resolves when the ring has it. A newer state, or read-only flag, replaces an older one: the older request then waits for it, too. */
+  /** Resolves when the ring contains the change. A newer state or read-only request supersedes an older one, and both settle together. */
   add(request: EntryRequest): Promise<void> {
     if (request.kind !== 'claim-tokens')
       for (const older of this.#pending) if (older.request.kind === request.kind) older.request = request
@@ -362,7 +362,7 @@ class PendingRequests {
     return done.promise
   }
 
-  /** The ring has this entry of ours. */
+  /** Resolves the requests that the written entry satisfies. */
   entryWritten({ state, readOnly }: InstanceDesc): void {
     this.#settle(
       (request) =>
@@ -371,7 +371,7 @@ class PendingRequests {
     )
   }
 
-  /** The tokens of `from` are ours, or with an error: cannot be. */
+  /** Settles the claims for the tokens of `from`, rejecting them if `error` is set. */
   claimed(from: string, error: Error | undefined): void {
     this.#settle((request) => request.kind === 'claim-tokens' && request.from === from, error)
   }
@@ -397,7 +397,7 @@ export interface Deferred {
   reject(error: Error): void
 }
 
-/** A new one. Its rejection need not be handled. */
+/** Creates a {@link Deferred} whose rejection need not be handled. */
 export function deferred(): Deferred {
   let resolve!: () => void
   let reject!: (error: Error) => void

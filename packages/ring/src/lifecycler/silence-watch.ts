@@ -1,4 +1,4 @@
-/** Finds the silent instances of a ring by the monotonic clock and by membership, so that a wrong wall clock removes no living one. */
+/** Finds a ring's silent instances using the monotonic clock and membership, so that clock skew never removes a live instance. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { Int64 } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
@@ -14,7 +14,7 @@ interface Heartbeat {
 export class SilenceWatch {
   readonly #system: Pick<RingSystem, 'now'>
   readonly #marks: Pick<MemberMarks, 'isAlive'> | undefined
-  /** By id, for the instances of the ring that was last passed in. */
+  /** The last heartbeat of each instance in the most recently checked ring, by id. */
   #heartbeats: ReadonlyMap<string, Heartbeat> | undefined
 
   constructor(system: Pick<RingSystem, 'now'>, marks: Pick<MemberMarks, 'isAlive'> | undefined) {
@@ -30,7 +30,7 @@ export class SilenceWatch {
     const silent = new Set<string>()
     ring.forEach((id, { timestamp, versions }) => {
       const known = before?.get(id)
-      // For the time before the first call there is only the wall clock.
+      // On the first call, only the wall clock can give a heartbeat's age.
       const ageMs = before ? 0 : Math.max(0, wallNow - Number(timestamp) * 1000)
       const heartbeat = known?.timestamp === timestamp ? known : { timestamp, seenAt: now - ageMs }
       heartbeats.set(id, heartbeat)

@@ -1,11 +1,11 @@
-/** Saves the tokens of an instance, and repeats a save that fails. */
+/** Saves an instance's tokens, and retries failed saves. */
 import { backoff, detached, pause } from '@hearsay/runtime/internal'
 import { sameTokens } from '../instances/instance-desc.ts'
 
 import type { RingSystem } from '../system.ts'
 import type { TokenStore } from '../tokens.ts'
 
-/** Bounds of the pause before a failed save is repeated. */
+/** Bounds of the backoff before a failed save is retried. */
 const MIN_RETRY_PAUSE_MS = 100
 const MAX_RETRY_PAUSE_MS = 30_000
 
@@ -18,14 +18,14 @@ export class TokenSaver {
   #latest: Uint32Array | undefined
   #saving: Promise<void> = Promise.resolve()
 
-  /** `onFailing` gets the first error of each series of failed saves. */
+  /** `onFailing` is called with the first error of each series of failed saves. */
   constructor(store: TokenStore, system: RingSystem, onFailing: (error: unknown) => void) {
     this.#store = store
     this.#system = system
     this.#onFailing = onFailing
   }
 
-  /** The tokens of an earlier run. Rejects with the error of the store. */
+  /** Loads the tokens of the previous run. Rejects with the store's error. */
   async load(): Promise<Uint32Array | undefined> {
     this.#latest = await this.#store.load()
     return this.#latest

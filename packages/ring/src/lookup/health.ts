@@ -1,4 +1,4 @@
-/** Whether the heartbeat of an instance counts, and when that can change. */
+/** Decides whether an instance's heartbeat is healthy, and when that can next change. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { isPlausible, MAX_SKEW_MS } from '../instances/merge-and-tombstones.ts'
@@ -6,9 +6,9 @@ import { markIn } from '../members/marks.ts'
 import type { ViewRules } from './ring-view.ts'
 
 /**
- * Membership suspects a silent process within this time, after a mass failure with the help of `LateHeartbeats`.
- * If a heartbeat looks older and its member is not suspect, a clock is wrong. Until
- * then a short heartbeat timeout decides, since it may be the first to notice a crash.
+ * Time within which membership suspects a silent process, helped by `LateHeartbeats` after a mass failure. If a heartbeat looks older
+ * and its member is not suspect, the cause is clock skew. Below this age a short heartbeat timeout still applies, because it may be the
+ * first to detect a crash.
  */
 const SUSPECTED_WITHIN_MS = 30_000
 
@@ -16,13 +16,13 @@ const SUSPECTED_WITHIN_MS = 30_000
 export const isRecent = ({ timestamp }: InstanceDesc, wallNow: UnixMs, rules: ViewRules): boolean =>
   wallNow - Number(timestamp) * 1000 <= rules.heartbeatTimeoutMs && isPlausible(timestamp, wallNow)
 
-/** For a heartbeat that is not recent: the mark of the member that excuses it by being alive, if there is one. */
+/** For a stale heartbeat that clock skew could explain, returns the mark of the member whose liveness keeps the instance healthy. */
 export function excusingMark(entry: InstanceDesc, wallNow: UnixMs, { marks }: ViewRules): number | undefined {
   const isClockAtFault = Math.abs(wallNow - Number(entry.timestamp) * 1000) > SUSPECTED_WITHIN_MS
   return marks && isClockAtFault ? markIn(entry.versions) : undefined
 }
 
-/** The next time at which a heartbeat times out, becomes plausible, or may be excused; `Infinity` if there is none. */
+/** Returns when a heartbeat next times out, becomes plausible or becomes attributable to clock skew, or `Infinity` if never. */
 export function healthChangesAt({ timestamp }: InstanceDesc, wallNow: UnixMs, rules: ViewRules): number {
   const heartbeatAtMs = Number(timestamp) * 1000
   const plausibleAt = heartbeatAtMs - MAX_SKEW_MS
@@ -36,7 +36,7 @@ export function healthChangesAt({ timestamp }: InstanceDesc, wallNow: UnixMs, ru
 /** The earliest {@link healthChangesAt} in a ring. */
 export interface Expiry {
   at: number
-  /** Number of instances with that time. Heartbeats have whole seconds, so the ring is searched again about once a second. */
+  /** Number of instances that expire at `at`. Heartbeats have one-second resolution, so the ring is rescanned about once a second. */
   count: number
 }
 

@@ -1,4 +1,4 @@
-/** Ranges of keys: how much each instance holds, the keys that it is a replica of, the keys that move between two moments of a ring. */
+/** Key ranges: each instance's share of the ring, the keys that it replicates, and the keys that move between two snapshots. */
 
 import { takesWork } from './replicas.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
@@ -16,12 +16,12 @@ export interface OwnershipShare {
   readonly zone: number
 }
 
-/** How much of the key space each instance holds, by name: a token holds the distance from the token before it. */
+/** Returns each instance's share of the key space, by name. A token owns the range from the preceding token. */
 export function ownershipShares(topology: Topology): ReadonlyMap<string, OwnershipShare> {
   const { tokens, owners, names, zones, zoneOf } = topology
   const ring = new Float64Array(names.length)
   const zone = new Float64Array(names.length)
-  // The predecessor of the first token is the last one, of the ring and of each zone.
+  // The first token's predecessor is the last token, both in the ring and within each zone.
   let previous = tokens.at(-1)
   const previousOfZone: (number | undefined)[] = zones.map((_name, position) =>
     tokens.findLast((_token, at) => zoneOf[owners[at]!] === position),
@@ -37,7 +37,7 @@ export function ownershipShares(topology: Topology): ReadonlyMap<string, Ownersh
   return new Map(names.map((name, index) => [name, { ring: ring[index]! / RING_SIZE, zone: zone[index]! / RING_SIZE }]))
 }
 
-/** From a token to the next one clockwise; a single token holds the whole ring. */
+/** Returns the clockwise distance between two tokens. The distance from a token to itself is the whole ring. */
 export const distance = (from: number, to: number): number => (from < to ? to - from : RING_SIZE - from + to)
 
 /**
@@ -46,21 +46,21 @@ export const distance = (from: number, to: number): number => (from < to ? to - 
  */
 export type TokenRanges = Uint32Array
 
-/** The keys at some of a ring's tokens: each has the keys from the token before it on. `held` are some of `tokens`; both ascend. */
+/** Returns the key ranges owned by `held`, a subset of `tokens`. Each range starts at the preceding token. Both lists are sorted. */
 export const rangesOfTokens = (tokens: Uint32Array, index: TokenIndex, held: Uint32Array): TokenRanges =>
   rangesFrom({ tokens, index }, held, (at) => (at === 0 ? tokens.length : at) - 1)
 
-/** The keys that an instance is a replica of while all instances are healthy. */
+/** Returns the key ranges that an instance replicates when all instances are healthy. */
 export function replicaRanges(topology: Topology, instance: number, rules: ViewRules): TokenRanges {
   const { owners, zoneOf, zones, held } = topology
   const { replicationFactor, zoneAwareness } = rules
-  // Only the first instance of a zone is a replica, except in the unnamed zone, as in a lookup. But with as many replicas as zones dskit
-  // counts that zone like the others.
+  // As in a lookup, each zone except the unnamed one has at most one replica. If the replication factor equals the number of zones,
+  // dskit limits the unnamed zone too.
   const hasLimit = (zone: number): boolean => zones[zone] !== '' || zones.length === replicationFactor
   const groupOf = (one: number): number => (zoneAwareness && hasLimit(zoneOf[one]!) ? -1 - zoneOf[one]! : one)
   const own = groupOf(instance)
   return rangesFrom(topology, held[instance]!, (at) => {
-    // Back to the token at which as many others are preferred as there are replicas, or one of the same group is.
+    // Walks backwards until `replicationFactor` other groups take precedence, or a token of the same group is reached.
     const preferred = new Set<number>()
     let position = at
     for (let step = 0; step < owners.length; step++) {
@@ -72,7 +72,7 @@ export function replicaRanges(topology: Topology, instance: number, rules: ViewR
   })
 }
 
-/** The ranges at `held` tokens. `begin` gives the position of the token at which the keys of another one begin. */
+/** Builds the ranges that end at the `held` tokens. `begin` maps a token's position to the position where its range starts. */
 function rangesFrom(
   { tokens, index }: Pick<Topology, 'tokens' | 'index'>,
   held: Uint32Array,
@@ -88,7 +88,7 @@ function rangesFrom(
     const first = tokens[begin(token === 0 ? 0 : index.after(token - 1))]!
     if (first < token) add(first, token - 1)
     else {
-      // Only the lowest token of an instance has keys from behind the highest one of the ring.
+      // Only an instance's lowest token can have a range that wraps around the ring.
       overTheTop = first
       if (token > 0) add(0, token - 1)
     }
@@ -118,7 +118,7 @@ export interface MovedRange extends KeyRange {
   readonly to: string | undefined
 }
 
-/** Every range of keys that moved between two moments, ascending. Neighbours with the same old and new owner are one range. */
+/** Returns the key ranges whose owner differs between two snapshots, sorted. Adjacent ranges with the same owners are merged. */
 export function movedRanges(before: readonly InstanceView[], after: readonly InstanceView[]): MovedRange[] {
   const [old, now] = [new WorkRing(before), new WorkRing(after)]
   const moved: MovedRange[] = []
@@ -137,7 +137,7 @@ export function movedRanges(before: readonly InstanceView[], after: readonly Ins
   return moved
 }
 
-/** The ring of the instances that get work, read from key 0 upwards. */
+/** A cursor over the tokens of the instances that accept work, moving upwards from key 0. */
 class WorkRing {
   readonly #ids: readonly string[]
   readonly #owned: OwnedTokens
@@ -150,7 +150,7 @@ class WorkRing {
     this.passTo(-1)
   }
 
-  /** The last key before the next token. A key that equals a token belongs to the one after it. */
+  /** The last key before the next token. A key equal to a token belongs to the following token. */
   get arcEnd(): number {
     return (this.#owned.tokens[this.#at] ?? RING_SIZE) - 1
   }
@@ -161,7 +161,7 @@ class WorkRing {
     return owners.length === 0 ? undefined : this.#ids[owners[this.#at % owners.length]!]
   }
 
-  /** Goes on to the keys after `end`. */
+  /** Advances to the keys after `end`. */
   passTo(end: number): void {
     const { tokens } = this.#owned
     while (this.#at < tokens.length && tokens[this.#at]! <= end + 1) this.#at++

@@ -1,17 +1,17 @@
-/** Notices numeric keys that are ids rather than hashes. A number is a position in the ring, so similar numbers have one owner. */
+/** Detects numeric keys that are ids rather than hashes. A number is a position in the ring, so similar numbers share one owner. */
 import type { ProblemLogger } from '@hearsay/runtime'
 
-/** Different numbers in a row that count as evidence. Fewer may be probes. */
+/** Number of distinct suspicious keys in a row required for a warning. Fewer may just be probes. */
 const SAMPLE_SIZE = 32
-/** One hash in 256 is below this. */
+/** Keys below this value are suspiciously small: only one hash in 256 is. */
 const SMALL = 2 ** 24
-/** Numbers this close are neighbours. Sorted hashes are as close only if there are many millions of them. */
+/** Keys within this distance are suspiciously close. Sorted hashes are this close only if there are many millions of them. */
 const NEAR = 256
 
 export class NumericKeys {
   readonly #ring: string
   readonly #logger: Pick<ProblemLogger, 'warn'>
-  /** The latest numbers, each of them small or near its predecessor. */
+  /** The current run of keys, each of which is small or near its predecessor. */
   readonly #run = new Set<number>()
   #last = -1
   #hasWarned = false

@@ -1,4 +1,4 @@
-/** Which instances serve a key, or all keys: operations, replication strategies, and the search through the tokens. */
+/** Replica lookup for one key or all keys: operations, replication strategies, and the walk through the tokens. */
 import { RingError } from '../errors.ts'
 import type { InstanceView, ViewRules } from './ring-view.ts'
 import type { Roster } from './roster.ts'
@@ -53,17 +53,17 @@ export function extendsIn(operation: Operation, state: number): boolean {
   return state >= 0 && state < 16 && ((operation >>> (16 + state)) & 1) === 1
 }
 
-/** The part of an instance in a lookup, as bits. */
+/** Bit flags for an instance's role in a lookup. */
 export const Role = {
-  /** By its state and its heartbeat it can serve. */
+  /** The instance's state and heartbeat allow it to serve. */
   SERVES: 1,
-  /** It is taken, but does not count: a replacement is wanted. */
+  /** The instance is selected but not counted, so the replica set is extended by one. */
   EXTENDS: 2,
-  /** It is passed over. */
+  /** The instance is skipped. */
   ABSENT: 4,
 } as const
 
-/** Bits of {@link Role} for each instance. */
+/** Returns the {@link Role} flags of each instance. */
 export function rolesFor(roster: Roster, operation: Operation): Uint8Array {
   const roles = new Uint8Array(roster.size)
   for (let position = 0; position < roles.length; position++) {
@@ -110,9 +110,9 @@ export const ignoreUnhealthyReplication: ReplicationStrategy = {
 }
 
 /**
- * The instances to ask about all keys: every one that serves, of which so many may fail that each key still has a majority. In a zone-aware
- * ring: those of the zones in which all instances serve, and how many more zones may fail. Throws {@link RingError}: EMPTY_RING,
- * NOT_ENOUGH_REPLICAS.
+ * Returns the instances to call for a query over all keys: every serving instance, and how many may fail while each key keeps a
+ * majority. In a zone-aware ring, returns the instances of fully available zones, and how many more zones may fail. Throws {@link
+ * RingError} EMPTY_RING or NOT_ENOUGH_REPLICAS.
  */
 export function wholeRingSet(
   topology: Topology,
@@ -181,11 +181,11 @@ interface KnownPlan<Found> {
   readonly operation: Operation
   readonly replicationFactor: number
   readonly plan: LookupPlan
-  /** By the position of the first token; `undefined` in larger rings. */
+  /** Cached results by position of the first token, or `undefined` if the ring is too large to cache. */
   readonly found: (Found | undefined)[] | undefined
 }
 
-/** A plan for all views in which the instances have the same tokens, states and health. */
+/** A lookup plan shared by all views whose instances have the same tokens, states and health. */
 export interface SharedPlan {
   readonly purpose: Operation | 'preferred'
   readonly plan: LookupPlan
@@ -196,19 +196,19 @@ const MAX_OWN_TOKENS = 4096
 const OWN_TOKENS_PART = 1 / 16
 
 /**
- * Finds the replicas of keys in a ring at one moment. The keys of a part of a ring are looked up in the tokens of the whole ring, where other
- * instances are passed over: so the shards of thousands of tenants need no memory for tokens. Only small parts have their own.
+ * Finds the replicas of keys in a ring snapshot. A subring searches the whole ring's tokens and skips instances outside it, so the
+ * shards of thousands of tenants need no memory for tokens. Only small subrings build their own token index.
  */
 export class ReplicaLookup {
   readonly #rules: ViewRules
   readonly #part: Roster
   readonly #isEmpty: boolean
-  /** Where keys are looked up, and the places of the part in it; `undefined` when it is all of it. */
+  /** The topology and roster that are searched. `#places` maps the subring into them, or is `undefined` if they are its own. */
   readonly #topology: Topology
   readonly #roster: Roster
   readonly #places: readonly number[] | undefined
   #search: ReplicaSearch | undefined
-  /** For {@link replicas} and for {@link preferred}. */
+  /** Cached plans for {@link replicas}. `#preferences` holds those for {@link preferred}. */
   readonly #plans: KnownPlan<ReplicationSet>[] = []
   readonly #preferences: KnownPlan<readonly InstanceView[]>[] = []
 
@@ -230,7 +230,7 @@ export class ReplicaLookup {
     const search = this.#ringSearch()
     if (search === undefined) throw new RingError('EMPTY_RING', 'no instance in the ring has tokens')
     const { strategy, replicationFactor: configured } = this.#rules
-    // NaN asks for nothing.
+    // NaN is treated as no override.
     const replicationFactor = Math.max(asked || 0, configured)
     if (replicationFactor > configured && !strategy.supportsExpansion)
       throw new RingError(
@@ -268,13 +268,13 @@ export class ReplicaLookup {
     return views
   }
 
-  /** `undefined` when there are no tokens. */
+  /** Returns the lazily created search, or `undefined` if there are no tokens. */
   #ringSearch(): ReplicaSearch | undefined {
     if (this.#search === undefined && !this.#isEmpty) this.#search = this.#topology.search(this.#rules.zoneAwareness)
     return this.#search
   }
 
-  /** An array that grows would take several times as long as the search. */
+  /** Maps positions to views. The array is preallocated, because growing it would take several times as long as the search. */
   #viewsOf(positions: Uint32Array, count: number): InstanceView[] {
     const views = new Array<InstanceView>(count)
     for (let at = 0; at < count; at++) views[at] = this.#roster.at(positions[at]!)
@@ -296,7 +296,7 @@ export class ReplicaLookup {
     return remember(this.#preferences, { operation: takesWork, replicationFactor, plan, found: this.#memory() })
   }
 
-  /** Only plans are shared with other views. Results are not, because they contain the times of heartbeats. */
+  /** Returns a plan shared with other views. Results are not shared, because they contain heartbeat times. */
   #sharedPlan(purpose: SharedPlan['purpose'], wanted: number, create: () => LookupPlan): LookupPlan {
     const plans = this.#part.sharedPlans()
     const known = plans.find((one) => one.purpose === purpose && one.plan.wanted === wanted)
@@ -347,25 +347,25 @@ function remember<Plan>(known: Plan[], made: Plan): Plan {
   return made
 }
 
-/** What a lookup needs to know besides the key. */
+/** The key-independent inputs of a lookup. */
 interface LookupPlan {
-  /** Bits of {@link Role} for each instance. */
+  /** The {@link Role} flags of each instance. */
   readonly roles: Uint8Array
-  /** Instances wanted. */
+  /** Number of replicas to find. */
   readonly wanted: number
-  /** Instances wanted of each group that has a limit. */
+  /** Maximum number of replicas from each group that has a limit. */
   readonly perGroup: number
-  /** For each group how many instances may be found. 0: it is ignored. */
+  /** Number of eligible instances in each group. A group with 0 is ignored. */
   readonly holders: Uint32Array
-  /** How many groups are not ignored. */
+  /** Number of groups that are not ignored. */
   readonly openGroups: number
-  /** Candidates of the ignored groups, which are the same for every key. None of them serves. */
+  /** Number of candidates in the ignored groups. They are the same for every key, and none of them serves. */
   readonly certainCandidates: number
-  /** The groups as bits, if only the first instance of each is wanted, whichever it is; else 0. */
+  /** Bitmask of the groups when the lookup needs one instance per group, otherwise 0. */
   readonly firstOfEach: number
 }
 
-/** What is wanted. */
+/** The requirements from which a plan is built. */
 type Wanted = Pick<LookupPlan, 'roles' | 'wanted' | 'perGroup'>
 
 /** A plan that ignores no group, for callers that need every candidate. */
@@ -381,13 +381,13 @@ function completePlan(search: ReplicaSearch, { roles, wanted, perGroup }: Wanted
 /** Maximum number of replica groups tracked in a bit mask. */
 const MAX_BITS = 30
 
-/** Whether an instance with this role is not simply taken. */
+/** Whether an instance with this role extends the set or is skipped, which rules out the fast path. */
 const needsCare = (role: number): boolean => (role & ~Role.SERVES) !== 0
 
 /**
- * A plan that ignores zones in which all instances extend and none serves, such as a zone that is LEAVING, for writes. When the other zones
- * have too few instances, a search goes through all of such a zone, and all of them become candidates, whatever the key. dskit does so for
- * every key; here they are counted once.
+ * Builds a plan that ignores zones in which every instance extends the set and none serves, such as a LEAVING zone for writes. If the
+ * other zones have too few instances, every instance of such a zone becomes a candidate for every key. dskit walks them for each key;
+ * this plan counts them once.
  */
 function shortPlan(search: ReplicaSearch, request: Wanted): LookupPlan {
   const plan = completePlan(search, request)
@@ -416,24 +416,25 @@ const openAmong = (holders: Uint32Array): number => holders.reduce((open, count)
 const UNLIMITED = 2 ** 32 - 1
 
 /**
- * Finds the candidates for a key in ring order, healthy or not. An instance that extends the set is replaced by one of the same zone. Instances
- * without a zone have no limit. A search allocates nothing: its notes are kept for the next one, and each carries the number of its search.
+ * Finds a key's candidate replicas in ring order, healthy or not. An instance that extends the set is supplemented by another from the
+ * same zone. Instances without a zone have no limit. A search allocates nothing: scratch arrays are reused, and their entries are
+ * tagged with the search number.
  */
 export class ReplicaSearch {
-  /** For each instance its group, which has a limit: its zone, or all instances if the ring is not zone-aware. */
+  /** The group of each instance: its zone, or one group for all instances if the ring is not zone-aware. */
   readonly groupOf: Uint32Array
   readonly groupCount: number
-  /** The group without a limit; -1 when there is none. */
+  /** The group without a replica limit, or -1 if there is none. */
   readonly unlimited: number
   readonly #held: readonly Uint32Array[]
-  /** The positions that {@link find} found; the next search overwrites them. */
+  /** The instance positions from the last {@link find}. The next search overwrites them. */
   readonly found: Uint32Array
   readonly #owners: Uint32Array
   readonly #index: TokenIndex
-  /** The last search that took an instance, or looked at a group. */
+  /** Number of the last search that selected each instance. `#groupSearch` is the same for visited groups. */
   readonly #instanceSearch: Uint32Array
   readonly #groupSearch: Uint32Array
-  /** How many of a group are still to be found, and how many are wanted. */
+  /** Per group, the number of eligible instances not yet visited. `#lacking` is the number of replicas still needed. */
   readonly #unmet: Uint32Array
   readonly #lacking: Uint32Array
   #search = 0
@@ -463,12 +464,12 @@ export class ReplicaSearch {
     return this.#index.after(key)
   }
 
-  /** How many candidates there are from a start on, besides the certain ones. They are in {@link found}. */
+  /** Searches from `start`, stores the candidates in {@link found} and returns their count, excluding `certainCandidates`. */
   find(start: number, plan: LookupPlan): number {
     return plan.firstOfEach === 0 ? this.#searchAll(start, plan) : this.#firstOfEach(start, plan)
   }
 
-  /** The same as {@link #searchAll} in half the time, if every zone gives one instance and none is replaced, as in nearly all rings. */
+  /** Fast path, twice as fast as {@link #searchAll}, for the common case of one instance per zone and no extension. */
   #firstOfEach(start: number, { firstOfEach, wanted }: LookupPlan): number {
     const { groupOf } = this
     const found = this.found

@@ -26,7 +26,7 @@ import type { InstanceCounts, Topology } from './topology.ts'
 
 export { InstanceView } from './instance-view.ts'
 
-/** A ring at one moment, for reading: instances, owners, replicas, shards. */
+/** A read-only snapshot of a ring: instances, owners, replicas and shards. */
 
 /** Options of one lookup. */
 export interface GetOptions {
@@ -45,7 +45,7 @@ export interface ShardOptions {
 
 /** Returns the instances of a view. Internal, so it is not a property. */
 export const rosterOf = (view: RingView): Roster => internals.rosterOf(view)
-/** Returns the view of some instances. `part` must have been cut from the topology of `view`. */
+/** Returns the view of a subring. `part` must be derived from the topology of `view`. */
 export const partOf = (view: RingView, part: Topology): RingView => internals.partOf(view, part)
 let internals: { readonly rosterOf: typeof rosterOf; readonly partOf: typeof partOf }
 
@@ -62,7 +62,7 @@ export class RingView {
   /** The time at which heartbeats were evaluated. */
   readonly wallNow: UnixMs
   readonly #rules: ViewRules
-  /** With excluded zones: their claims of tokens count, too. */
+  /** The roster including excluded zones, whose instances still take part in token conflicts. */
   readonly #whole: Roster
   readonly #topology: Topology
   readonly #roster: Roster
@@ -233,7 +233,7 @@ export class RingView {
   }
 }
 
-/** The place of a key in the ring: numbers as they are, strings by their hash. Throws OPTION_INVALID for anything else. */
+/** Returns a key's position in the ring: a number unchanged, or a string's hash. Throws OPTION_INVALID for anything else. */
 export function tokenOf(key: number | string, onNumericKey?: (key: number) => void): number {
   if (typeof key === 'string') return fnv1a32(key)
   if (typeof key !== 'number' || key >>> 0 !== key) throw invalidKey(key)
@@ -318,7 +318,7 @@ export function fnv1a32(text: string): number {
   return hash >>> 0
 }
 
-/** The same of bytes. */
+/** Hashes bytes with 32-bit FNV-1a. */
 export function fnv1a32Bytes(bytes: Uint8Array): number {
   let hash = OFFSET_BASIS
   for (const byte of bytes) hash = Math.imul(hash ^ byte, PRIME)

@@ -1,4 +1,4 @@
-/** The instances of a ring at one moment, by position. A moment that differs only by heartbeats shares the rest with its predecessor. */
+/** The instances of a ring snapshot, by position. Snapshots that differ only by heartbeats share all other data. */
 import type { UnixMs } from '@hearsay/kv/contract'
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import type { RingDesc } from '../instances/ring-desc.ts'
@@ -8,28 +8,28 @@ import type { SharedPlan } from './replicas.ts'
 import type { ViewRules } from './ring-view.ts'
 import { type NamedInstance, type Topology, topologyOf } from './topology.ts'
 
-/** Everything that decides where keys go. Rosters share one object for as long as only heartbeats arrive. */
+/** The data that determines key placement. Rosters share one object while only heartbeats arrive. */
 interface Routing {
   readonly topology: Topology
   /** The `InstanceState` value of each instance. */
   readonly states: readonly number[]
-  /** Whether the heartbeat of each instance counts. */
+  /** Whether each instance's heartbeat is healthy. */
   readonly hasHeartbeat: readonly boolean[]
-  /** Lookup plans, for the whole ring and for its parts. */
+  /** Lookup plans for the whole ring and for its subrings. */
   readonly plans: WeakMap<Topology, SharedPlan[]>
 }
 
-/** Base-2 logarithm of the number of instances in a page, which is what a heartbeat copies. */
+/** Base-2 logarithm of the number of instances per page. A heartbeat copies one page. */
 const PAGE_BITS = 6
 const PAGE_SIZE = 1 << PAGE_BITS
 
-/** Views of neighbouring instances, created on first use. Moments share a page only if they would create equal views. */
+/** Lazily created views of adjacent instances. Snapshots share a page only if they would create equal views. */
 interface Page {
   readonly views: (InstanceView | undefined)[]
   isFull: boolean
 }
 
-/** A whole ring at one time. */
+/** A snapshot of a whole ring. */
 interface Moment {
   readonly ring: RingDesc
   readonly wallNow: UnixMs
@@ -41,7 +41,7 @@ interface Moment {
   readonly excusable: ReadonlyMap<number, number>
 }
 
-/** The instances of a ring at one moment, or some of them. */
+/** The instances of a ring snapshot, or a subset of them. */
 export class Roster {
   readonly topology: Topology
   readonly size: number
@@ -67,12 +67,12 @@ export class Roster {
     return new Roster(moment, moment.routing.topology)
   }
 
-  /** `topology` is a part of this roster's. */
+  /** Returns the roster of a subring. `topology` must be derived from this roster's. */
   part(topology: Topology): Roster {
     return new Roster(this.#moment, topology, this)
   }
 
-  /** Until this moment no heartbeat times out; `Infinity` when none ever will. */
+  /** The time until which no heartbeat times out, or `Infinity` if none ever will. */
   get validUntil(): number {
     return this.#moment.expiry.at
   }
@@ -93,12 +93,12 @@ export class Roster {
     return ([] as InstanceView[]).concat(...lists)
   }
 
-  /** A number of `InstanceState`. */
+  /** Returns the `InstanceState` value of the instance at a position. */
   state(position: number): number {
     return this.whole?.state(this.topology.places[position]!) ?? this.#moment.routing.states[position]!
   }
 
-  /** Whether the last heartbeat counts, and the process is not known to be dead. */
+  /** Whether the last heartbeat is healthy and the process is not known to be dead. */
   isHealthy(position: number): boolean {
     if (this.whole !== undefined) return this.whole.isHealthy(this.topology.places[position]!)
     const { rules, routing } = this.#moment
@@ -112,12 +112,12 @@ export class Roster {
     return plans.get(this.topology)!
   }
 
-  /** Whether both are known to have the same instances, with the same addresses, tokens, states and health. */
+  /** Whether both rosters are known to have the same instances, with the same addresses, tokens, states and health. */
   routesLike(other: Roster): boolean {
     return this.topology === other.topology && this.#moment.routing === other.#moment.routing
   }
 
-  /** The instances with another entry than in `other`, which {@link routesLike} this roster. */
+  /** Returns the instances whose entry differs from that in `other`, for which {@link routesLike} must be true. */
   renewedSince(other: Roster): InstanceView[] {
     const renewed: InstanceView[] = []
     this.#moment.ring.forEachUnlike(other.#moment.ring, (name) => {
@@ -139,7 +139,7 @@ export class Roster {
   }
 }
 
-/** Evaluates every instance. */
+/** Builds a snapshot by evaluating every instance. */
 function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: Topology | undefined): Moment {
   const size = instanceCount(ring)
   const live = new Array<NamedInstance>(size)
@@ -165,7 +165,7 @@ function momentOf(ring: RingDesc, wallNow: UnixMs, rules: ViewRules, previous: T
   return { ring, wallNow, rules, routing, pages, expiry, excusable }
 }
 
-/** Evaluates only the entries that changed. Returns `undefined` unless the routing is still that of `before`. */
+/** Builds a snapshot by evaluating only the changed entries. Returns `undefined` if the routing differs from that of `before`. */
 function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules: ViewRules): Moment | undefined {
   if (wallNow < before.wallNow || wallNow >= before.expiry.at || !routeAlike(before.rules, rules)) return undefined
   const heartbeats = heartbeatsBetween(before.ring, ring)
@@ -187,7 +187,7 @@ function afterHeartbeats(before: Moment, ring: RingDesc, wallNow: UnixMs, rules:
     if (pages[index] === before.pages[index]) pages[index] = { views: pages[index]!.views.slice(), isFull: false }
     pages[index]!.views[position & (PAGE_SIZE - 1)] = undefined
   }
-  // Membership changes without any change of the ring.
+  // Membership can change while the ring does not, so instances that depend on it are checked again.
   for (const [position, mark] of excusable)
     if (isExcused(mark, rules) !== routing.hasHeartbeat[position]) return undefined
   if (expiry.count === 0) expiry = expiryOf(ring, wallNow, rules)
@@ -217,7 +217,7 @@ const instanceCount = (ring: RingDesc): number => ring.size - ring.tombstoneCoun
 
 const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
   entry.state === former.state &&
-  // Merging keeps one array for equal lists.
+  // Comparing by identity is enough, because merging reuses the array of an equal token list.
   entry.tokens === former.tokens &&
   entry.addr === former.addr &&
   entry.zone === former.zone &&
@@ -225,7 +225,7 @@ const isHeartbeat = (entry: InstanceDesc, former: InstanceDesc): boolean =>
   entry.readOnly === former.readOnly &&
   entry.readOnlyUpdatedTimestamp === former.readOnlyUpdatedTimestamp
 
-/** Whether both give the same health and plans. Views with `deaths` share nothing, because its answers change unannounced. */
+/** Whether two sets of rules give the same health and plans. Views with `deaths` never share, because its results can change silently. */
 const routeAlike = (a: ViewRules, b: ViewRules): boolean =>
   a.heartbeatTimeoutMs === b.heartbeatTimeoutMs &&
   a.replicationFactor === b.replicationFactor &&

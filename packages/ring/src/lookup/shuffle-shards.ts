@@ -1,24 +1,24 @@
-/** Shuffle shards: the instances of a tenant, and the random numbers of Go by which every program draws the same ones. */
+/** Shuffle sharding: selects a tenant's instances, using a port of Go's random number generator so that all programs agree. */
 import { Buffer } from 'node:buffer'
 import { hash } from 'node:crypto'
 import { encodeText } from '@hearsay/encoding'
 import type { Topology } from './topology.ts'
 
-/** Which shard to draw. */
+/** Parameters of a shuffle shard. */
 interface ShardRequest {
   readonly identifier: string
-  /** Instances wanted; 0 or less: all. */
+  /** Number of instances in the shard. 0 or less selects all. */
   readonly size: number
-  /** Whether to take equally many of each zone. */
+  /** Whether to select equally many instances from each zone. */
   readonly isZoneAware: boolean
-  /** Also the instances that were in the shard since then, in Unix seconds. `undefined`: only those of now. */
+  /** Start of the lookback window in Unix seconds, or `undefined` for current instances only. */
   readonly sinceS: number | undefined
 }
 
 /**
- * The instances of a tenant's shard, by position, ascending; `undefined` when it is the whole ring. Each draw begins at a random place of the ring
- * and takes the next instance, of each zone separately, that is allowed and not in the shard yet. With `sinceS`, instances that registered or changed
- * `isReadOnly` since then are taken on the way but do not count, so that the ones before them are found, too.
+ * Returns the sorted positions of the instances in a tenant's shard, or `undefined` if it is the whole ring. Each draw starts at a
+ * random token and selects the next eligible instance not yet in the shard, separately for each zone. With `sinceS`, instances that
+ * registered or changed `isReadOnly` since then are included but not counted, so that their predecessors are found too.
  */
 export function drawShard(topology: Topology, request: ShardRequest): readonly number[] | undefined {
   const { size, sinceS, isZoneAware } = request
@@ -37,17 +37,17 @@ export function drawShard(topology: Topology, request: ShardRequest): readonly n
     : Array.from(Uint32Array.from(shard.positions).sort())
 }
 
-/** Whether every instance is known to have registered since then. */
+/** Whether every instance is known to have registered at or after `sinceS`. */
 const isYoungerThan = ({ registeredAtS }: Topology, sinceS: number): boolean =>
   registeredAtS.length > 0 && registeredAtS.every((registered) => registered > 0 && registered >= sinceS)
 
-/** A shard that is being drawn. */
+/** A shard under construction. */
 class ShardDraw {
-  /** In the order in which they were taken. */
+  /** Positions of the selected instances, in selection order. */
   readonly positions: number[] = []
   readonly #topology: Topology
   readonly #sinceS: number | undefined
-  /** 1 for those in the shard. */
+  /** Per instance, 1 if it is in the shard. */
   readonly #isTaken: Uint8Array
 
   constructor(topology: Topology, sinceS: number | undefined) {
@@ -56,13 +56,13 @@ class ShardDraw {
     this.#isTaken = new Uint8Array(topology.names.length)
   }
 
-  /** Takes all allowed instances, of one zone or of all. */
+  /** Selects all eligible instances in one zone or in the whole ring. */
   takeAll(zone?: number): void {
     for (let position = 0; position < this.#isTaken.length; position++)
       if (this.#isIn(position, zone) && this.#isAllowed(position)) this.#take(position)
   }
 
-  /** Draws `size` instances that count, or all there are. */
+  /** Draws `size` counted instances, or all eligible ones if there are fewer. */
   draw(random: GoRandom, size: number, zone?: number): void {
     const { index, owners } = this.#topology
     let left = this.#allowedCount(zone)
@@ -78,7 +78,7 @@ class ShardDraw {
     }
   }
 
-  /** How many instances with tokens are allowed, of one zone or of all. */
+  /** Returns the number of eligible instances with tokens in one zone or in the whole ring. */
   #allowedCount(zone: number | undefined): number {
     const { zones, held } = this.#topology
     const { writable, withTokens } = this.#topology.counts(zone === undefined ? undefined : zones[zone]!)
@@ -98,7 +98,7 @@ class ShardDraw {
     return zone === undefined || this.#topology.zoneOf[position] === zone
   }
 
-  /** A read-only instance is only allowed for readers of the past, if it took new data since then. */
+  /** Whether an instance is eligible. A read-only instance is eligible only if it may have been writable within the lookback window. */
   #isAllowed(position: number): boolean {
     if (this.#topology.isReadOnly[position] === 0) return true
     if (this.#sinceS === undefined) return false
@@ -147,11 +147,11 @@ export class ShardCache<Shard> {
 
 const noShards = <Shard>(): CachedShard<Shard>[] => []
 
-/** Caches a limited number of values. The ones that were not used recently are dropped, half of the limit at a time. */
+/** A bounded cache that evicts the less recently used half of its capacity at a time. */
 export class RecentMap<Key, Value> {
   readonly #limit: number
   #recent = new Map<Key, Value>()
-  /** Values that are dropped next, unless they are used again. */
+  /** The older generation of values, evicted next unless they are used again. */
   #former = new Map<Key, Value>()
 
   /** `limit` is at least 2. */
@@ -173,8 +173,8 @@ export class RecentMap<Key, Value> {
 }
 
 /**
- * The 607 words of 64 bits that Go's `math/rand` mixes into every seed, most significant byte first. `test/go-random-table.ts` works them out from
- * their definition, which takes too long at run time.
+ * The 607 64-bit words that Go's `math/rand` mixes into every seed, big-endian. `test/go-random-table.ts` derives them from their
+ * definition, which is too slow to do at run time.
  */
 const ENCODED = [
   'xfdKM+uY/+rAe0pBupZfWxNexRPLga8PSgT7XKdDleun6IMcdxDPjn1d5OiPN8HDYyHPd0P/halCywZVap/5YW4myNFA6NfSSadRHzQR+qBx7XdJ',
@@ -252,21 +252,21 @@ function decoded() {
 }
 
 /*
- * Go's `math/rand` is an additive lagged Fibonacci generator over 607 words, which a small multiplicative generator fills.
+ * Go's `math/rand` is an additive lagged Fibonacci generator over 607 words, seeded by a small multiplicative generator.
  */
 
-/** The modulus of the small generator, a Mersenne prime, and so of seeds. */
+/** Modulus of the seeding generator, and therefore of seeds. It is a Mersenne prime. */
 const MODULUS = 2 ** 31 - 1
 const MULTIPLIER = 48_271
-/** Replaces the seed 0, at which the small generator would stay. */
+/** Substitute for the seed 0, which is a fixed point of the seeding generator. */
 const SEED_FOR_ZERO = 89_482_311
-/** Numbers of the small generator that go unused before the first word. */
+/** Number of outputs of the seeding generator discarded before the first word. */
 const DISCARDED = 20
 
 const WORDS = 607
 const LAG = 273
 
-/** For each word the power of the multiplier that leads from the seed to the first of its three numbers. */
+/** For each word, the power of the multiplier that maps the seed to the first of the word's three numbers. */
 const leaps = leapsToWords()
 
 /**
@@ -276,7 +276,7 @@ const leaps = leapsToWords()
 export class GoRandom {
   readonly #seed: number
   #drawn = 0
-  /** All words, from the 274th draw on. */
+  /** The full generator state, built at the 274th draw. */
   #words: Words | undefined
 
   /** `seed` must be a result of {@link reduceSeed}. */
@@ -303,15 +303,15 @@ export class GoRandom {
   }
 }
 
-/** The seed for {@link GoRandom}, from 1 to 2^31 - 2, of a 64-bit one in two halves: `high` signed, `low` unsigned. */
+/** Reduces a 64-bit seed (`high` signed, `low` unsigned) to a {@link GoRandom} seed from 1 to 2^31 - 2. */
 export function reduceSeed(high: number, low: number): number {
-  // In this modulus 2^32 is 2.
+  // 2^32 is congruent to 2 modulo 2^31 - 1.
   const rest = (2 * high + low) % MODULUS
   if (rest === 0) return SEED_FOR_ZERO
   return rest < 0 ? rest + MODULUS : rest
 }
 
-/** The whole generator, after some draws. */
+/** The full generator state, advanced past the first `drawn` draws. */
 class Words {
   readonly #high = new Int32Array(WORDS)
   readonly #low = new Uint32Array(WORDS)
@@ -344,7 +344,7 @@ const carryOf = (low: number): number => (low >= 2 ** 32 ? 1 : 0)
 /** Bits 62 to 31 of a sum of two words, given the sums of their halves. */
 const drawOf = (high: number, low: number): number => (((high + carryOf(low)) << 1) | ((low | 0) >>> 31)) >>> 0
 
-/** A word combines, by exclusive or, three numbers of 31 bits, moved by 40, 20 and 0 bits, and a constant. */
+/** Computes a word's upper half. A word is the XOR of a constant and three 31-bit numbers shifted left by 40, 20 and 0 bits. */
 const highHalf = (first: number, second: number, word: number): number =>
   (first << 8) ^ (second >>> 12) ^ goConstants.high[word]!
 
@@ -354,16 +354,16 @@ const lowHalf = (second: number, word: number): number =>
 /** The first of a word's three numbers. */
 function firstNumber(seed: number, word: number): number {
   const leap = leaps[word]!
-  // The product has up to 62 bits, and JavaScript numbers have 53: half of it at a time.
+  // The product has up to 62 bits and JavaScript numbers have 53, so it is computed in two halves.
   return remainder(remainder(seed * (leap >>> 16)) * 65_536 + seed * (leap & 0xffff))
 }
 
-/** The next number of the small generator. */
+/** Returns the next output of the seeding generator. */
 function afterNumber(number: number): number {
   return remainder(number * MULTIPLIER)
 }
 
-/** Modulo 2^31 - 1, of less than 2^53 - 2^31. */
+/** Reduces a value below 2^53 - 2^31 modulo 2^31 - 1. */
 function remainder(product: number): number {
   const above = Math.floor(product / 2 ** 31)
   const sum = product - above * MODULUS

@@ -1,12 +1,12 @@
-/** Lists of tokens: sorted, merged, changed and searched fast, since a ring has hundreds of thousands. */
+/** Sorting, merging, updating and searching of token lists, optimized for rings with hundreds of thousands of tokens. */
 
-/** Finds keys among the tokens of a ring. */
+/** Locates keys among the tokens of a ring. */
 export interface TokenIndex {
-  /** The position of the first token greater than the key; 0 when there is none, as the ring wraps. */
+  /** Returns the position of the first token greater than the key, or 0 if there is none, because the ring wraps. */
   after(key: number): number
 }
 
-/** What changed in the tokens of a ring. Both lists ascend. */
+/** The tokens removed from and added to a ring. Both lists are sorted. */
 export interface TokenChange {
   readonly removed: Uint32Array
   readonly added: Uint32Array
@@ -24,25 +24,28 @@ const MIN_INDEX_BITS = 12
  */
 const MAX_ALIKE = 64
 
-/** An index of tokens that ascend, none twice. It keeps the array. */
+/** Builds an index of sorted, unique tokens. The index retains the array. */
 export function indexTokens(tokens: Uint32Array): TokenIndex {
   const shift = shiftFor(tokens)
   const starts = startsOf(tokens, shift)
   return areSpread(starts) ? new SpreadTokens(tokens, shift, starts) : new CrowdedTokens(tokens)
 }
 
-/** The same in a sixth of the time, from the index of an earlier version. */
+/** Like {@link indexTokens}, but six times faster because it updates the index of an earlier version. */
 export function reindexTokens(tokens: Uint32Array, before: TokenIndex, change: TokenChange): TokenIndex {
   const moved = before instanceof SpreadTokens ? before.changed(tokens, change) : undefined
   return moved ?? indexTokens(tokens)
 }
 
-/** An index of tokens that are spread: a table says where those with the same upper bits begin. A binary search is slower, as the processor mispredicts half of its branches. */
+/**
+ * An index of evenly spread tokens, with a table of bucket offsets keyed by the upper bits. Binary search is slower, because the CPU
+ * mispredicts half of its branches.
+ */
 class SpreadTokens implements TokenIndex {
   // `private`, since `#` fields would make each search slower.
   private readonly tokens: Uint32Array
   private readonly shift: number
-  /** For each value of the upper bits, how many tokens have lower ones. One more at the end. */
+  /** For each value of the upper bits, the number of tokens in earlier buckets. A final element holds the total. */
   private readonly starts: Int32Array
 
   constructor(tokens: Uint32Array, shift: number, starts: Int32Array) {
@@ -60,7 +63,7 @@ class SpreadTokens implements TokenIndex {
     return at === tokens.length ? 0 : at
   }
 
-  /** `undefined` when the table would need another size, or the tokens are no longer spread. */
+  /** Returns the updated index, or `undefined` if the table needs a different size or the tokens are no longer evenly spread. */
   changed(tokens: Uint32Array, { removed, added }: TokenChange): SpreadTokens | undefined {
     const { shift, starts: before } = this
     if (shiftFor(tokens) !== shift) return undefined
@@ -68,7 +71,7 @@ class SpreadTokens implements TokenIndex {
     let gone = 0
     let come = 0
     for (let bucket = 0; bucket < starts.length; ) {
-      // Up to the next token that was added or removed, all buckets move by the same distance.
+      // All buckets up to the next added or removed token shift by the same offset.
       const end = Math.min(bucketOf(removed, gone, shift), bucketOf(added, come, shift), starts.length - 1)
       const drift = come - gone
       for (; bucket <= end; bucket++) starts[bucket] = before[bucket]! + drift
@@ -80,7 +83,7 @@ class SpreadTokens implements TokenIndex {
   }
 }
 
-/** An index of any tokens, without a table. Two classes, since a choice within one would cost a quarter of a search. */
+/** A binary-search index for any token distribution. It is a separate class because a branch would add a quarter to each search. */
 class CrowdedTokens implements TokenIndex {
   readonly #tokens: Uint32Array
 
@@ -100,7 +103,7 @@ const shiftFor = ({ length }: Uint32Array): number =>
 
 const NO_BUCKET = 2 ** 30
 
-/** The bucket of a token; after the last one a bucket that does not exist. */
+/** Returns the bucket of the token at `at`, or a sentinel past the end of the list. */
 const bucketOf = (tokens: Uint32Array, at: number, shift: number): number =>
   at < tokens.length ? tokens[at]! >>> shift : NO_BUCKET
 
@@ -121,7 +124,7 @@ function areSpread(starts: Int32Array): boolean {
   return most <= MAX_ALIKE
 }
 
-/** Tokens, ascending, and for each its owner: the position of an instance in a list. */
+/** Sorted tokens, each with the position of its owner in a list of instances. */
 export interface OwnedTokens {
   readonly tokens: Uint32Array
   readonly owners: Uint32Array
@@ -129,7 +132,7 @@ export interface OwnedTokens {
 
 const none: OwnedTokens = { tokens: new Uint32Array(0), owners: new Uint32Array(0) }
 
-/** The tokens of `chosen` lists, which ascend, and `more` tokens. Equal ones stay in the order of their owners. */
+/** Merges the sorted `chosen` lists with the tokens in `more`. Equal tokens stay in the order of their owners. */
 export function ownedTokens(
   lists: readonly Uint32Array[],
   chosen: readonly number[] = Array.from(lists.keys()),
@@ -154,14 +157,14 @@ export function ownedTokens(
   return { tokens, owners }
 }
 
-/** How many tokens the `chosen` lists have. */
+/** Returns the total number of tokens in the `chosen` lists. */
 export function tokenCount(lists: readonly Uint32Array[], chosen: readonly number[]): number {
   let count = 0
   for (const owner of chosen) count += lists[owner]!.length
   return count
 }
 
-/** The `count` tokens of the owners that have a place, with their places as owners; -1: no place. */
+/** Selects the `count` tokens whose owner has a position in `places`, and renumbers the owners. A position of -1 excludes an owner. */
 export function chosenTokens(from: OwnedTokens, places: Int32Array, count: number): OwnedTokens {
   const tokens = new Uint32Array(count)
   const owners = new Uint32Array(count)
@@ -176,8 +179,8 @@ export function chosenTokens(from: OwnedTokens, places: Int32Array, count: numbe
 }
 
 /**
- * `from` without some of its tokens, and with others. `winner` decides about tokens that are there already, or come twice. Everything between two
- * changes is copied at once.
+ * Returns `from` with the tokens in `without` removed and those in `others` added. `winner` resolves duplicate tokens. Each run between
+ * two changes is copied in one operation.
  */
 export function splice(
   from: OwnedTokens,
@@ -226,7 +229,7 @@ export function splice(
 const firstNotBelow = (tokens: Uint32Array, token: number, start: number): number =>
   start + firstWhere(tokens.length - start, (at) => tokens[start + at]! >= token)
 
-/** Buckets in a block, and so about its tokens, as a power of two: both fit the processor's first cache. */
+/** Base-2 logarithm of the buckets per block, and roughly of its tokens. Both then fit in the CPU's L1 cache. */
 const BUCKET_BITS = 12
 const BUCKETS = 1 << BUCKET_BITS
 /**
@@ -234,12 +237,12 @@ const BUCKETS = 1 << BUCKET_BITS
  * block.
  */
 export const MAX_MERGED = 2048
-/** With so many tokens in one bucket a block is sorted, as moving each past its neighbours would take too long. */
+/** Bucket size from which a block is radix-sorted, because insertion sort would take too long. */
 const CROWD = 16
 
 /**
- * Merges `chosen` lists, each of which ascends, into `tokens`, and the position of each token's list into `owners`. Equal tokens stay in the order of
- * `chosen`. Works block by block: tokens are spread, so nearly every one has a bucket of its own.
+ * Merges the sorted `chosen` lists into `tokens`, and writes each token's list index to `owners`. Equal tokens keep the order of
+ * `chosen`. Uses a bucket sort per block: tokens are evenly spread, so nearly every token has its own bucket.
  */
 export function mergeTokens(
   lists: readonly Uint32Array[],
@@ -250,7 +253,7 @@ export function mergeTokens(
   const blockShift = Math.min(31, Math.clz32(tokens.length >>> BUCKET_BITS))
   const bucketShift = blockShift - BUCKET_BITS
   const starts = new Uint32Array(BUCKETS)
-  // Where the block begins in each list, and where it ends.
+  // The start and end offsets of the current block in each list.
   const from = new Uint32Array(chosen.length)
   const to = new Uint32Array(chosen.length)
   let end = 0
@@ -287,7 +290,7 @@ export function mergeTokens(
   }
 }
 
-/** Moves each token before the larger ones of its bucket. */
+/** Insertion-sorts the tokens within each bucket. */
 function settle(tokens: Uint32Array, owners: Uint32Array, start: number, end: number): void {
   for (let index = start + 1; index < end; index++) {
     const token = tokens[index]!
@@ -303,11 +306,11 @@ function settle(tokens: Uint32Array, owners: Uint32Array, start: number, end: nu
   }
 }
 
-/** Digits of 11, 11 and 10 bits: three passes. Four over digits of 8 bits take longer. */
+/** The radix sort makes three passes over digits of 11, 11 and 10 bits. Four passes over 8-bit digits are slower. */
 const DIGIT = 2048
 const SHIFTS = [0, 11, 22] as const
 
-/** Sorts tokens in place, with their owners, by radix. Stable. */
+/** Sorts tokens and their owners in place with a stable radix sort. */
 export function sortTokens(tokens: Uint32Array, owners: Uint32Array): void {
   const starts = startsOfDigits(tokens)
   const spareTokens = new Uint32Array(tokens.length)
@@ -336,7 +339,7 @@ function scatter(
   }
 }
 
-/** Where the tokens with each digit begin, for all passes. */
+/** Returns the start offset of each digit value, for all passes. */
 function startsOfDigits(tokens: Uint32Array): Uint32Array {
   const starts = new Uint32Array(SHIFTS.length * DIGIT)
   for (let index = 0; index < tokens.length; index++) {
@@ -355,7 +358,7 @@ function startsOfDigits(tokens: Uint32Array): Uint32Array {
   return starts
 }
 
-/** The first of `length` positions at which something holds that holds at all later ones, too; `length` if there is none. */
+/** Binary search: returns the first position at which the monotonic predicate `holds` is true, or `length` if there is none. */
 export function firstWhere(length: number, holds: (position: number) => boolean): number {
   let low = 0
   let high = length

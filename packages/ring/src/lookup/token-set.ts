@@ -1,4 +1,4 @@
-/** Base-2 logarithm of the number of buckets. With more, filling them misses the processor's cache; with fewer, a search takes longer. */
+/** Base-2 logarithm of the number of buckets. More buckets cause cache misses while filling, and fewer make searches slower. */
 const BUCKET_BITS = 12
 
 /**
@@ -7,7 +7,7 @@ const BUCKET_BITS = 12
  */
 export class TokenSet {
   readonly #tokens: Uint32Array
-  /** Where each bucket begins, and then where the last one ends. */
+  /** The start offset of each bucket, followed by the end of the last one. */
   readonly #starts = new Int32Array(2 ** BUCKET_BITS + 1)
 
   constructor(lists: readonly Uint32Array[]) {

@@ -1,4 +1,4 @@
-/** Who holds which token, in which zone: what replicas, shards and key ranges are worked out from. */
+/** Token ownership and zones, from which replicas, shards and key ranges are computed. */
 import { compareText } from '@hearsay/encoding'
 import { type InstanceDesc, InstanceState } from '../instances/instance-desc.ts'
 import { insertionPoint } from '../instances/ring-desc.ts'
@@ -18,13 +18,13 @@ import {
   tokenCount,
 } from './token-index.ts'
 
-/** An instance with the name of its entry, which is its id: old writers leave the field `id` empty. */
+/** An instance with its entry's name, which serves as its id because older writers leave the `id` field empty. */
 export type NamedInstance = readonly [name: string, entry: InstanceDesc]
 
-/** Sorting a token takes as long as reading so many. */
+/** Cost of sorting a token, relative to scanning one. */
 const SORTING_COST = 16
 
-/** What is known of each instance, by its position. */
+/** Per-instance data, indexed by position. */
 type Columns = Pick<
   Topology,
   'names' | 'zones' | 'zoneOf' | 'held' | 'registeredAtS' | 'isReadOnly' | 'readOnlyChangedAtS'
@@ -39,23 +39,23 @@ export interface InstanceCounts {
   readonly writable: number
 }
 
-/** Everything in a ring that heartbeats do not change. Instances and zones are known by their positions. Immutable. */
+/** The immutable part of a ring that heartbeats do not change. Instances and zones are identified by position. */
 export class Topology implements OwnedTokens {
-  /** In byte order. */
+  /** The instance ids, in byte order. */
   readonly names: readonly string[]
-  /** The zones of all instances, in byte order, with the unnamed one. */
+  /** The zones of all instances in byte order, including the unnamed zone. */
   readonly zones: readonly string[]
-  /** For each instance the position of its zone. */
+  /** The position of each instance's zone in `zones`. */
   readonly zoneOf: Uint32Array
-  /** For each instance the tokens that it holds. Shared with its entry: never write into them. */
+  /** The tokens that each instance holds. Shared with its entry: do not modify them. */
   readonly held: readonly Uint32Array[]
-  /** When each first registered, in Unix seconds; 0 is unknown. */
+  /** When each instance first registered, in Unix seconds, or 0 if unknown. */
   readonly registeredAtS: Float64Array
-  /** 1 for those that take no new data. */
+  /** Per instance, 1 if it is read-only. */
   readonly isReadOnly: Uint8Array
-  /** When `isReadOnly` last changed, in Unix seconds; 0 is never. */
+  /** When each instance's `isReadOnly` last changed, in Unix seconds, or 0 if it never has. */
   readonly readOnlyChangedAtS: Float64Array
-  /** The ring that this is a part of, and for each instance its position there. */
+  /** For a subring, the parent topology. `places` holds each instance's position in it. */
   readonly whole: Topology | undefined
   readonly places: readonly number[]
   readonly #own: () => OwnedTokens
@@ -68,7 +68,7 @@ export class Topology implements OwnedTokens {
   #changeTimes: Float64Array | undefined
   #shares: ReadonlyMap<string, OwnershipShare> | undefined
 
-  /** `own` is called for the tokens of all instances when they are first needed. */
+  /** `own` computes the tokens of all instances, and is called on first use. */
   constructor(columns: Columns, own: () => OwnedTokens, whole?: Topology, places: readonly number[] = []) {
     this.names = columns.names
     this.zones = columns.zones
@@ -82,17 +82,17 @@ export class Topology implements OwnedTokens {
     this.places = places
   }
 
-  /** Every token, ascending, once. */
+  /** All tokens, sorted and unique. */
   get tokens(): Uint32Array {
     return this.#tokens.tokens
   }
 
-  /** For each token the position of its holder. */
+  /** The position of each token's owner. */
   get owners(): Uint32Array {
     return this.#tokens.owners
   }
 
-  /** How many tokens there are, without sorting them. */
+  /** The number of tokens, computed without sorting them. */
   get holdingCount(): number {
     this.#holdingCount ??= this.held.reduce((sum, { length }) => sum + length, 0)
     return this.#holdingCount
@@ -103,35 +103,35 @@ export class Topology implements OwnedTokens {
     return this.#index
   }
 
-  /** Updates the index of an earlier version, if it had one. */
+  /** Derives the token index from that of an earlier version, if it had built one. */
   protected succeed(former: Topology, change: TokenChange): void {
     if (former.#index !== undefined) this.#index = reindexTokens(this.tokens, former.#index, change)
   }
 
-  /** Finds the replicas of keys, in different zones or in any. */
+  /** Returns the cached replica search, with or without zone awareness. */
   search(isZoneAware: boolean): ReplicaSearch {
     const which = isZoneAware ? 1 : 0
     this.#searches[which] ??= new ReplicaSearch(this, isZoneAware)
     return this.#searches[which]
   }
 
-  /** The shards so far, with or without regard to zones; `undefined` for one that is the whole ring. */
+  /** Returns the shard cache, with or without zone awareness. A cached `undefined` means that the shard is the whole ring. */
   shards(isZoneAware: boolean): ShardCache<Topology | undefined> {
     const which = isZoneAware ? 1 : 0
     this.#shards[which] ??= new ShardCache()
     return this.#shards[which]
   }
 
-  /** The position of an instance; -1 when it is not there. */
+  /** Returns the position of an instance, or -1 if it is not in the ring. */
   positionOf(name: string): number {
     const at = insertionPoint(this.names, name)
     return this.names[at] === name ? at : -1
   }
 
-  /** How many instances there are, in one zone or in all. */
+  /** Counts the instances in one zone or in the whole ring. */
   counts(zone?: string): InstanceCounts {
     const known = this.#counts.get(zone) ?? this.#counted(zone)
-    // Callers may ask for any number of unknown zones.
+    // Unknown zones are not cached, because callers may pass any number of them.
     if (zone === undefined || known.instances > 0) this.#counts.set(zone, known)
     return known
   }
@@ -149,7 +149,7 @@ export class Topology implements OwnedTokens {
     return counts
   }
 
-  /** How many times an instance registered, or changed `isReadOnly`, since then. Moments with the same number give the same shards. */
+  /** Counts the registrations and read-only changes since `momentS`. Lookback times with the same count give the same shards. */
   changesSince(momentS: number): number {
     this.#changeTimes ??= changeTimesOf(this)
     const times = this.#changeTimes
@@ -162,7 +162,7 @@ export class Topology implements OwnedTokens {
     return this.#shares
   }
 
-  /** The ring of some of the instances; their positions ascend. */
+  /** Returns the subring of the instances at `positions`, which must be sorted. */
   part(positions: readonly number[]): Topology {
     const zones = this.zones.filter((_, zone) => positions.some((position) => this.zoneOf[position] === zone))
     const held = positions.map((position) => this.held[position]!)
@@ -178,7 +178,7 @@ export class Topology implements OwnedTokens {
     return new Topology(columns, () => this.#tokensOf(positions, held), this, positions)
   }
 
-  /** Few tokens are sorted; many are picked from all. */
+  /** Builds a subring's tokens by sorting them if there are few, and otherwise by filtering the whole ring's. */
   #tokensOf(positions: readonly number[], held: readonly Uint32Array[]): OwnedTokens {
     const count = tokenCount(this.held, positions)
     if (count * SORTING_COST < this.tokens.length) return ownedTokens(held)
@@ -193,7 +193,7 @@ export class Topology implements OwnedTokens {
   }
 }
 
-/** The topology of a whole ring. It keeps the contents of the entries, to tell whether it is still valid. */
+/** The topology of a whole ring. It records the entries' contents in order to check whether it is still valid. */
 class WholeTopology extends Topology {
   readonly settled: TokenOwnership
   readonly claimed: readonly Uint32Array[]
@@ -237,7 +237,7 @@ class WholeTopology extends Topology {
       const [name, entry] = live[at]!
       if (
         name !== this.names[at] ||
-        // Merging keeps one array for equal lists.
+        // Comparing by identity is enough, because merging reuses the array of an equal token list.
         entry.tokens !== this.claimed[at] ||
         entry.zone !== this.zones[this.zoneOf[at]!] ||
         Number(entry.registeredTimestamp) !== this.registeredAtS[at] ||
@@ -252,8 +252,8 @@ class WholeTopology extends Topology {
 }
 
 /**
- * The topology of a ring: the same as `previous` when only heartbeats, states and addresses differ. `live` are the instances without
- * tombstones, in byte order of their names.
+ * Returns the topology of a ring, reusing `previous` if only heartbeats, states and addresses differ. `live` holds the instances
+ * without tombstones, in byte order of their names.
  */
 export function topologyOf(live: readonly NamedInstance[], previous?: Topology): Topology {
   const former = previous instanceof WholeTopology ? previous : undefined
@@ -269,7 +269,7 @@ function changeTimesOf({ registeredAtS, readOnlyChangedAtS }: Columns): Float64A
 
 const isLeaving = (entry: InstanceDesc): number => Number(entry.state === InstanceState.LEAVING)
 
-/** The former position of each name; -1 for a new one. Both lists are in byte order. */
+/** Returns the former position of each name, or -1 for a new name. Both lists are in byte order. */
 function formerPositions(names: readonly string[], former: readonly string[]): Int32Array {
   const positions = new Int32Array(names.length).fill(-1)
   let before = 0
@@ -282,25 +282,25 @@ function formerPositions(names: readonly string[], former: readonly string[]): I
 }
 
 /*
- * Several entries may claim one token. They stay as they are; readers work out from them which instance holds it, all with the same result.
+ * Several entries may claim one token. The entries are left unchanged, and every reader resolves the conflict in the same way.
  */
 
 /** The holders of all tokens. */
 export interface TokenOwnership extends OwnedTokens {
-  /** For each instance the tokens that it holds; the entry's own array where it lost none. */
+  /** The tokens that each instance holds. An instance that lost none shares its entry's array. */
   readonly held: readonly Uint32Array[]
-  /** Claims that lost against another. */
+  /** The claims that lost a token conflict. */
   readonly lost: OwnedTokens
-  /** The difference from the former ownership; `undefined` when there was none, or a claim was lost. */
+  /** The difference from the former ownership, or `undefined` after a full rebuild or if any claim lost a conflict. */
   readonly change: TokenChange | undefined
 }
 
-/** The holders before some instances changed. */
+/** The token ownership before some instances changed. */
 export interface FormerOwnership {
   readonly ownership: TokenOwnership
   /** The tokens that each instance claimed. */
   readonly claimed: readonly Uint32Array[]
-  /** For each instance of now its former position; -1 for a new one. */
+  /** The former position of each current instance, or -1 for a new one. */
   readonly positions: Int32Array
 }
 
@@ -308,8 +308,8 @@ export interface FormerOwnership {
 const MAX_MOVED = 1 / 8
 
 /**
- * Works out the holder of each token by {@link holdsInstead}. `instances` are entries without tombstones, in byte order of their names. When few
- * of them changed since `former`, only their tokens are moved.
+ * Determines the holder of each token by {@link holdsInstead}. `instances` are the live entries in byte order of their names. If few of
+ * them changed since `former`, only their tokens are updated.
  */
 export function resolveTokens(instances: readonly InstanceDesc[], former?: FormerOwnership): TokenOwnership {
   const claimed = instances.map(({ tokens }) => tokens)
@@ -327,14 +327,14 @@ export function resolveTokens(instances: readonly InstanceDesc[], former?: Forme
   return { ...settled, held: withoutLost(claimed, lost), lost: columnsOf(lost), change }
 }
 
-/** Tokens with one holder each, those of them that are given up, and further claims. */
+/** Input to conflict resolution: tokens with one holder each, the tokens to remove, and additional claims. */
 interface Claims {
   readonly from: OwnedTokens
   readonly without: Uint32Array
   readonly claims: OwnedTokens
 }
 
-/** The first claim of each token is in `from`, the others are in `claims`. */
+/** Collects all claims: the first for each token in `from`, and the rest in `claims`. */
 function allClaims(claimed: readonly Uint32Array[]): Claims {
   const { tokens, owners } = ownedTokens(claimed)
   const repeated: [number, number][] = []
@@ -351,7 +351,7 @@ function allClaims(claimed: readonly Uint32Array[]): Claims {
   return { from, without: new Uint32Array(0), claims: columnsOf(repeated) }
 }
 
-/** `undefined` when too much changed. Claims that were lost before are made again, as they may win now. */
+/** Returns the claims for an incremental update, or `undefined` if too much changed. Lost claims are repeated, as they may win now. */
 function changesSince({ ownership, claimed: before, positions }: FormerOwnership, claimed: readonly Uint32Array[]) {
   const places = new Int32Array(before.length).fill(-1)
   const changed: number[] = []
@@ -371,7 +371,7 @@ function changesSince({ ownership, claimed: before, positions }: FormerOwnership
   return { from: { tokens: ownership.tokens, owners: renamed(ownership.owners, places) }, without, claims }
 }
 
-/** Instances that joined or left change the positions of those after them. Removed ones get any number. */
+/** Renumbers owners after instances joined or left. The tokens of removed instances get an arbitrary number. */
 function renamed(owners: Uint32Array, places: Int32Array): Uint32Array {
   if (places.every((place, before) => place < 0 || place === before)) return owners
   const now = new Uint32Array(owners.length)
@@ -379,7 +379,7 @@ function renamed(owners: Uint32Array, places: Int32Array): Uint32Array {
   return now
 }
 
-/** Whether an instance holds a token that another one claims, too: one that is not LEAVING wins against one that is, then the smaller name. */
+/** Whether the first instance wins a token conflict: an instance that is not LEAVING wins, then the smaller name. */
 export function holdsInstead([name, entry]: NamedInstance, [otherName, other]: NamedInstance): boolean {
   const order = isLeaving(entry) - isLeaving(other)
   return order === 0 ? compareText(name, otherName) < 0 : order < 0

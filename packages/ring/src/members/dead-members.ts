@@ -1,9 +1,9 @@
-/** Which member runs an instance of a ring, and whether that member is dead. */
+/** Maps ring instances to the members that run them, and tracks whether those members are dead. */
 import type { InstanceView } from '../lookup/ring-view.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import { ENDED_MARK, markOfMember } from './marks.ts'
 
-/** The part of a membership event that matters here. */
+/** The fields of a membership event that rings use. */
 export interface MemberEvent {
   readonly type: string
   readonly member: { readonly name: string; readonly address: string; readonly incarnation: number }
@@ -14,7 +14,7 @@ type Status = 'alive' | 'suspect' | 'dead'
 
 /** Maximum number of dead members remembered. The heartbeats of the oldest have long since timed out. */
 const MAX_DEAD_MEMBERS = 10_000
-/** What a default name has after the name of the host. */
+/** The random suffix that a default member name appends to the host name. */
 const RANDOM_SUFFIX = /-[0-9a-f]{8}$/
 /** The entry of a new member can arrive before the gossip about that member. A heartbeat this recent counts as proof of life. */
 const NEW_MEMBER_GRACE_MS = 4000
@@ -26,20 +26,21 @@ interface Known {
   readonly status: Status
   /** Wall-clock time of the event that reported the status. */
   readonly sinceMs: number
-  /** Whether it runs hearsay. A Go program may keep its ring alive in another process. */
+  /** Whether the member runs hearsay. A Go program may maintain its ring entry from another process. */
   readonly isOurs: boolean
 }
 
 /**
- * Tells rings which members are dead or have left. Membership knows it seconds later, while heartbeats in a ring time out after a minute.
+ * Reports dead and departed members to rings. Membership detects them within seconds, whereas ring heartbeats time out after a minute.
  *
- * An instance with a mark belongs to the member with that mark, and is dead unless that member is known to live. The member of any other
+ * An instance with a mark belongs to the member with that mark, and is dead unless that member is known to be alive. The member of any
+ * other
  * instance (of a Go program, an older release or the profile `mimir`) is inferred from names and addresses, and must be known to be dead.
  */
 export class DeadMembers {
-  /** Not 0, which tells rings that no instance can be dead: an instance may have died before this member joined. */
+  /** Starts at 1, because 0 means that no instance can be dead, and one may have died before this member joined. */
   version = 1
-  /** By name, the latest change last. */
+  /** Known members by name, ordered from least to most recently changed. */
   readonly #members = new Map<string, Known>()
   readonly #byHost = new Map<string, Set<Known>>()
   readonly #byMark = new Map<number, Known>()
@@ -47,18 +48,18 @@ export class DeadMembers {
   readonly #runsHearsay: (incarnation: number) => boolean
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   #deadCount = 0
-  /** Whether an answer since the last version depends on a member being unknown or unsuspected. Joins and suspicions matter only then. */
+  /** Whether a result since the last version depends on a member being unknown or not suspect. Joins and suspicions matter only then. */
   #dependsOnLiving = false
   #graceTimer: { readonly endsAtMs: number; readonly disarm: Disarm } | undefined
   #isClosed = false
 
-  /** `runsHearsay` tells members of hearsay from Go programs by their incarnation. */
+  /** `runsHearsay` distinguishes hearsay members from Go programs by their incarnation. */
   constructor(runsHearsay: (incarnation: number) => boolean, system: Pick<RingSystem, 'wallNow' | 'arm'>) {
     this.#runsHearsay = runsHearsay
     this.#system = system
   }
 
-  /** For every change of a member. */
+  /** Handles a membership event. */
   memberChanged({ type, member }: MemberEvent): void {
     // mutant: death-noted
     const isDead = type === 'fail' || type === 'leave'
@@ -113,7 +114,7 @@ export class DeadMembers {
     return this.#onHostOf(address).some((member) => member.address === address && isOursNamed(id, member))
   }
 
-  /** The name of the member that takes the requests for an instance. The id of the instance if none is known. */
+  /** Returns the name of the member that receives an instance's requests, or the instance id if that member is unknown. */
   memberOf({ id, address, memberMark }: Instance): string {
     if (memberMark !== undefined) return this.#byMark.get(memberMark)?.name ?? id
     const named = this.#members.get(id)
@@ -135,8 +136,8 @@ export class DeadMembers {
   }
 
   /**
-   * An instance without a mark often has another port than its member, and another name. It belongs to the member with its address, or else
-   * to those of hearsay on its host: the one with its name, or all of them.
+   * Infers whether an unmarked instance is dead. Its port and name often differ from its member's, so it is attributed to the member
+   * with its address, or else to the hearsay members on its host: the one with its name, or all of them.
    */
   #seemsDead({ id, address, heartbeatAtMs }: Instance): boolean {
     const here = this.#onHostOf(address)
@@ -150,7 +151,7 @@ export class DeadMembers {
     return here.length > 0 && here.every((member) => member.isOurs && hasDied(member))
   }
 
-  /** Whether the heartbeat of an instance is recent enough to stand in for its unknown member. Rings are told when that ends. */
+  /** Whether an instance's heartbeat is recent enough to prove its unknown member alive. Watchers are notified when that period ends. */
   #isInGrace({ heartbeatAtMs }: Instance): boolean {
     const wallNow = this.#system.wallNow()
     if (Math.abs(wallNow - heartbeatAtMs) >= NEW_MEMBER_GRACE_MS) return false
@@ -162,7 +163,7 @@ export class DeadMembers {
     return true
   }
 
-  /** Rings ask again about every instance after this, so what was noted about earlier answers is dropped. */
+  /** Increments the version and notifies watchers. Rings then re-evaluate every instance, so the tracked dependencies are reset. */
   #changed(): void {
     this.#graceTimer?.disarm()
     this.#graceTimer = undefined

@@ -1,6 +1,6 @@
 /**
- * Has members probed whose heartbeats are late while others are failing. Views blame a late heartbeat on a wrong clock unless its member is
- * suspect, and after a mass failure the regular probes would take minutes to reach every member.
+ * Requests probes of members whose heartbeats are late while other members are suspect. Views attribute a late heartbeat to clock skew
+ * unless its member is suspect, and after a mass failure the regular probes would take minutes to reach every member.
  */
 import type { MemberCheck } from '@hearsay/runtime/internal'
 import { RingDesc } from '../instances/ring-desc.ts'
@@ -8,7 +8,10 @@ import type { Disarm, RingSystem } from '../system.ts'
 import type { DeadMembers, MemberEvent } from './dead-members.ts'
 import { markIn } from './marks.ts'
 
-/** Together with the period and the probe, this stays below the 30 s after which views excuse a heartbeat. */
+/**
+ * Heartbeat age that triggers a probe. With the check period and the probe, it stays below the 30 s after which views assume clock
+ * skew.
+ */
 const LATE_AFTER_MS = 20_000
 const CHECK_PERIOD_MS = 5000
 
@@ -16,7 +19,7 @@ export class LateHeartbeats {
   readonly #members: Pick<DeadMembers, 'nameIfAlive'>
   readonly #probe: MemberCheck
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
-  /** By key. */
+  /** The stored rings, by key. */
   readonly #rings = new Map<string, RingDesc>()
   readonly #suspects = new Set<string>()
   #disarm: Disarm | undefined

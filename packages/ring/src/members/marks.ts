@@ -1,6 +1,6 @@
 /**
- * A mark in a ring entry says which member runs the instance, since neither its id nor its address does. It is one item of the entry's
- * `versions`, which dskit and older releases pass on unchanged and replace when they take an entry over.
+ * A mark in a ring entry identifies the member that runs the instance, which neither its id nor its address does. It is one item in the
+ * entry's `versions`, which dskit and older releases forward unchanged, and replace when they take over an entry.
  */
 import { createHash } from 'node:crypto'
 
@@ -8,12 +8,12 @@ type Versions = ReadonlyMap<bigint, bigint>
 
 /** The component id in `versions`: "hear" in ASCII. Mimir numbers its own components from 0. */
 const MARK_COMPONENT = 0x6865_6172n
-/** The component id that only says that hearsay wrote the entry, where a mark would be misread or may be removed. */
+/** The component id that records only that hearsay wrote the entry. Used where a mark would be misread or may be removed. */
 const ORIGIN_COMPONENT = MARK_COMPONENT + 1n
-/** Short enough to be exact as a JSON number. */
+/** Size of a mark in bytes, small enough to be exact as a JSON number. */
 const MARK_BYTES = 6
 
-/** The mark of an instance whose process has ended, while its member lives on in another process. */
+/** The mark of an instance whose process has ended while its member continues in a new process. */
 export const ENDED_MARK = 0
 
 /** The mark of a member. The address is part of it, so that two members with one name never claim each other's instances. */
@@ -26,7 +26,7 @@ export function markIn(versions: Versions): number | undefined {
   return mark === undefined ? undefined : Number(mark)
 }
 
-/** `versions` with another mark, or with none. */
+/** Returns a copy of `versions` with the mark replaced, or removed if `mark` is `undefined`. */
 export function withMark(versions: Versions | undefined, mark: number | undefined): Versions {
   const next = new Map(versions)
   if (mark === undefined) next.delete(MARK_COMPONENT)

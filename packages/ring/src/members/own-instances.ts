@@ -1,6 +1,6 @@
 /**
- * The instances that this process runs. Other members take the local member's life for that of each instance with its mark, so this process
- * corrects the marks of those that it does not run: nobody else can tell them from the rest.
+ * Tracks the instances that this process runs. Other members treat every instance with the local member's mark as alive, so this
+ * process corrects the marks of those that it does not run. No other member can identify them.
  */
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { nextSecond, ringDesc } from '../instances/merge-and-tombstones.ts'
@@ -16,9 +16,9 @@ export class OwnInstances {
   readonly #store: RingStore
   readonly #system: Pick<RingSystem, 'wallNow' | 'arm'>
   readonly #ownMark: () => number | undefined
-  /** By ring and id: the number of open claims. 0: this process ran the instance earlier. */
+  /** The number of open claims, by ring and instance id. 0 means that this process ran the instance earlier. */
   readonly #claims = new Map<string, number>()
-  /** Keys of rings. */
+  /** Keys of the rings awaiting a check. */
   readonly #toCheck = new Set<string>()
   #disarm: Disarm | undefined
   #isClosed = false
@@ -42,7 +42,7 @@ export class OwnInstances {
     return { mark: this.#ownMark(), release }
   }
 
-  /** For every change of a ring. */
+  /** Schedules a check of a ring. Call it on every change of the ring. */
   checkSoon(key: string): void {
     this.#toCheck.add(key)
     this.resume()
@@ -64,7 +64,7 @@ export class OwnInstances {
     if (this.#ownMark() === undefined) return
     const keys = [...this.#toCheck]
     this.#toCheck.clear()
-    // A refused correction is tried again with the next change of the ring, such as any heartbeat.
+    // A rejected correction is retried on the ring's next change, such as any heartbeat.
     for (const key of keys) this.#correct(key).catch(() => {})
   }
 
@@ -82,9 +82,9 @@ export class OwnInstances {
       if (entry.isTombstone || markIn(entry.versions) !== ownMark) return
       const claimCount = this.#claims.get(claimName(key, id))
       if (claimCount) return
-      // An instance of a former process is dead. One that was stopped here times out, as any without a mark.
+      // An instance of a previous process is marked dead. One that this process stopped loses its mark and times out normally.
       const versions = withMark(entry.versions, claimCount === undefined ? ENDED_MARK : undefined)
-      // The smallest step that wins: the current time would look like a heartbeat.
+      // Uses the smallest timestamp that wins, because the current time would look like a heartbeat.
       const timestamp = Math.min(Number(entry.timestamp) + 1, nextSecond(entry.timestamp, this.#system.wallNow()))
       corrections.push([id, entry.with({ versions, timestamp })])
     })

@@ -1,18 +1,20 @@
-/** Notices from the rings that a cluster of Go members has become one with another. */
+/** Detects from ring contents that a cluster of Go members has merged with another cluster. */
 import type { InstanceDesc } from '../instances/instance-desc.ts'
 import { RingDesc } from '../instances/ring-desc.ts'
 import type { Disarm, RingSystem } from '../system.ts'
 import type { MemberEvent } from './dead-members.ts'
 
-/** An instance that has been registered this long is known throughout its cluster. Members of one cluster may need this long to meet. */
+/**
+ * Registration age from which an instance is assumed to be known throughout its cluster. Discovery within a cluster may take this long.
+ */
 const OLD_INSTANCE_SECONDS = 60
-/** A member that has been known this long has sent its rings. Until then, every instance is new here. */
+/** Time after which a new member is assumed to have sent its rings. Until then, every instance looks new. */
 const SETTLED_MS = 5000
-/** Members and instances of another cluster arrive within this time of each other: rings may wait for a heartbeat or a push/pull. */
+/** Window in which another cluster's members and instances arrive. Rings may lag until a heartbeat or a push/pull. */
 const MEETING_MS = 60_000
-/** Wait before the warning, in which the return of a lost member shows that a partition has healed. */
+/** Delay before the warning. If a failed member returns meanwhile, the event is treated as a healed partition. */
 const VERDICT_DELAY_MS = 2000
-/** In a large cluster, news of a few members may be late. Another cluster is at least this share of all. */
+/** Minimum fraction of all members that counts as another cluster. In a large cluster, gossip about a few members may just be late. */
 const LEAST_SHARE = 0.25
 /**
  * Maximum number of failed members remembered in order to distinguish a healed partition from a merge with another
@@ -27,25 +29,25 @@ export interface RingMergesOptions {
   readonly name: string
   readonly runsHearsay: (incarnation: number) => boolean
   readonly system: Pick<RingSystem, 'now' | 'arm'>
-  /** Logs that two clusters have merged. `instances`: some of the other cluster. */
+  /** Logs that two clusters have merged. `instances` lists some instances of the other cluster. */
   readonly warnOfMerge: (message: string, fields: { readonly instances: string }) => void
 }
 
-/** What has arrived since {@link Meeting.sinceMs}. */
+/** Evidence of a cluster merge, collected since {@link Meeting.sinceMs}. */
 interface Meeting {
   readonly sinceMs: number
   /** Whether the local cluster had been running for a while. A group that has just started is expected to find an older one. */
   readonly wasEstablished: boolean
   goMemberCount: number
-  /** Old instances that were unknown here, at most {@link MAX_NAMED}. */
+  /** Long-registered instances that were unknown locally, at most {@link MAX_NAMED}. */
   readonly instances: Set<string>
   isReported: boolean
 }
 
 /**
- * Membership recognises another cluster by the age of its members, which Go members do not tell. Their rings do: when several new Go members
- * arrive together with instances that registered long ago and were never seen here, they come from another cluster. An instance's age is
- * taken from its own heartbeat, so that clocks need not agree.
+ * Detects cluster merges from rings. Membership recognizes another cluster by the age of its members, which Go members do not
+ * advertise. If several new Go members arrive together with unknown instances that registered long ago, they come from another cluster.
+ * An instance's age is measured against its own heartbeat, so clock skew does not matter.
  */
 export class RingMerges {
   readonly #options: RingMergesOptions

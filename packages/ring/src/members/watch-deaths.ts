@@ -113,7 +113,7 @@ export function watchDeaths(options: WatchDeathsOptions): MemberDeathWatch {
     system,
     warnOfMerge: (message, fields) => logger.warn(message, { ...fields, ...clustersMerged }),
   })
-  // A memberlist attaches its delegates before its first event. Rings in other stores, and a node's, may do without.
+  // A memberlist attaches its delegates before its first event. Rings in external stores and a node's rings skip this check.
   let shouldCheckStore = writesMarks && !isPartOfNode(options)
   const onMember = (event: MemberEvent): void => {
     if (shouldCheckStore && store.isAttached === false)

@@ -1,7 +1,6 @@
 /**
- * How two copies of a partition ring become one, and why a removed partition or owner stays removed: it leaves a tombstone. In a
- * partition the state, the lock and the constant fields are merged independently of each other. All have a total order, so that the
- * merge is idempotent, commutative and associative.
+ * Merging of partition rings. A removed partition or owner leaves a tombstone. A partition's state, lock and constant fields are merged
+ * independently. Each has a total order, so the merge is idempotent, commutative and associative.
  */
 import { compareBytes } from '@hearsay/encoding'
 import type { ImplausibleEntry, Merged, Trimmed, UnixMs, ValueType } from '@hearsay/kv/contract'
@@ -48,7 +47,7 @@ export const partitionRingDesc: ValueType<PartitionRingDesc, PartitionRingDescJs
   fromJson: partitionRingFromJson,
 }
 
-/** What a merge or an edit changes. */
+/** The partitions and owners that a merge or an edit changes. */
 interface Changes {
   readonly partitions: PartitionDesc[]
   readonly owners: [string, OwnerDesc][]
@@ -63,7 +62,7 @@ export function mergePartitionRings(
   return applied(state, winners(state, incoming, wallNow))
 }
 
-/** A local edit: what `state` has and `next` lacks becomes a tombstone, which keeps the other fields. */
+/** Applies a local edit. An entry in `state` that is missing from `next` becomes a tombstone and keeps its other fields. */
 function replacePartitionRing(
   state: PartitionRingDesc,
   next: PartitionRingDesc,
@@ -83,7 +82,7 @@ function replacePartitionRing(
   return applied(state, changes)
 }
 
-/** Drops tombstones dated strictly before `olderThan`, all of them when it is `undefined`. */
+/** Drops tombstones strictly older than `olderThan`, or all tombstones if it is `undefined`. */
 function dropPartitionTombstones(state: PartitionRingDesc, olderThan: UnixMs | undefined): Trimmed<PartitionRingDesc> {
   const limit = olderThan ?? Number.POSITIVE_INFINITY
   let removedCount = 0
@@ -105,7 +104,7 @@ function dropPartitionTombstones(state: PartitionRingDesc, olderThan: UnixMs | u
   }
 }
 
-/** What is dated too far ahead: partitions by their ids, owners by their names. */
+/** Returns the entries dated too far in the future: partitions by id, and owners by name. */
 function implausibleEntries(ring: PartitionRingDesc, wallNow: UnixMs): ImplausibleEntry[] {
   const dated: (readonly [name: string, writer: string, timestamp: Int64])[] = []
   for (const [id, { stateTimestamp, stateChangeLockedTimestamp }] of ring.partitions)
@@ -130,7 +129,7 @@ function winners(state: PartitionRingDesc, incoming: PartitionRingDesc, wallNow:
   return changes
 }
 
-/** The same object as `ours` when nothing in `theirs` is news. */
+/** Merges two versions of a partition. Returns `ours` itself if nothing in `theirs` wins. */
 function mergePartitions(ours: PartitionDesc, theirs: PartitionDesc, wallNow: UnixMs): PartitionDesc {
   if (ours === theirs) return ours
   const state = compareStates(theirs, ours, wallNow) > 0 ? theirs : ours
@@ -156,8 +155,8 @@ const compareLocks = (a: PartitionDesc, b: PartitionDesc, wallNow: UnixMs): numb
   Number(a.stateChangeLocked) - Number(b.stateChangeLocked)
 
 /**
- * dskit keeps the tokens that it saw first. Here more tokens win, then the larger ones, so that all members agree. Unknown fields win
- * against none, since old members drop them.
+ * Compares the constant fields. dskit keeps the tokens that it saw first; here more tokens win, then larger ones, so that all members
+ * agree. A version with unknown fields wins against one without, because older members drop them.
  */
 function compareConstants(a: PartitionDesc, b: PartitionDesc): number {
   const order = compareBytes(a.unknown, b.unknown) || a.tokens.length - b.tokens.length

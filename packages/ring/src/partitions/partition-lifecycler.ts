@@ -1,6 +1,6 @@
 /**
- * Makes an instance an owner of a partition: creates the partition if it is missing, activates it once it has enough owners, and removes other
- * partitions that have none. Like every lifecycler a machine without store, timers and clock.
+ * Registers an instance as a partition's owner: creates the partition if it is missing, activates it once it has enough owners, and
+ * removes other partitions that have none. Like every lifecycler, it is a state machine without I/O.
  */
 import type { UnixMs } from '@hearsay/kv/contract'
 import { MAX_EDIT_ATTEMPTS, RETRY_AFTER_MS } from '../lifecycler/lifecycler.ts'
@@ -73,7 +73,7 @@ export type PartitionLifecyclerEffect =
   /** The owned partition is missing, or the store rejected the edit (`all`). The next check runs as scheduled. */
   | { readonly kind: 'reconcile-failed'; readonly what: 'owned-partition' | 'all'; readonly cause: unknown }
 
-/** How far the clock of an operator who removes a running owner may be ahead of the owner's clock. */
+/** Tolerated clock skew between a running owner and an operator who removes it. */
 const TOLERATED_SKEW_MS = 2000
 
 type Phase = 'idle' | 'waiting' | 'joining' | 'running' | 'removing' | 'gone'
@@ -87,16 +87,16 @@ export class PartitionLifecycler {
   /** The name of this instance's owner entry. */
   readonly ownerName: string
   #phase: Phase = 'idle'
-  /** To join, or to leave. */
+  /** Number of attempts made to join or to leave. */
   #attempts = 0
   #isEditing = false
   #isLeaving = false
   #at: number | undefined
   /** Monotonic time of the join. */
   #joinedAt = 0
-  /** The timestamp of our owner entry when the ring last had it, in Unix seconds. */
+  /** The timestamp of this instance's owner entry when it was last seen in the ring, in Unix seconds. */
   #ownedSince = 0
-  /** Of the input that is being handled. */
+  /** Monotonic time of the input being handled. */
   #now = 0
   #wallNow = 0 as UnixMs
   #effects: PartitionLifecyclerEffect[] = []
@@ -162,8 +162,8 @@ export class PartitionLifecycler {
   }
 
   /**
-   * Whether a version of our entry from an earlier run, whose clock was ahead, arrived after the join. A removal by an
-   * operator must stay. It is dated now, or one second after our entry.
+   * Whether an entry from a previous run with a fast clock arrived after the join and replaced this owner's. An operator's removal must
+   * not match: it is dated now, or one second after this owner's entry.
    */
   #isSuperseded(ring: PartitionRingDesc, wallNow: UnixMs): boolean {
     const entry = ring.owners.get(this.ownerName)
@@ -175,7 +175,7 @@ export class PartitionLifecycler {
     return entry.state === OwnerState.Active && entry.ownedPartition === this.#options.partition
   }
 
-  /** The ring with our owner entry, and with our partition if we may create it. */
+  /** Returns the ring with this owner's entry, and with its partition if `createPartition` is set. */
   #registered(ring: PartitionRingDesc, wallNow: UnixMs): PartitionRingDesc {
     const { partition, createPartition = true } = this.#options
     const complete = createPartition ? addPartition(ring, partition, wallNow) : ring
@@ -195,7 +195,7 @@ export class PartitionLifecycler {
     this.#write()
   }
 
-  /** Adds or removes our entry. */
+  /** Adds or removes this owner's entry, depending on the phase. */
   #write(): void {
     const wallNow = this.#wallNow
     if (this.#phase === 'removing') this.#edit((ring) => removeOwner(ring, this.ownerName, wallNow))
@@ -248,7 +248,7 @@ export class PartitionLifecycler {
     if (this.#isLeaving && this.#phase !== 'gone') this.#leave()
   }
 
-  /** The last write lost against a newer entry of this second, or was refused. */
+  /** Schedules a retry after a write lost against a newer entry from the same second or was rejected. */
   #tryAgain(cause: unknown): void {
     if (this.#attempts >= MAX_EDIT_ATTEMPTS) return this.#giveUp(cause)
     this.#attempts++
@@ -287,8 +287,8 @@ function hasPartition(ring: PartitionRingDesc, id: number): boolean {
 }
 
 /**
- * Our partition becomes Active if it is Pending, not locked, and has had enough owners for long enough. The age of
- * `self` comes from the monotonic clock, because its entry may be dated in the future.
+ * Activates the owned partition if it is Pending, unlocked, and has had enough owners for long enough. The age of `self` comes from the
+ * monotonic clock, because its entry may be dated in the future.
  */
 function activated(
   ring: PartitionRingDesc,

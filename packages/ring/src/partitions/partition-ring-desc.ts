@@ -10,7 +10,7 @@ import { nextSecond } from '../instances/merge-and-tombstones.ts'
 import { readMapEntry, recordCodec } from '../protobuf-record.ts'
 import { partitionTokens } from '../tokens.ts'
 
-/** A partition ring as the store holds it, and the changes that operators and lifecyclers make to it. */
+/** A partition ring as stored, and the edits that operators and lifecyclers apply to it. */
 
 /** Partition states and their wire values. Deleted marks a tombstone. */
 export const PartitionState = {
@@ -34,10 +34,10 @@ export const partitionStateName = (state: number): string => nameOf('Partition',
 /** Returns dskit's name for an owner state, such as `OwnerActive`. */
 export const ownerStateName = (state: number): string => nameOf('Owner', OwnerState, state)
 
-/** The number of a partition's state by its name, with or without dskit's prefix; `undefined` for any other name. */
+/** Returns the wire value for a partition state name, with or without dskit's prefix, or `undefined` for an unknown name. */
 export const partitionStateNumber = (name: string): number | undefined => numberOf('Partition', PartitionState, name)
 
-/** The same of an owner's state. */
+/** Returns the wire value for an owner state name, with or without dskit's prefix, or `undefined` for an unknown name. */
 export const ownerStateNumber = (name: string): number | undefined => numberOf('Owner', OwnerState, name)
 
 type States = Readonly<Record<string, number>>
@@ -87,13 +87,13 @@ export const partition = (init: Partial<PartitionDesc> & { readonly id: number }
 /** Creates an owner, with defaults for omitted fields. */
 export const owner = (init: Partial<OwnerDesc> = {}): OwnerDesc => ({ ...ownerRecord.empty, ...init })
 
-/** Whether a partition is a tombstone: it is gossiped so that older news cannot bring the partition back, and readers never see it. */
+/** Whether a partition is a tombstone. Tombstones are gossiped so that older entries cannot resurrect it; readers never see them. */
 export const isDeletedPartition = ({ state }: PartitionDesc): boolean => state === PartitionState.Deleted
 
-/** The same of an owner. */
+/** Whether an owner is a tombstone. */
 export const isDeletedOwner = ({ state }: OwnerDesc): boolean => state === OwnerState.Deleted
 
-/** Whether every store would reject an owner: a missing one counts as dated 0, and only a later date or a removal replaces it. */
+/** Whether every store would reject an owner. A missing owner counts as timestamp 0, and only a later one or a removal replaces it. */
 const isVoidOwner = (each: OwnerDesc): boolean =>
   each.updatedTimestamp < 0 || (each.updatedTimestamp === 0 && !isDeletedOwner(each))
 
@@ -107,7 +107,7 @@ export class PartitionRingDesc {
   static readonly empty = new PartitionRingDesc(new Map(), new Map())
 
   readonly partitions: ReadonlyMap<number, PartitionDesc>
-  /** By instance id, or `<instance id>/<partition id>` where an instance owns several. */
+  /** The owners by instance id, or by `<instance id>/<partition id>` if an instance owns several partitions. */
   readonly owners: ReadonlyMap<string, OwnerDesc>
 
   constructor(partitions: ReadonlyMap<number, PartitionDesc>, owners: ReadonlyMap<string, OwnerDesc>) {
@@ -132,18 +132,18 @@ export class PartitionRingDesc {
 /** The owner name of an instance that owns several partitions. An instance with a single partition uses its id alone. */
 export const ownerName = (instanceId: string, partition: number): string => `${instanceId}/${partition}`
 
-/** The instance id in an owner name: the part before the last slash, as ids may contain slashes; else the whole name. */
+/** Returns the instance id in an owner name: the part before the last slash (ids may contain slashes), or the whole name. */
 export function ownerInstanceId(name: string): string {
   const slash = name.lastIndexOf('/')
   return slash < 0 ? name : name.slice(0, slash)
 }
 
 /*
- * Edits: functions from a ring to a ring, for `RingStore.update`. Each returns the same ring when there is nothing to do. A changed entry
- * is dated by `nextSecond`.
+ * Edits are functions from ring to ring, for `RingStore.update`. Each returns the same ring if nothing changes. A changed entry gets
+ * its timestamp from `nextSecond`.
  */
 
-/** The changes of state that are allowed. */
+/** The allowed partition state transitions. */
 const allowedChanges: { readonly [from: number]: readonly number[] } = {
   [PartitionState.Pending]: [PartitionState.Active, PartitionState.Inactive],
   [PartitionState.Active]: [PartitionState.Inactive],
@@ -231,14 +231,14 @@ function existing(ring: PartitionRingDesc, id: number): PartitionDesc {
   return found
 }
 
-/** A partition ring in bytes, which are protobuf inside one block of snappy, and as JSON. */
+/** Encoding of partition rings as snappy-compressed protobuf and as JSON. */
 
 /** Maximum number of partitions, and of owners, in a partition ring to decode. */
 export const MAX_PARTITIONS = 131_072
 
 const RingField = { partitions: 1, owners: 2 } as const
 
-/** The message of a partition. */
+/** The protobuf codec of a partition. */
 const partitionRecord = recordCodec({
   tokens: [1, 'tokens'],
   state: [2, 'int32'],
@@ -248,14 +248,14 @@ const partitionRecord = recordCodec({
   stateChangeLockedTimestamp: [6, 'int64'],
 })
 
-/** The message of an owner. */
+/** The protobuf codec of an owner. */
 export const ownerRecord = recordCodec({
   ownedPartition: [1, 'int32'],
   state: [2, 'int32'],
   updatedTimestamp: [3, 'int64'],
 })
 
-/** A ring as the store carries it. The empty ring is the single byte 00. */
+/** Encodes a partition ring for the store. The empty ring is the single byte 00. */
 export function encodePartitionRing(ring: PartitionRingDesc): Uint8Array {
   const fields = new FieldWriter(new ByteWriter(256))
   for (const id of [...ring.partitions.keys()].sort((a, b) => a - b))
@@ -271,7 +271,7 @@ export function encodePartitionRing(ring: PartitionRingDesc): Uint8Array {
   return compressSnappy(fields.finish())
 }
 
-/** Reads what {@link encodePartitionRing} wrote. Nothing of the result refers to `bytes`. Throws `DecodeError`. */
+/** Decodes the output of {@link encodePartitionRing}. The result does not reference `bytes`. Throws `DecodeError`. */
 export function decodePartitionRing(bytes: Uint8Array): PartitionRingDesc {
   const partitions = new Map<number, PartitionDesc>()
   const owners = new Map<string, OwnerDesc>()
@@ -280,7 +280,7 @@ export function decodePartitionRing(bytes: Uint8Array): PartitionRingDesc {
     if (fields.number === RingField.partitions) {
       const { key: id, value } = readMapEntry(fields.message(), (entry) => entry.int32(), 0)
       demandEntrySize(value.length)
-      // The key counts, not the id in the message.
+      // The map key takes precedence over the id in the message.
       partitions.set(id, { ...partitionRecord.decode(value), id })
     } else if (fields.number === RingField.owners) {
       const { key, value } = readMapEntry(fields.message(), (entry) => entry.text(), '')
@@ -318,7 +318,7 @@ export interface PartitionRingDescJson {
   readonly owners: { readonly [name: string]: OwnerJson }
 }
 
-/** A ring as JSON. Fields unknown to us are not shown. */
+/** Converts a partition ring to JSON, omitting fields unknown to this version. */
 export const partitionRingToJson = ({ partitions, owners }: PartitionRingDesc): PartitionRingDescJson => ({
   partitions: Object.fromEntries(Array.from(partitions, ([id, each]) => [id, partitionToJson(each)])),
   owners: Object.fromEntries(
@@ -329,7 +329,7 @@ export const partitionRingToJson = ({ partitions, owners }: PartitionRingDesc): 
   ),
 })
 
-/** The inverse; either part may be missing. Throws `RingError` JSON_INVALID with the path of the first problem. */
+/** Parses a partition ring from JSON. Either map may be missing. Throws `RingError` JSON_INVALID with the path of the first problem. */
 export function partitionRingFromJson(json: unknown): PartitionRingDesc {
   const { partitions = {}, owners = {} } = object(json, '$')
   const read = mapOf(partitions, '$.partitions', (key, value, path) => {

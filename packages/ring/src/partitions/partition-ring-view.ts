@@ -1,4 +1,4 @@
-/** A partition ring at one moment, for reading: which partition takes a key, the shard of a tenant, who serves a partition. */
+/** A read-only snapshot of a partition ring: key lookups, tenant shards, and the instances that serve each partition. */
 import { compareText } from '@hearsay/encoding'
 import type { UnixMs } from '@hearsay/kv/contract'
 import { demandCompatible, RingError } from '../errors.ts'
@@ -47,16 +47,19 @@ export class PartitionRingView {
   readonly partitions: readonly PartitionView[]
   /** Number of Active partitions. */
   readonly activeCount: number
-  /** With owners of missing partitions; `undefined` in a shard, which has none of these. */
+  /** Owner names by partition id, including owners of missing partitions. `undefined` in a shard, which has no such owners. */
   readonly #owners: ReadonlyMap<number, readonly string[]> | undefined
   readonly #onNumericKey: ((key: number) => void) | undefined
   #tokens: PartitionTokens | undefined
   #activeTokens: PartitionTokens | undefined
-  /** When partitions changed their state, ascending. */
+  /** The partitions' state change times, sorted. */
   #changeTimes: Float64Array | undefined
   #shards: RecentMap<string, PartitionRingView> | undefined
 
-  /** Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged. `onNumericKey` is called for each lookup by number. */
+  /**
+   * Pass an earlier view of the same ring as `previous` to reuse its indexes if the partitions are unchanged. `onNumericKey` is called
+   * for each lookup by number.
+   */
   constructor(
     ring: PartitionRingDesc | readonly PartitionView[],
     previous?: PartitionRingView,
@@ -130,7 +133,7 @@ export class PartitionRingView {
   shard(identifier: string, size: number, { since }: PartitionShardOptions = {}): PartitionRingView {
     const wanted = size <= 0 ? this.partitions.length : Math.min(size, this.partitions.length)
     const changedSinceMs = since === undefined ? Number.POSITIVE_INFINITY : Math.floor(since / 1000) * 1000
-    // The shard depends on the partitions that changed since then, not on the moment.
+    // The cache key uses the number of partitions changed since then, because the shard does not depend on the exact time.
     const changed = since === undefined ? 0 : this.#changedSince(changedSinceMs)
     this.#shards ??= new RecentMap(MAX_PARTITION_SHARDS)
     return this.#shards.get(`${wanted} ${changed} ${identifier}`, () => {
@@ -157,7 +160,8 @@ export class PartitionRingView {
   get #allTokens(): PartitionTokens {
     if (this.#tokens === undefined) {
       const all = ownedTokens(this.partitions.map(({ tokens }) => tokens))
-      // Tokens follow from ids, so none is there twice. If one is, the first partition has it; dskit leaves that open.
+      // Tokens are derived from ids, so duplicates are not expected. A duplicate goes to the first partition; dskit leaves it
+      // undefined.
       this.#tokens = tokensWhere(all, (at) => at === 0 || all.tokens[at] !== all.tokens[at - 1])
     }
     return this.#tokens
@@ -241,7 +245,7 @@ export class PartitionView {
   }
 }
 
-/** Tokens of partitions, ascending, none twice; their owners are positions in a list of partitions. */
+/** The sorted, unique tokens of partitions. Owners are positions in the list of partitions. */
 interface PartitionTokens extends OwnedTokens {
   readonly index: TokenIndex
 }
@@ -261,15 +265,15 @@ function tokensWhere({ tokens, owners }: OwnedTokens, isWanted: (at: number) => 
 
 interface ShardRequest {
   readonly identifier: string
-  /** Partitions wanted, at least 0. */
+  /** Number of partitions in the shard, at least 0. */
   readonly size: number
-  /** Partitions that changed their state since then count as having been in the shard. Wall-clock milliseconds; `Infinity`: none does. */
+  /** Start of the lookback window in Unix milliseconds, or `Infinity` for none. Partitions that changed state since then are included. */
   readonly changedSinceMs: number
 }
 
 /**
- * The partitions of a tenant's shard, by position, ascending. Each draw begins at a random place of the ring and takes the next Active partition
- * that is not in the shard yet. On the way it also takes those that changed since `changedSinceMs`, beyond the size.
+ * Returns the sorted positions of the partitions in a tenant's shard. Each draw starts at a random token and selects the next Active
+ * partition not yet in the shard. Partitions passed on the way that changed since `changedSinceMs` are included but not counted.
  */
 function drawShard(
   partitions: readonly PartitionView[],
@@ -280,7 +284,7 @@ function drawShard(
   const isSeen = new Uint8Array(partitions.length)
   const taken: number[] = []
   let unseen = partitions.filter((each) => each.tokens.length > 0).length
-  /** Whether the draw is over. */
+  /** Visits a partition, and returns whether that completes the current draw. */
   const take = (position: number): boolean => {
     isSeen[position] = 1
     unseen--
@@ -361,7 +365,7 @@ function replicationSet(partition: number, instances: readonly InstanceView[]): 
   return { partition, instances, maxErrors: 0, maxUnavailableZones: zoneCount(instances) - 1 }
 }
 
-/** There are few instances: comparing each with those before it is faster than a set of zones. */
+/** Counts distinct zones. For so few instances, pairwise comparison is faster than a `Set`. */
 function zoneCount(instances: readonly InstanceView[]): number {
   let count = 0
   for (let at = 0; at < instances.length; at++) {
@@ -372,7 +376,7 @@ function zoneCount(instances: readonly InstanceView[]): number {
   return count
 }
 
-/** For readers that ask about all partitions repeatedly. */
+/** Caches each view's instances by id, for readers that repeatedly look up all partitions. */
 const indexes = new WeakMap<RingView, ReadonlyMap<string, InstanceView>>()
 
 function instancesById(ring: RingView): ReadonlyMap<string, InstanceView> {
@@ -381,7 +385,7 @@ function instancesById(ring: RingView): ReadonlyMap<string, InstanceView> {
   return known
 }
 
-/** Of equals the later one is preferred. */
+/** Whether `later` is preferred: writable instances first, then the highest numeric id suffix. A tie goes to `later`. */
 function isPreferred(later: InstanceView, best: InstanceView): boolean {
   if (later.isReadOnly !== best.isReadOnly) return best.isReadOnly
   return trailingNumber(later.id) >= trailingNumber(best.id)
@@ -402,7 +406,7 @@ export function activePartitionBatchRing(view: PartitionRingView): BatchRing<Par
   const targets = view.partitions
     .filter(({ isActive }) => isActive)
     .map(({ id }): PartitionTarget => ({ id: String(id), address: String(id), partition: id }))
-  // The numbers of partitions are small and close together.
+  // An array is enough, because partition ids are small and dense.
   const sets: Replicas<PartitionTarget>[] = []
   for (const target of targets) sets[target.partition] = { instances: [target], maxErrors: 0 }
   return { instances: targets, get: (key) => sets[view.activePartition(key)]! }

@@ -298,7 +298,7 @@ export class PartitionRingEditor {
           }
         })
       } catch (error) {
-        // Stores wrap what an edit throws.
+        // Stores wrap errors thrown by an edit, so the original is rethrown.
         throw refusal ?? error
       }
     })

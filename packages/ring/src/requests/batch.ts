@@ -1,4 +1,4 @@
-/** Gives each key of a batch to its replicas, with one call for each instance. */
+/** Sends each key of a batch to its replicas, with one call per instance. */
 import { whenAborted } from '@hearsay/runtime'
 import { cancellable, guarded, warnOfCallback } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
@@ -91,12 +91,12 @@ export function isClientError(error: unknown): boolean {
 }
 
 interface Call<Instance> {
-  /** The last entry of its address. */
+  /** The last instance found with this call's address. */
   instance: Instance
   readonly indexes: number[]
 }
 
-/** Two entries with one address are one server: it is called once. */
+/** Groups the keys into one call per address. Two entries with the same address are the same server. */
 function callsOf<Instance extends { readonly address: string }>(
   { ring, keys, operation = operations.write }: BatchOptions<Instance>,
   tracker: BatchTracker,
@@ -118,17 +118,17 @@ function callsOf<Instance extends { readonly address: string }>(
   return [...calls.values()]
 }
 
-/** `undefined` while it is open. */
+/** The result of a batch, or `undefined` while it is undecided. */
 type BatchOutcome = { readonly error: unknown } | 'succeeded' | undefined
 
 /**
- * Counts, for each key of a batch, how many of its replicas took it. Errors of the client and of servers are counted separately: when a
- * quorum says that the request is bad, it is, even if another replica was down.
+ * Counts the successful and failed replicas of each key in a batch. Client and server errors are counted separately: if a quorum
+ * rejects the request as invalid, that is the result, even if another replica was down.
  */
 class BatchTracker {
   readonly #needed: Int32Array
   readonly #mayFail: Int32Array
-  /** Replicas whose answer could still decide. */
+  /** Per key, the number of replicas whose response is outstanding. */
   readonly #remaining: Int32Array
   readonly #succeeded: Int32Array
   readonly #failed: { readonly client: Int32Array; readonly server: Int32Array }
@@ -150,7 +150,7 @@ class BatchTracker {
     this.#remaining[key] = replicas
   }
 
-  /** A replica took these keys. */
+  /** Records that a replica accepted these keys. */
   succeeded(keys: readonly number[]): BatchOutcome {
     let outcome: BatchOutcome
     for (const key of keys) {
@@ -161,7 +161,7 @@ class BatchTracker {
     return outcome
   }
 
-  /** A replica failed to take these keys. */
+  /** Records that a replica failed for these keys. */
   failed(keys: readonly number[], error: unknown, family: 'client' | 'server'): BatchOutcome {
     let outcome: BatchOutcome
     for (const key of keys) {

@@ -51,7 +51,7 @@ export interface ClientPoolOptions<Client> {
 
 interface Member<Client> {
   readonly client: Promise<Client>
-  /** The first of the failed health checks in a row. */
+  /** Monotonic time of the first of the current consecutive failed health checks. */
   unhealthySince: number | undefined
 }
 
@@ -156,7 +156,7 @@ export class ClientPool<Client> {
 
   async #removeUnhealthy(): Promise<void> {
     if (this.#options.checkHealth === undefined) return
-    // All take from one iterator, so each member is checked once.
+    // The workers share one iterator, so each client is checked once.
     const members = this.#members.entries()
     const checkNext = async (): Promise<void> => {
       for (const [address, member] of members) await this.#check(address, member)
@@ -182,7 +182,7 @@ export class ClientPool<Client> {
     }
   }
 
-  /** Ends in time even if the client is still being made, or the check ignores its signal. */
+  /** Runs a health check. The timeout applies even if the client is still being created or the check ignores its signal. */
   async #checkHealth(client: Promise<Client>): Promise<void> {
     const { checkHealth, healthTimeoutMs = 1000 } = this.#options
     const controller = new AbortController()

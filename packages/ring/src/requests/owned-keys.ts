@@ -20,7 +20,7 @@ export class OwnedKeys {
   readonly #host: OwnedKeysHost
   /** The rings that the application has opened, by id. One key may have several, with different options. */
   readonly #opened = new Map<number, readonly Ring[]>()
-  /** For stored rings that the application has not opened: at most one for each. */
+  /** Lookup-only rings for stored rings that the application has not opened, at most one per id. */
   readonly #readers = new Map<number, readonly Ring[]>()
 
   constructor(host: OwnedKeysHost) {
@@ -34,7 +34,7 @@ export class OwnedKeys {
     return ring
   }
 
-  /** Rings that have joined decide, because a mere reader may have other options. */
+  /** Whether this member owns a token. Joined rings take precedence, because a lookup-only ring may have different options. */
   owns(ringId: number, token: number): boolean {
     const rings = this.#opened.get(ringId) ?? this.#readerOf(ringId)
     // The application keeps this ring in a store of its own, so the member has no view that could disagree.
@@ -49,7 +49,7 @@ export class OwnedKeys {
 
   #isLocal(owner: InstanceView, rings: readonly Ring[], hasJoined: boolean): boolean {
     for (const { instance } of rings) if (instance.id === owner.id) return true
-    // It may belong to a `Ring` that the application has constructed. Without a mark, its member is a guess, which may be any on its host.
+    // The owner may be a `Ring` that the application constructed. Without a mark, its member is inferred and may be any on its host.
     const isCertain = owner.memberMark !== undefined || owner.address === this.#host.address()
     return (isCertain || !hasJoined) && this.#host.receivesFor(owner)
   }

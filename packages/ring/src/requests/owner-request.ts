@@ -1,4 +1,4 @@
-/** A request to the owner of a key, which is asked again when the key has moved. */
+/** Sends a request to a key's owner, and retries it if the key has moved. */
 import { droppableIf, whenAborted } from '@hearsay/runtime'
 import { assertOptions, type Checks, checkedLater, must, textProperty } from '@hearsay/runtime/internal'
 import { invalidOptions, RingError } from '../errors.ts'
@@ -37,17 +37,20 @@ export interface OwnerRequestOptions extends RequestTime {
 }
 
 const DEFAULT_TIMEOUT_MS = 30_000
-/** Until the ring is looked at again after a failure. */
+/** Delay after a failed attempt before the owner is looked up again. */
 const RETRY_MS = 50
 
-/** How long an instance may take to add its handler, from its first NO_HANDLER. A restarted process gives up its keys sooner, if it does not join. */
+/**
+ * Time allowed for an instance to register its handler after its first NO_HANDLER. A restarted process that does not join releases its
+ * keys sooner.
+ */
 const HANDLER_WAIT_MS = 1000
 
-/** With these the request did not reach the handler. */
+/** Error codes which mean that the request did not reach the handler. */
 const notHandled = ['UNKNOWN_MEMBER', 'UNREACHABLE', 'NOT_OWNER']
-/** With these it may have reached it. */
+/** Error codes which mean that the request may have reached the handler. */
 const uncertain = ['MEMBER_GONE', 'CONNECTION_LOST']
-/** For these the caller alone can do something. */
+/** Error codes for mistakes that only the caller can fix. */
 const mistakes = ['OPTION_INVALID', 'INVALID_ARGUMENT', 'TOO_LARGE']
 
 const checks: Checks<OwnerRequestOptions> = {
@@ -60,7 +63,7 @@ const codeOf = (error: unknown): string | undefined => textProperty(error, 'code
 
 type Ask = (owner: InstanceView, time: RequestTime) => Promise<unknown>
 
-/** Asks the owner at that moment, until one answers, the time is over, or a repetition could do harm. */
+/** Sends a request to the current owner, retrying until it responds, the timeout expires, or a retry would be unsafe. */
 export function askOwner(
   owner: () => InstanceView | undefined,
   ask: Ask,
@@ -108,7 +111,7 @@ async function askUntilAnswered(
         'EMPTY_RING',
         'no instance is available for requests: none has joined the ring, or all have left or failed',
       )
-    // An attempt without time for its answer would turn a refusal into a TIMEOUT, whose outcome is unknown.
+    // An attempt with too little time for its response would turn a definite rejection into a TIMEOUT with an unknown outcome.
     const neededMs = codeOf(failure) === 'NOT_OWNER' ? 2 * RETRY_MS : RETRY_MS
     if (signal?.aborted || until - system.now() < neededMs) throw failure
     await new Promise<void>((resolve) => {

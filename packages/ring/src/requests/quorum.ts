@@ -1,4 +1,4 @@
-/** Asks the replicas of a key, or of all keys, until enough of them have answered. */
+/** Calls the replicas of a key, or of all keys, until a quorum has responded. */
 import { whenAborted } from '@hearsay/runtime'
 import { cancellable, guarded, inCurrentContext, warnOfCallback } from '@hearsay/runtime/internal'
 import { RingError } from '../errors.ts'
@@ -114,12 +114,12 @@ export function doMultiUntilQuorum<Instance extends InZone, Result>(
   })
 }
 
-/** One replication set being asked. */
+/** One quorum operation on one replication set. */
 class QuorumRun<Instance extends InZone, Result> {
   readonly #instances: readonly Instance[]
   readonly #options: QuorumOptions<Instance, Result>
   readonly #quorum: Quorum
-  /** By the positions of the instances: calls under way, and results that are still used. */
+  /** Abort controllers by instance position, for calls in flight and for results still in use. */
   readonly #calls = new Map<number, AbortController>()
   readonly #results = new Map<number, Result>()
   #isOver = false
@@ -151,7 +151,7 @@ class QuorumRun<Instance extends InZone, Result> {
     })
   }
 
-  /** Ends the run, if it is not over, and whatever still uses its results. */
+  /** Rejects the run unless it has settled, and aborts all of its calls, including those whose results are in use. */
   end(reason: unknown): void {
     for (const position of [...this.#calls.keys()]) this.#abort(position, reason)
     if (!this.#close()) return
@@ -221,7 +221,7 @@ class QuorumRun<Instance extends InZone, Result> {
     this.#disarm = system.arm(hedgeAfterMs, inCurrentContext(askNext), true)
   }
 
-  /** Whether it was not over yet. */
+  /** Marks the run as settled. Returns false if it already was. */
   #close(): boolean {
     if (this.#isOver) return false
     this.#isOver = true
@@ -254,14 +254,15 @@ const notNeeded = (why: string, cause?: unknown): RingError => new RingError('RE
 
 interface Zone {
   readonly positions: readonly number[]
-  /** Calls without an answer. */
+  /** Number of calls in the zone without a response. */
   waiting: number
   hasFailed: boolean
 }
 
 /**
- * Counts answers: when they are enough, when they cannot be any more, and which instances to ask next. In some zones any instance may fail,
- * in the others none. Where instances are counted, each is a zone of its own. Instances are known by their positions in the set.
+ * Tracks responses to decide when a quorum is reached or impossible, and which instances to call next. A zone counts only if all its
+ * instances succeed. When failures are counted by instance, each instance is its own zone. Instances are identified by their positions
+ * in the set.
  */
 class Quorum {
   readonly #zones = new Map<number, Zone>()
@@ -272,10 +273,7 @@ class Quorum {
   #completed = 0
   #failed = 0
 
-  /**
-   * `zones`: the positions in each zone, zones in the order in which to ask them. With `holdsBack`, as many zones as may fail are not
-   * asked at first.
-   */
+  /** `zones` lists the instance positions in each zone, in call order. With `holdsBack`, `maxUnavailable` zones are held in reserve. */
   constructor(zones: readonly (readonly number[])[], maxUnavailable: number, holdsBack: boolean) {
     const all = zones.map((positions): Zone => ({ positions, waiting: positions.length, hasFailed: false }))
     for (const zone of all) for (const position of zone.positions) this.#zones.set(position, zone)
@@ -289,17 +287,17 @@ class Quorum {
     return this.#completed >= this.#needed
   }
 
-  /** More have failed than may. */
+  /** Whether too many zones have failed to reach a quorum. */
   get isLost(): boolean {
     return this.#failed > this.#maxUnavailable
   }
 
-  /** The instances to ask first. */
+  /** Returns the instances to call first. */
   start(): readonly number[] {
     return this.#first.flatMap(({ positions }) => positions)
   }
 
-  /** The instances of the next zone that was held back; none when all were asked. */
+  /** Returns the instances of the next reserve zone, or none if all have been called. */
   next(): readonly number[] {
     return this.#held.shift()?.positions ?? []
   }
@@ -309,30 +307,33 @@ class Quorum {
     if (this.counts(position)) this.#completed++
   }
 
-  /** Returns the instances to ask instead. */
+  /** Records a failure, and returns the instances to call instead. */
   failed(position: number): readonly number[] {
     const zone = this.#zones.get(position)!
     zone.waiting--
-    // Another failure in the same zone costs nothing more.
+    // Further failures in the same zone are not counted.
     if (zone.hasFailed) return []
     zone.hasFailed = true
     this.#failed++
     return this.next()
   }
 
-  /** All instances of the zone of one. */
+  /** Returns all instances in the same zone as this one. */
   zoneOf(position: number): readonly number[] {
     return this.#zones.get(position)!.positions
   }
 
-  /** Whether the result of an instance is one of those that make the quorum, once it is reached. */
+  /** Whether an instance's result is part of the quorum, which requires its whole zone to have succeeded. */
   counts(position: number): boolean {
     const zone = this.#zones.get(position)!
     return zone.waiting === 0 && !zone.hasFailed
   }
 }
 
-/** Throws {@link RingError} OPTION_INVALID for a set that counts both instances and zones, and when zones get lost in sorting. */
+/**
+ * Creates the tracker for a set. Throws {@link RingError} OPTION_INVALID if the set counts both instances and zones, or if `sortZones`
+ * does not return a permutation.
+ */
 function quorumOf(
   { instances, maxErrors, maxUnavailableZones }: Replicas<InZone>,
   { minimizeRequests = false, sortZones, system = nodeSystem }: Omit<QuorumOptions<InZone, never>, 'call'>,
@@ -362,7 +363,7 @@ function quorumOf(
   )
 }
 
-/** Every order is equally likely. */
+/** Returns a uniformly shuffled copy (Fisher-Yates). */
 function shuffle<T>(list: readonly T[], { random }: Pick<RingSystem, 'random'>): T[] {
   const mixed = [...list]
   for (let last = mixed.length - 1; last > 0; last--) {
