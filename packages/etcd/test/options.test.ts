@@ -24,7 +24,7 @@ it.each([
   [{ endpoints, tls: { key: notPem } }, 'tls.cert and tls.key must be given together'],
   [{ endpoints, tls: { cert: notPem, key: notPem } }, 'tls has an invalid certificate or key'],
   [{ endpoints, timeoutMs: 0 }, 'timeoutMs must be a number'],
-])('refuses the options %j', async (options, message) => {
+])('createEtcdClient rejects the invalid options %j', async (options, message) => {
   const error = await (async () => createEtcdClient(options as never))().catch((error) => error)
   expect(error).toMatchObject({ code: 'CONFIG_INVALID', message: expect.stringContaining(message) })
   expect(inspect(error)).not.toContain('hunter2')
@@ -51,7 +51,7 @@ it.each<[string, (client: EtcdClient) => Promise<unknown>]>([
   ['must be a positive integer', (client) => client.grantLease(0.5)],
   ['exactly one of', (client) => client.txn({ compare: [{ key: 'k' } as never], success: [] })],
   ['must be range, put or delete', (client) => client.txn({ compare: [], success: [{ key: 'k' } as never] })],
-])('refuses an argument: %s', async (message, call) => {
+])('the client rejects an invalid argument: %s', async (message, call) => {
   await expect(call(createEtcdClient({ endpoints }))).rejects.toMatchObject({
     code: 'CONFIG_INVALID',
     message: expect.stringContaining(message),

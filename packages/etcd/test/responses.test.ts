@@ -41,7 +41,7 @@ async function serve(answer: (stream: ServerHttp2Stream, count: number) => void,
   return { client, paths }
 }
 
-it('splits messages wherever the chunks end', async () => {
+it('gRPC framing reassembles messages across any chunk boundaries', async () => {
   const bytes = Buffer.from('00000000026162' + '0000000000' + '000000000163' + '0000000000', 'hex')
   for (let size = 1; size <= bytes.length; size++) {
     const chunks = async function* () {
@@ -56,7 +56,7 @@ it('splits messages wherever the chunks end', async () => {
 it.each([
   ['announces too many bytes', framed(Buffer.alloc(0), 2 ** 32 - 1)],
   ['has too many keys', framed(Buffer.from('1200'.repeat(100_001), 'hex'))],
-])('refuses a response that %s', async (_, bytes) => {
+])('gRPC framing rejects a response that %s', async (_, bytes) => {
   const { client } = await serve((stream) => reply(stream, bytes))
   await expect(client.range({ prefix: '' })).rejects.toMatchObject({ code: 'TOO_LARGE' })
 })
@@ -72,7 +72,7 @@ const broken: readonly [string, (stream: ServerHttp2Stream) => void][] = [
   ['request timed out', (stream) => refuse(stream, 14, 'etcdserver: request%20timed out')],
 ]
 
-it.each(broken)('repeats a read but not a write after: %s', async (reason, fail) => {
+it.each(broken)('the client retries a read but not a write after: %s', async (reason, fail) => {
   const { client, paths } = await serve((stream, count) => (count <= 2 ? fail(stream) : reply(stream, Buffer.alloc(5))))
   await expect(client.put('k', 'v')).rejects.toMatchObject({
     code: 'OUTCOME_UNKNOWN',
@@ -85,7 +85,7 @@ it.each(broken)('repeats a read but not a write after: %s', async (reason, fail)
 it.each<[string, (stream: ServerHttp2Stream) => void]>([
   ['REFUSED_STREAM', (stream) => stream.close(7)],
   ['too many requests', (stream) => refuse(stream, 8, 'etcdserver: too many requests')],
-])('repeats a write that was not processed: %s', async (_, fail) => {
+])('the client retries a write that was not processed: %s', async (_, fail) => {
   const { client, paths } = await serve((stream, count) =>
     count === 1 ? fail(stream) : reply(stream, Buffer.alloc(5)),
   )
@@ -93,13 +93,13 @@ it.each<[string, (stream: ServerHttp2Stream) => void]>([
   expect(paths).toHaveLength(2)
 })
 
-it('shortens the explanation of the server', async () => {
+it('the client truncates a long error message from the server', async () => {
   const { client } = await serve((stream) => refuse(stream, 3, 'x'.repeat(10_000)))
   const error = await client.range({ key: 'k' }).catch((error) => error)
   expect(error).toMatchObject({ code: 'REJECTED', message: expect.stringMatching(/: x{500}$/) })
 })
 
-it('logs in once for concurrent calls', async () => {
+it('the client logs in once for concurrent calls', async () => {
   const token = framed(Buffer.from('\x12\x01t'))
   const { client, paths } = await serve((stream, count) => reply(stream, count === 1 ? token : Buffer.alloc(5)), {
     username: 'root',
@@ -109,7 +109,7 @@ it('logs in once for concurrent calls', async () => {
   expect(paths).toEqual(['/etcdserverpb.Auth/Authenticate', ...Array(3).fill('/etcdserverpb.KV/Put')])
 })
 
-it('ends calls and watches on abort and on close', async () => {
+it('the client ends calls and watches on abort and on close', async () => {
   const { client, paths } = await serve(() => {})
   const stop = new AbortController()
   const { signal } = stop

@@ -32,13 +32,13 @@ function gossipStore(): KvStore {
 const write = (store: RingStore, id: string, timestamp: number) =>
   store.update('ring', ringDesc, (ring) => ring.with([[id, new InstanceDesc({ id, timestamp })]]))
 
-it('changes nothing when multi is switched to an unknown store', () => {
+it('a multi store is unchanged after a switch to an unknown store', () => {
   const multi = multiRingStore({ stores: { a: gossipStore(), b: gossipStore() }, primary: 'a' })
   expect(() => multi.configure({ primary: 'c', mirror: true })).toThrow('primary must be one of a, b, not "c"')
   expect(multi.metrics()).toMatchObject({ primary: 'a', isMirroring: false })
 })
 
-it('notifies watchers of a switch, and reads the former primary store until the new one has the ring', async () => {
+it('a multi store notifies watchers of a switch, and reads the former primary until the new one has the ring', async () => {
   const multi = multiRingStore({ stores: { a: gossipStore(), b: gossipStore() }, primary: 'a' })
   await write(multi, 'old', 1)
   const changes = multi.watch('ring', { signal: new AbortController().signal })[Symbol.asyncIterator]()
@@ -49,7 +49,7 @@ it('notifies watchers of a switch, and reads the former primary store until the 
   expect(multi.get('ring', ringDesc)?.names()).toEqual(['new'])
 })
 
-it('keeps the rings of an invalid block in gossip, with a warning', async () => {
+it('the router sends the rings of an invalid kvstore block to gossip, with a warning', async () => {
   const gossip = gossipStore()
   const warnings: unknown[] = []
   const block: KvstoreSettings = {

@@ -22,35 +22,35 @@ function start() {
   return { replica, events, names: () => (replica.entries.get(key)?.lastGood?.state as RingDesc | undefined)?.names() }
 }
 
-it('keeps our own write when a lagging watch reports an older revision', () => {
+it('the replica keeps a local write when a lagging watch reports an older revision', () => {
   const { replica, names } = start()
   replica.applyResponse(stateOf('written', 7), undefined)
   replica.applySnapshot({ key }, { revision: 6, states: [stateOf('older', 6)] }, false)
   expect(names()).toEqual(['written'])
 })
 
-it('keeps a newer watched value when the response to our write arrives late', () => {
+it('the replica keeps a newer watched value when the response to a local write arrives late', () => {
   const { replica, names } = start()
   replica.applyWatched(stateOf('newer', 8))
   replica.applyResponse(stateOf('written', 7), undefined)
   expect(names()).toEqual(['newer'])
 })
 
-it('accepts a lower revision from a read that started after the last update, as after a restore', () => {
+it('the replica accepts a lower revision from a read that started after the last update, as after a restore', () => {
   const { replica, names } = start()
   replica.applyWatched(stateOf('lost', 100))
   replica.applyResponse(stateOf('restored', 3), replica.entries.get(key))
   expect(names()).toEqual(['restored'])
 })
 
-it('reports one change when the watch repeats our write', () => {
+it('the replica reports one change when the watch echoes a local write', () => {
   const { replica, events } = start()
   replica.applyResponse({ ...stateOf('a', 2), isLowerBound: true }, undefined)
   replica.applyWatched(stateOf('a', 9))
   expect([events, replica.entries.get(key)?.state.revision]).toEqual([['change'], 9])
 })
 
-it('keeps a requested ring when more rings are discovered than it holds', () => {
+it('the replica keeps a requested ring when discovered rings exceed its capacity', () => {
   const { replica, names } = start()
   replica.request(key)
   for (let at = 0; at <= MAX_FOLLOWED_KEYS; at++) replica.applyWatched({ ...stateOf('a', 1), key: `ring-${at}` })
@@ -58,14 +58,14 @@ it('keeps a requested ring when more rings are discovered than it holds', () => 
   expect(names()).toEqual(['requested'])
 })
 
-it('discovers a ring in a key that held another value, and reports nothing about that value', () => {
+it('the replica discovers a ring in a key that held another value, without reporting that value as invalid', () => {
   const { replica, events, names } = start()
   replica.applyWatched({ key, revision: 1, bytes: Buffer.from('{}') })
   replica.applyWatched(stateOf('a', 2))
   expect([events, names()]).toEqual([['change'], ['a']])
 })
 
-it('holds a bounded number of keys, and reports the others', () => {
+it('the replica holds a bounded number of keys, and reports the overflow', () => {
   const { replica, events } = start()
   for (let at = 0; at <= MAX_FOLLOWED_KEYS; at++) replica.applyWatched({ ...stateOf('a', 1), key: `ring-${at}` })
   expect([replica.entries.size, events.at(-1)]).toEqual([MAX_FOLLOWED_KEYS, 'full'])

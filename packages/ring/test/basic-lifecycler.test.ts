@@ -9,8 +9,8 @@ import { autoForget, tokensPersistency } from '../src/lifecycler/own-entry.ts'
 import { at, I, ring } from './rings.ts'
 import { SimulatedLifecycler } from './simulated-lifecycler.ts'
 
-describe('joining', () => {
-  it('registers with address, zone, state, tokens, and the time as heartbeat and registration', () => {
+describe('BasicLifecycler joining', () => {
+  it('registers its address, zone, state and tokens, with the current heartbeat and registration timestamps', () => {
     const it = SimulatedLifecycler.basic()
     it.say({ kind: 'start' })
     expect(it.me).toMatchObject({
@@ -25,7 +25,7 @@ describe('joining', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it('takes no token that another instance claims', () => {
+  it('generates no token that another instance claims', () => {
     const it = SimulatedLifecycler.basic({
       tokenCount: 2,
       generator: {
@@ -41,7 +41,7 @@ describe('joining', () => {
     expect([...it.me!.tokens]).toEqual([1, 3])
   })
 
-  it('keeps registration, read-only flag and tokens of an entry that is in the ring already, and adds missing tokens', () => {
+  it('keeps the registration time, read-only flag and tokens of an existing entry, and adds missing tokens', () => {
     const it = SimulatedLifecycler.basic()
     const found = I(900, 'LEAVING', [5, 6], { registeredTimestamp: 0, readOnly: true, readOnlyUpdatedTimestamp: 8 })
     it.ring = ring({ me: found })
@@ -57,14 +57,14 @@ describe('joining', () => {
     expect([...it.me!.tokens]).toEqual(expect.arrayContaining([5, 6]))
   })
 
-  it('keeps surplus tokens of an entry that is in the ring already', () => {
+  it('keeps the surplus tokens of an existing entry', () => {
     const it = SimulatedLifecycler.basic({ tokenCount: 1 })
     it.ring = ring({ me: I(900, 'ACTIVE', [5, 6, 7]) })
     it.say({ kind: 'start' })
     expect([...it.me!.tokens]).toEqual([5, 6, 7])
   })
 
-  it('gives an entry that a crash left JOINING the configured state', () => {
+  it('sets the configured state on an entry that a crash left JOINING', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(900, 'JOINING') })
     it.say({ kind: 'start' })
@@ -89,7 +89,7 @@ describe('joining', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it('replaces its own entry from ten years ahead at once, dated now', () => {
+  it('immediately replaces its own entry dated ten years ahead with a current one', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1000 + 10 * 31_536_000, 'ACTIVE', [5]) })
     it.say({ kind: 'start' })
@@ -97,7 +97,7 @@ describe('joining', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it('fails after ten attempts, a second apart, when the store refuses all of them', () => {
+  it('fails after ten attempts, a second apart, when the store rejects all of them', () => {
     const it = SimulatedLifecycler.basic()
     it.isStoreBroken = true
     it.say({ kind: 'start' })
@@ -119,7 +119,7 @@ describe('joining', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it('fails at once when the tokens cannot be made', () => {
+  it('fails immediately when token generation throws', () => {
     const cause = new RingError('TOKENS_IMPOSSIBLE', 'no')
     const machine = SimulatedLifecycler.basic().machine
     machine.handle({ kind: 'start' }, 0, at(1))
@@ -129,8 +129,8 @@ describe('joining', () => {
   })
 })
 
-describe('the observe period', () => {
-  it('delays joined until no instance took any token for a whole period', () => {
+describe('BasicLifecycler observe period', () => {
+  it('delays the join until a full period passes without a lost token', () => {
     const it = SimulatedLifecycler.basic({ observePeriodMs: 5000 })
     it.say({ kind: 'start' })
     it.pass(4.9)
@@ -139,7 +139,7 @@ describe('the observe period', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it('replaces three lost tokens by three new ones, and starts again', () => {
+  it('replaces three lost tokens with three new ones, and restarts the period', () => {
     const it = SimulatedLifecycler.basic({ observePeriodMs: 5000 })
     it.say({ kind: 'start' })
     const before = [...it.me!.tokens]
@@ -157,7 +157,7 @@ describe('the observe period', () => {
   })
 })
 
-describe('the heartbeat', () => {
+describe('BasicLifecycler heartbeat', () => {
   it('is written every period, and changes the timestamp only', () => {
     const it = SimulatedLifecycler.basic()
     it.say({ kind: 'start' })
@@ -197,7 +197,7 @@ describe('the heartbeat', () => {
     expect(it.me!.timestamp).toBe(1010)
   })
 
-  it('stays close to the clock when it is written several times a second', () => {
+  it('keeps its timestamp close to the clock with a sub-second period', () => {
     const it = SimulatedLifecycler.basic({ heartbeatPeriodMs: 100 })
     it.say({ kind: 'start' })
     it.pass(10)
@@ -214,7 +214,7 @@ describe('the heartbeat', () => {
     expect(it.me!.timestamp).toBe(4601)
   })
 
-  it('restores a removed entry with its tokens and flags, and a new registration', () => {
+  it('restores a removed entry with its tokens and flags, and a new registration time', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(900, 'ACTIVE', [5], { readOnly: true, readOnlyUpdatedTimestamp: 8 }) })
     it.say({ kind: 'start' })
@@ -227,7 +227,7 @@ describe('the heartbeat', () => {
     expect([...it.me!.tokens]).toEqual(tokens)
   })
 
-  it('replaces tokens that another instance took, and reports that', () => {
+  it('replaces tokens lost to another instance, and reports the loss', () => {
     const it = SimulatedLifecycler.basic()
     it.say({ kind: 'start' })
     const before = [...it.me!.tokens]
@@ -239,7 +239,7 @@ describe('the heartbeat', () => {
     expect([...it.me!.tokens]).not.toContain(before[0])
   })
 
-  it('leaves lost tokens lost without replaceLostTokens, as dskit does', () => {
+  it('does not replace lost tokens when replaceLostTokens is false, like dskit', () => {
     const it = SimulatedLifecycler.basic({ replaceLostTokens: false })
     it.say({ kind: 'start' })
     const before = [...it.me!.tokens]
@@ -267,14 +267,14 @@ describe('the heartbeat', () => {
     expect(it.me!.timestamp).toBe(1030)
   })
 
-  it('is written at once with a new state', () => {
+  it('is written immediately when the state changes', () => {
     const it = SimulatedLifecycler.basic({ state: InstanceState.PENDING })
     it.say({ kind: 'start' })
     it.say({ kind: 'set-state', state: InstanceState.ACTIVE })
     expect(it.me).toMatchObject({ state: InstanceState.ACTIVE, timestamp: 1001 })
   })
 
-  it('has the new state when that changes during the registration', () => {
+  it('carries a state that was set during the registration', () => {
     const { machine } = SimulatedLifecycler.basic({ state: InstanceState.JOINING })
     const [start] = machine.handle({ kind: 'start' }, 0, at(1))
     expect(machine.handle({ kind: 'set-state', state: InstanceState.ACTIVE }, 0, at(1))).toEqual([])
@@ -285,7 +285,7 @@ describe('the heartbeat', () => {
     expect(machine.handle({ kind: 'edited', ring: active }, 0, at(1))).toContainEqual({ kind: 'joined' })
   })
 
-  it('has the configured versions', () => {
+  it('includes the configured component versions', () => {
     const versions = new Map([[1n, 2n]])
     const it = SimulatedLifecycler.basic({ instance: { id: 'me', address: 'me:1', versions } })
     it.say({ kind: 'start' })
@@ -293,8 +293,8 @@ describe('the heartbeat', () => {
   })
 })
 
-describe('an invalid entry of its own', () => {
-  it('is repaired when its state is unknown or its registration in the future, and reported', () => {
+describe('BasicLifecycler with an invalid existing entry', () => {
+  it('repairs and reports an unknown state or a registration time in the future', () => {
     const it = SimulatedLifecycler.basic()
     const found = I(900, 'ACTIVE', [5], { registeredTimestamp: 1000 + 7200, state: 9 })
     it.ring = ring({ me: found })
@@ -307,7 +307,7 @@ describe('an invalid entry of its own', () => {
     ])
   })
 
-  it('keeps its registration when the clock was set back by minutes', () => {
+  it('keeps the registration time when the clock was set back by minutes', () => {
     const it = SimulatedLifecycler.basic()
     it.ring = ring({ me: I(1300, 'ACTIVE', [5], { registeredTimestamp: 1300 }) })
     it.say({ kind: 'start' })
@@ -316,8 +316,8 @@ describe('an invalid entry of its own', () => {
   })
 })
 
-describe('the read-only flag', () => {
-  it('is written with its timestamp, only when it changes, and kept over a restart', () => {
+describe('BasicLifecycler read-only flag', () => {
+  it('is written with its timestamp only when it changes, and survives a restart', () => {
     const first = SimulatedLifecycler.basic()
     first.say({ kind: 'start' })
     first.time = 1005
@@ -338,7 +338,7 @@ describe('the read-only flag', () => {
     expect(second.me).toMatchObject({ readOnly: false, readOnlyUpdatedTimestamp: 1100, timestamp: 1130 })
   })
 
-  it('ends off when that is asked for before the entry of the last run was read', () => {
+  it("ends up false when cleared before the previous run's entry was read", () => {
     const { machine } = SimulatedLifecycler.basic()
     const [start] = machine.handle({ kind: 'start' }, 0, at(1))
     machine.handle({ kind: 'set-read-only', readOnly: false }, 0, at(1))
@@ -349,7 +349,7 @@ describe('the read-only flag', () => {
     expect((again?.edit(registered) ?? registered).get('me')!.readOnly).toBe(false)
   })
 
-  it('ends off when it is changed back while the first change is being written', () => {
+  it('ends up false when cleared while the write that sets it is in flight', () => {
     const { machine } = SimulatedLifecycler.basic()
     const [start] = machine.handle({ kind: 'start' }, 0, at(1))
     machine.handle({ kind: 'set-read-only', readOnly: true }, 0, at(1))
@@ -361,8 +361,8 @@ describe('the read-only flag', () => {
   })
 })
 
-describe('delegates', () => {
-  it('forget an instance only when it was silent for more than the period', () => {
+describe('BasicLifecycler delegates', () => {
+  it('autoForget removes an instance only after it was silent for longer than the period', () => {
     const it = SimulatedLifecycler.basic({}, (next) => autoForget('me', 600_000, next))
     it.ring = ring({ b: I(990, 'ACTIVE', [9]), c: I(400, 'ACTIVE', [10]), d: I(399, 'ACTIVE', [11]) })
     it.time = 985
@@ -375,7 +375,7 @@ describe('delegates', () => {
     expect(it.ring.get('c')!.isTombstone).toBe(true)
   })
 
-  it.each([[['b']], [['b', 'c', 'd']]])('forget %j although no other instance is left', (names) => {
+  it.each([[['b']], [['b', 'c', 'd']]])('autoForget removes %j even if no other instance remains', (names) => {
     const it = SimulatedLifecycler.basic({}, (next) => autoForget('me', 600_000, next))
     it.ring = ring(Object.fromEntries(names.map((name, at) => [name, I(990 + at, 'ACTIVE', [at])])))
     it.say({ kind: 'start' })
@@ -385,7 +385,7 @@ describe('delegates', () => {
     expect(it.visible.names()).toEqual(['me'])
   })
 
-  it('forget no instance after a pause of the process, until others had time to answer', () => {
+  it('autoForget removes no instance after a process pause until the others have had time to send heartbeats', () => {
     const forget = autoForget('me', 600_000, { register: () => ({ state: 0, tokens: Uint32Array.of() }) }).heartbeat!
     const silent = ring({ b: I(1000, 'ACTIVE', [9]) })
     const namesAt = (second: number) => forget(silent, at(second)).names()
@@ -394,7 +394,7 @@ describe('delegates', () => {
     expect(namesAt(5300)).toEqual([])
   })
 
-  it('use the saved tokens when the ring has none of ours', () => {
+  it('tokensPersistency uses the saved tokens when the ring has none for the instance', () => {
     const saved = Uint32Array.of(1, 2, 3, 4)
     const wrap = (next: Parameters<typeof tokensPersistency>[2]) => tokensPersistency(saved, InstanceState.ACTIVE, next)
     const fresh = SimulatedLifecycler.basic({}, wrap)
@@ -406,7 +406,7 @@ describe('delegates', () => {
     expect([...known.me!.tokens]).toEqual([5, 6, 7, 8])
   })
 
-  it('replace saved tokens that another instance holds now', () => {
+  it('tokensPersistency replaces saved tokens that another instance now holds', () => {
     const saved = Uint32Array.of(1, 2, 3, 4)
     const it = SimulatedLifecycler.basic({ observePeriodMs: 1000 }, (next) => tokensPersistency(saved, 0, next))
     it.ring = ring({ a: I(990, 'ACTIVE', [2]) })
@@ -418,8 +418,8 @@ describe('delegates', () => {
   })
 })
 
-describe('leaving', () => {
-  it('shows LEAVING with heartbeats, then writes a tombstone', () => {
+describe('BasicLifecycler leaving', () => {
+  it('advertises LEAVING with heartbeats, then writes a tombstone', () => {
     const it = SimulatedLifecycler.basic({ finalSleepMs: 20_000 })
     it.say({ kind: 'start' })
     it.pass(1)
@@ -434,7 +434,7 @@ describe('leaving', () => {
     expect(it.machine.nextDeadline()).toBeUndefined()
   })
 
-  it('writes a tombstone that peers accept even in the second of joining', () => {
+  it('writes a tombstone that peers accept even within the same second as the join', () => {
     const it = SimulatedLifecycler.basic()
     it.say({ kind: 'start' })
     const joined = it.ring
@@ -468,7 +468,7 @@ describe('leaving', () => {
     expect(it.edits).toBe(2)
   })
 
-  it('removes an entry that may be there when it has not joined yet', () => {
+  it('removes any entry that it may have written if the join has not completed', () => {
     const it = SimulatedLifecycler.basic()
     it.isStoreBroken = true
     it.say({ kind: 'start' })
@@ -478,7 +478,7 @@ describe('leaving', () => {
     expect(it.me).toBeUndefined()
   })
 
-  it('waits for an edit that is under way', () => {
+  it('waits for an edit that is in flight', () => {
     const { machine } = SimulatedLifecycler.basic()
     expect(machine.handle({ kind: 'start' }, 0, at(1)).map(({ kind }) => kind)).toEqual(['edit'])
     expect(machine.handle({ kind: 'leave' }, 0, at(1))).toEqual([])
@@ -489,7 +489,7 @@ describe('leaving', () => {
     expect(machine.handle({ kind: 'edited', ring: edited! }, 0, at(1))).toEqual([{ kind: 'left' }])
   })
 
-  it('fails when the store refuses all attempts', () => {
+  it('fails when the store rejects every attempt', () => {
     const it = SimulatedLifecycler.basic()
     it.say({ kind: 'start' })
     it.isStoreBroken = true
@@ -499,7 +499,7 @@ describe('leaving', () => {
     expect(it.machine.phase).toBe('gone')
   })
 
-  it('happens once, and no input has an effect afterwards', () => {
+  it('happens only once, and later inputs are ignored', () => {
     const it = SimulatedLifecycler.basic({ finalSleepMs: 1000 })
     it.say({ kind: 'start' })
     it.say({ kind: 'leave' })

@@ -10,8 +10,8 @@ const many = (count: number) => Array.from({ length: count }, (_, index) => inde
 
 const inOrder = spreadMinimizingTokens('ingester-zone-a-3', 'z', ['z'], { joinInOrder: true })
 
-describe('joining', () => {
-  it('writes PENDING without tokens, then ACTIVE with all, with rising timestamps and one registration', () => {
+describe('ClassicLifecycler joining', () => {
+  it('writes PENDING without tokens, then ACTIVE with all tokens, with increasing timestamps and one registration time', () => {
     const it = SimulatedLifecycler.classic()
     it.say({ kind: 'start' })
     expect(it.written.map(({ state, tokens, registered }) => ({ state, tokens, registered }))).toEqual([
@@ -23,7 +23,7 @@ describe('joining', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it('shows JOINING while the tokens are observed, replaces three lost ones, and is ACTIVE a full period later', () => {
+  it('stays JOINING while the tokens are observed, replaces three lost ones, and is ACTIVE a full period later', () => {
     const it = SimulatedLifecycler.classic({ observePeriodMs: 5000 })
     it.say({ kind: 'start' })
     expect(it.me!.state).toBe(InstanceState.JOINING)
@@ -69,14 +69,14 @@ describe('joining', () => {
     expect(it.me!.state).toBe(InstanceState.ACTIVE)
   })
 
-  it('is ACTIVE at once with enough saved tokens', () => {
+  it('becomes ACTIVE immediately with enough saved tokens', () => {
     const it = SimulatedLifecycler.classic({ savedTokens: Uint32Array.of(1, 2, 3, 4), observePeriodMs: 5000 })
     it.say({ kind: 'start' })
     expect(it.written).toMatchObject([{ state: 'ACTIVE', tokens: 4 }])
     expect([...it.me!.tokens]).toEqual([1, 2, 3, 4])
   })
 
-  it('keeps fewer saved tokens while PENDING, and adds the missing ones', () => {
+  it('keeps an incomplete set of saved tokens while PENDING, then adds the missing ones', () => {
     const it = SimulatedLifecycler.classic({ savedTokens: Uint32Array.of(1, 2), joinAfterMs: 60_000 })
     it.say({ kind: 'start' })
     it.pass(59)
@@ -88,8 +88,8 @@ describe('joining', () => {
   })
 })
 
-describe('a restart', () => {
-  it('continues a LEAVING entry with 64 tokens as ACTIVE with 128, the 64 among them', () => {
+describe('ClassicLifecycler after a restart', () => {
+  it('resumes a LEAVING entry as ACTIVE, keeping its 64 tokens and filling up to 128', () => {
     const it = SimulatedLifecycler.classic({ tokenCount: 128 })
     it.ring = ring({ me: I(900, 'LEAVING', many(64)) })
     it.say({ kind: 'start' })
@@ -98,7 +98,7 @@ describe('a restart', () => {
     expect([...it.me!.tokens]).toEqual(expect.arrayContaining(many(64)))
   })
 
-  it('keeps 128 of 256 tokens', () => {
+  it('trims an entry with 256 tokens to the configured 128', () => {
     const it = SimulatedLifecycler.classic({ tokenCount: 128 })
     it.ring = ring({ me: I(900, 'LEAVING', many(256)) })
     it.say({ kind: 'start' })
@@ -116,7 +116,7 @@ describe('a restart', () => {
     expect(it.kinds).toEqual(['joined'])
   })
 
-  it.each([1, 4, 8])('continues an ACTIVE entry of %i tokens with the 4 that are wanted now', (before) => {
+  it.each([1, 4, 8])('resumes an ACTIVE entry of %i tokens with the configured 4', (before) => {
     const it = SimulatedLifecycler.classic({ tokenCount: 4 })
     it.ring = ring({ me: I(900, 'ACTIVE', many(before), { registeredTimestamp: 3 }) })
     it.say({ kind: 'start' })
@@ -125,15 +125,15 @@ describe('a restart', () => {
     expect(kept).toHaveLength(Math.min(before, 4))
   })
 
-  it('keeps as many saved tokens as are wanted now', () => {
+  it('trims the saved tokens to the configured count', () => {
     const it = SimulatedLifecycler.classic({ tokenCount: 4, savedTokens: Uint32Array.from(many(8)) })
     it.say({ kind: 'start' })
     expect(it.written).toMatchObject([{ state: 'ACTIVE', tokens: 4 }])
   })
 })
 
-describe('running', () => {
-  it('restores a removed entry with the next heartbeat, with its tokens and a new registration', () => {
+describe('ClassicLifecycler while running', () => {
+  it('restores a removed entry on the next heartbeat, with its tokens and a new registration time', () => {
     const it = SimulatedLifecycler.classic()
     it.say({ kind: 'start' })
     const tokens = [...it.me!.tokens]
@@ -144,7 +144,7 @@ describe('running', () => {
     expect(it.me).toMatchObject({ state: InstanceState.ACTIVE, registeredTimestamp: 1015 })
   })
 
-  it('refuses a change of state that an ingester cannot make', () => {
+  it('rejects a state transition that ingesters do not allow', () => {
     const it = SimulatedLifecycler.classic()
     it.say({ kind: 'start' })
     expect(() => it.say({ kind: 'set-state', state: InstanceState.PENDING })).toThrow(
@@ -156,8 +156,8 @@ describe('running', () => {
   })
 })
 
-describe('leaving', () => {
-  it('shows LEAVING with heartbeats until the final sleep is over, then writes a tombstone', () => {
+describe('ClassicLifecycler leaving', () => {
+  it('advertises LEAVING with heartbeats until the final sleep ends, then writes a tombstone', () => {
     const it = SimulatedLifecycler.classic({ finalSleepMs: 20_000 })
     it.say({ kind: 'start' })
     it.say({ kind: 'leave' })
@@ -183,7 +183,7 @@ describe('leaving', () => {
     expect([...second.me!.tokens]).toEqual(tokens)
   })
 
-  it('removes a PENDING entry, too', () => {
+  it('removes an entry that is still PENDING', () => {
     const it = SimulatedLifecycler.classic({ joinAfterMs: 60_000 })
     it.say({ kind: 'start' })
     it.say({ kind: 'leave' })

@@ -26,8 +26,8 @@ function poolOf(options: Partial<ClientPoolOptions<Client>> = {}) {
   return { pool, system, closed }
 }
 
-describe('a pool of clients', () => {
-  it('makes one client for a hundred calls at once', async () => {
+describe('ClientPool', () => {
+  it('creates one client for a hundred concurrent calls', async () => {
     const { pool } = poolOf()
     const clients = await Promise.all(Array.from({ length: 100 }, () => pool.get('a:1')))
     expect(new Set(clients).size).toBe(1)
@@ -70,7 +70,7 @@ describe('a pool of clients', () => {
     expect((await pool.get('a')).number).toBe(3)
   })
 
-  it('limits the time and the number of concurrent health checks', async () => {
+  it('limits the duration and concurrency of health checks', async () => {
     let asked = 0
     let most = 0
     const checkHealth = (_: Client, signal: AbortSignal): Promise<void> => {
@@ -86,7 +86,7 @@ describe('a pool of clients', () => {
     expect(pool.size).toBe(0)
   })
 
-  it('makes a client again after the first attempt failed', async () => {
+  it('retries creating a client after the first attempt failed', async () => {
     let fails = true
     const create = (address: string): Client => {
       if (fails) throw new Error('refused')
@@ -98,7 +98,7 @@ describe('a pool of clients', () => {
     expect((await pool.get('a')).address).toBe('a')
   })
 
-  it('removes one client and no other, and all when it is closed', async () => {
+  it('removes a single client on request, and all clients on close', async () => {
     const { pool, system, closed } = poolOf()
     const [a, b] = await Promise.all([pool.get('a'), pool.get('b')])
     pool.remove('a')
@@ -126,7 +126,7 @@ describe('a pool of clients', () => {
     for (const name of [...Object.keys(wrong), 'closes']) expect(make).toThrow(new RegExp(`(^|; )${name}: `))
   })
 
-  it('finds the addresses of rings: of instances with a recent heartbeat, in any state', () => {
+  it('ringAddresses returns the addresses of instances with a recent heartbeat, in any state', () => {
     const entry = (addr: string, timestamp: number, state = 0) => new InstanceDesc({ addr, timestamp, state })
     const view = (entries: Record<string, InstanceDesc>) =>
       new RingView(RingDesc.of(Object.entries(entries)), asUnixMs(100_000))

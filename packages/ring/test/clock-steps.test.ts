@@ -68,7 +68,7 @@ describe.each([30, 600, 3500])('an instance whose tombstone is %i s ahead of its
     expect(entry().timestamp).toBeLessThanOrEqual(now + ahead + 10)
   })
 
-  it('returns with its next heartbeat if the tombstone arrives after the join', async () => {
+  it('re-registers with its next heartbeat if the tombstone arrives after the join', async () => {
     const { advance, ring, now, receive, entry } = member()
     await ring.join({ tokens: 4 })
     const { tokens } = entry()
@@ -87,7 +87,7 @@ const hidingTombstones = (store: KvStore): RingStore => ({
   watch: (key, options) => store.watch(key, options),
 })
 
-it('a forgotten instance whose entry was ahead of its clock returns, even if its tombstone is hidden', async () => {
+it('a forgotten instance whose entry was ahead of its clock re-registers, even if its tombstone is hidden', async () => {
   const { advance, ring, now, receive, entry } = member(hidingTombstones)
   await receive(I(now + 600, 'ACTIVE', [5]))
   await ring.join({ tokens: 4 })
@@ -131,7 +131,7 @@ describe('a partition owner whose tombstone is 600 s ahead of its clock', () => 
     expect(stored().owners.get('me')).toMatchObject({ state: OwnerState.Deleted, updatedTimestamp: now + 602 })
   })
 
-  it('returns if the tombstone arrives after the join, but stays out once an operator removes it', async () => {
+  it('re-registers if the tombstone arrives after the join, but not after an operator removes it', async () => {
     const { advance, store, partitions, now } = member()
     const visible = () => store.get('partitions', partitionRingDesc)!
     const me = partitions.own({ instanceId: 'me', partition: 1, ownsSeveral: true })

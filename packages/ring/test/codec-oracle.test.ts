@@ -75,8 +75,8 @@ const theirs = (entry: InstanceDesc) => ({
   versions: Object.fromEntries(Array.from(entry.versions, ([key, value]) => [String(key), value])),
 })
 
-describe('protobuf-es, another implementation of protobuf,', () => {
-  it('reads what we write', () => {
+describe('ring codec compatibility with protobuf-es', () => {
+  it('protobuf-es decodes the rings that hearsay encodes', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         const read = fromBinary(desc, encodeRingMessage(any)) as unknown as { ingesters: Record<string, object> }
@@ -86,7 +86,7 @@ describe('protobuf-es, another implementation of protobuf,', () => {
     )
   })
 
-  it('writes what we read, unknown fields included', () => {
+  it('hearsay decodes the rings that protobuf-es encodes, including unknown fields', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         const written = toBinary(desc, fromBinary(desc, encodeRingMessage(any)))

@@ -31,8 +31,8 @@ const ingester0 = {
   id: 'ingester-0',
 }
 
-describe('rings that the Go library wrote', () => {
-  it('are read and written again, byte by byte', () => {
+describe('rings encoded by dskit', () => {
+  it('round-trip byte for byte', () => {
     expect(message).toHaveLength(73)
     const decoded = decodeRingMessage(message)
     expect(plain(decoded)).toEqual({
@@ -42,7 +42,7 @@ describe('rings that the Go library wrote', () => {
     expect(encodeRingMessage(ring({ 'ingester-0': new InstanceDesc(ingester0) }))).toEqual(message)
   })
 
-  it('are read from blocks of snappy with literals only, and with a copy', () => {
+  it('are decoded from snappy blocks with only literals, and with a copy element', () => {
     const literal = bytes([0x49, 0xf0, 0x48], message)
     const copied = bytes([0x49, 0xf0, 0x3e], message.subarray(0, 63), [0x19, 0x3b])
     expect(literal).toHaveLength(76)
@@ -51,13 +51,13 @@ describe('rings that the Go library wrote', () => {
     expect(plain(decodeRing(encodeRing(decodeRingMessage(message))))).toEqual(plain(decodeRingMessage(message)))
   })
 
-  it('are refused with a copy at offset 0, and with a wrong length', () => {
+  it('are rejected if the snappy block has a copy at offset 0 or an invalid length', () => {
     const head = bytes([0x49, 0xf0, 0x3e], message.subarray(0, 63))
     expect(() => decodeRing(bytes(head, [0x19, 0x00]))).toThrow(DecodeError)
     expect(() => decodeRing(bytes([0x4a], head.subarray(1), [0x19, 0x3b]))).toThrow(DecodeError)
   })
 
-  it('have tombstones without tokens, with all other fields', () => {
+  it('contain tombstones that have no tokens but keep all other fields', () => {
     const entry = new InstanceDesc({ ...ingester0, timestamp: 1700000060, state: InstanceState.LEFT })
     expect(encodeRingMessage(ring({ 'ingester-0': entry }))).toEqual(
       hex(`0a3f 0a0a696e6765737465722d30 1231 0a0d31302e302e302e313a39303935
@@ -65,7 +65,7 @@ describe('rings that the Go library wrote', () => {
     )
   })
 
-  it('may have every newer field', () => {
+  it('are decoded with all of the newer fields', () => {
     const entry = hex('0a03613a31 1005 1801 320107 3a017a 4003 4a0169 5009 5801 620408011002 620508ac021004')
     const decoded = decodeInstance(entry)
     expect(decoded.fields()).toMatchObject({ timestamp: 5, state: 1, readOnlyUpdatedTimestamp: 9, readOnly: true })
@@ -78,45 +78,45 @@ describe('rings that the Go library wrote', () => {
   })
 })
 
-describe('values of the gossip store that the Go library wrote', () => {
+describe('gossip store values encoded by dskit', () => {
   const v1 = hex(`0a450a0a696e6765737465722d301237 0a0d31302e302e302e373a3930393510 80e2cfaa06320664 80bcc1960b3a067a
     6f6e652d614098dacfaa064a0a696e67 65737465722d30`)
   const v2 = hex(`47500a450a0a696e6765737465722d30 12370a0d31302e0102b4373a39303935 1080e2cfaa0632066480bcc1960b3a06
     7a6f6e652d614098dacfaa064a0a696e 6765737465722d30`)
 
-  it('are read, and written again', () => {
+  it('are decoded and re-encoded', () => {
     const decoded = decodeRingMessage(v1)
     expect(decoded.get('ingester-0')).toMatchObject({ addr: '10.0.0.7:9095', timestamp: 1700000000, zone: 'zone-a' })
     expect([...decoded.get('ingester-0')!.tokens]).toEqual([100, 3000000000])
     expect(encodeRingMessage(decoded)).toEqual(v1)
   })
 
-  it('are read from blocks of snappy with a copy', () => {
+  it('are decoded from snappy blocks with a copy element', () => {
     expect(encodeRingMessage(decodeRing(v2))).toEqual(v1)
   })
 })
 
-describe('unusual bytes of a ring', () => {
-  it('are the single byte 00 for the empty ring', () => {
+describe('ring codec edge cases', () => {
+  it('encodes the empty ring as the single byte 00', () => {
     expect(encodeRing(RingDesc.empty)).toEqual(Uint8Array.of(0))
     expect(decodeRing(Uint8Array.of(0)).size).toBe(0)
   })
 
-  it('may have tokens that are not packed, which are written packed', () => {
+  it('accepts unpacked tokens and re-encodes them packed', () => {
     expect(encodeInstance(decodeInstance(hex('30013002')))).toEqual(hex('32020102'))
     expect([...decodeInstance(hex('3009 32020103 3002')).tokens]).toEqual([1, 2, 3, 9])
   })
 
-  it('may have tokens in any order, repeated, or beyond 32 bits, which are cut off', () => {
+  it('accepts unsorted and duplicate tokens, and truncates those beyond 32 bits', () => {
     expect([...decodeInstance(hex('3204 28 1e 28 32')).tokens]).toEqual([30, 40, 50])
     expect([...decodeInstance(hex('3206 858080801001')).tokens]).toEqual([1, 5])
   })
 
-  it('may have fields in any order, and repeated, of which the last counts', () => {
+  it('accepts fields in any order, and uses the last of a repeated field', () => {
     expect(decodeInstance(hex('1803 1005 0a0161 1006 0a0162'))).toMatchObject({ addr: 'b', timestamp: 6, state: 3 })
   })
 
-  it('may have map entries without key or value, and repeated keys, of which the last counts', () => {
+  it('accepts map entries without a key or value, and uses the last of a repeated key', () => {
     expect(decodeRingMessage(hex('0a04 1202 1005')).get('')?.timestamp).toBe(5)
     // An entry without a value has timestamp 0, which no store accepts.
     expect(decodeRingMessage(hex('0a03 0a0161')).size).toBe(0)
@@ -124,7 +124,7 @@ describe('unusual bytes of a ring', () => {
     expect(twice.get('a')).toMatchObject({ timestamp: 6, addr: '' })
   })
 
-  it('may have unknown and negative states, and any number for true', () => {
+  it('accepts unknown and negative states, and any non-zero number as true', () => {
     expect(decodeInstance(hex('1809')).state).toBe(9)
     expect(encodeInstance(decodeInstance(hex('1809')))).toEqual(hex('1809'))
     const negative = hex('18ffffffffffffffffff01')
@@ -133,24 +133,24 @@ describe('unusual bytes of a ring', () => {
     expect(encodeInstance(decodeInstance(hex('5802')))).toEqual(hex('5801'))
   })
 
-  it('may have timestamps beyond 2^53, which are exact', () => {
+  it('preserves timestamps beyond 2^53 exactly', () => {
     const far = new InstanceDesc({ timestamp: 2n ** 62n + 1n, registeredTimestamp: -1 })
     const read = decodeInstance(encodeInstance(far))
     expect(read.timestamp).toBe(2n ** 62n + 1n)
     expect(read.registeredTimestamp).toBe(-1)
   })
 
-  it('may have versions of all 64 bits', () => {
+  it('preserves full 64-bit versions', () => {
     const read = decodeInstance(encodeInstance(new InstanceDesc({ versions: new Map([[2n ** 64n - 1n, 1n]]) })))
     expect([...read.versions]).toEqual([[2n ** 64n - 1n, 1n]])
   })
 
-  it('may have names that are not UTF-8, which are written back', () => {
+  it('round-trips names that are not valid UTF-8', () => {
     const pair = hex('0a08 0a02ff61 1202 1005')
     expect(encodeRingMessage(decodeRingMessage(pair))).toEqual(pair)
   })
 
-  it('may have unknown fields, which survive a change of the entry, and reserved ones, which do not', () => {
+  it('preserves unknown fields across an edit, and drops reserved fields', () => {
     const entry = decodeInstance(hex('1005 c00201 2001'))
     expect(encodeInstance(entry)).toEqual(hex('1005 c00201'))
     expect(encodeInstance(entry.with({ timestamp: 6 }))).toEqual(hex('1006 c00201'))
@@ -161,16 +161,16 @@ describe('unusual bytes of a ring', () => {
     ['wire type 4', '0c'],
     ['field number 0', '02 00'],
     ['a wrong wire type of a known field', '0a05 0a0161 1001'],
-  ])('refuses %s', (_what, text) => {
+  ])('rejects %s', (_what, text) => {
     expect(() => decodeRingMessage(hex(text))).toThrow(DecodeError)
   })
 
-  it('are refused with a known field in another wire type, and with a varint of eleven bytes', () => {
+  it('rejects a known field with the wrong wire type, and an eleven-byte varint', () => {
     expect(() => decodeInstance(hex('0805'))).toThrow(DecodeError)
     expect(() => decodeInstance(hex('10 8080808080808080808001'))).toThrow(DecodeError)
   })
 
-  it('are refused with too many instances', () => {
+  it('rejects a ring with too many instances', () => {
     const many: number[] = []
     for (let index = 0; index <= MAX_RING_INSTANCES; index++) {
       const digits = [...String(index)].map((digit) => digit.charCodeAt(0))
@@ -180,8 +180,8 @@ describe('unusual bytes of a ring', () => {
   })
 })
 
-describe('encoding', () => {
-  it('loses nothing of any ring', () => {
+describe('the ring codec', () => {
+  it('round-trips any ring without loss', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         expect(plain(decodeRing(encodeRing(any)))).toEqual(plain(any))
@@ -231,7 +231,7 @@ describe('encoding', () => {
     expect(plain(pair)).toEqual(plain(ring({ ['n'.repeat(300)]: long })))
   })
 
-  it('keeps a received message in memory only if the ring is most of it', () => {
+  it('retains a received message only if the ring uses most of it', () => {
     const tokens = Array.from({ length: 400 }, (_, at) => (at + 1) * 10_000_000)
     const entry = new InstanceDesc({ ...ingester0, tokens })
     const ringBytes = encodeRingMessage(ring({ 'ingester-0': entry }))
@@ -247,7 +247,7 @@ describe('encoding', () => {
     expect(kept.buffer.byteLength).toBeLessThan(2 ** 15)
   })
 
-  it('keeps no reference to the bytes that it read', () => {
+  it('keeps no reference to the input bytes', () => {
     const lent = compressSnappy(message)
     const decoded = decodeRing(lent)
     lent.fill(0xff)
@@ -255,7 +255,7 @@ describe('encoding', () => {
   })
 })
 
-describe('reading a ring of which an earlier version is known', () => {
+describe('decoding a ring with a known earlier version', () => {
   const inSteps = (bytes: Uint8Array, known: RingDesc): RingDesc => {
     const steps = decodeRingInSteps(bytes, known)
     for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value
@@ -269,7 +269,7 @@ describe('reading a ring of which an earlier version is known', () => {
     }
   }
 
-  it('gives the same result as without the earlier version, also for damaged bytes', () => {
+  it('gives the same result as without the earlier version, even for corrupt bytes', () => {
     fc.assert(
       fc.property(anyRing, anyRing, fc.nat(), fc.nat({ max: 255 }), (before, now, place, byte) => {
         const message = encodeRingMessage(now)
@@ -285,7 +285,7 @@ describe('reading a ring of which an earlier version is known', () => {
     )
   })
 
-  it('recognises a heartbeat only if all of the message is one', () => {
+  it('uses the heartbeat fast path only if the whole message is a heartbeat', () => {
     const later = fc.integer({ min: 0, max: 100 })
     const damage = fc.option(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { nil: undefined })
     fc.assert(
@@ -313,7 +313,7 @@ describe('reading a ring of which an earlier version is known', () => {
     )
   })
 
-  it('shares everything but the date of a heartbeat, and encodes it canonically', () => {
+  it('shares everything except the timestamp after a heartbeat, and encodes it canonically', () => {
     const first = new InstanceDesc(ingester0)
     const later = first.with({ timestamp: ingester0.timestamp + 15 })
     const before = decodeRing(encodeRing(ring({ i: first })))
@@ -324,14 +324,14 @@ describe('reading a ring of which an earlier version is known', () => {
     expect(encodeInstance(before.get('i')!)).toEqual(encodeInstance(first))
   })
 
-  it('gives the same object for an entry that did not change', () => {
+  it('returns the same object for an unchanged entry', () => {
     const first = new InstanceDesc(ingester0)
     const before = decodeRing(encodeRing(ring({ i: first, other: I(5) })))
     expect(decodeRing(encodeRing(ring({ i: first })), before).get('i')).toBe(before.get('i'))
   })
 })
 
-describe('a ring of many tokens', () => {
+describe('a ring with many tokens', () => {
   it('is written without compression, in a block that Go can read', () => {
     const tokens = (seed: number) => Array.from({ length: 400 }, (_, at) => Math.imul(at + seed, 2_654_435_761) >>> 0)
     const entries = Array.from(
@@ -356,11 +356,11 @@ describe('an entry with very many tokens', () => {
       ),
     })
 
-  it('is read with as many tokens as an instance may join with', () => {
+  it('is decoded with the maximum token count that a join allows', () => {
     expect(decodeRing(encodeRing(withTokens(65_536))).get('a')?.tokens).toHaveLength(65_536)
   })
 
-  it('is refused with millions of tokens, which a short message can expand to', () => {
+  it('is rejected if a short message expands to millions of tokens', () => {
     const tokens = new Uint8Array(2_000_000).fill(1)
     const pair = (field: number, key: (pair: FieldWriter) => void) => {
       const message = new FieldWriter()
@@ -379,7 +379,7 @@ describe('an entry with very many tokens', () => {
   })
 })
 
-describe('garbage', () => {
+describe('decoding corrupt input', () => {
   const block = encodeRing(
     ring({
       a: I(5, 'LEAVING', [1, 2 ** 31, 2 ** 32 - 1], { versions: new Map([[1n, 2n]]), zone: 'z', addr: 'a:1' }),
@@ -396,12 +396,12 @@ describe('garbage', () => {
     }
   }
 
-  it('cut off at any length is a ring or a DecodeError', () => {
+  it('returns a ring or throws DecodeError for input truncated at any length', () => {
     for (const whole of [block, encodeRingMessage(decodeRing(block))])
       for (let length = 0; length < whole.length; length++) onlyDecodeErrors(whole.subarray(0, length))
   })
 
-  it('with any byte changed is a ring or a DecodeError', () => {
+  it('returns a ring or throws DecodeError with any one byte changed', () => {
     for (const whole of [block, encodeRingMessage(decodeRing(block))])
       for (let index = 0; index < whole.length; index++)
         for (const flip of [0x01, 0x02, 0x04, 0x80, 0xff]) {
@@ -411,7 +411,7 @@ describe('garbage', () => {
         }
   })
 
-  it('of random bytes is a ring or a DecodeError', () => {
+  it('returns a ring or throws DecodeError for random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (garbage) => {
         onlyDecodeErrors(garbage)

@@ -15,7 +15,7 @@ const held = (any: RingDesc): Record<string, number[]> => {
 }
 
 describe('a token that several instances claim', () => {
-  it('goes to an instance that is not LEAVING; the other keeps its further tokens', () => {
+  it('goes to the instance that is not LEAVING, and the loser keeps its other tokens', () => {
     expect(held(ring({ a: I(1, 'ACTIVE', [30, 40]), b: I(1, 'LEAVING', [30, 50]) }))).toEqual({ a: [30, 40], b: [50] })
     expect(held(ring({ a: I(1, 'LEAVING', [30, 40]), b: I(1, 'ACTIVE', [30, 50]) }))).toEqual({ a: [40], b: [30, 50] })
   })
@@ -26,7 +26,7 @@ describe('a token that several instances claim', () => {
     expect(held(ring({ a: I(1, 'LEAVING', [5]), b: I(2, 'LEAVING', [5]) }))).toEqual({ a: [5], b: [] })
   })
 
-  it('goes by names in byte order, not in UTF-16 order', () => {
+  it('is resolved by comparing names in byte order, not in UTF-16 order', () => {
     expect('\u{1F600}' < '\uFB00').toBe(true)
     expect(held(ring({ '\u{1F600}': I(9, 'ACTIVE', [5]), '\uFB00': I(1, 'ACTIVE', [5]) }))).toEqual({
       '\uFB00': [5],
@@ -34,16 +34,16 @@ describe('a token that several instances claim', () => {
     })
   })
 
-  it('does not depend on dates, ids and addresses', () => {
+  it('is resolved independently of timestamps, ids and addresses', () => {
     const two = ring({ a: I(1, 'ACTIVE', [5], { id: 'z', addr: 'z' }), b: I(9, 'ACTIVE', [5], { id: 'a', addr: 'a' }) })
     expect(held(two)).toEqual({ a: [5], b: [] })
   })
 
-  it('changes hands with a state alone, which dskit overlooks', () => {
+  it('changes owner when only a state changes, unlike in dskit', () => {
     expect(held(ring({ a: I(2, 'LEAVING', [5]), b: I(1, 'ACTIVE', [5]) }))).toEqual({ a: [], b: [5] })
   })
 
-  it('leaves the list of an instance that lost nothing as it is', () => {
+  it('does not copy the token list of an instance that lost nothing', () => {
     const a = I(1, 'ACTIVE', [30, 40])
     expect(resolveTokens([a]).held[0]).toBe(a.tokens)
   })
@@ -73,7 +73,7 @@ describe('a token that several instances claim', () => {
     )
   })
 
-  it('is given up by the lifecycler of every instance that readers do not see as its holder', () => {
+  it('is released by the lifecycler of every instance that readers do not see as its holder', () => {
     fc.assert(
       fc.property(anyRing, anyRing, (one, other) => {
         for (const id of names) {
@@ -88,7 +88,7 @@ describe('a token that several instances claim', () => {
     )
   })
 
-  it('has the same holder when that is worked out from an earlier result', () => {
+  it('has the same holder after an incremental update as after a full rebuild', () => {
     // Most tokens stay, few move and some are contested, which exercises the incremental update.
     const instance = fc.record({
       tokens: fc.uniqueArray(fc.integer({ min: 0, max: 60_000 }), { minLength: 20, maxLength: 40 }),

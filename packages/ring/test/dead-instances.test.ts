@@ -3,7 +3,7 @@ import { RingView } from '../src/lookup/ring-view.ts'
 import { DeadInstances, type DeathWatch } from '../src/ring-changes.ts'
 import { at, I, ring } from './rings.ts'
 
-it('leaves out instances that are known to be dead, and works that out once for each death', () => {
+it('DeadInstances filters out dead instances, and recomputes only once per death', () => {
   const dead = new Set<string>()
   const deaths = { version: 0, isDead: ({ id }: { readonly id: string }) => dead.has(id), watch: () => () => {} }
   const instances = new DeadInstances(deaths satisfies DeathWatch)

@@ -19,7 +19,7 @@ function membership() {
   }
 }
 
-it('an instance is dead with the member at its address, whatever their names', () => {
+it('an instance is dead when the member at its address is dead, regardless of their names', () => {
   const { tell, isDead } = membership()
   tell('join', 'host-0a1b2c3d', '10.0.0.1:7946')
   tell('fail', 'host-0a1b2c3d', '10.0.0.1:7946')
@@ -31,7 +31,7 @@ it('an instance is dead with the member at its address, whatever their names', (
   expect(isDead('host', '10.0.0.1:7946')).toBe(false)
 })
 
-it('an instance with the port of an application belongs to the member of its name, or of its host', () => {
+it('an instance on an application port is attributed to the member with its name, or to those on its host', () => {
   const { tell, isDead } = membership()
   for (const name of ['a', 'b-0a1b2c3d']) tell('join', name, `127.0.0.1:${name === 'a' ? 7001 : 7002}`)
   tell('fail', 'b-0a1b2c3d', '127.0.0.1:7002')
@@ -46,7 +46,7 @@ it('an instance with the port of an application belongs to the member of its nam
   expect(isDead('ingester-1', '10.0.0.1:9095')).toBe(true)
 })
 
-it('an instance of a Go program counts by its heartbeats', () => {
+it("the liveness of a Go program's instance is determined by its heartbeats", () => {
   const { tell, isDead } = membership()
   tell('join', 'ingester-1', '10.0.0.1:7946', 1)
   tell('join', 'observer', '10.0.0.1:7947')
@@ -55,7 +55,7 @@ it('an instance of a Go program counts by its heartbeats', () => {
   expect(isDead('ingester-1', '10.0.0.1:9095')).toBe(false)
 })
 
-it('only changes that matter to rings wake them', () => {
+it('rings are notified only of membership changes that can affect them', () => {
   const { tell, members } = membership()
   let calls = 0
   members.watch(() => calls++)
@@ -68,7 +68,7 @@ it('only changes that matter to rings wake them', () => {
   expect([calls, members.version]).toEqual([2, 3])
 })
 
-it('an instance with the name of a dead member is not that of its successor, until the successor writes a heartbeat', () => {
+it("an instance named after a dead member stays dead until the member's successor writes a heartbeat", () => {
   const { tell, isDead, system } = membership()
   tell('join', 'a', '10.0.0.1:7946')
   tell('join', 'b', '10.0.0.1:7946')
@@ -77,7 +77,7 @@ it('an instance with the name of a dead member is not that of its successor, unt
   expect(isDead('a', '10.0.0.1:7946', undefined, system.epoch + 1000)).toBe(false)
 })
 
-it('a marked instance of an unknown member lives while its heartbeat is fresh, and again when the member joins', async () => {
+it('a marked instance of an unknown member is alive while its heartbeat is fresh, and again once the member joins', async () => {
   const { tell, isDead, members, system } = membership()
   const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })
   const answers = [isDead('x', 'app:80', mark)]
@@ -88,7 +88,7 @@ it('a marked instance of an unknown member lives while its heartbeat is fresh, a
   expect(system.armed).toBe(0)
 })
 
-it('notifies rings when a living member moves to another address, which orphans the instances with its former mark', () => {
+it('rings are notified when a live member changes address, which orphans the instances with its former mark', () => {
   const { tell, isDead, members } = membership()
   const mark = markOfMember({ name: 'a', address: '10.0.0.1:7946' })
   tell('join', 'a', '10.0.0.1:7946')

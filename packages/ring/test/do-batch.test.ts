@@ -53,14 +53,14 @@ function begin(ring: BatchRing<Server>, keys: readonly number[] = [1], signal?: 
   }
 }
 
-describe('a batch', () => {
+describe('doBatch', () => {
   it.each([
     [[429, 500, 429], '429'],
     [[500, 429, 500], '500'],
     [[429, 500, 'ok'], '500'],
     [[500, 'ok', 429], '429'],
     [['ok', 500, 'ok'], 'ok'],
-  ] as const)('of replicas that answer %j ends with %s', async (answers, expected) => {
+  ] as const)('with replica responses %j settles with %s', async (answers, expected) => {
     const { answer, told } = begin(three)
     expect(await answer('a', answers[0])).toBeUndefined()
     expect(await answer('b', answers[1])).toBeUndefined()
@@ -68,7 +68,7 @@ describe('a batch', () => {
     expect(told).toEqual(['a:0', 'b:0', 'c:0', 'cleanup'])
   })
 
-  it('ends before the last replicas have answered, and cleans up after them', async () => {
+  it('resolves before the last replicas respond, and cleans up after they do', async () => {
     const { answer, told } = begin(three)
     await answer('a', 'ok')
     expect(await answer('b', 'ok')).toBe('ok')
@@ -77,14 +77,14 @@ describe('a batch', () => {
     expect(told.filter((each) => each === 'cleanup')).toHaveLength(1)
   })
 
-  it('calls no instance when it is cancelled first, and succeeds at once without keys', async () => {
+  it('calls no instance if already aborted, and resolves immediately without keys', async () => {
     const cancelled = begin(three, [1], AbortSignal.abort('why'))
     expect([await cancelled.ended(), cancelled.told]).toEqual(['why', ['cleanup']])
     const empty = begin(three, [])
     expect([await empty.ended(), empty.told]).toEqual(['ok', ['cleanup']])
   })
 
-  it('ends with the reason of its signal while replicas go on', async () => {
+  it("rejects with the signal's reason while replica calls continue", async () => {
     const controller = new AbortController()
     const { answer, told, ended } = begin(three, [1], controller.signal)
     controller.abort('enough')
@@ -93,14 +93,14 @@ describe('a batch', () => {
     expect(told.at(-1)).toBe('cleanup')
   })
 
-  it('fails, and cleans up, when there are no instances or a key has no replicas', async () => {
+  it('rejects and cleans up when there are no instances or a key has no replicas', async () => {
     const nobody = begin(ringOf({ instances: [], maxErrors: 0 }), [])
     expect([await nobody.ended(), nobody.told]).toEqual([expect.stringContaining('no instance'), ['cleanup']])
     const none = begin({ instances: [server('a')], get: () => ({ instances: [], maxErrors: 0 }) })
     expect([await none.ended(), none.told]).toEqual([expect.stringContaining('no replica'), ['cleanup']])
   })
 
-  it('calls one address once, with the last entry that has it', async () => {
+  it('calls each address once, using the last instance with that address', async () => {
     const twins = [0, 1].map((turn) => ({ address: 'x', turn }))
     const ring = {
       instances: twins,
@@ -111,7 +111,7 @@ describe('a batch', () => {
     expect(sent).toEqual([[1, [0, 1]]])
   })
 
-  it('gives keys to Active partitions', async () => {
+  it('routes keys to Active partitions', async () => {
     const at = (id: number, state: number) => partition({ id, state, tokens: partitionTokens(id) })
     const view = new PartitionRingView(PartitionRingDesc.empty.with([at(0, 2), at(1, 3), at(2, 2)], []))
     const keys = Array.from({ length: 50 }, (_, key) => `key-${key}`)
@@ -123,7 +123,7 @@ describe('a batch', () => {
     )
   })
 
-  it('is decided by the first answer that leaves only one result possible', async () => {
+  it('settles on the first response that determines the outcome', async () => {
     const sets = fc.array(fc.uniqueArray(fc.nat(4), { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 })
     const answers = fc.array(fc.constantFrom('ok' as const, 'ok' as const, 400, 500), { minLength: 5, maxLength: 5 })
     await fc.assert(

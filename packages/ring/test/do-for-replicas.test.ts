@@ -28,14 +28,14 @@ async function ask(answers: Record<string, number>, options: Options = {}, maxEr
 }
 
 describe('doForReplicas', () => {
-  it('asks all replicas at once, and returns the results in order of arrival as soon as there are enough', async () => {
+  it('calls all replicas at once, and resolves with the results in order of arrival as soon as there are enough', async () => {
     const { found, log, armed } = await ask({ a: 300, b: 5000, c: 100 })
     expect(found).toEqual(['c', 'a'])
     expect(log).toEqual(['a@0', 'b@0', 'c@0', 'a aborted@300', 'b aborted@300', 'c aborted@300'])
     expect(armed).toBe(0)
   })
 
-  it('asks as many as may fail only later with spareForMs, or when another one failed', async () => {
+  it('with spareForMs, calls the spare replicas only after the delay or after a failure', async () => {
     expect((await ask({ a: 300, b: 5000, c: 100 }, { spareForMs: 1000 })).log).toContain('c@1000')
     expect((await ask({ a: 300, b: -200, c: 100 }, { spareForMs: 1000 })).log).toContain('c@200')
     const { found, log } = await ask({ a: 300, b: 400, c: 100 }, { spareForMs: 1000 })

@@ -79,8 +79,8 @@ class Replies {
 
 const sortZones = (zones: string[]): string[] => zones.sort()
 
-describe('asking until there is a quorum', () => {
-  it('asks two zones of three; an error ends its zone and adds the third, a second error there adds none', async () => {
+describe('doUntilQuorum', () => {
+  it('calls two of three zones, replaces a failed zone with the third, and ignores a second error in the failed zone', async () => {
     const set = inZones(1, 'a1', 'a2', 'a3', 'b1', 'c1')
     const scene = new Replies({
       a1: { afterMs: 10, fails: true },
@@ -101,7 +101,7 @@ describe('asking until there is a quorum', () => {
     expect(scene.log).toEqual(['0:a1', '0:a2', '0:a3', '0:b1', '10:c1'])
   })
 
-  it('adds one other zone for a failed one, however many errors it has', async () => {
+  it('calls one replacement zone per failed zone, however many errors it has', async () => {
     const fails = { fails: true, deaf: true }
     const scene = new Replies({
       a1: { afterMs: 10, ...fails },
@@ -114,7 +114,7 @@ describe('asking until there is a quorum', () => {
     expect(scene.log).toEqual(['0:a1', '0:a2', '0:a3', '0:b1', '10:c1'])
   })
 
-  it('adds another zone each second with hedging, while there is one', async () => {
+  it('with hedging, calls another zone each second until none is left', async () => {
     const scene = new Replies({})
     const options = scene.options({ minimizeRequests: true, hedgeAfterMs: 1000, sortZones })
     const outcome = doUntilQuorum({ replicas: inZones(2, 'a1', 'b1', 'c1', 'd1'), ...options })
@@ -122,7 +122,7 @@ describe('asking until there is a quorum', () => {
     expect(scene.log).toEqual(['0:a1', '0:b1', '1000:c1', '2000:d1'])
   })
 
-  it('returns the results of as many zones as are needed, and cleans up the others', async () => {
+  it('returns the results of the required number of zones, and cleans up the others', async () => {
     const scene = new Replies({
       a1: { afterMs: 10 },
       a2: { afterMs: 50 },
@@ -135,7 +135,7 @@ describe('asking until there is a quorum', () => {
     expect(scene.cleaned).toEqual(['c1', 'c2'])
   })
 
-  it('rejects with a terminal error at once, and asks no other instance', async () => {
+  it('rejects immediately on a terminal error, and calls no further instance', async () => {
     const scene = new Replies({ a1: { afterMs: 10, fails: true } })
     const options = scene.options({ minimizeRequests: true, sortZones, isTerminal: () => true })
     const outcome = doUntilQuorum({ replicas: inZones(1, 'a1', 'b1', 'c1'), ...options })
@@ -144,7 +144,7 @@ describe('asking until there is a quorum', () => {
     expect(scene.contexts.get('b1')!.signal.aborted).toBe(true)
   })
 
-  it('adds one instance for each error and each delay when zones are not counted', async () => {
+  it('calls one more instance per error and per hedging delay when failures are counted by instance', async () => {
     const scene = new Replies({ a: { afterMs: 10, fails: true }, b: { afterMs: 10, fails: true } })
     const fails = { afterMs: 10, fails: true }
     const all = new Replies({ a: fails, b: fails, c: fails, d: fails, e: fails })
@@ -158,7 +158,7 @@ describe('asking until there is a quorum', () => {
     expect(all.log.map((line) => line.split(':')[0])).toEqual(['0', '0', '0', '10', '10'])
   })
 
-  it('ends with the reason of its signal, and cleans up earlier and later results', async () => {
+  it("rejects with the signal's reason, and cleans up earlier and later results", async () => {
     const scene = new Replies({ a: { afterMs: 10 }, b: { afterMs: 50, deaf: true } })
     const controller = new AbortController()
     const options = scene.options({ signal: controller.signal })
@@ -184,7 +184,7 @@ describe('asking until there is a quorum', () => {
     expect(state()).toEqual([true, true, true])
   })
 
-  it('leaves no listener on the signal of the caller', async () => {
+  it("leaves no listener on the caller's signal", async () => {
     const scene = new Replies({ a: { afterMs: 1 }, b: { afterMs: 2, fails: true }, c: { afterMs: 3 } })
     const { signal } = new AbortController()
     const listeners = (): number => getEventListeners(signal, 'abort').length
@@ -211,7 +211,7 @@ describe('asking until there is a quorum', () => {
     expect(replicaCounts).toEqual([3, 3])
   })
 
-  it('refuses invalid options', async () => {
+  it('rejects invalid options', async () => {
     const invalid = { code: 'OPTION_INVALID' }
     const { options } = { options: new Replies({}).options() }
     const replicas = alike(0, 'a')
@@ -225,8 +225,8 @@ describe('asking until there is a quorum', () => {
   })
 })
 
-describe('asking several sets at once', () => {
-  it('needs a quorum of each, and returns the results in order of arrival', async () => {
+describe('doMultiUntilQuorum', () => {
+  it('requires a quorum of each set, and returns the results in order of arrival', async () => {
     const scene = new Replies({ a: { afterMs: 20 }, b: { afterMs: 10 }, c: { afterMs: 30 } })
     const outcome = doMultiUntilQuorum({ replicaSets: [alike(0, 'a'), alike(1, 'b', 'c')], ...scene.options() })
     expect(await scene.end(outcome)).toEqual(['b', 'a'])
@@ -240,7 +240,7 @@ describe('asking several sets at once', () => {
     expect(getEventListeners(signal, 'abort')).toEqual([])
   })
 
-  it('ends all when one fails, and cleans up the results of the others', async () => {
+  it('aborts all sets when one fails, and cleans up their results', async () => {
     const scene = new Replies({ a: { afterMs: 10 }, b: { afterMs: 20, fails: true }, c: { afterMs: 30, deaf: true } })
     const sets = [alike(0, 'a'), alike(0, 'b'), alike(0, 'c')]
     const outcome = doMultiUntilQuorum({ replicaSets: sets, ...scene.options({ keepSignals: true }) })
@@ -260,8 +260,8 @@ const anySet = fc.record({
   abortAfterMs: fc.option(fc.nat(30)),
 })
 
-describe('any replication set', () => {
-  it('ends with a quorum or a decisive error, and each result is returned or cleaned up once', async () => {
+describe('doUntilQuorum with random replication sets', () => {
+  it('settles with a quorum or a decisive error, and returns or cleans up each result once', async () => {
     await fc.assert(
       fc.asyncProperty(anySet, async ({ answers, mayFail, countsZones, abortAfterMs, ...asking }) => {
         const ids = answers.map(([zone], index) => `${zone}${index}`)

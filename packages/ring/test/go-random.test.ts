@@ -15,7 +15,7 @@ const draws = (seed: number, count: number): number[] => {
   return Array.from({ length: count }, () => random.uint32())
 }
 
-describe('the seeded generator of Go', () => {
+describe('GoRandom', () => {
   it('has the constants that follow from their definition', () => {
     const bytes = Buffer.alloc(607 * 8)
     for (const [word, constant] of constantsOfGo().entries()) {
@@ -37,15 +37,15 @@ describe('the seeded generator of Go', () => {
     [-1n, [1697317822, 256193504, 1440782448, 2414742152]],
     [42n, [1602144611, 283469975, 2594563336, 896869500]],
     [-(2n ** 63n), [3576951867, 3155860137, 4073607750, 3782561357]],
-  ])('draws for seed %i as Go does', (seed, expected) => {
+  ])('produces the same numbers as Go for seed %i', (seed, expected) => {
     expect(draws(seedOf(seed), expected.length)).toEqual(expected)
   })
 
-  it('is exact after the first 273 draws', () => {
+  it('matches Go beyond the first 273 draws', () => {
     expect(draws(seedOf(1n), 1000).at(-1)).toBe(1935624125)
   })
 
-  it('gives the same numbers with and without all of its words', () => {
+  it('produces the same numbers with lazy and with full state initialization', () => {
     const any = fc.oneof(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), fc.constantFrom(0n, MODULUS - 1n))
     fc.assert(
       fc.property(any, (seed) => {
@@ -56,7 +56,7 @@ describe('the seeded generator of Go', () => {
   })
 })
 
-describe('seeds of shards', () => {
+describe('shuffle shard seeds', () => {
   it.each([
     ['tenant-1', '', 1656954240, [473989800, 2554148951, 2239962155, 1723562194, 720388420]],
     ['tenant-1', 'zone-a', 47992049, [389085022, 1129191885, 2938445658, 1332221950, 4103019389]],
@@ -64,7 +64,7 @@ describe('seeds of shards', () => {
     ['user-1', '', 1080777628, [2297682257, 4074377809, 2396993140, 1924635470, 599425021]],
     ['', 'zone-a', 196542802, [1830415062, 1947838173, 3994921134, 235470785, 492407914]],
     ['日本', 'z', 1000329067, [3076911290, 652563648, 2899929835, 4042189699, 1177167949]],
-  ])('are those of dskit for %j in zone %j', (identifier, zone, seed, expected) => {
+  ])('match dskit for %j in zone %j', (identifier, zone, seed, expected) => {
     expect(shardSeed(identifier, zone)).toBe(seed)
     expect(draws(seed, expected.length)).toEqual(expected)
   })

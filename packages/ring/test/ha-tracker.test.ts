@@ -33,8 +33,8 @@ const value = (replica: string, receivedAt: number, electedAt: number, deletedAt
   replicaDesc.fromJson({ replica, received_at: receivedAt, elected_at: electedAt, deleted_at: deletedAt })
 const winner = (a: ReplicaDesc, b: ReplicaDesc) => replicaDesc.merge(a, b, NOW).state
 
-describe('the elected replica', () => {
-  it('is merged by later samples, then by a mark for deletion, if the name is the same', () => {
+describe('the HA tracker value', () => {
+  it('for the same replica, merges by later samples, then by deletion mark', () => {
     const [old, late, marked] = [value('a', 10, 5), value('a', 20, 5), value('a', 10, 5, 15)]
     expect([winner(old, late), winner(late, old)]).toEqual([late, late])
     expect([winner(old, marked), winner(marked, old)]).toEqual([marked, marked])
@@ -44,7 +44,7 @@ describe('the elected replica', () => {
     expect([winner(first, second), winner(second, first)]).toEqual([second, second])
   })
 
-  it('is merged by later elections, then by later samples, then by name, if the names differ', () => {
+  it('for different replicas, merges by later election, then by later samples, then by name', () => {
     const [a, b] = [value('a', 99, 5), value('b', 10, 6)]
     expect([winner(a, b), winner(b, a)]).toEqual([b, b])
     const [c, d] = [value('a', 20, 5), value('b', 10, 5)]
@@ -53,13 +53,13 @@ describe('the elected replica', () => {
     expect([winner(e, f), winner(f, e)]).toEqual([f, f])
   })
 
-  it('has a name for each value, none without an election, and no tombstones', () => {
+  it('has a distinct broadcast name per value, none without an election, and no tombstones', () => {
     expect(replicaDesc.names(value('a', 10, 5))).not.toEqual(replicaDesc.names(value('a', 11, 5)))
     expect(replicaDesc.names(replicaDesc.empty())).toEqual([])
     expect(replicaDesc.dropTombstones(value('a', 1, 1, 1), undefined).removedCount).toBe(0)
   })
 
-  it('is protobuf in a block of snappy, and keeps the fields of a newer writer', () => {
+  it('is encoded as snappy-compressed protobuf, and preserves unknown fields', () => {
     const bytes = replicaDesc.encode({ ...value('r', 1, 3, 2), electedChanges: 4, unknown: Uint8Array.of(0x30, 7) })
     expect(Buffer.from(uncompressSnappy(bytes, 100)).toString('hex')).toBe(
       '0a0172' + '1001' + '1802' + '2003' + '2804' + '3007',

@@ -7,7 +7,7 @@ import { ringDesc } from '../src/instances/merge-and-tombstones.ts'
 import { anyRing, I, plain, ring } from './rings.ts'
 
 describe('a ring as JSON', () => {
-  it('has the names of dskit, without empty fields', () => {
+  it("uses dskit's property names, and omits empty fields", () => {
     expect(
       ringDesc.toJson(ring({ 'i-1': I(1700000000, 'ACTIVE', [1, 2], { addr: '10.0.0.1:1', zone: 'a' }) })),
     ).toEqual({
@@ -24,7 +24,7 @@ describe('a ring as JSON', () => {
     })
   })
 
-  it('has every field', () => {
+  it('includes every field that is set', () => {
     const full = new InstanceDesc({
       timestamp: 2n ** 60n,
       state: 9,
@@ -43,7 +43,7 @@ describe('a ring as JSON', () => {
     })
   })
 
-  it('loses only unknown fields', () => {
+  it('round-trips everything except unknown fields', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         const known = any.with([...any].map(([name, entry]) => [name, entry.with({ unknown: new Uint8Array(0) })]))
@@ -95,7 +95,7 @@ describe('a ring as JSON', () => {
     ['$.ingesters["a"].addr', { ingesters: { a: { timestamp: 1, addr: 'half \ud800' } } }],
     ['$.ingesters["\\\\ud800"]', { ingesters: { '\ud800': { timestamp: 1 } } }],
     ['$.ingesters["a"].versions: key', { ingesters: { a: { timestamp: 1, versions: { x: 1 } } } }],
-  ])('names %s when that is wrong', (path, json) => {
+  ])('reports the path %s when its value is invalid', (path, json) => {
     const read = (): unknown => ringDesc.fromJson(json)
     expect(read).toThrow(RingError)
     expect(read).toThrow(new RegExp(`^${path.replace(/[$[\].]/g, '\\$&')}: `))

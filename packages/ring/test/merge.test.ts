@@ -18,21 +18,21 @@ import { anyEntry, anyRing, at, decodeRingMessage, I, NOW, plain, ring } from '.
 const R = ring({ a: I(10, 'ACTIVE', [1]) })
 const merge = (state: RingDesc, incoming: RingDesc) => mergeRings(state, incoming, at(20))
 
-describe('merging', () => {
-  it('a newer entry replaces the whole of an older one, and is the change', () => {
+describe('merging rings', () => {
+  it('a newer entry replaces an older one entirely, and is reported as the change', () => {
     const { state, change } = merge(R, ring({ a: I(11, 'LEAVING', [1]) }))
     expect(state.get('a')).toMatchObject({ timestamp: 11, state: InstanceState.LEAVING })
     expect(change?.names()).toEqual(['a'])
   })
 
-  it('an incoming ring that is all news is the change itself; else the change has only the news', () => {
+  it('the change is the incoming ring itself if all its entries win, and otherwise only the winning entries', () => {
     const both = ring({ a: I(11, 'ACTIVE', [1]), z: I(1, 'ACTIVE', [9]) })
     expect(merge(R, both).change).toBe(both)
     const stale = ring({ a: I(9, 'ACTIVE', [1]), z: I(1, 'ACTIVE', [9]) })
     expect(merge(R, stale).change?.names()).toEqual(['z'])
   })
 
-  it('bytes with an entry that every store rejects are not passed on as they came', () => {
+  it('a message with an entry that every store rejects is not forwarded as received', () => {
     // The message has entry z, plus an entry v whose fields are all zero.
     const message = Buffer.concat([
       encodeRingMessage(ring({ z: I(1, 'ACTIVE', [9]) })),
@@ -45,7 +45,7 @@ describe('merging', () => {
     expect(change?.names()).toEqual(['z'])
   })
 
-  it('no field is merged on its own: fields that the winner lacks are gone', () => {
+  it('entries are merged whole, so fields that the winner lacks are dropped', () => {
     const rich = ring({ a: I(10, 'ACTIVE', [1], { zone: 'z', registeredTimestamp: 3, readOnly: true, id: 'a' }) })
     const { state } = merge(rich, ring({ a: I(11, 'ACTIVE', [1]) }))
     expect(state.get('a')).toMatchObject({ zone: '', registeredTimestamp: 0, readOnly: false, id: '' })
@@ -55,7 +55,7 @@ describe('merging', () => {
     expect(merge(R, ring({ a: I(9, 'LEAVING') }))).toEqual({ state: R, change: undefined })
   })
 
-  it('at the same second LEFT wins, from either side, and has no tokens', () => {
+  it('LEFT wins a timestamp tie in either merge order, and has no tokens', () => {
     const left = ring({ a: I(10, 'LEFT', [1, 2]) })
     const { state, change } = merge(R, left)
     expect(plain(state)).toEqual(plain(ring({ a: I(10, 'LEFT') })))
@@ -63,13 +63,13 @@ describe('merging', () => {
     expect(plain(merge(left, R).state)).toEqual(plain(state))
   })
 
-  it('a tombstone wins until a later second', () => {
+  it('a tombstone wins unless the entry has a later timestamp', () => {
     const left = ring({ a: I(10, 'LEFT') })
     expect(merge(left, R).change).toBeUndefined()
     expect(merge(left, ring({ a: I(11, 'ACTIVE', [1]) })).state.get('a')).toMatchObject({ timestamp: 11, state: 0 })
   })
 
-  it('two tombstones of one second: nothing changes', () => {
+  it('two tombstones with the same timestamp cause no change', () => {
     const left = ring({ a: I(10, 'LEFT') })
     expect(merge(left, ring({ a: I(10, 'LEFT', [5]) })).change).toBeUndefined()
   })
@@ -94,7 +94,7 @@ describe('merging', () => {
     expect(merge(far, ring({ a: I(2n ** 62n) })).change).toBeUndefined()
   })
 
-  it('an equal list of tokens stays the same array', () => {
+  it('an equal token list keeps the same array', () => {
     const { state } = merge(R, ring({ a: I(11, 'ACTIVE', [1]) }))
     expect(state.get('a')!.tokens).toBe(R.get('a')!.tokens)
   })
@@ -105,7 +105,7 @@ describe('merging', () => {
     expect([...change!.get('b')!.tokens]).toEqual([1, 2])
   })
 
-  it('two versions of one second, of which dskit keeps its own: every node keeps the one whose encoding is larger', () => {
+  it('a timestamp tie goes to the larger encoding on every node, whereas dskit keeps its local entry', () => {
     const active = ring({ a: I(10, 'ACTIVE', [1]) })
     const leaving = ring({ a: I(10, 'LEAVING', [1]) })
     // 10 0a 18 01 32 01 01 against 10 0a 32 01 01: 0x18 is less than 0x32.
@@ -117,7 +117,7 @@ describe('merging', () => {
   })
 })
 
-describe('dates from the far future', () => {
+describe('timestamps in the far future', () => {
   const now = at(1000)
   const plausible = I(1000 + 3600, 'ACTIVE')
   const implausible = I(1000 + 3601, 'ACTIVE')
@@ -135,7 +135,7 @@ describe('dates from the far future', () => {
     expect(mergeRings(RingDesc.empty, later, now).change).toBeDefined()
   })
 
-  it('a removed entry with such a date stays removed when it comes again', () => {
+  it('do not resurrect a removed entry when it is received again', () => {
     const wedged = ring({ a: I(2_000_000_000, 'ACTIVE', [1]) })
     const { state } = replaceRing(wedged, RingDesc.empty, now)
     expect(state.get('a')).toMatchObject({ state: InstanceState.LEFT, timestamp: 1000 })
@@ -143,13 +143,13 @@ describe('dates from the far future', () => {
   })
 })
 
-describe('replacing: a local edit', () => {
+describe('replacing a ring in a local edit', () => {
   const both = ring({
     a: I(10, 'ACTIVE', [1]),
     b: I(10, 'ACTIVE', [2], { zone: 'z', addr: 'b:1', registeredTimestamp: 4 }),
   })
 
-  it('a missing entry becomes a tombstone dated now, with everything but its tokens', () => {
+  it('a missing entry becomes a tombstone dated now, keeping all fields except its tokens', () => {
     const next = ring({ a: I(12, 'ACTIVE', [1]) })
     const { state, change } = replaceRing(both, next, at(15.7))
     expect(state.get('b')).toMatchObject({
@@ -164,24 +164,24 @@ describe('replacing: a local edit', () => {
     expect(replaceRing(state, next, at(20)).change).toBeUndefined()
   })
 
-  it('a missing tombstone stays as it is', () => {
+  it('an omitted tombstone is left unchanged', () => {
     const state = ring({ a: I(10), b: I(9, 'LEFT') })
     expect(replaceRing(state, ring({ a: state.get('a')! }), at(20)).change).toBeUndefined()
   })
 
-  it('with a slow clock the tombstone is dated as the entry, so that peers accept it', () => {
+  it("with a slow clock the tombstone gets the entry's timestamp, so that peers accept it", () => {
     const { change } = replaceRing(both, RingDesc.empty, at(5))
     expect(change!.get('a')).toMatchObject({ timestamp: 10, state: InstanceState.LEFT })
     expect(merge(both, change!).state.get('a')!.isTombstone).toBe(true)
   })
 
-  it('an unchanged entry is no change', () => {
+  it('an unchanged entry produces no change', () => {
     expect(replaceRing(both, both, at(20))).toEqual({ state: both, change: undefined })
     const copy = ring({ a: both.get('a')!.with({}), b: both.get('b')!.with({}) })
     expect(replaceRing(both, copy, at(20)).change).toBeUndefined()
   })
 
-  it('an edit that forgot to raise the timestamp does not bring a removed entry back', () => {
+  it('an edit that does not raise the timestamp cannot resurrect a removed entry', () => {
     const state = ring({ a: I(10, 'LEFT') })
     expect(replaceRing(state, ring({ a: I(10, 'ACTIVE', [1]) }), at(20)).change).toBeUndefined()
   })
@@ -196,10 +196,10 @@ describe('replacing: a local edit', () => {
   })
 })
 
-describe('tombstones', () => {
+describe('ring tombstones', () => {
   const two = ring({ a: I(100, 'LEFT'), b: I(200, 'LEFT'), c: I(50) })
 
-  it('are dropped if they are strictly before the limit', () => {
+  it('are dropped if they are strictly older than the limit', () => {
     const { state, removedCount, remainingCount } = dropTombstones(two, at(200))
     expect({ removedCount, remainingCount, names: state.names() }).toEqual({
       removedCount: 1,
@@ -213,7 +213,7 @@ describe('tombstones', () => {
     expect(dropTombstones(two, undefined)).toMatchObject({ removedCount: 2, remainingCount: 0 })
   })
 
-  it('leave the same object when none is dropped', () => {
+  it('leave the ring object unchanged when none is dropped', () => {
     expect(dropTombstones(two, at(100)).state).toBe(two)
     expect(dropTombstones(R, undefined).state).toBe(R)
   })
@@ -234,7 +234,7 @@ describe('tombstones', () => {
   })
 })
 
-describe('the laws', () => {
+describe('ring merge laws', () => {
   const join = (...rings: RingDesc[]): RingDesc => rings.reduce((state, next) => mergeRings(state, next, NOW).state)
   const bytes = (any: RingDesc): string => Buffer.from(encodeRing(any)).toString('hex')
   const owners = (any: RingDesc): unknown => {
@@ -275,7 +275,7 @@ describe('the laws', () => {
     )
   })
 
-  it('the change, merged into a replica of the old ring, gives the new ring; it names what differs', () => {
+  it('the change lists the differing entries, and merging it into a replica of the old ring gives the new ring', () => {
     fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         const { state, change } = mergeRings(a, b, NOW)
@@ -289,7 +289,7 @@ describe('the laws', () => {
     )
   })
 
-  it('an entry never goes back in the order', () => {
+  it('merging never replaces an entry with one that ranks lower', () => {
     fc.assert(
       fc.property(anyRing, anyRing, (a, b) => {
         const { state } = mergeRings(a, b, NOW)
@@ -310,7 +310,7 @@ describe('the laws', () => {
     )
   })
 
-  it('the result is that of dskit where dskit keeps the laws', () => {
+  it('the result matches dskit for inputs on which dskit satisfies the laws', () => {
     // With one version per name and second, positive timestamps and no shared tokens, dskit's rule reduces to: a strictly newer entry
     // wins, and so does a removal from the same second.
     const tame = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 1, max: 4 })), { maxLength: 6 })
@@ -343,8 +343,8 @@ describe('the laws', () => {
   })
 })
 
-describe('the value type', () => {
-  it('is called ringDesc, and names its entries', () => {
+describe('the ringDesc value type', () => {
+  it('has the codec id ringDesc, and lists its entry names', () => {
     expect(ringDesc.codecId).toBe('ringDesc')
     expect(ringDesc.names(ring({ b: I(1), a: I(1, 'LEFT') }))).toEqual(['a', 'b'])
     expect(ringDesc.empty().size).toBe(0)

@@ -32,7 +32,7 @@ describe('moved ranges', () => {
     )
   })
 
-  it('tell of each key, string or number, whether it was gained or lost', () => {
+  it('report for each string or numeric key whether it was gained or lost', () => {
     fc.assert(
       fc.property(anyRing, anyRing, fc.string(), (a, b, text) => {
         const [before, after] = [new RingView(a, NOW), new RingView(b, NOW)]
@@ -52,7 +52,7 @@ describe('moved ranges', () => {
     )
   })
 
-  it('are joined when they are neighbours', () => {
+  it('are merged when they are adjacent', () => {
     const alone = view({ a: I(1000, 'ACTIVE', [10, 20, 30]) })
     const shared = view({ a: I(1000, 'ACTIVE', [10, 20, 30]), b: I(1000, 'ACTIVE', [15, 18, 40]) })
     expect(movedRanges(alone.instances, shared.instances)).toEqual([

@@ -37,7 +37,7 @@ it.each([
   ['hashes and their neighbours', hashes.slice(0, 500).flatMap((hash) => [hash - 1, hash, hash + 1]), []],
   ['a sweep of the ring', numbers(65_536, (index) => index * 65_536), []],
   ['a few probes, repeated', numbers(1000, (index) => index % 10), []],
-])('warnings for %s', async (_, keys, expected) => {
+])('a ring warns only of numeric keys that look like ids: %s', async (_, keys, expected) => {
   const { ring, codes } = await setUp()
   for (const key of keys) ring.owns(key)
   expect(codes).toEqual(expected)
@@ -51,7 +51,7 @@ it.each<[string, (rings: Awaited<ReturnType<typeof setUp>>, key: number) => unkn
   ['view().owner', ({ ring }, key) => ring.view().owner(key)],
   ['activePartition', ({ partitions }, key) => partitions.view().shard('tenant', 1).activePartition(key)],
   ['groupByActivePartition', ({ partitions }, key) => partitions.view().groupByActivePartition([key])],
-])('%s warns of ids, and refuses a bigint', async (_, lookUp) => {
+])('%s warns about numeric ids, and rejects a bigint', async (_, lookUp) => {
   const rings = await setUp()
   for (const id of ids) await lookUp(rings, id)
   expect(rings.codes).toEqual(once)

@@ -36,7 +36,7 @@ function readLongWay(field: Uint8Array): Uint32Array | undefined {
   }
 }
 
-it('reads ascending tokens like the general reader, and refuses all others', () => {
+it('the fast token reader decodes ascending tokens like the general reader, and declines all other lists', () => {
   const lists = fc.array(token, { maxLength: 60 })
   const order = fc.constantFrom(ascending, oneTwice, (tokens: readonly number[]) => tokens)
   fc.assert(
@@ -52,7 +52,7 @@ it('reads ascending tokens like the general reader, and refuses all others', () 
   )
 })
 
-it('reads the lists of real rings, each separately', () => {
+it('the fast token reader decodes each token list of a realistic ring separately', () => {
   const spread = fc.array(fc.nat({ max: 0xffff_ffff }), { minLength: 128, maxLength: 1024 })
   const kept: (readonly [Uint32Array, number[]])[] = []
   fc.assert(
@@ -67,7 +67,7 @@ it('reads the lists of real rings, each separately', () => {
   for (const [list, tokens] of kept) expect([...list]).toEqual(tokens)
 })
 
-it('writes the same bytes as the general writer', () => {
+it('the fast token writer produces the same bytes as the general writer', () => {
   fc.assert(
     fc.property(fc.array(token, { minLength: 1, maxLength: 60 }), (any) => {
       const tokens = ascending(any)

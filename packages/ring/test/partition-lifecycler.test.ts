@@ -24,8 +24,8 @@ const world = () => {
   return { system, store, owner, ring, edit, state: (id: number) => ring().partitions.get(id)?.state }
 }
 
-describe('an owner of a partition', () => {
-  it('creates it as Pending, and makes it Active after it had enough owners for long enough', async () => {
+describe('PartitionOwner', () => {
+  it('creates its partition as Pending, and activates it once it has had enough owners for long enough', async () => {
     const { owner, system, ring, state } = world()
     await owner('a', 3, { minOwners: 2 }).joined
     expect(state(3)).toBe(PartitionState.Pending)
@@ -39,7 +39,7 @@ describe('an owner of a partition', () => {
     expect(state(3)).toBe(PartitionState.Active)
   })
 
-  it("removes others' partitions that are Inactive for too long and have no owners, never its own", async () => {
+  it('removes other partitions that are Inactive for too long and have no owners, but never its own', async () => {
     const { owner, system, edit, state, system: clock } = world()
     const now = () => clock.wallNow()
     await edit((ring) => addPartition(addPartition(addPartition(ring, 1, now()), 2, now()), 3, now()))
@@ -65,7 +65,7 @@ describe('an owner of a partition', () => {
     expect(state(3)).toBe(PartitionState.Active)
   })
 
-  it('has an entry for each of several partitions, and removes only that one', async () => {
+  it('has one entry per owned partition, and removes only the entry of the partition that it leaves', async () => {
     const { owner, ring } = world()
     const options = { ownsSeveral: true, removeOwnerOnLeave: true }
     const seven = owner('zone/ingester-1', 7, options)
@@ -76,7 +76,7 @@ describe('an owner of a partition', () => {
     expect([...ring().owners.keys()]).toEqual(['zone/ingester-1/8'])
   })
 
-  it('stays in the ring when it leaves, unless told otherwise', async () => {
+  it('keeps its entry when it leaves, unless removeOwnerOnLeave is set', async () => {
     const { owner, ring, system } = world()
     const a = owner('a', 1)
     await a.joined
@@ -85,7 +85,7 @@ describe('an owner of a partition', () => {
     expect(system.armed).toBe(0)
   })
 
-  it('comes back within the second in which it was removed', async () => {
+  it('can rejoin within the same second as its removal', async () => {
     const { owner, ring, system } = world()
     const first = owner('a', 1, { removeOwnerOnLeave: true })
     await first.joined
@@ -96,7 +96,7 @@ describe('an owner of a partition', () => {
     expect(ring().owners.has('a')).toBe(true)
   })
 
-  it('waits for a partition that it may not create', async () => {
+  it('waits for its partition when createPartition is false', async () => {
     const { owner, ring, system, edit } = world()
     const a = owner('a', 1, { createPartition: false })
     await system.advance(20_000)
@@ -107,7 +107,7 @@ describe('an owner of a partition', () => {
     expect(ring().owners.get('a')).toMatchObject({ ownedPartition: 1 })
   })
 
-  it('reports that its partition is gone, and continues', async () => {
+  it('reports a missing partition and keeps running', async () => {
     const { owner, edit, system } = world()
     const warnings: unknown[] = []
     const a = owner('a', 1, { logger: { warn: (_message, fields) => warnings.push(fields) } })
@@ -128,7 +128,7 @@ describe('an owner of a partition', () => {
     ])
   })
 
-  it('rejects when the store refuses it, when it left first, and when it was closed', async () => {
+  it('rejects the join when the store fails, when it leaves first, and when it is closed', async () => {
     const { owner, store, system } = world()
     store.failure = new Error('full')
     const [a, b, c] = [owner('a', 1), owner('b', 1), owner('c', 1)]

@@ -63,8 +63,8 @@ const at = (id: number, state: number, stateTimestamp: number, more: Partial<Par
   partition({ id, state, stateTimestamp, ...more })
 const only = ({ partitions }: PartitionRingDesc): PartitionDesc => [...partitions.values()][0]!
 
-describe('merged partitions', () => {
-  it('are deleted rather than anything else of the same second, and come back with their tokens', () => {
+describe('merging partitions', () => {
+  it('a deletion wins a timestamp tie, and a restored partition has its tokens', () => {
     const local = ring(at(3, Active, 50, { tokens: Uint32Array.of(7) }))
     const gone = merged(local, ring(at(3, Deleted, 50)))
     expect(only(gone.state).state).toBe(Deleted)
@@ -76,7 +76,7 @@ describe('merged partitions', () => {
     })
   })
 
-  it('have a state and a lock that are merged independently; the change has both', () => {
+  it('state and lock are merged independently, and the change includes both', () => {
     const local = ring(at(1, Active, 50, { stateChangeLocked: true, stateChangeLockedTimestamp: 60 }))
     const { state, change } = merged(local, ring(at(1, Inactive, 55, { stateChangeLockedTimestamp: 40 })))
     const expected = { state: Inactive, stateTimestamp: 55, stateChangeLocked: true, stateChangeLockedTimestamp: 60 }
@@ -84,7 +84,7 @@ describe('merged partitions', () => {
     expect(only(change!)).toEqual(only(state))
   })
 
-  it('are accepted with any date where there is none; owners only if they are dated or removed', () => {
+  it('a new partition is accepted with any timestamp, but a new owner only with a positive one or as a tombstone', () => {
     const dated0 = (state: number) => [['a', owner({ ownedPartition: 1, state })]] as const
     const { change } = merged(PartitionRingDesc.empty, PartitionRingDesc.empty.with([at(7, Inactive, 0)], dated0(1)))
     expect([...change!.partitions.keys(), ...change!.owners.keys()]).toEqual([7])
@@ -94,7 +94,7 @@ describe('merged partitions', () => {
     )
   })
 
-  it('keep their lock when they are removed and created again', () => {
+  it('a partition keeps its lock when it is removed and recreated', () => {
     const locked = { stateChangeLocked: true, stateChangeLockedTimestamp: 20 }
     const { state, change } = merged(ring(at(1, Pending, 10)), ring(at(1, Active, 5, locked)))
     expect(only(state)).toMatchObject({ state: Pending, stateTimestamp: 10, ...locked })
@@ -105,7 +105,7 @@ describe('merged partitions', () => {
     expect(only(merged(gone, ring(at(1, Pending, 40))).state)).toMatchObject({ state: Pending, ...locked })
   })
 
-  it('keep the fields of a newer writer when an old member drops them', () => {
+  it('unknown fields are preserved when an older member drops them', () => {
     const scheme = at(1, Active, 10, { unknown: Uint8Array.of(0x38, 1) })
     const stripped = at(1, Inactive, 20)
     for (const [a, b] of [
@@ -115,7 +115,7 @@ describe('merged partitions', () => {
       expect(only(merged(ring(a), ring(b)).state)).toMatchObject({ state: Inactive, unknown: Uint8Array.of(0x38, 1) })
   })
 
-  it('become tombstones dated now when an edit leaves them out, as owners do', () => {
+  it('partitions and owners omitted by an edit become tombstones dated now', () => {
     const before = PartitionRingDesc.empty.with(
       [at(1, Active, 10, { tokens: Uint32Array.of(5) }), at(2, Deleted, 10)],
       [['a', owner({ ownedPartition: 1, state: OwnerState.Active, updatedTimestamp: 10 })]],
@@ -132,7 +132,7 @@ describe('merged partitions', () => {
     expect(partitionRingDesc.names(partitionRingDesc.dropTombstones(state, undefined).state)).toEqual([])
   })
 
-  it('lose with dates from the far future, and are reported', () => {
+  it('entries dated in the far future lose, and are reported', () => {
     const far = ring(at(1, Deleted, NOW_S + 3601))
     expect(only(merged(far, ring(at(1, Active, 10))).state).state).toBe(Active)
     expect(merged(ring(at(1, Active, 10)), far).change).toBeUndefined()
@@ -217,8 +217,8 @@ const anyRing = fc
   )
   .map(([partitions, owners]) => PartitionRingDesc.empty.with(partitions.map(partition), owners))
 
-describe('a partition ring in bytes', () => {
-  it('is what protobuf-es reads and writes', () => {
+describe('the partition ring codec', () => {
+  it('is compatible with protobuf-es in both directions', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         // protobuf-es keeps maps in plain objects and loses this name. The next test covers it.
@@ -275,7 +275,7 @@ describe('a partition ring in bytes', () => {
 })
 
 describe('a partition ring as JSON', () => {
-  it('has the names of dskit, and loses nothing', () => {
+  it("uses dskit's property names, and round-trips without loss", () => {
     const json = {
       partitions: {
         '3': { tokens: [1, 9], state: 'PartitionActive', stateTimestamp: 10, id: 3 },
@@ -315,7 +315,7 @@ describe('a partition ring as JSON', () => {
     [{ partitions: { 1: { tokens: [-1] } } }, '$.partitions["1"].tokens[0]'],
     [{ owners: { a: { state: 'PartitionActive' } } }, '$.owners["a"].state'],
     [{ owners: { a: { ownedPartition: 0.5 } } }, '$.owners["a"].ownedPartition'],
-  ])('is refused with the path of the problem: %j', (json, path) => {
+  ])('is rejected with the path of the problem: %j', (json, path) => {
     expect(() => partitionRingDesc.fromJson(json)).toThrowError(expect.objectContaining({ code: 'JSON_INVALID' }))
     expect(() => partitionRingDesc.fromJson(json)).toThrowError(path)
   })

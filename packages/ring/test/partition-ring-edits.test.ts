@@ -40,7 +40,7 @@ describe('edits of a partition ring', () => {
     expect(addPartition(withOne, 7, asUnixMs(NOW + 5000))).toBe(withOne)
   })
 
-  it('allow only some changes of its state', () => {
+  it('allow only valid state transitions', () => {
     const allowed = new Set([
       `${Pending}${Active}`,
       `${Pending}${Inactive}`,
@@ -58,7 +58,7 @@ describe('edits of a partition ring', () => {
     expect(codeOf(() => lockPartition(withOne, 8, true, NOW))).toBe('PARTITION_UNKNOWN')
   })
 
-  it('refuse every change of a locked state', () => {
+  it('reject every change of a locked state', () => {
     const locked = lockPartition(withOne, 7, true, NOW)
     expect(stateOf(locked)).toMatchObject({ stateChangeLocked: true, stateChangeLockedTimestamp: NOW_S })
     expect(lockPartition(locked, 7, true, NOW)).toBe(locked)
@@ -67,7 +67,7 @@ describe('edits of a partition ring', () => {
     expect(stateOf(changePartitionState(lockPartition(locked, 7, false, NOW), 7, Active, NOW)).state).toBe(Active)
   })
 
-  it('win against what peers hold, also twice in a second, and replace dates from the far future', () => {
+  it('win against the versions of peers, even twice in one second, and replace far-future timestamps', () => {
     const active = changePartitionState(withOne, 7, Active, NOW)
     const inactive = changePartitionState(active, 7, Inactive, NOW)
     expect(stateOf(partitionRingDesc.merge(active, inactive, NOW).state).state).toBe(Inactive)
@@ -75,7 +75,7 @@ describe('edits of a partition ring', () => {
     expect(stateOf(changePartitionState(far, 7, Active, NOW)).stateTimestamp).toBe(NOW_S)
   })
 
-  it('add owners, and remove them also for peers that did not know them yet', () => {
+  it('add owners, and write removals even for owners that are not known yet', () => {
     const owned = addOwner(withOne, 'a', 7, NOW)
     expect(owned.owners.get('a')).toMatchObject({ ownedPartition: 7, state: 1, updatedTimestamp: NOW_S })
     expect(addOwner(owned, 'a', 7, asUnixMs(NOW + 9000))).toBe(owned)
@@ -88,21 +88,21 @@ describe('edits of a partition ring', () => {
     expect(removeOwner(removedUnseen, 'a', NOW)).toBe(removedUnseen)
   })
 
-  it('remove a partition without its owners', () => {
+  it('remove a partition but keep its owners', () => {
     const owned = addOwner(withOne, 'a', 7, NOW)
     expect(removePartition(owned, 7)).toMatchObject({ partitions: new Map(), owners: owned.owners })
     expect(removePartition(owned, 8)).toBe(owned)
   })
 
-  it('name an owner of several partitions once for each', () => {
+  it('give an owner of several partitions one name per partition', () => {
     expect(ownerName('ingester-1', 7)).toBe('ingester-1/7')
     expect(ownerInstanceId('a/b/7')).toBe('a/b')
     expect(ownerInstanceId('ingester-1')).toBe('ingester-1')
   })
 })
 
-describe('the editor of partition rings', () => {
-  it('changes the ring of a store, or rejects with the reason', async () => {
+describe('PartitionRingEditor', () => {
+  it('edits the stored ring, or rejects with the reason', async () => {
     const store = new KvStore()
     const editor = new PartitionRingEditor({ key: 'partitions', store })
     await store.update('partitions', partitionRingDesc, (ring) =>

@@ -31,7 +31,7 @@ const viewOf = (partitions: readonly PartitionDesc[], owners: Record<string, Own
 const ids = (view: PartitionRingView): number[] => view.partitions.map(({ id }) => id)
 const ten = Array.from({ length: 10 }, (_, id) => at(id))
 
-describe('reading a partition ring', () => {
+describe('PartitionRingView', () => {
   it.each([
     [0, 4],
     [1, 4],
@@ -42,14 +42,14 @@ describe('reading a partition ring', () => {
     expect(viewOf(ten).activePartition(key)).toBe(expected)
   })
 
-  it('has the shards of dskit', () => {
+  it('computes the same shards as dskit', () => {
     const view = viewOf(ten)
     expect(ids(view.shard('tenant-1', 3))).toEqual([1, 4, 5])
     expect(ids(view.shard('tenant-2', 5))).toEqual([1, 2, 3, 4, 6])
     expect(ids(viewOf(ten.with(4, at(4, Inactive))).shard('tenant-1', 3))).toEqual([1, 3, 5])
   })
 
-  it('shows neither deleted partitions nor former owners', () => {
+  it('hides deleted partitions and removed owners', () => {
     const view = viewOf([at(1), at(2, Deleted), at(0, Pending, 5)], {
       b: owner({ ownedPartition: 1, state: 1, updatedTimestamp: 5 }),
       a: owner({ ownedPartition: 1, state: 1, updatedTimestamp: 5 }),
@@ -63,7 +63,7 @@ describe('reading a partition ring', () => {
     expect([view.activeCount, view.shardSize(0), view.shardSize(5)]).toEqual([1, 1, 1])
   })
 
-  it('throws when no partition takes keys', () => {
+  it('throws when no partition is Active', () => {
     for (const view of [viewOf([]), viewOf([at(1, Inactive)])]) {
       const none = expect.objectContaining({ code: 'NO_ACTIVE_PARTITION' })
       expect(() => view.activePartition('x')).toThrowError(none)
@@ -87,8 +87,8 @@ const anyKey = fc.oneof(
   fc.constantFrom(0, 2 ** 32 - 1),
 )
 
-describe('any partition ring', () => {
-  it('gives each key to the next Active partition, alone and in batches', () => {
+describe('PartitionRingView with random rings', () => {
+  it('maps each key to the next Active partition, singly and in batches', () => {
     fc.assert(
       fc.property(anyPartitions, fc.array(anyKey), (partitions, keys) => {
         const view = viewOf(partitions)
@@ -105,7 +105,7 @@ describe('any partition ring', () => {
     )
   })
 
-  it('draws the shards of a plain implementation, also for readers of the past', () => {
+  it('computes the same shards as a naive implementation, with and without lookback', () => {
     const question = fc.tuple(fc.constantFrom('a', 'b'), fc.integer({ min: -1, max: 10 }), fc.option(fc.nat(10)))
     fc.assert(
       fc.property(anyPartitions, fc.array(question, { maxLength: 12 }), (partitions, questions) => {
@@ -136,7 +136,7 @@ describe('any partition ring', () => {
     )
   })
 
-  it('divides the keys into ranges, each with its partition', () => {
+  it("divides the key space into ranges that match each key's partition", () => {
     fc.assert(
       fc.property(anyPartitions, anyKey, (partitions, key) => {
         fc.pre(partitions.length > 0)
@@ -189,7 +189,7 @@ function naiveShard(all: readonly PartitionDesc[], identifier: string, asked: nu
   return [...included].sort((a, b) => a - b)
 }
 
-describe('the instances that serve partitions', () => {
+describe('partition replication sets', () => {
   const NOW = asUnixMs(NOW_S * 1000)
   const instance = (id: string, zone: string, more: object = {}) =>
     [id, new InstanceDesc({ id, zone, addr: `${id}:1`, timestamp: NOW_S, tokens: [1], ...more })] as const
@@ -198,7 +198,7 @@ describe('the instances that serve partitions', () => {
   const names = (set: { readonly instances: readonly { readonly id: string }[] }): string[] =>
     set.instances.map(({ id }) => id)
 
-  it('are their healthy owners, one zone of which has to answer', () => {
+  it('contain the healthy owners, and require a response from one zone', () => {
     const view = viewOf([at(1), at(2, Inactive)], { a1: owns(1), b1: owns(1), c1: owns(1), a2: owns(2), lost: owns(2) })
     const ring = instances(
       instance('a1', 'a'),
@@ -219,7 +219,7 @@ describe('the instances that serve partitions', () => {
     )
   })
 
-  it('are one of each zone where instances own several: writable, then with the highest number', () => {
+  it('contain one instance per zone for multi-partition owners, preferring writable ones, then the highest number', () => {
     const view = viewOf(
       [at(7)],
       Object.fromEntries(['a-1/7', 'a-10/7', 'a-11/7', 'b/x-2/7', 'b/x/7'].map((n) => [n, owns(7)])),

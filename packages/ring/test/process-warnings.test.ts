@@ -16,7 +16,7 @@ afterEach(() => vi.restoreAllMocks())
 it.each([
   [undefined, ['HEARSAY_POOL_ADDRESSES_FAILED']],
   [false as const, []],
-])('a pool with the logger %s warns the process once of each kind', async (logger, expected) => {
+])('process warnings of a pool with the logger %s are emitted at most once per kind', async (logger, expected) => {
   const spy = warned()
   const addresses = vi.fn(fail)
   await using _pool = new ClientPool({ create: String, addresses, checkIntervalMs: 1, logger })
@@ -24,7 +24,7 @@ it.each([
   expect(codes(spy)).toEqual(expected)
 })
 
-it('a pool names each server that is not healthy', async () => {
+it("a pool's warnings name each unhealthy server", async () => {
   const spy = warned()
   await using pool = new ClientPool({ create: String, checkHealth: fail, checkIntervalMs: 1 })
   for (const host of ['a', 'b']) pool.get(`${host}.example:80`)
@@ -34,7 +34,7 @@ it('a pool names each server that is not healthy', async () => {
 it.each([
   [undefined, ['HEARSAY_DRAIN_HOOK_FAILED']],
   [false as const, []],
-])('a ring with the logger %s warns the process', async (logger, expected) => {
+])('a ring with the logger %s emits process warnings only if logging is enabled', async (logger, expected) => {
   const spy = warned()
   const instance = { id: 'a', address: '10.0.0.1:1' }
   await using ring = new Ring({ key: 'workers', store: new KvStore(), instance, logger })
@@ -43,7 +43,7 @@ it.each([
   expect(codes(spy)).toEqual(expected)
 })
 
-it('an owner of a partition warns the process', async () => {
+it('a partition owner emits process warnings by default', async () => {
   const spy = warned()
   const store = new KvStore()
   const ring = new PartitionRing({ key: 'partitions', store })
@@ -60,7 +60,7 @@ it.each([
     'a ring',
     (logger: never) => new Ring({ key: 'k', store: new KvStore(), instance: { id: 'a', address: 'b' }, logger }),
   ],
-])('%s refuses what is no logger', (_, make) => {
+])('%s rejects an invalid logger', (_, make) => {
   expect(() => make('console' as never)).toThrow('logger: must be an object with the methods warn')
 })
 
@@ -72,27 +72,27 @@ it.each<[string, unknown, string]>([
     'store: must be a store, such as new KvStore()',
   ],
   ['without an instance', { key: 'k', store: new KvStore() }, 'instance: must be an object, not undefined'],
-])('a ring %s says what is missing', (_, options, sentence) => {
+])('a ring %s throws an error that names the missing option', (_, options, sentence) => {
   expect(() => new Ring(options as never)).toThrow(sentence)
 })
 
-it('a pool without options says what is missing', () => {
+it('a pool without options throws an error that names what is missing', () => {
   expect(() => new ClientPool(undefined as never)).toThrow('options: must be an object')
 })
 
-it('a partition ring without options says what is missing', () => {
+it('a partition ring without options throws an error that names what is missing', () => {
   expect(() => new PartitionRing(undefined as never)).toThrow('options: must be an object')
   expect(() => new PartitionRing({ key: 'k' } as never)).toThrow('store: must be a store, such as new KvStore()')
 })
 
-it('a heartbeat timeout in seconds is a warning', () => {
+it('a heartbeat timeout that looks like seconds causes a warning', () => {
   const spy = warned()
   const instance = { id: 'a', address: '10.0.0.1:1' }
   new Ring({ key: 'workers', store: new KvStore(), instance, heartbeatTimeoutMs: 60 })
   expect(codes(spy)).toEqual(['HEARSAY_RING_TIMEOUT_SHORT'])
 })
 
-it('what is simulated does not warn the process', async () => {
+it('no process warning is emitted when a custom system is given', async () => {
   const spy = warned()
   const instance = { id: 'a', address: '10.0.0.1:1' }
   const ring = new Ring({ key: 'workers', store: new KvStore(), instance, heartbeatTimeoutMs: 60, system: nodeSystem })

@@ -28,7 +28,7 @@ checkLaws(type, {
   },
 })
 
-describe('a beacon', () => {
+describe('a propagation delay beacon', () => {
   it('is written as dskit writes it', () => {
     const bytes = '0a13082a120f08fbd095ffbc311a066e6f64652d61'
     const state = new Map([['42', beacon(NOW, 'node-a')]])
@@ -40,7 +40,7 @@ describe('a beacon', () => {
     })
   })
 
-  it('has an id of 64 bits, and keeps the fields of a newer writer', () => {
+  it('has a 64-bit id, and preserves unknown fields', () => {
     const id = 2n ** 64n - 1n
     const state = new Map([[String(id), { ...beacon(NOW, 'x'), unknown: Uint8Array.of(0x20, 5) }]])
     expect(type.decode(type.encode(state))).toEqual(state)
@@ -60,7 +60,7 @@ describe('a beacon', () => {
     [{ beacons: { x: {} } }, '$.beacons["x"]'],
     [{ beacons: { '18446744073709551616': {} } }, '$.beacons["18446744073709551616"]'],
     [{ beacons: { 1: { published_at: -1 } } }, '$.beacons["1"].published_at'],
-  ])('is refused as JSON with the path of the problem: %j', (json, path) => {
+  ])('is rejected as JSON with the path of the problem: %j', (json, path) => {
     expect(() => type.fromJson(json)).toThrowError(path)
   })
 })

@@ -9,8 +9,8 @@ const well = view({ me: I(1000, 'ACTIVE', [1]), b: I(1000, 'ACTIVE', [2]) })
 const pending = view({ me: I(1000, 'ACTIVE', [1]), b: I(1000, 'PENDING') })
 const silent = view({ me: I(1000, 'ACTIVE', [1]), b: I(900, 'ACTIVE', [2]) })
 
-describe('an instance', () => {
-  it('is ready when all were healthy for long enough, and stays so', () => {
+describe('Readiness', () => {
+  it('reports ready once all instances have been healthy for long enough, and stays ready', () => {
     const readiness = new Readiness()
     expect(readiness.whyNot(pending, 'me', 0)).toBe('instance b in state PENDING')
     expect(readiness.whyNot(silent, 'me', 0)).toBe('instance b past heartbeat timeout')
@@ -22,7 +22,7 @@ describe('an instance', () => {
     expect(readiness.whyNot(silent, 'me', 18_001)).toBeUndefined()
   })
 
-  it('is ready when it is healthy itself, without checksRingHealth', () => {
+  it('checks only the local instance when checksRingHealth is false', () => {
     const readiness = new Readiness({ checksRingHealth: false, minReadyMs: 0 })
     expect(readiness.whyNot(view({}), 'me', 0)).toBe('instance me is not in the ring')
     expect(readiness.whyNot(view({ me: I(1000) }), 'me', 0)).toBe('instance me owns no tokens')

@@ -21,28 +21,28 @@ const codeOf = (act: () => unknown): string | undefined => {
   }
 }
 
-describe('operations', () => {
-  it('have the masks of dskit', () => {
+describe('ring operations', () => {
+  it('have the same bit masks as dskit', () => {
     expect(operations).toEqual({ write: 0x001e0001, read: 0x001c0007, 'write-no-extend': 1, reporting: 0xffff })
     const isNot = (state: number) => (other: number) => other !== state
     expect(makeOperation([0], isNot(0))).toBe(operations.write)
     expect(makeOperation([0, 2, 1], (state) => [2, 3, 4].includes(state))).toBe(operations.read)
   })
 
-  it('separate serving from extending: for read PENDING does both, JOINING only extends', () => {
+  it('distinguish serving from extending: for read, PENDING does both and JOINING only extends', () => {
     expect([servesIn(operations.read, 2), extendsIn(operations.read, 2)]).toEqual([true, true])
     expect([servesIn(operations.read, 3), extendsIn(operations.read, 3)]).toEqual([false, true])
     expect([servesIn(operations.read, 1), extendsIn(operations.read, 1)]).toEqual([true, false])
   })
 
-  it('do nothing for states beyond 15', () => {
+  it('neither serve nor extend for states above 15', () => {
     for (const state of [16, 31, 32, -1])
       expect([servesIn(0xffff_ffff, state), extendsIn(0xffff_ffff, state)]).toEqual([false, false])
   })
 })
 
 describe('the owner of a key', () => {
-  it('holds the first token strictly greater, and the ring wraps', () => {
+  it('holds the first token strictly greater than the key, wrapping around the ring', () => {
     const view = new RingView(ring({ a: I(1000, 'ACTIVE', [3, 5]) }), now)
     expect([0, 3, 4, 5, 7, 2 ** 32 - 1].map((key) => view.owner(key)!.token)).toEqual([3, 5, 5, 3, 3, 3])
   })
@@ -53,7 +53,7 @@ describe('the owner of a key', () => {
     expect(new RingView(RingDesc.empty, now).owner(2)).toBeUndefined()
   })
 
-  it('of a string is that of its FNV-1a hash', () => {
+  it('is determined by the FNV-1a hash for a string key', () => {
     // 0xe40c292c is the published hash of "a".
     const view = new RingView(ring({ a: I(1, 'ACTIVE', [0xe40c292c]), b: I(1, 'ACTIVE', [0xe40c292d]) }), now)
     expect(view.owner('a')).toMatchObject({ token: 0xe40c292d })
@@ -65,7 +65,7 @@ describe('the owner of a key', () => {
 describe('the replicas of a key', () => {
   const zoneList = ['zone-a', 'zone-b', 'zone-c']
 
-  it('are those that dskit found', () => {
+  it('match the results recorded from dskit', () => {
     const none = { has: () => false }
     const entries = zoneList.flatMap((zone) =>
       [0, 1, 2, 3].map((index): [string, InstanceDesc] => {
@@ -104,7 +104,7 @@ describe('the replicas of a key', () => {
       ),
     )
 
-  it('for write replace a LEAVING instance by one of its zone', () => {
+  it('replace a LEAVING instance with one from the same zone for writes', () => {
     const leaving = even(2, (zone, index) => (zone === 'zone-c' && index === 0 ? 'LEAVING' : 'ACTIVE'))
     const view = new RingView(leaving, now, { zoneAwareness: true })
     let replaced = 0
@@ -122,7 +122,7 @@ describe('the replicas of a key', () => {
     expect(replaced).toBeLessThan(300)
   })
 
-  it('need three zones in a zone-aware ring, else one is enough', () => {
+  it('require three zones in a zone-aware ring, and only one otherwise', () => {
     const one = RingDesc.of(
       Array.from({ length: 16 }, (_, index) => [`i-${index}`, I(1000, 'ACTIVE', [index], { zone: 'z' })]),
     )
@@ -134,7 +134,7 @@ describe('the replicas of a key', () => {
     expect(new RingView(one, now).get(0).instances).toHaveLength(3)
   })
 
-  it('are enough while a whole zone is LEAVING', () => {
+  it('still form a quorum while a whole zone is LEAVING', () => {
     const leaving = even(33, (zone) => (zone === 'zone-b' ? 'LEAVING' : 'ACTIVE'))
     const view = new RingView(leaving, now, { zoneAwareness: true })
     expect(codeOf(() => view.get(5, operations.write))).toBe('NOT_ENOUGH_REPLICAS')
@@ -144,7 +144,7 @@ describe('the replicas of a key', () => {
     expect(lenient.get(5).instances).toHaveLength(2)
   })
 
-  it('can be more than configured if the strategy supports that', () => {
+  it('can exceed the configured replication factor if the strategy supports it', () => {
     const options: RingViewOptions = { zoneAwareness: true }
     const strict = new RingView(even(4), now, options)
     expect(codeOf(() => strict.get(5, operations.write, { replicationFactor: 6 }))).toBe(
@@ -157,7 +157,7 @@ describe('the replicas of a key', () => {
     expect(zones.sort()).toEqual(['zone-a', 'zone-a', 'zone-b', 'zone-b', 'zone-c', 'zone-c'])
   })
 
-  it('do not exist in a ring without instances or without tokens', () => {
+  it('cannot be looked up in a ring without instances or without tokens', () => {
     expect(codeOf(() => new RingView(RingDesc.empty, now).get(0))).toBe('EMPTY_RING')
     expect(codeOf(() => new RingView(ring({ a: I(1000) }), now).get(0))).toBe('EMPTY_RING')
   })
@@ -180,7 +180,7 @@ describe('the replicas of a key', () => {
       })
     })
 
-  it('are those of a plain implementation, for random rings', () => {
+  it('match a naive implementation for random rings', () => {
     const shapes = { extended: 0, partial: 0 }
     fc.assert(
       fc.property(
@@ -227,7 +227,7 @@ describe('the replicas of a key', () => {
     expect(shapes.partial).toBeGreaterThan(20)
   })
 
-  it('are the same as in a ring without the instances that are passed over', () => {
+  it('are the same as in a ring without the skipped instances', () => {
     fc.assert(
       fc.property(anyInstances, fc.integer({ min: 0, max: 41 }), fc.boolean(), (instances, key, zoneAwareness) => {
         const toRing = (some: readonly NaiveInstance[]) =>

@@ -24,7 +24,7 @@ const setOf = (desc: RingDesc, options: RingViewOptions) => {
   return { ids: instances.map(({ id }) => id), ...bounds }
 }
 
-describe('the set for a whole ring', () => {
+describe('the replication set of a whole ring', () => {
   const three = { zoneAwareness: true, replicationFactor: 3 }
 
   it('leaves out a zone with an unhealthy instance', () => {
@@ -41,14 +41,14 @@ describe('the set for a whole ring', () => {
     })
   })
 
-  it('throws with the names of unhealthy instances when too many zones have one', () => {
+  it('throws an error that names the unhealthy instances when too many zones have one', () => {
     expect(() => setOf(zoned({ a: 2, b: 2, c: 2 }, ['a-1', 'b-0']), three)).toThrow(/a-1, b-0/)
     expect(() => setOf(zoned({ a: 1, b: 1, c: 1 }, ['a-0']), { zoneAwareness: true, replicationFactor: 1 })).toThrow(
       expect.objectContaining({ code: 'NOT_ENOUGH_REPLICAS' }),
     )
   })
 
-  it('leaves each key a majority in a ring that is not zone-aware', () => {
+  it('guarantees each key a majority in a ring that is not zone-aware', () => {
     const five = (unhealthy: readonly string[]) => setOf(zoned({ a: 5 }, unhealthy), { replicationFactor: 3 })
     expect(five([]).maxErrors).toBe(1)
     expect(five(['a-1'])).toEqual({ ids: ['a-0', 'a-2', 'a-3', 'a-4'], maxErrors: 0 })
@@ -56,7 +56,7 @@ describe('the set for a whole ring', () => {
     expect(setOf(zoned({ a: 2 }), { replicationFactor: 3 })).toMatchObject({ maxErrors: 0 })
   })
 
-  it('needs tokens; allHealthy needs only instances', () => {
+  it('requires tokens, whereas allHealthy requires only instances', () => {
     const tokenless = new RingView(ring({ b: I(1000), a: I(1000), c: I(1), d: I(1000, 'LEAVING') }), now)
     expect(() => tokenless.replicationSet(operations.read)).toThrow(expect.objectContaining({ code: 'EMPTY_RING' }))
     const ids = (op?: number) => tokenless.allHealthy(op).instances.map(({ id }) => id)
@@ -69,7 +69,7 @@ describe('the set for a whole ring', () => {
 })
 
 describe('a subring', () => {
-  it('has the instances whose state serves an operation, whatever their heartbeats', () => {
+  it('contains the instances whose state serves an operation, regardless of heartbeats', () => {
     const view = new RingView(
       ring({ a: I(1, 'ACTIVE', [1]), b: I(1000, 'LEAVING', [2]), c: I(1000, 'JOINING', [3]) }),
       now,
@@ -82,8 +82,8 @@ describe('a subring', () => {
   })
 })
 
-describe('counts', () => {
-  it('cover a zone or all, with tokens, and writable', () => {
+describe('instance counts', () => {
+  it('report total, token-holding and writable instances for one zone or the whole ring', () => {
     const z = { zone: 'z' }
     const view = new RingView(
       ring({ a: I(1, 'ACTIVE', [1], z), b: I(1, 'ACTIVE', [], z), c: I(1, 'ACTIVE', [2], { readOnly: true }) }),

@@ -47,7 +47,7 @@ function bytesInUse(): number {
 }
 
 describe('a ring of 1,000 instances with 512 tokens each', () => {
-  it('takes at most 16 bytes for a token, entries included', () => {
+  it('uses at most 16 bytes per token, including the entries', () => {
     const before = bytesInUse()
     const view = new RingView(large, now, options)
     view.get(1)

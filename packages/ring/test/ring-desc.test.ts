@@ -65,13 +65,13 @@ describe('RingDesc', () => {
 })
 
 describe('InstanceDesc', () => {
-  it('has no tokens as a tombstone, nor when it is an instance again', () => {
+  it('has no tokens as a tombstone, or after being revived from one', () => {
     const left = I(1, 'LEFT', [1, 2])
     expect(left.tokens).toHaveLength(0)
     expect(left.with({ state: 0 }).tokens).toHaveLength(0)
   })
 
-  it('keeps whole numbers of 64 bits in one form', () => {
+  it('normalizes 64-bit integers to one representation', () => {
     expect(I(5n).timestamp).toBe(5)
     expect(I(2n ** 53n).timestamp).toBe(2n ** 53n)
     expect(I(-0).timestamp).toBe(0)
@@ -79,7 +79,7 @@ describe('InstanceDesc', () => {
     expect(() => I(1.5)).toThrow(RangeError)
   })
 
-  it('sorts tokens and drops repeated ones; a list in order is kept as it is', () => {
+  it('sorts and deduplicates tokens, and reuses an already sorted array', () => {
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 20 })), (tokens) => {
         expect([...tokenList(tokens)]).toEqual([...new Set(tokens)].sort((a, b) => a - b))
@@ -89,7 +89,7 @@ describe('InstanceDesc', () => {
     expect(tokenList(sorted)).toBe(sorted)
   })
 
-  it('refuses tokens beyond 32 bits, and names the instance', () => {
+  it('rejects tokens beyond 32 bits with an error that names the instance', () => {
     for (const token of [-1, 0.5, 2 ** 32, Number.NaN])
       expect(() => new InstanceDesc({ id: 'ingester-1', tokens: [1, token] })).toThrow(
         expect.objectContaining({

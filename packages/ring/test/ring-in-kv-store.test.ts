@@ -12,8 +12,8 @@ const node = (id: string) => {
   return { store, ring, hear: (state: RingDesc | undefined) => store.mergeIn('workers', ringDesc, state!) }
 }
 
-describe('rings in the store of @hearsay/kv', () => {
-  it('have members that join, agree and leave', async () => {
+describe('a ring in a KvStore', () => {
+  it('converges as members join and leave', async () => {
     const [a, b] = [node('a'), node('b')]
     await Promise.all([a.ring.join(), b.ring.join()])
     await a.hear(b.store.entry('workers')!.state as RingDesc)
@@ -33,7 +33,7 @@ describe('rings in the store of @hearsay/kv', () => {
     await Promise.all([a.store.close(), b.store.close()])
   })
 
-  it('let a member join again right after it left', async () => {
+  it('lets a member rejoin immediately after leaving', async () => {
     const { ring, store } = node('a')
     await ring.join()
     await ring.leave()
@@ -43,7 +43,7 @@ describe('rings in the store of @hearsay/kv', () => {
     await store.close()
   })
 
-  it('end a stream of changes before the first read, during one, and with the loop', async () => {
+  it('ends a change stream before the first read, during a read, and when the loop exits', async () => {
     const { ring, store } = node('a')
     const partitions = new PartitionRing({ key: 'partitions', store })
     for (const changes of [ring.changes(), partitions.changes()]) await changes.return!()
@@ -61,7 +61,7 @@ describe('rings in the store of @hearsay/kv', () => {
     await store.close()
   })
 
-  it('try a key once that cannot hold a ring', async () => {
+  it('does not retry a key that cannot hold a ring', async () => {
     const store = new KvStore({ types: [ringDesc] })
     await store.mergeIn('taken', orSet, orSet.empty().add('x'))
     const ring = new Ring({ key: 'taken', store, instance: { id: 'a', address: 'a:1' } })
@@ -70,7 +70,7 @@ describe('rings in the store of @hearsay/kv', () => {
     store.close()
   })
 
-  it('fail to join and to leave at once when the store is closed', async () => {
+  it('fails to join or leave immediately when the store is closed', async () => {
     const late = node('a')
     late.store.close()
     await expect(late.ring.join()).rejects.toMatchObject({ code: 'JOIN_FAILED', cause: { code: 'CLOSED' } })

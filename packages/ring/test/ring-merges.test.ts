@@ -45,7 +45,7 @@ function warningsOf(story: Story): unknown[] {
   return warnings
 }
 
-it('warns once of Go members that arrive with old instances', () => {
+it('cluster merge detection warns once when Go members arrive with long-registered instances', () => {
   expect(warningsOf({})).toEqual(['b1, b2, b3'])
 })
 
@@ -55,6 +55,6 @@ it.each<[string, Story]>([
   ['what arrives with the first join', { afterMs: 1000 }],
   ['members that joined the other side of a partition', { lostMemberReturns: true }],
   ['members of hearsay, which membership reports', { runsHearsay: true }],
-])('does not warn of %s', (_, story) => {
+])('cluster merge detection does not warn about %s', (_, story) => {
   expect(warningsOf(story)).toEqual([])
 })

@@ -42,7 +42,7 @@ const deeds = fc.oneof(
 )
 const course = fc.array(fc.record({ act: deeds, thenMs: fc.constantFrom(0, 0, 50, 400) }), { maxLength: 10 })
 
-it('settles every call and leaves no timer, in any order of calls', async () => {
+it('a ring settles every call and leaks no timer, for any order of calls', async () => {
   await fc.assert(
     fc.asyncProperty(course, fc.boolean(), async (steps, hasFile) => {
       const system = new VirtualSystem()

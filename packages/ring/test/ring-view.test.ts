@@ -7,8 +7,8 @@ import { operations } from '../src/lookup/replicas.ts'
 import { RingView } from '../src/lookup/ring-view.ts'
 import { anyRing, at, I, NOW, ring } from './rings.ts'
 
-describe('instances', () => {
-  it('are those that are not tombstones, in byte order, under the name of their entry', () => {
+describe('RingView instances', () => {
+  it('exclude tombstones, are sorted in byte order, and use the entry name as their id', () => {
     const view = new RingView(ring({ b: I(1, 'PENDING', [], { id: '' }), a: I(1), c: I(1, 'LEFT') }), at(1))
     expect(view.instances.map(({ id, state }) => [id, state])).toEqual([
       ['a', 'ACTIVE'],
@@ -18,20 +18,20 @@ describe('instances', () => {
     expect(view.instance('c')).toBeUndefined()
   })
 
-  it('show the tokens they really hold', () => {
+  it('list only the tokens that they hold after conflict resolution', () => {
     const view = new RingView(ring({ a: I(1, 'LEAVING', [1, 2]), b: I(1, 'ACTIVE', [2]) }), at(1))
     expect(view.instances.map(({ tokens }) => [...tokens])).toEqual([[1], [2]])
     expect(view.tokenCount).toBe(2)
   })
 
-  it('in excluded zones are absent', () => {
+  it('are omitted if their zone is excluded', () => {
     const two = ring({ a: I(1, 'ACTIVE', [1], { zone: 'x' }), b: I(1, 'ACTIVE', [2], { zone: 'y' }) })
     const view = new RingView(two, at(1), { excludedZones: ['x'] })
     expect(view.instances.map(({ id }) => id)).toEqual(['b'])
     expect(view.zones).toEqual(['y'])
   })
 
-  it('have zones in byte order, with the unnamed one', () => {
+  it('have their zones listed in byte order, including the unnamed zone', () => {
     const zones = { a: '\u{1F600}', b: '\uFB00', c: '', d: '' }
     const view = new RingView(
       RingDesc.of(Object.entries(zones).map(([name, zone]) => [name, I(1, 'ACTIVE', [], { zone })])),
@@ -41,7 +41,7 @@ describe('instances', () => {
   })
 })
 
-describe('heartbeats', () => {
+describe('RingView heartbeats', () => {
   const healthy = (timestamp: number | bigint, seconds: number): boolean =>
     new RingView(ring({ a: I(timestamp) }), at(seconds), { heartbeatTimeoutMs: 60_000 }).instances[0]!
       .isHeartbeatHealthy
@@ -51,14 +51,14 @@ describe('heartbeats', () => {
     expect(healthy(100, 160.001)).toBe(false)
   })
 
-  it('are healthy when they are dated ahead, but not from the far future', () => {
+  it('are healthy when dated slightly ahead, but not in the far future', () => {
     expect(healthy(130, 100)).toBe(true)
     expect(healthy(100 + 3600, 100)).toBe(true)
     expect(healthy(100 + 3601, 100)).toBe(false)
     expect(healthy(2n ** 62n, 100)).toBe(false)
   })
 
-  it('are needed to serve an operation, besides the state', () => {
+  it('must be healthy for an instance to serve an operation, in addition to its state', () => {
     const view = new RingView(ring({ a: I(100), b: I(30), c: I(100, 'LEAVING') }), at(100))
     expect(view.instances.map((instance) => instance.serves(operations.write))).toEqual([true, false, false])
     expect(view.instances.map((instance) => instance.serves(operations.read))).toEqual([true, false, true])
@@ -87,8 +87,8 @@ describe('heartbeats', () => {
   })
 })
 
-describe('a view made from the one before', () => {
-  it('is the same as a new one', () => {
+describe('a RingView derived from a previous view', () => {
+  it('equals a view built from scratch', () => {
     fc.assert(
       fc.property(anyRing, anyRing, fc.integer({ min: 0, max: 14 }), (before, after, key) => {
         const mixed = before.with([...after].slice(0, 2))
@@ -103,17 +103,17 @@ describe('a view made from the one before', () => {
   })
 })
 
-describe('a view made from the one before, when tokens stay', () => {
+describe('a RingView derived from a previous view with unchanged tokens', () => {
   const [a, b] = [I(1, 'ACTIVE', [1, 2], { zone: 'x' }), I(1, 'ACTIVE', [2, 3], { zone: 'x' })]
   const before = new RingView(ring({ a, b }), at(1), { zoneAwareness: true, replicationFactor: 1 })
   const then = (after: RingDesc): RingView =>
     new RingView(after, at(1), { zoneAwareness: true, replicationFactor: 1 }, before)
 
-  it('sees another zone', () => {
+  it('reflects a changed zone', () => {
     expect(then(ring({ a, b: b.with({ zone: 'y' }) })).zones).toEqual(['x', 'y'])
   })
 
-  it('sees another name', () => {
+  it('reflects a changed instance name', () => {
     expect(then(ring({ a, c: b })).owner(2)!.instance.id).toBe('c')
     expect([
       ...then(ring({ a, c: b }))
@@ -123,19 +123,19 @@ describe('a view made from the one before, when tokens stay', () => {
     expect(then(ring({ c: a, b })).instance('b')!.tokens).toEqual(Uint32Array.of(2, 3))
   })
 
-  it('has the new holder of a contested token when the old one begins to leave', () => {
+  it('reassigns a contested token when its holder starts leaving', () => {
     expect(before.owner(1)!.instance.id).toBe('a')
     expect(then(ring({ a: a.with({ state: 1 }), b })).owner(1)!.instance.id).toBe('b')
   })
 })
 
-describe('ownership', () => {
+describe('RingView ownership', () => {
   const share = (desc: RingDesc) =>
     Object.fromEntries(
       [...new RingView(desc, at(1)).ownership()].map(([id, { ring, zone }]) => [id, [ring * 2 ** 32, zone * 2 ** 32]]),
     )
 
-  it('is the distance from the token before, in the ring and in the zone', () => {
+  it('is the distance from the preceding token, in the ring and in the zone', () => {
     const z = { zone: 'z' }
     expect(
       share(ring({ a: I(1, 'ACTIVE', [10, 40], z), b: I(1, 'ACTIVE', [20], z), c: I(1, 'ACTIVE', [30]), d: I(1) })),
@@ -147,11 +147,11 @@ describe('ownership', () => {
     })
   })
 
-  it('of one token is everything', () => {
+  it('is the whole ring for a single token', () => {
     expect(share(ring({ a: I(1, 'ACTIVE', [0]) }))).toEqual({ a: [2 ** 32, 2 ** 32] })
   })
 
-  it('is how many keys each one owns', () => {
+  it('equals the fraction of keys that each instance owns', () => {
     fc.assert(
       fc.property(anyRing, (any) => {
         const view = new RingView(any, NOW)
@@ -172,7 +172,7 @@ describe('ownership', () => {
   })
 })
 
-describe('the fingerprint', () => {
+describe('the ring fingerprint', () => {
   const base = { a: I(1, 'ACTIVE', [1, 2], { addr: 'a:1', zone: 'z' }), b: I(1, 'JOINING') }
   const hash = (entries: Record<string, ReturnType<typeof I>>): string => new RingView(ring(entries), at(1)).hash()
 
@@ -199,18 +199,18 @@ describe('the fingerprint', () => {
     ['zone', { ...base, a: base.a.with({ zone: 'y' }) }],
     ['state', { ...base, a: base.a.with({ state: 1 }) }],
     ['tokens', { ...base, a: base.a.with({ tokens: [1, 3] }) }],
-  ])('sees another %s', (_what, entries) => {
+  ])('changes with a different %s', (_what, entries) => {
     expect(hash(entries)).not.toBe(hash(base))
   })
 })
 
-describe('options', () => {
+describe('RingView options', () => {
   it.each([
     { replicationFactor: 0 },
     { replicationFactor: 1.5 },
     { heartbeatTimeoutMs: 0 },
     { heartbeatTimeoutMs: Number.NaN },
-  ])('refuses %j', (options) => {
+  ])('rejects %j', (options) => {
     expect(() => new RingView(RingDesc.empty, at(1), options)).toThrow(
       expect.objectContaining({ code: 'OPTION_INVALID' }),
     )

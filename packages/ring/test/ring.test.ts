@@ -94,7 +94,7 @@ describe('a ring', () => {
     }
   })
 
-  it('gives the keys of a silent member to the next one', async () => {
+  it('moves the keys of a member whose heartbeats stopped to the next member', async () => {
     const { member, system } = world()
     const [a, b] = [member('a'), member('b')]
     await Promise.all([a.join(), b.join()])
@@ -126,7 +126,7 @@ describe('a ring', () => {
     expect(() => rings[0]!.shard(undefined as never, 3)).toThrow(code('OPTION_INVALID'))
   })
 
-  it('keeps one view while nothing changes', async () => {
+  it('reuses its view while nothing changes', async () => {
     const { member, system, store } = world()
     const a = member('a')
     await a.join()
@@ -138,8 +138,8 @@ describe('a ring', () => {
   })
 })
 
-describe('joining', () => {
-  it('is possible once, until the member left', async () => {
+describe('Ring.join', () => {
+  it('cannot be repeated until the member has left', async () => {
     const { member } = world()
     const a = member('a')
     const joining = a.join()
@@ -151,7 +151,7 @@ describe('joining', () => {
     expect(a.isJoined).toBe(false)
   })
 
-  it('is possible again in the second of leaving', async () => {
+  it('succeeds within the same second as a leave', async () => {
     const { member, system } = world()
     const a = member('a')
     await a.join()
@@ -169,7 +169,7 @@ describe('joining', () => {
     expect(store.ring.get('a')!.timestamp).toBe(1_000_000 + 30)
   })
 
-  it('without tokens gives a member that owns nothing', async () => {
+  it('with zero tokens registers a member that owns no keys', async () => {
     const { member } = world()
     const a = member('a')
     await a.join({ tokens: 0, state: 'PENDING' })
@@ -177,7 +177,7 @@ describe('joining', () => {
     expect(a.owner('k')).toBeUndefined()
   })
 
-  it('fails when the store does not take it, and can be tried again', async () => {
+  it('fails when the store rejects the write, and can be retried', async () => {
     const { member, system, store } = world()
     const a = member('a')
     store.failure = new Error('full')
@@ -192,7 +192,7 @@ describe('joining', () => {
   })
 
   it.each([{ tokens: -1 }, { tokens: 1.5 }, { tokens: 65_537 }, { state: 'LEFT' }, { state: 'x' }])(
-    'refuses %j',
+    'rejects the options %j',
     async (options) => {
       await expect(
         world()
@@ -223,7 +223,7 @@ describe('joining', () => {
     expect(c.isJoined).toBe(true)
   })
 
-  it('takes a new state and read-only flag even before it is done', async () => {
+  it('applies a state and read-only flag that are set before it completes', async () => {
     const { member, store } = world()
     const tokenStore = { load: async () => Uint32Array.of(7), save: async () => {}, remove: async () => {} }
     const a = member('a', { tokenStore })
@@ -251,7 +251,7 @@ describe('joining', () => {
     expect(a.isJoined).toBe(true)
   })
 
-  it('is cancelled by another leave while it waits for the first', async () => {
+  it('is cancelled by a second leave while it waits for the first', async () => {
     const { member } = world()
     const a = member('a')
     await a.join()
@@ -260,7 +260,7 @@ describe('joining', () => {
     expect(a.instances()).toEqual([])
   })
 
-  it.each([0, 3])('takes %i tokens even if it had more in the last run', async (tokens) => {
+  it.each([0, 3])('registers %i tokens even if the previous run had more', async (tokens) => {
     const saved = Uint32Array.from({ length: 16 }, (_, index) => index * 2 ** 28)
     const tokenStore = { load: async () => saved, save: async () => {}, remove: async () => {} }
     const { member, store, system } = world()
@@ -278,7 +278,7 @@ describe('joining', () => {
     expect(again.instances()[0]!.tokens).toHaveLength(tokens)
   })
 
-  it('resolves all changes of state when the last one is in the ring', async () => {
+  it('resolves all pending state changes when the last one is in the ring', async () => {
     const { member } = world()
     const a = member('a')
     await a.join()
@@ -316,7 +316,7 @@ describe('joining', () => {
     }
   })
 
-  it('does not warn of lost tokens when the whole entry is from an instance with the same id', async () => {
+  it('does not warn about lost tokens when an instance with the same id overwrote the entry', async () => {
     const { member, system, store } = world()
     const warnings: unknown[] = []
     const instance = { id: 'host', address: '10.0.0.1:1' }
@@ -329,7 +329,7 @@ describe('joining', () => {
     expect(warnings).toEqual([expect.objectContaining({ code: 'HEARSAY_RING_ID_IN_USE', otherAddress: '10.0.0.2:1' })])
   })
 
-  it('logs a warning when another instance took tokens', async () => {
+  it('logs a warning when it loses tokens to another instance', async () => {
     const { member, system, store } = world()
     const warnings: unknown[] = []
     await member('b', { logger: { warn: (_message, fields) => warnings.push(fields) } }).join({ tokens: 2 })
@@ -340,7 +340,7 @@ describe('joining', () => {
   })
 })
 
-describe('leaving', () => {
+describe('Ring.leave', () => {
   it('removes the entry for all members and stops heartbeats', async () => {
     const { member, system, store } = world()
     const [a, b] = [member('a'), member('b')]
@@ -375,7 +375,7 @@ describe('leaving', () => {
     expect(a.instances()).toEqual([])
   })
 
-  it('resolves with keepOnLeave when the entry shows LEAVING, even if the store refused that at first', async () => {
+  it('with keepOnLeave, resolves once the entry is LEAVING, even if the store rejected the first write', async () => {
     const { member, system, store } = world()
     const a = member('a')
     await a.join({ keepOnLeave: true })
@@ -388,7 +388,7 @@ describe('leaving', () => {
     expect(store.ring.get('a')!.state).toBe(InstanceState.LEAVING)
   })
 
-  it('keeps the process running until it is done, which heartbeats alone do not', async () => {
+  it('keeps the process alive until it completes, unlike heartbeats', async () => {
     const { member, system } = world()
     const a = member('a')
     await a.join({ finalSleepMs: 60_000 })
@@ -400,7 +400,7 @@ describe('leaving', () => {
     await leaving
   })
 
-  it('rejects when the store refuses the removal', async () => {
+  it('rejects when the store rejects the removal', async () => {
     const { member, system, store } = world()
     const a = member('a')
     await a.join()
@@ -411,8 +411,8 @@ describe('leaving', () => {
   })
 })
 
-describe('claiming tokens', () => {
-  it('takes those of a LEAVING instance, for good', async () => {
+describe('Ring.claimTokens', () => {
+  it('permanently takes over the tokens of a LEAVING instance', async () => {
     const { member, system } = world()
     const [a, b] = [member('a'), member('b')]
     await Promise.all([a.join({ tokens: 4, keepOnLeave: true }), b.join({ tokens: 4 })])
@@ -430,7 +430,7 @@ describe('claiming tokens', () => {
   })
 })
 
-describe('claiming tokens while something else is being written', () => {
+describe('Ring.claimTokens while another write is in flight', () => {
   const leavers = async () => {
     const { member, system, store } = world()
     const [a, b, c] = [member('a'), member('b'), member('c')]
@@ -439,13 +439,13 @@ describe('claiming tokens while something else is being written', () => {
     return { a, c, system, store }
   }
 
-  it('takes those of all LEAVING instances', async () => {
+  it('takes over the tokens of every claimed LEAVING instance', async () => {
     const { c } = await leavers()
     await Promise.all([c.setReadOnly(true), c.claimTokens('a'), c.claimTokens('b')])
     expect(c.instances().map(({ tokens }) => tokens.length)).toEqual([0, 0, 12])
   })
 
-  it('is refused when the instance is ACTIVE again by then', async () => {
+  it('rejects if the instance has become ACTIVE again', async () => {
     const { a, c } = await leavers()
     const claim = expect(Promise.all([c.setReadOnly(true), c.claimTokens('a')])).rejects.toEqual(
       code('INSTANCE_HEALTHY'),
@@ -455,8 +455,8 @@ describe('claiming tokens while something else is being written', () => {
   })
 })
 
-describe('forgetting', () => {
-  it('removes a silent instance for all members; a running one is back with its next heartbeat', async () => {
+describe('Ring.forget', () => {
+  it('removes a silent instance for all members, and a running one reappears with its next heartbeat', async () => {
     const { member, system } = world()
     const [a, b, c] = [member('a'), member('b'), member('c')]
     await Promise.all([a.join(), b.join(), c.join()])
@@ -472,8 +472,8 @@ describe('forgetting', () => {
   })
 })
 
-describe('changes', () => {
-  it('name the instances that joined, changed and left, and ignore heartbeats', async () => {
+describe('Ring.changes', () => {
+  it('reports the instances that joined, changed and left, and ignores heartbeats', async () => {
     const { member, system, store } = world()
     const [a, b] = [member('a'), member('b')]
     await a.join()
@@ -500,7 +500,7 @@ describe('changes', () => {
     expect(seen.at(-1)).toEqual({ joined: [], left: ['a'], changed: [] })
   })
 
-  it('show the moved keys when a heartbeat times out, without any gossip', async () => {
+  it('reports the moved keys when a heartbeat times out, without any gossip', async () => {
     const { member, system } = world()
     const [a, b, c] = [member('a'), member('b'), member('c')]
     await Promise.all([a.join({ tokens: 4 }), b.join({ tokens: 4 }), c.join({ tokens: 0 })])
@@ -518,7 +518,7 @@ describe('changes', () => {
     await c.close()
   })
 
-  it('show instances that are known to be dead, and their return', async () => {
+  it('reports instances that are declared dead, and their recovery', async () => {
     const { member, system } = world()
     const dead = new Set<string>()
     const watchers = new Set<() => void>()
@@ -561,7 +561,7 @@ describe('changes', () => {
     await system.advance(0)
   })
 
-  it('include what happens between the call and the first read', async () => {
+  it('includes changes between the call and the first read', async () => {
     const { member } = world()
     const a = member('a')
     const changes = a.changes()
@@ -569,7 +569,7 @@ describe('changes', () => {
     expect((await changes.next()).value).toMatchObject({ joined: ['a'] })
   })
 
-  it('end when the ring is closed', async () => {
+  it('ends when the ring is closed', async () => {
     const { member } = world()
     const a = member('a')
     const next = a.changes().next()
@@ -578,8 +578,8 @@ describe('changes', () => {
   })
 })
 
-describe('closing', () => {
-  it('stops heartbeats without leaving, and refuses further calls', async () => {
+describe('Ring.close', () => {
+  it('stops heartbeats without leaving, and rejects further calls', async () => {
     const { member, system, store } = world()
     const a = member('a')
     await a.join()
@@ -604,7 +604,7 @@ describe('closing', () => {
   })
 })
 
-describe('options', () => {
+describe('the Ring constructor', () => {
   it.each([
     { key: '' },
     { key: undefined as never },
@@ -615,17 +615,17 @@ describe('options', () => {
     { heartbeatTimeoutMs: -1 },
     { heartbeatPeriodMs: 60_001 },
     { heartbeatPeriodMs: 5000, heartbeatTimeoutMs: 4999 },
-  ])('refuses %j', (options) => {
+  ])('rejects the options %j', (options) => {
     expect(() => world().member('a', options)).toThrow(code('OPTION_INVALID'))
   })
 
-  it('lists all invalid options in one error, with the instance', () => {
+  it('lists all invalid options in one error that names the instance', () => {
     const options = { replicationFactor: 0, heartbeatPeriodMs: 3000, heartbeatTimeoutMs: 2000, autoForgetAfterMs: 0 }
     const problems = ['replicationFactor', 'heartbeatPeriodMs', 'autoForgetAfterMs', 'instance a']
     expect(() => world().member('a', options)).toThrow(new RegExp(problems.join('.*')))
   })
 
-  it('gives heartbeats often enough for a short timeout', async () => {
+  it('shortens the default heartbeat period for a short timeout', async () => {
     const { member, system } = world()
     const a = member('a', { heartbeatTimeoutMs: 8000 })
     await a.join()
@@ -635,7 +635,7 @@ describe('options', () => {
     }
   })
 
-  it('are enough to declare the type of rings to the store', () => {
+  it('declares the ring value type to the store', () => {
     const { store, system } = world()
     const declared: unknown[] = []
     const declaring = Object.assign(store, { declare: (type: unknown) => void declared.push(type) })

@@ -24,7 +24,7 @@ function evenRing(perZone: readonly number[], besides: InstanceInit = {}): RingD
   return RingDesc.of(entries)
 }
 
-describe('a shard', () => {
+describe('a shuffle shard', () => {
   const four = evenRing([4, 4, 4])
   const short = (view: RingView): string =>
     ids(view)
@@ -39,7 +39,7 @@ describe('a shard', () => {
     ['tenant-1', 9, 'a1 a2 a3 b0 b1 b2 c0 c1 c2'],
     ['tenant-2', 3, 'a0 b2 c2'],
     ['tenant-2', 6, 'a0 a1 b0 b2 c0 c2'],
-  ])('of %s with size %i in a zone-aware ring is that of dskit', (tenant, size, members) => {
+  ])('of %s with size %i in a zone-aware ring matches dskit', (tenant, size, members) => {
     expect(short(new RingView(four, now, zoneAware).shard(tenant, size))).toBe(members)
   })
 
@@ -49,11 +49,11 @@ describe('a shard', () => {
     [4, 'a0 a1 a3 b1'],
     [6, 'a0 a1 a3 b0 b1 c0'],
     [9, 'a0 a1 a3 b0 b1 b3 c0 c1 c3'],
-  ])('of size %i in a ring that is not zone-aware is that of dskit', (size, members) => {
+  ])('of size %i in a ring that is not zone-aware matches dskit', (size, members) => {
     expect(short(new RingView(four, now).shard('tenant-1', size))).toBe(members)
   })
 
-  it('takes as many of each zone, or all it has', () => {
+  it('has equally many instances from each zone, or all of a smaller zone', () => {
     const view = new RingView(evenRing([3, 2, 1]), now, zoneAware)
     const perZone = (size: number) => zoneList.map((zone) => view.shard('tenant-1', size).counts(zone).instances)
     expect(perZone(6)).toEqual([2, 2, 1])
@@ -61,7 +61,7 @@ describe('a shard', () => {
     expect(perZone(0)).toEqual([3, 2, 1])
   })
 
-  it('has no read-only instance, except for readers of a time when it was not, beyond the size', () => {
+  it('excludes a read-only instance, but adds it as an extra if it was writable within the lookback window', () => {
     const readOnly = (readOnlyUpdatedTimestamp: number) =>
       four.with(
         ['ingester-zone-a-1', 'ingester-zone-b-0'].map((id) => [
@@ -83,7 +83,7 @@ describe('a shard', () => {
     expect(ids(new RingView(readOnly(0), now, zoneAware).shard('tenant-1', 3, { since: at(901) }))).toHaveLength(5)
   })
 
-  it('has a new instance and the one that it displaced for readers of the past', () => {
+  it('with lookback includes both a new instance and the one that it displaced', () => {
     const old = evenRing([4, 4, 4], { registeredTimestamp: 100 })
     const without = old.with([['ingester-zone-a-1', undefined]])
     const newcomer = old.get('ingester-zone-a-1')!.with({ registeredTimestamp: 950 })
@@ -109,7 +109,7 @@ describe('a shard', () => {
     expect(third.shard('tenant-1', 3).counts().instances).toBe(3)
   })
 
-  it('is another one for a moment before a registration', () => {
+  it('differs when the lookback starts before a registration', () => {
     const young = four.with([['ingester-zone-a-1', four.get('ingester-zone-a-1')!.with({ registeredTimestamp: 500 })]])
     const view = new RingView(young, now, zoneAware)
     const since = (seconds: number) => view.shard('tenant-1', 3, { since: at(seconds) })
@@ -128,7 +128,7 @@ describe('a shard', () => {
     expect(within).not.toEqual(without)
   })
 
-  it('can be drawn for readers of the past in the largest ring', () => {
+  it('can be computed with lookback in a ring of the maximum size', () => {
     const entry = new InstanceDesc({ timestamp: 1000, registeredTimestamp: 100 })
     const entries = Array.from({ length: MAX_RING_INSTANCES }, (_, index): [string, InstanceDesc] => [
       `i${index}`,
@@ -154,7 +154,7 @@ describe('a shard', () => {
     expect(changed / 2000).toBeLessThan(0.5)
   })
 
-  it('has little in common with that of another tenant', () => {
+  it("overlaps little with another tenant's shard", () => {
     const fifty = Array.from({ length: 50 }, (_, index): [string, InstanceDesc] => {
       const tokens = spreadMinimizingTokens(`i-${index}`, 'z', ['z']).generate(512, { has: () => false })
       return [`i-${index}`, new InstanceDesc({ timestamp: 1000, tokens })]
@@ -172,7 +172,7 @@ describe('a shard', () => {
     expect(share[3]!).toBeLessThan(0.002)
   })
 
-  it('is a ring itself, with lookups and shards', () => {
+  it('is itself a ring view that supports lookups and shards', () => {
     const shard = new RingView(four, now, zoneAware).shard('tenant-1', 6)
     const members = new Set(ids(shard))
     for (let key = 0; key < 2 ** 32; key += 2 ** 27)

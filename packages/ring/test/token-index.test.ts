@@ -29,7 +29,7 @@ function expectRight(index: TokenIndex, tokens: Uint32Array, keys: readonly numb
 }
 
 describe('a token index', () => {
-  it('gives the first token above a key, and wraps', () => {
+  it('finds the first token above a key, wrapping around the ring', () => {
     fc.assert(
       fc.property(some, fc.array(token, { maxLength: 60 }), (all, keys) => {
         const tokens = sorted(all)
@@ -38,7 +38,7 @@ describe('a token index', () => {
     )
   })
 
-  it('does so, too, after it was updated repeatedly', () => {
+  it('finds the first token above a key after repeated updates', () => {
     fc.assert(
       fc.property(some, fc.array(some, { minLength: 1, maxLength: 4 }), fc.array(token), (first, changes, keys) => {
         let tokens = sorted(first)

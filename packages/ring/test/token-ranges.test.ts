@@ -17,7 +17,7 @@ describe('token ranges', () => {
   ]
   const two = (a: number[], b: number[]) => ring({ A: I(1, 'ACTIVE', a, z), B: I(1, 'ACTIVE', b, z) })
 
-  it('are everything for a single instance', () => {
+  it('cover the whole ring for a single instance', () => {
     expect(rangesOf(ring({ A: I(1, 'ACTIVE', [7, 70], z) }), 'A')).toEqual([0, LAST])
     expect(rangesOf(ring({ A: I(1, 'ACTIVE', [7], z) }), 'A')).toEqual([0, LAST])
     expect(rangesOf(ring({ A: I(1, 'ACTIVE', [0], z) }), 'A')).toEqual([0, LAST])
@@ -40,12 +40,12 @@ describe('token ranges', () => {
     [[0], [LAST], [LAST, LAST], [0, LAST - 1]],
     // dskit omits a range in this case.
     [[1], [0], [0, 0], [1, LAST]],
-  ])('tokens %j and %j', (a, b, ofA, ofB) => {
+  ])('are correct for two instances with tokens %j and %j', (a, b, ofA, ofB) => {
     expect(rangesOf(two(a, b), 'A')).toEqual(ofA)
     expect(rangesOf(two(a, b), 'B')).toEqual(ofB)
   })
 
-  it('are the keys that the instance is a replica of, with any number of replicas', () => {
+  it('contain exactly the keys that the instance replicates, for any replication factor', () => {
     fc.assert(
       fc.property(anyRing, fc.integer({ min: 1, max: 4 }), fc.boolean(), (desc, replicationFactor, zoneAwareness) => {
         const strategy = { supportsExpansion: false, needed: () => 0 }

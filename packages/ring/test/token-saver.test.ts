@@ -25,7 +25,7 @@ async function joinedWithFullDisk() {
   return { system, disk, codes, ring, tokens: [...ring.instances()[0]!.tokens] }
 }
 
-it('repeats a failed save with backoff, and warns once', async () => {
+it('a failed token save is retried with backoff, with one warning', async () => {
   const { system, disk, codes, tokens } = await joinedWithFullDisk()
   await system.advance(60_000)
   expect(disk.attempts).toBeGreaterThan(3)
@@ -36,7 +36,7 @@ it('repeats a failed save with backoff, and warns once', async () => {
   expect(codes).toEqual(['HEARSAY_TOKENS_UNSAVED'])
 })
 
-it.each(['close', 'leave'] as const)('tries a last time at %s', async (end) => {
+it.each(['close', 'leave'] as const)('a failed token save is retried a final time on %s', async (end) => {
   const { system, disk, ring, tokens } = await joinedWithFullDisk()
   await system.advance(10_000)
   disk.isFull = false
@@ -44,7 +44,7 @@ it.each(['close', 'leave'] as const)('tries a last time at %s', async (end) => {
   expect(disk.saved).toEqual(tokens)
 })
 
-it('closes although the disk stays full, and leaves no timer', async () => {
+it('a ring closes without leaking a timer even if token saves keep failing', async () => {
   const { system, ring } = await joinedWithFullDisk()
   await system.advance(10_000)
   await ring.close()

@@ -15,8 +15,8 @@ function refusal(text: string): RingError {
   throw new Error(`${text} was taken`)
 }
 
-describe('a file of tokens', () => {
-  it('is read sorted, without duplicates, from us and from dskit', () => {
+describe('a tokens file', () => {
+  it("is parsed into sorted, unique tokens, in both hearsay's and dskit's format", () => {
     expect(parsed('{"tokens":[5,1]}')).toEqual([1, 5])
     expect(parsed('{"tokens":[5,1,4294967295,5,0]}')).toEqual([0, 1, 5, 4294967295])
     expect(parsed('{"tokens":null}')).toEqual([])
@@ -31,14 +31,14 @@ describe('a file of tokens', () => {
     ['{"tokens":[1,4294967296]}', '$.tokens[1]: not an integer from 0 to 4294967295: 4294967296'],
     ['{"tokens":[-1]}', '$.tokens[0]'],
     ['{"tokens":["7"]}', '$.tokens[0]'],
-  ])('is refused as %j, with the instance and the place', (text, place) => {
+  ])('with content %j is rejected with an error that names the instance and the location', (text, place) => {
     const { code, message } = refusal(text)
     expect(code).toBe('TOKENS_FILE_DAMAGED')
     expect(message).toContain('"ingester-1"')
     expect(message).toContain(place)
   })
 
-  it('is refused for another instance, with both names', () => {
+  it('of another instance is rejected with an error that names both instances', () => {
     const { code, message } = refusal(formatTokensFile('ingester-2', Uint32Array.of(7)))
     expect(code).toBe('TOKENS_FILE_FOREIGN')
     expect(message).toBe('the tokens file belongs to "ingester-2", not "ingester-1"')

@@ -12,7 +12,7 @@ import { I, ring } from './rings.ts'
 const none = { has: () => false }
 
 describe('random tokens', () => {
-  it('are as many as asked for, ascending, distinct and not taken', () => {
+  it('have the requested count, and are sorted, distinct and unused', () => {
     fc.assert(
       fc.property(
         fc.infiniteStream(fc.integer({ min: 0, max: 50 })),
@@ -30,7 +30,7 @@ describe('random tokens', () => {
     )
   })
 
-  it('come from the whole ring', () => {
+  it('are spread over the whole ring', () => {
     expect([...randomTokens(() => 1 - 2 ** -53).generate(1, none)]).toEqual([2 ** 32 - 1])
     expect([...randomTokens(() => 0).generate(1, none)]).toEqual([0])
   })
@@ -54,19 +54,19 @@ describe('spread-minimising tokens', () => {
     [127, [454232, 3530056, 4648528], '04b223f873a001c40520aa6301394a1b'],
     [1000, [12622608, 32218624, 49713144], '7dfa9a42f10b45db1ed09e809772e56b'],
     [2048, [], 'ec199ee8baeece22c25a1e1e9fa7c857'],
-  ])('are those of dskit for instance %i', (index, first, sha) => {
+  ])('match dskit for instance %i', (index, first, sha) => {
     const tokens = table.tokensOf(index)
     expect([...tokens.subarray(0, first.length)]).toEqual(first)
     expect(digest(tokens)).toBe(sha)
   })
 
-  it('are those of zone 0 plus two in zone 2', () => {
+  it('in zone 2 equal those of zone 0 plus two', () => {
     const other = new SpreadTable(2)
     for (let index = 0; index < 128; index++)
       expect(other.tokensOf(index)).toEqual(table.tokensOf(index).map((token) => token + 2))
   })
 
-  it('leave out taken ones, and are at most 512', () => {
+  it('exclude tokens in use, and number at most 512', () => {
     const all = table.tokensOf(3)
     const generator = spreadMinimizingTokens('i-zone-a-3', 'a', ['a'])
     expect(generator.generate(600, none)).toEqual(all)
@@ -75,7 +75,7 @@ describe('spread-minimising tokens', () => {
     expect(generator.generate(0, none)).toHaveLength(0)
   })
 
-  it('wait with joinInOrder until the instance before has tokens', () => {
+  it('with joinInOrder wait until the preceding instance has tokens', () => {
     const generator = spreadMinimizingTokens('ingester-zone-a-3', 'a', ['a'], { joinInOrder: true })
     expect(generator.waitsFor?.(RingDesc.empty)).toBe('ingester-zone-a-2')
     expect(generator.waitsFor?.(ring({ 'ingester-zone-a-2': I(1, 'PENDING') }))).toBe('ingester-zone-a-2')
@@ -94,7 +94,7 @@ describe('spread-minimising tokens', () => {
     [4294967136, 416, 240, 88],
     [4294967137, 417, 240, 89],
     [4294967136, 416, 120, 4294967256],
-  ])('place a token between %i and %i, %i keys on, at %i', (from, token, step, placed) => {
+  ])('split the gap from %i to %i after %i keys at %i', (from, token, step, placed) => {
     expect(placeToken(from, token, step)).toBe(placed)
   })
 
@@ -102,11 +102,11 @@ describe('spread-minimising tokens', () => {
     [31, 90, 80],
     [80, 240, 42],
     [80, 240, 400],
-  ])('refuse a token between %i and %i, %i keys on', (from, token, step) => {
+  ])('cannot split the gap from %i to %i after %i keys', (from, token, step) => {
     expect(() => placeToken(from, token, step)).toThrow(RingError)
   })
 
-  it('need an id that ends in a number, and a zone of the list', () => {
+  it('require an id that ends in a number, and a configured zone', () => {
     expect(instanceIndexOf('ingester-zone-a-12')).toBe(12)
     expect(instanceIndexOf('x-007')).toBe(7)
     for (const id of ['ingester', 'ingester-', 'ingester-1a', 'ingester1'])
@@ -125,11 +125,11 @@ describe('32-bit FNV-1a', () => {
     ['a', 0xe40c292c],
     ['b', 0xe70c2de5],
     ['foobar', 0xbf9cf968],
-  ])('hashes %j as published', (text, hash) => {
+  ])('hashes %j to the published test vector', (text, hash) => {
     expect(fnv1a32(text)).toBe(hash)
   })
 
-  it('takes the UTF-8 bytes of a string', () => {
+  it('hashes the UTF-8 bytes of a string', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         expect(fnv1a32(text)).toBe(fnv1a32Bytes(Buffer.from(text, 'utf8')))
@@ -149,7 +149,7 @@ describe('merging lists of tokens', () => {
       }).sort(),
     )
 
-  it('sorts all, equal ones in the order of their lists', () => {
+  it('sorts all tokens, keeping equal ones in the order of their lists', () => {
     for (const [count, each, crowded] of [
       [2, 1, 0],
       [3, 100, 50],
@@ -169,7 +169,7 @@ describe('merging lists of tokens', () => {
 })
 
 describe('sorting tokens', () => {
-  it('is stable and carries the owners along', () => {
+  it('is stable and keeps each token with its owner', () => {
     const some = fc.array(
       fc.oneof(fc.constantFrom(0, 1, 2047, 2048, 2 ** 22, 2 ** 32 - 1), fc.integer({ min: 0, max: 2 ** 32 - 1 })),
     )

@@ -32,14 +32,14 @@ const b = I(1000, 'JOINING', [2])
 const active = I(1001, 'ACTIVE', [2])
 
 describe('waiting for a ring', () => {
-  it('ends when an instance is in a state', async () => {
+  it('whenInState resolves once the instance is in the state', async () => {
     const { system, source } = play({ 0: ring({ a }), 700: ring({ a, b }), 5000: ring({ a, b: active }) })
     await whenInState(source, 'b', 'ACTIVE', { system })
     expect(system.now()).toBeGreaterThanOrEqual(5000)
     expect(system.now()).toBeLessThanOrEqual(6000)
   })
 
-  it('ends when the ring has not changed for long enough, heartbeats aside', async () => {
+  it('whenStable resolves once the ring has been unchanged for long enough, ignoring heartbeats', async () => {
     const beats = { 0: ring({ a }), 2500: ring({ a, b }), 4000: ring({ a: a.with({ timestamp: 1001 }), b }) }
     const { system, source } = play(beats)
     await whenStable(source, { minStableMs: 5000, system })
@@ -47,7 +47,7 @@ describe('waiting for a ring', () => {
     expect(system.now()).toBeLessThanOrEqual(9500)
   })
 
-  it('counts new states as changes unless told otherwise, and only of instances that serve an operation', async () => {
+  it('whenStable counts state transitions unless mindsStates is false, and only for instances that serve the operation', async () => {
     const versions = { 0: ring({ a, b }), 3000: ring({ a, b: active }) }
     const endsAt = async (options: object): Promise<number> => {
       const { system, source } = play(versions)
@@ -59,7 +59,7 @@ describe('waiting for a ring', () => {
     expect(await endsAt({ mindsStates: false, operation: operations.write })).toBeGreaterThanOrEqual(8000)
   })
 
-  it('ends with a timeout, and with the signal', async () => {
+  it('rejects on timeout and on abort', async () => {
     const { system, source } = play({ 0: ring({ a }) })
     await expect(whenInState(source, 'b', 'ACTIVE', { system, timeoutMs: 3000 })).rejects.toMatchObject({
       code: 'WAIT_TIMED_OUT',

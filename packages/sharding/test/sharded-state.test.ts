@@ -13,7 +13,7 @@ const options = { load: () => ({}), methods: { echo: (_: object, ...args: unknow
 
 const newRoom = (key: string): { key: string; ops: string[] } => ({ key, ops: [] })
 
-it('infers the arguments and results of methods from the state', async () => {
+it('shardedState infers the argument and result types of methods', async () => {
   const rooms = await shardedState(node, 'rooms', {
     load: (key) => newRoom(key),
     methods: { append: (room, op: string) => room.ops.push(op), list: async (room) => room.ops },
@@ -34,30 +34,30 @@ it.each([
   [{ maxKey: 1 }, 'maxKeys'],
   [{ idleMs: 0 }, 'idleMs'],
   [{ maxSnapshotBytes: 2 ** 30 }, 'maxSnapshotBytes'],
-])('rejects the options %o', async (wrong, named) => {
+])('shardedState rejects the options %o', async (wrong, named) => {
   const error = await shardedState(node, 'rooms', { ...options, ...wrong } as never).catch((each) => each)
   expect(error).toBeInstanceOf(ShardingError)
   expect(error).toMatchObject({ code: 'CONFIG_INVALID', message: expect.stringContaining(named) })
 })
 
-it('rejects a second state of the same name, and keeps the first', async () => {
+it('shardedState rejects a second state with the same name, and keeps the first', async () => {
   const first = await shardedState(node, 'rooms', options)
   await expect(shardedState(node, 'rooms', options)).rejects.toMatchObject({ code: 'CONFIG_INVALID' })
   expect(await first.for('a').echo(1)).toEqual(['1'])
 })
 
-it.each(['', 'x'.repeat(513), 42, '\ud800'])('throws for the invalid key %#', async (key) => {
+it.each(['', 'x'.repeat(513), 42, '\ud800'])('for() throws for invalid key number %#', async (key) => {
   const rooms = await shardedState(node, 'rooms', options)
   expect(() => rooms.for(key as string)).toThrow(expect.objectContaining({ code: 'INVALID_ARGUMENT' }))
 })
 
-it('passes undefined arguments, and rejects those that are not plain data', async () => {
+it('a call passes undefined arguments, and rejects arguments that are not plain data', async () => {
   const { echo } = (await shardedState(node, 'rooms', options)).for('a')
   expect(await echo(undefined, null, undefined)).toEqual(['undefined', 'null', 'undefined'])
   await expect(echo(() => {})).rejects.toMatchObject({ code: 'INVALID_ARGUMENT' })
 })
 
-it('rejects calls after the node has closed', async () => {
+it('a call rejects after the node has closed', async () => {
   const { echo } = (await shardedState(node, 'rooms', options)).for('a')
   await node.close()
   await expect(echo()).rejects.toMatchObject({ code: 'CLOSED' })
@@ -72,7 +72,7 @@ it.each([
   ['deliver', { id: 'x', keys: [['a', 'no bytes', [0, 0, 0]]] }],
   ['deliver', { id: 'x', keys: [['a', new Uint8Array(1), [0]]] }],
   ['status', null],
-])('refuses and counts a malformed %s', async (kind, body) => {
+])('a host rejects and counts a malformed %s request', async (kind, body) => {
   const rooms = await shardedState(node, 'rooms', options)
   const name = `sharding/rooms/${kind}`
   await expect(node.request(node.name, name, body)).rejects.toMatchObject({ cause: { code: 'SHARDING_MALFORMED' } })
