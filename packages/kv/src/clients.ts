@@ -1,4 +1,4 @@
-/** Other ways to use a store: with a prefix before its keys, or as one of several stores. */
+/** Store wrappers: one that prefixes keys, and one that switches between several stores. */
 import { type Logger, loggerOf, OptionProblems, type ProblemLogger } from '@hearsay/runtime'
 import { cancellable, isInstance, messageOf, throwIfAny } from '@hearsay/runtime/internal'
 import type { ValueType } from './contract.ts'
@@ -28,7 +28,7 @@ export interface KvClient extends Pick<KvStore, 'get' | 'keys' | 'cas' | 'mergeI
 export function prefixed<Client extends KvClient>(client: Client, prefix: string): Pick<Client, 'update'> & KvClient
 export function prefixed(client: KvClient, prefix: string): KvClient
 export function prefixed(client: KvClient, prefix: string): KvClient {
-  // What is no key gets no prefix, so that the store refuses it.
+  // An invalid key is passed on without the prefix, so that the store rejects it.
   const wired = (key: string): string => (typeof key === 'string' && key !== '' ? prefix + key : key)
   return {
     get: (key: string, type?: Parameters<KvClient['get']>[1]) => client.get(wired(key), type as never) as never,
@@ -38,7 +38,7 @@ export function prefixed(client: KvClient, prefix: string): KvClient {
     mergeIn: (key, type, state) => client.mergeIn(wired(key), type, state),
     delete: (key) => client.delete(wired(key)),
     watch: <State>(name: string, options: WatchOptions = {}) => {
-      // Whether the name is a key or a prefix depends on the name without this prefix.
+      // The default of `options.prefix` depends on the caller's name, before the namespace is added.
       demandName(name)
       const isPrefix = options.prefix ?? (name === '' || name.endsWith('/'))
       const changes = client.watch<State>(prefix + name, { ...options, prefix: isPrefix })
@@ -206,12 +206,12 @@ export class MultiClient implements KvClient {
       const own = { ...options, signal: AbortSignal.any([signal, switched]) }
       return { changes: this.#store.watch<State>(name, own), switched }
     }
-    // The first watch begins now, not with the first call of next().
+    // Start the first watch now, so that changes before the first call of next() are not missed.
     const changes = follow(begin(), begin, signal)
     return {
       next: () => changes.next(),
       return() {
-        // Without this the generator would first wait for the next change.
+        // Abort first, because the generator's return() would otherwise wait for the next change.
         ended.abort()
         return changes.return()
       },
@@ -245,13 +245,13 @@ export class MultiClient implements KvClient {
     })
   }
 
-  /** A failure is logged and counted: the write into the primary store was successful. */
+  /** Mirrors a write to one store. A failure is only logged and counted, because the write to the primary store succeeded. */
   async #mirrorInto(store: string, write: () => Promise<UpdateResult>): Promise<void> {
     this.#mirrorWrites++
     try {
       await write()
     } catch (error) {
-      // The other store had the value already.
+      // The mirror store already had the value.
       if (isInstance(error, KvError) && error.code === 'CAS_NO_CHANGE') return
       this.#mirrorWriteErrors++
       this.#logger.warn('failed to mirror a write', {
@@ -263,10 +263,10 @@ export class MultiClient implements KvClient {
   }
 }
 
-/** A watch of the store that was the primary one when it began. */
+/** A watch on the store that was the primary when the watch started. */
 interface Watching<State> {
   readonly changes: AsyncIterable<KvChange<State>>
-  /** Aborts when there is another primary store. */
+  /** Aborts when the primary store is switched. */
   readonly switched: AbortSignal
 }
 

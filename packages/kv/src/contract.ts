@@ -1,4 +1,4 @@
-/** The interface of a value type. There are only types here, so that a package with value types does not need the store at run time. */
+/** The interface of a value type. This file has only types, so that packages that define value types need no store at run time. */
 import type { UnixMs } from './system.ts'
 
 export type { UnixMs } from './system.ts'
@@ -45,26 +45,26 @@ export interface Removal {
 /** Looks up the removal of a part in the deletion log. */
 export type FindRemoval = (part: string) => Omit<Removal, 'part'> | undefined
 
-/** What a store knows about a merge, beyond its arguments. A type can ignore it, and use `wallNow` for every purpose. */
+/** Additional context that a store passes to a merge. A type can ignore it, and use `wallNow` for every purpose. */
 export interface MergeContext {
   /** The local wall clock, for expiry deadlines. `wallNow` can be later, so that an edit is ordered after a deletion. */
   readonly expiryNow: UnixMs
   /** The earliest timestamp for a local edit. */
   readonly stampMs: UnixMs
   /**
-   * Given for a local edit. It must be stamped after these, and so must a part that is written back with an older
-   * timestamp.
+   * The known deletions, set only for a local edit. The edit must be stamped after them, and so must a part that is written back
+   * with an older timestamp.
    */
   readonly deletions?: KnownDeletions | undefined
 }
 
-/** The deletions of a key that a store knows. */
+/** The deletions of a key that are known to a store. */
 export interface KnownDeletions {
   /** When the key was last deleted; 0 if never. */
   readonly keyDeletedAt: UnixMs
   /** Looks up the logged removal of a part. */
   readonly find: FindRemoval
-  /** No logged removal covers a later write, which therefore needs no lookup. */
+  /** Upper bound of the timestamps that logged removals cover. A later write needs no lookup. */
   readonly latestMs: number
 }
 

@@ -1,20 +1,20 @@
-/** Values and types may come from another copy of this package. Those of a version with another layout are refused. */
+/** Checks values and types that may come from another copy of this package, and rejects those with an incompatible layout. */
 import { areIncompatible, INCOMPATIBLE_COPY } from '@hearsay/runtime/internal'
 import type { AnyValueType } from './contract.ts'
 import { KvError } from './errors.ts'
 
-/** Throws COPY_INCOMPATIBLE when the declared type cannot work with a state. */
+/** Throws COPY_INCOMPATIBLE if `state` is incompatible with the declared type. */
 export function demandCompatibleState(declared: AnyValueType | undefined, state: unknown): void {
   if (declared !== undefined && areIncompatible(emptyOf(declared), state))
     throw new KvError('COPY_INCOMPATIBLE', `${declared.codecId}: ${INCOMPATIBLE_COPY}`)
 }
 
-/** Throws COPY_INCOMPATIBLE when the declared type cannot work with the states of another type of its codec id. */
+/** Throws COPY_INCOMPATIBLE if the states of `type` are incompatible with the type declared for the same codec id. */
 export function demandCompatibleType(declared: AnyValueType | undefined, type: AnyValueType): void {
   if (declared !== undefined && declared.empty !== type.empty) demandCompatibleState(declared, emptyOf(type))
 }
 
-/** A type that throws is reported where the store needs its result. */
+/** Returns the type's empty state, or `undefined` if the type throws. The error is reported later, when the store needs the state. */
 function emptyOf(type: AnyValueType): unknown {
   try {
     return type.empty()

@@ -30,7 +30,7 @@ export interface CrdtKeyDefinition<State> {
   for(id: string | number): CrdtKeyDefinition<State>
 }
 
-/** What the state of a map, set or register holds. */
+/** The element type of a map, set or register. */
 type Content<State> = State extends LastWriterMap<infer T> | OrSet<infer T> | Register<infer T> ? T : unknown
 
 /**

@@ -58,7 +58,7 @@ export interface KvHost {
   readonly peers?: KvPeers | undefined
 }
 
-/** Where a message or a state came from. */
+/** The origin of a received message or state. */
 export interface KvSource {
   readonly from: string
   readonly channel: 'packet' | 'stream'

@@ -1,4 +1,4 @@
-/** Local edits, by compare-and-set: read the value, let the application change it, and write it unless it was written in between. */
+/** Local edits by compare-and-set: read the value, let the application change it, and write it unless another write intervened. */
 
 import { asReceived } from '@hearsay/encoding/internal'
 import { isInstance, messageOf } from '@hearsay/runtime/internal'
@@ -75,7 +75,7 @@ export const withValue = <Value>(result: UpdateResult, get: () => Value): Update
  */
 export type Decide<State> = (current: State | undefined) => State | undefined | null | Promise<State | undefined | null>
 
-/** What edits need of their store. */
+/** The parts of a store that {@link Edits} depends on. */
 export interface EditedStore {
   readonly system: KvSystem
   readonly counters: Counters
@@ -84,13 +84,13 @@ export interface EditedStore {
   /** Aborts when the store is closed. */
   readonly closing: AbortSignal
   readonly handle: (input: KvInput) => readonly KvEffect[]
-  /** The function of an edit made a new value, and neither returned nor read it. */
+  /** Called when an update function created a new value, but neither returned nor read it. */
   readonly onUnusedEdit: (key: string) => void
 }
 
 type Settled = Extract<KvEffect, { readonly kind: 'settled' }>
 
-/** The edits of `KvStore`, where the methods are described. */
+/** Implements the write methods of `KvStore`, which documents them. */
 export class Edits {
   readonly #store: EditedStore
 
@@ -148,7 +148,10 @@ export class Edits {
     return resultOf(settled, machine.entry(key)?.type.codecId ?? '', 1)
   }
 
-  /** Calls the function of an edit. A type of the application may hold results of edits unread inside its state, so it gets no warning. */
+  /**
+   * Calls an update function. Custom types get no unused-edit warning, because their states may hold edit results without reading
+   * them.
+   */
   #call<Input, Output>(
     key: string,
     type: AnyValueType,
@@ -181,7 +184,7 @@ export class Edits {
         demandLasting(key, entry)
 
         const decided = decide(entry === undefined || entry.isGone ? undefined : (machine.read(entry) as State))
-        // Without a promise nothing can be written in between.
+        // A synchronous function is not awaited, so that no other write can intervene.
         const state = decided instanceof Promise ? await decided : decided
         signal?.throwIfAborted()
         const version = entry?.version ?? 0
@@ -194,7 +197,7 @@ export class Edits {
           last = 'version-mismatch'
           continue
         }
-        // Without a stored value there is nothing to compare with: two edits that create the key are merged.
+        // A key that does not exist has no version to compare, so two edits that create it are merged.
         const mode = version > 0 ? 'replace' : 'merge'
         const settled = this.#settle({ kind: 'write', mode, key, codecId, state, expectedVersion: version })
         last = settled.outcome
@@ -216,7 +219,7 @@ export class Edits {
     }
   }
 
-  /** The entry of a key. Throws PRECONDITION_FAILED when another version is expected, and STOPPED when the store is closed. */
+  /** Returns the entry of a key. Throws PRECONDITION_FAILED on a version mismatch, and STOPPED if the store is closed. */
   #entry(key: string, expectVersion: number | undefined): Entry | undefined {
     this.#store.closing.throwIfAborted()
     const entry = this.#store.machine.entry(key)
@@ -226,7 +229,7 @@ export class Edits {
     throw new KvError('PRECONDITION_FAILED', `${quote(key)}: ${versions}`)
   }
 
-  /** The last effect of a local edit says what it did. */
+  /** Applies a local edit and returns its `settled` effect, which is always the last one. */
   #settle(input: Extract<KvInput, { readonly kind: 'write' | 'delete' }>): Settled {
     this.#store.closing.throwIfAborted()
     if (input.kind === 'write') {
@@ -262,7 +265,7 @@ function resultOf({ key, outcome, version, cause, change }: Settled, codecId: st
   throw writeError(key, codecId, outcome, cause)
 }
 
-/** Throws CODEC_MISMATCH when an entry has another type, and COPY_INCOMPATIBLE when it has that of another version. */
+/** Throws CODEC_MISMATCH if an entry has a different type, and COPY_INCOMPATIBLE if its type is from an incompatible version. */
 export function demandType(key: string, entry: Entry | undefined, type: AnyValueType): void {
   if (entry === undefined || entry.type === type || entry.isGone) return
   if (entry.type.codecId !== type.codecId)
@@ -281,7 +284,7 @@ const stateClasses = new Map<unknown, abstract new () => object>([
   [register.empty, Register],
 ])
 
-/** Throws VALUE_INVALID for a state of another class, which a merge could take for an empty one and so remove what is stored. */
+/** Throws VALUE_INVALID for a state of the wrong class. A merge could mistake it for an empty state and remove the stored value. */
 function demandStateClass(key: string, type: AnyValueType | undefined, state: unknown): void {
   const stateClass = stateClasses.get(type?.empty)
   if (type === undefined || stateClass === undefined || state instanceof stateClass) return
@@ -293,7 +296,7 @@ function demandStateClass(key: string, type: AnyValueType | undefined, state: un
 const isCopyOf = (model: object, value: object): boolean =>
   [...Object.keys(model), ...Object.getOwnPropertyNames(Object.getPrototypeOf(model))].every((name) => name in value)
 
-/** Throws KEY_DELETED when a write would be purged with its key, and the type refuses that. */
+/** Throws KEY_DELETED if the key is deleted and its type rejects writes until the purge. */
 function demandLasting(key: string, entry: Entry | undefined): void {
   if (!entry?.deleted || !entry.type.refusesDeletedKeys) return
   const reason =
@@ -301,18 +304,18 @@ function demandLasting(key: string, entry: Entry | undefined): void {
   throw new KvError('KEY_DELETED', `${quote(key)} ${reason}`)
 }
 
-/** Throws KEY_EMPTY for what is no key. */
+/** Throws KEY_EMPTY unless the key is a non-empty string. */
 function demandKey(key: unknown): void {
   if (typeof key !== 'string' || key === '') throw writeError('', '', 'empty-key', undefined)
 }
 
 /**
- * A key as other members decode it: half a surrogate pair becomes U+FFFD. U+DC80 to U+DCFF stay, since they stand for the bytes of a Go
- * peer's key that are not UTF-8. What is not a string is returned as it is, for the caller to refuse.
+ * Normalizes a key to the form that other members decode: a lone surrogate becomes U+FFFD. U+DC80 to U+DCFF are kept, because they
+ * represent the non-UTF-8 bytes of a Go peer's key. A non-string is returned unchanged, for the caller to reject.
  */
 export const storedKey = (key: string): string => (typeof key === 'string' ? asReceived(key) : key)
 
-/** The error for a local edit that the store refused. */
+/** Creates the error for a local edit that the store rejected. */
 function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unknown): KvError {
   switch (outcome) {
     case 'empty-key':
@@ -338,16 +341,16 @@ function writeError(key: string, codecId: string, outcome: KvOutcome, cause: unk
 
 const quote = (text: string): string => JSON.stringify(text)
 
-/** How long a program may write before ready input and output is handled. */
+/** Maximum time that consecutive writes may run before they yield to pending I/O. */
 export const WRITE_TURN_MS = 10
 
 /**
- * The turns of the event loop in which something was written. What needs no input or output resolves before the event loop goes on, so a loop
- * of `await update()` would keep the process from answering probes, and the other members would suspect it.
+ * Makes long runs of writes yield to the event loop. Writes resolve as microtasks, so a loop of `await update()` would otherwise
+ * keep the process from answering probes, and the other members would suspect it.
  */
 export class WriteTurns {
   readonly #system: Pick<KvSystem, 'now' | 'afterIo'>
-  /** Resolves when the event loop goes on; `undefined` if nothing was written since it did. */
+  /** Resolves when the current event loop turn ends. `undefined` if nothing has been written in this turn. */
   #end: Promise<void> | undefined
   #endsAt = 0
 
@@ -355,7 +358,7 @@ export class WriteTurns {
     this.#system = system
   }
 
-  /** Does one write. Its result is held back until the event loop goes on if this turn has been long. */
+  /** Performs one write. If writes have used up this turn's time budget, the result is delayed until the next turn. */
   async write<Result>(work: () => Promise<Result>): Promise<Result> {
     const end = this.#end ?? this.#begin()
     try {

@@ -1,13 +1,13 @@
 /**
- * Encodes what is stored before anybody asks for it, in slices of a few milliseconds. Otherwise a push/pull would encode all that has changed
- * since the last one at once, and the member would not answer probes meanwhile.
+ * Encodes changed values in the background, in slices of a few milliseconds. Otherwise a push/pull would encode everything that
+ * has changed since the last one in a single turn, and the member would not answer probes meanwhile.
  */
 import type { Disarm, KvSystem } from './system.ts'
 
-/** How long after a change. Until then it may change again. */
+/** Delay between a change and its background encoding, so that a burst of changes is encoded once. */
 export const ENCODE_AFTER_MS = 1000
 
-/** What {@link EncodeAhead} needs of its store. */
+/** The parts of a store that {@link EncodeAhead} depends on. */
 export interface EncodeAheadOptions {
   readonly system: KvSystem
   readonly sliceMs: number
@@ -26,7 +26,7 @@ export class EncodeAhead {
     this.#options = options
   }
 
-  /** Something was stored. */
+  /** Schedules background encoding after a value was stored. */
   changed(): void {
     if (this.#steps) this.#hasChanged = true
     else if (!this.#isClosed) this.#disarm ??= this.#options.system.arm(ENCODE_AFTER_MS, () => this.#begin())

@@ -1,6 +1,6 @@
 /**
- * What a store tells its watchers, its listeners and the log. They are told after an input was handled completely, so a listener may
- * read and write the store.
+ * Delivers a store's events to watchers, listeners and the logger. Events are emitted only after an input has been handled
+ * completely, so a listener may read and write the store.
  */
 
 import { EventEmitter } from 'node:events'
@@ -92,7 +92,7 @@ export interface KvStoreEvents {
   fault: [error: unknown]
 }
 
-/** Throws KEY_EMPTY for a name to watch that is no string, as plain JavaScript may give it. */
+/** Throws KEY_EMPTY if the key or prefix to watch is not a string, which is possible in plain JavaScript. */
 export function demandName(name: unknown): void {
   if (typeof name !== 'string')
     throw new KvError('KEY_EMPTY', `the key or prefix to watch must be a string, not ${name}`)
@@ -104,7 +104,7 @@ export class Subscribers {
   readonly #system: Pick<KvSystem, 'wallNow'>
   readonly #watchers = new Map<{ readonly name: string; readonly prefix: boolean }, EventStream<KvChange, ChangeNote>>()
   readonly #listeners = new EventEmitter<KvStoreEvents>()
-  /** What is still to be told, in the order in which it happened. */
+  /** Pending notifications, in the order in which their events occurred. */
   readonly #waiting = new Fifo<() => void>()
   #isTelling = false
   /** Changes that did not fit into the buffer of a prefix watcher, by prefix. */
@@ -123,7 +123,7 @@ export class Subscribers {
     return this.#watchers.size
   }
 
-  /** Watches a key, or all keys with a prefix. A slow reader gets one change for each key, with all that changed. */
+  /** Watches a key, or all keys with a prefix. For a slow reader, changes are coalesced into one per key. */
   watch(name: string, prefix: boolean, maxKeys: number, signal?: AbortSignal): AsyncIterableIterator<KvChange> {
     const watched = { name, prefix }
     const pending = new PendingChanges(maxKeys)
@@ -155,7 +155,7 @@ export class Subscribers {
     this.#listeners.off(name, listener as never)
   }
 
-  /** Notes what an effect has to tell, until {@link tell}. */
+  /** Queues the notification for an effect. {@link tell} delivers it. */
   note(effect: KvEffect): void {
     switch (effect.kind) {
       case 'notify':
@@ -174,13 +174,13 @@ export class Subscribers {
     }
   }
 
-  /** Tells what a peer sent that is no pair. */
+  /** Emits `rejected` for peer input that could not be decoded into a pair. */
   reject(rejection: KvRejection): void {
     this.#waiting.push(() => this.#emit('rejected', rejection))
     this.tell()
   }
 
-  /** Tells all that was noted. What a listener causes is told after everything that happened before it. */
+  /** Delivers all queued notifications. Events caused by a listener are delivered after those already queued. */
   tell(): void {
     if (this.#isTelling) return
     this.#isTelling = true
@@ -201,7 +201,7 @@ export class Subscribers {
     if (change !== undefined) this.#emit('change', change)
   }
 
-  /** Calls each listener, also after one that threw. */
+  /** Calls every listener, even if an earlier one throws. */
   #emit<Name extends keyof KvStoreEvents>(name: Name, ...args: KvStoreEvents[Name]): void {
     for (const listener of this.#listeners.listeners(name) as ((...args: KvStoreEvents[Name]) => unknown)[])
       guarded(() => listener(...args), this.#listenerFailed)
@@ -219,7 +219,7 @@ export class Subscribers {
     this.#emit('type-failed', failure)
   }
 
-  /** The change with the newest value; `undefined` when a deleted key was purged, or its type threw. */
+  /** Builds a change event with the key's latest value. Returns `undefined` if the key was deleted and purged, or its type threw. */
   #read(note: ChangeNote): KvChange | undefined {
     const { key, type, change, origin } = note
     const entry = this.#entry(key)
@@ -237,24 +237,24 @@ export class Subscribers {
   }
 }
 
-/** The effect as its listeners get it. */
+/** Converts a `received` effect to the payload of the `rejected` event. */
 export function rejectionOf(effect: Extract<KvEffect, { readonly kind: 'received' }>): KvRejection {
   const { key, codecId, channel, outcome, cause } = effect
   return { key, codecId, channel, outcome, cause }
 }
 
-/** A key that changed, and what changed in it. The value is read only when the change is delivered. */
+/** A changed key and its delta. The value is read only when the change is delivered. */
 export interface ChangeNote {
   readonly key: string
   readonly type: AnyValueType
-  /** Only what differs, tombstones included. */
+  /** The delta, including tombstones. */
   readonly change: unknown
   readonly version: number
   readonly deleted: boolean
   readonly origin: ChangeOrigin
 }
 
-/** Changes that wait: one for each key, in the order in which the keys changed first. */
+/** A queue of undelivered changes, coalesced into one per key and ordered by each key's first change. */
 export class PendingChanges {
   readonly #maxKeys: number
   readonly #keys = new Fifo<string>()
@@ -268,7 +268,7 @@ export class PendingChanges {
     return this.#notes.size
   }
 
-  /** Adds a change, or joins it with the one that waits for its key. False: there is no room for another key. */
+  /** Adds a change, or coalesces it with the pending change to its key. Returns false if the key limit has been reached. */
   add(note: ChangeNote, wallNow: UnixMs): boolean {
     const older = this.#notes.get(note.key)
     if (older === undefined) {
@@ -288,7 +288,7 @@ export class PendingChanges {
   }
 }
 
-/** Two changes of one key as one. Where they cannot be merged, the newer alone still says that the key changed. */
+/** Coalesces two changes to one key. If they cannot be merged, returns the newer one, which still signals that the key changed. */
 export function joinChanges(older: ChangeNote, newer: ChangeNote, wallNow: UnixMs): ChangeNote {
   // A key that was purged and created again may have another type.
   if (older.type !== newer.type) return newer
@@ -299,7 +299,7 @@ export function joinChanges(older: ChangeNote, newer: ChangeNote, wallNow: UnixM
   }
 }
 
-/** What to do about a value that was not taken, where that is known. */
+/** The advice to log for a rejected value, by rejection reason. */
 const rejectionAdvice = ({ declareType }: Remedies): Partial<Record<KvOutcome, string>> => ({
   'unknown-codec': `declare its type on this member too, ${declareType}`,
   'type-mismatch':
@@ -318,7 +318,7 @@ export function logStoreProblems(
   const log = new ThrottledLogger(clock, logger)
   const clocks = new PeerClocks()
   const ownClock = new OwnClock(clock, logger)
-  /** Whether the local clock was found to be wrong. */
+  /** Compares an entry's timestamp with the local clock. Returns true if the local clock appears to be wrong. */
   const compare = (key: string, { name, writer, timestampMs }: ImplausibleEntry): boolean => {
     if (writer === '') return false
     const aheadMs = clocks.aheadOf(writer, timestampMs, clock.now(), clock.wallNow())
@@ -326,7 +326,7 @@ export function logStoreProblems(
   }
   store.on('change', ({ key, codecId, change, origin }) => {
     if (origin !== 'remote') return
-    // Beside the start of 1970 every time is far in the future.
+    // With the Unix epoch as the current time, `implausible` lists the timestamp of every entry.
     for (const entry of store.type(codecId)?.implausible?.(change, asUnixMs(0)) ?? []) compare(key, entry)
   })
   store.on('rejected', ({ key, codecId: codec, channel, outcome: reason, cause }) => {
@@ -376,7 +376,7 @@ const unknownDeletionMessages: Readonly<Record<UnknownDeletions, string>> = {
     'the saved store is stale and a member runs a release without a deletion log, so data deleted since the save may have reappeared. Delete it again, and upgrade all members',
 }
 
-/** Logs that deleted data may return. */
+/** Logs a warning that deleted data may reappear. */
 export function logUnknownDeletions(
   logger: Pick<ProblemLogger, 'warn'> | undefined,
   { reason, horizonMs }: Extract<KvEffect, { readonly kind: 'deletions-unknown' }>,
@@ -394,7 +394,7 @@ export function logClockSetBack(logger: Pick<ProblemLogger, 'warn'> | undefined,
   )
 }
 
-/** Returns a function that logs what a listener of a store has thrown. */
+/** Returns a function that logs errors thrown by store listeners. */
 export function logFaults(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): (error: unknown) => void {
   const log = new ThrottledLogger(clock, logger)
   return (error) =>
@@ -404,18 +404,18 @@ export function logFaults(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): n
     })
 }
 
-/** Two writes of one peer that are closer than this say nothing about its clock. */
+/** Minimum interval between two writes of a peer for them to count as a sample of its clock. */
 const MIN_STEP_MS = 1000
-/** Ring entries have whole seconds, and gossip takes a while. */
+/** Tolerance when comparing clock progress. Ring timestamps have one-second resolution, and gossip adds latency. */
 const STEP_ERROR_MS = 2000
 
-/** The last write of each peer, to tell new ones from those that arrive late. */
+/** Tracks the last write of each peer, to distinguish new writes from old ones that arrive late. */
 export class PeerClocks {
   readonly #peers = new Map<string, { readonly timestampMs: number; readonly at: number }>()
 
   /**
-   * Notes the time of a write that has arrived, at `now` of a monotonic clock. Returns how far the local clock is ahead of the peer's, below 0 when it
-   * is behind; `undefined` when the write may be an old one.
+   * Records the timestamp of a write received at monotonic time `now`. Returns how far the local clock is ahead of the peer's
+   * (negative if behind), or `undefined` if the write may be an old one.
    */
   aheadOf(writer: string, timestampMs: number, now: number, wallNow: UnixMs): number | undefined {
     const last = this.#peers.get(writer)
@@ -425,7 +425,7 @@ export class PeerClocks {
     this.#peers.set(writer, { timestampMs, at: now })
     if (this.#peers.size > MAX_COMPARED_PEERS) this.#peers.delete(this.#peers.keys().next().value!)
     const aheadMs = wallNow - timestampMs
-    // An old value may arrive late. One whose times go on as ours do is new.
+    // An old value may arrive late. A write counts as new if the peer's timestamps advance at the rate of the local clock.
     const isNew =
       aheadMs <= MAX_CLOCK_SKEW_MS ||
       (last !== undefined && Math.abs(timestampMs - last.timestampMs - passedMs) <= STEP_ERROR_MS + passedMs / 2)

@@ -1,13 +1,13 @@
-/** The last changes of a member that leaves. */
+/** Flushes a member's last changes before it leaves the cluster. */
 import { type Timers, withTimeout } from '@hearsay/runtime/internal'
 import { hasUnspreadRepair, type KvStore } from './kv-store.ts'
 
-/** How long gossip alone may take to send the last changes. In a second these are some hundreds. */
+/** Time allowed for gossip alone to send the last changes. Gossip sends a few hundred changes per second. */
 const GOSSIP_ONLY_MS = 1000
 
 /**
- * Sends local changes that were not sent yet. When they are many, or one is too large for gossip, some members get the whole store, and pass
- * it on. So they do after a large repair, whose source may be leaving too.
+ * Sends local changes that are still queued. If there are many, or one is too large for gossip, the full state is sent to a few
+ * members, which forward it. The same happens after a large repair, because the repair's source may be leaving too.
  */
 export async function flushBeforeLeaving(
   store: KvStore,
@@ -21,6 +21,6 @@ export async function flushBeforeLeaving(
   if (isRepairPending) return store.sendTo(otherMembers(), signal)
   if (isFlushed) return
   const sent = store.sendTo(otherMembers(), signal)
-  // A member that does not answer holds up nobody when gossip was enough.
+  // Stop waiting for an unresponsive member once gossip has sent everything.
   await Promise.race([sent, store.flushed(signal).then((isComplete) => (isComplete ? undefined : sent))])
 }

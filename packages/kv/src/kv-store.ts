@@ -54,13 +54,13 @@ import { bindKey, type CrdtKey, logSkippedValues, type TypedKey } from './typed-
 import { builtInTypes } from './values/built-in-types.ts'
 import { register } from './values/register.ts'
 
-/** Peers that are asked for their state when a type is declared late. */
+/** Number of peers to push/pull with when a type is declared after startup. */
 const DECLARE_PUSH_PULL_PEERS = 2
 
 /** A state with a larger log is not compressed. LZW takes about 20 ms per MiB on each side, and a log is mostly hashes. */
 const LARGE_LOG_BYTES = 512 * 1024
 
-/** A key as it is in memory, also one that has expired and that `entry` hides. For checkers of invariants. */
+/** Returns a key's entry as stored, including an expired one that `entry` hides. Used by invariant checkers. */
 export let storedEntry: (store: KvStore, key: string) => KvEntry | undefined
 
 /** See `DirectReplicator.hasUnspreadRepair`. */
@@ -102,7 +102,7 @@ export class KvStore {
   readonly #sent: SentChanges
   readonly #bursts: Bursts
   readonly #encodeAhead: EncodeAhead
-  /** `undefined`: there are no connections to the stores of others. */
+  /** Direct replication, or `undefined` if the host offers no connections to other stores. */
   #peers: DirectReplicator | undefined
   readonly #propagations: Propagations
   readonly #edits: Edits
@@ -148,13 +148,13 @@ export class KvStore {
       counters: this.#counters,
       sliceMs,
       reading: (pair) => machine.reading(pair),
-      // Gossip brings most changes several times. Each time is proof that its sender has it.
+      // Gossip delivers most changes several times. Duplicates are needed for the history, and to confirm propagation.
       mayRepeat: (key) => !this.history.isOn && !this.#propagations.isWaitedFor(key),
       merge: (item, content, isPart) => this.#merge(item, content, isPart),
       mergeLog: (log, onChanged) => this.#mergeRemoteLog(machine.staleData.log.withoutKnown(log), onChanged),
       reject: (rejection) => this.#subscribers.reject(rejection),
     })
-    // A simulated store does not speak for the process.
+    // A store with an injected system, as in a simulation, emits no process warnings by default.
     const { logger = settings.system ? false : undefined } = settings
     this.#edits = new Edits({
       system,
@@ -172,7 +172,7 @@ export class KvStore {
       },
       {
         perform: (effect) => this.#perform(effect),
-        // Watchers and listeners are told last, when everything is done.
+        // Watchers and listeners are notified after all other effects have been performed.
         afterEffects: () => this.#subscribers.tell(),
       },
       system,
@@ -337,7 +337,7 @@ export class KvStore {
     return this.#edit('Delete', () => this.#edits.delete(storedKey(key)))
   }
 
-  /** An edit after the end of the store rejects, but a program that does not await it goes on. */
+  /** Runs an edit. On a closed store it rejects, but causes no unhandled rejection if the caller does not await it. */
   #edit<Result extends UpdateResult>(
     operation: 'CAS' | 'Delete',
     edit: () => Promise<Result>,
@@ -570,11 +570,11 @@ export class KvStore {
     this.#counters.statePulls++
     this.#counters.statePullsBytes += state.length
     if (this.history.isOn) this.history.sentState(this.#machine.sendable(), this.#system.wallNow())
-    // Comparisons keep the logs of connected members equal, so only a member that joins needs all of it.
+    // Anti-entropy keeps the deletion logs of connected members in sync, so only a joining member needs the whole log.
     return !isWithheld && (join || this.#peers === undefined) ? this.#withLog(state) : state
   }
 
-  /** Puts the deletion log first, so that it is in effect before the values are merged. If it does not fit, a comparison brings it. */
+  /** Prepends the deletion log, so that it takes effect before the values are merged. If it does not fit, anti-entropy delivers it. */
   #withLog(state: Uint8Array): Uint8Array {
     const { maySend, maxStateBytes = MAX_SENT_STATE_BYTES } = this.#options
     const { log } = this.#machine.staleData
@@ -630,11 +630,11 @@ export class KvStore {
       isGossipSaturated: () => this.#sent.isSaturated,
     })
     this.#propagations.peers = this.#peers
-    // An idle store would not notice a corrected clock, and would not ask for the values that it has dropped.
+    // An idle store would otherwise not notice a corrected clock, and would not fetch the values that it has dropped.
     this.#stopWatchingClock = watchClockJumps(this.#system, () => this.#driver.input({ kind: 'deadline' }))
   }
 
-  /** Returns whether all of the pair is stored now, or was before. */
+  /** Merges a received pair. Returns true if the store now contains all of it. */
   #merge(item: QueuedPair, content?: Content, isPart?: boolean): boolean {
     const { pair, channel, source, member, message } = item
     if (item.appliesLog) return this.#driver.handle({ kind: 'apply-log', key: pair.key }).every(isTaken)
@@ -664,7 +664,7 @@ export class KvStore {
     if (effect.kind === 'broadcast') {
       if (this.#peers) this.#peers.dissemination.disseminate(effect.item, effect.source)
       else this.#sent.send(effect.item)
-      // Without a host nobody asks for the state.
+      // Without a host, no full state is ever requested.
       if (this.#sent.host && this.#machine.isLarge) this.#encodeAhead.changed()
       if (this.history.isOn) this.history.sent(effect.item, this.#system.wallNow())
     } else if (effect.kind === 'log-changed') this.#receiver.applyLog(effect.keys)
@@ -677,7 +677,7 @@ export class KvStore {
   }
 }
 
-/** Whether the effects of a received pair are those of one that is stored completely. */
+/** Whether an effect is consistent with a received pair having been accepted in full. */
 const isTaken = (effect: KvEffect): boolean =>
   effect.kind === 'received'
     ? effect.outcome === 'stored' || effect.outcome === 'shrunk' || effect.outcome === 'unchanged'

@@ -1,4 +1,4 @@
-/** The laws of a value type, as tests for any implementation and any test library. */
+/** Property tests for the algebraic laws of a value type, usable with any test library. */
 import assert from 'node:assert/strict'
 import type { Merged, ValueType } from './contract.ts'
 import { asUnixMs, type UnixMs } from './system.ts'
@@ -42,7 +42,7 @@ export type Law =
   | 'deletions go with merges'
   | 'pure'
 
-/** The wall clock of all cases. */
+/** The wall-clock time used in every test case. */
 const WALL_NOW = asUnixMs(1_700_000_000_000)
 
 /** Declares one test for each law. */
@@ -109,7 +109,7 @@ const laws: { readonly [law in Law]: LawCheck } = {
     const bytes = type.type.encode(a)
     const decoded = type.type.decode(bytes)
     type.equivalent(decoded, a)
-    // The bytes are only lent: the state must not change with them.
+    // The bytes are borrowed, so overwriting them must not change the decoded state.
     const lent = bytes.slice()
     const kept = type.type.decode(lent)
     lent.fill(0xff)
@@ -195,7 +195,7 @@ const laws: { readonly [law in Law]: LawCheck } = {
   },
 }
 
-/** A type with a fixed clock and comparable states. */
+/** Wraps the type under test with a fixed clock and assertions on its states. */
 class Subject<State> {
   readonly type: ValueType<State>
   readonly #view: (state: State) => unknown
@@ -205,7 +205,7 @@ class Subject<State> {
     this.#view = view ?? ((state) => type.toJson(state))
   }
 
-  /** A copy, which does not change with the state. */
+  /** Returns a deep copy of the state's view, so that a later mutation of the state can be detected. */
   view(state: State): unknown {
     return structuredClone(this.#view(state))
   }
@@ -214,7 +214,7 @@ class Subject<State> {
     assert.deepEqual(this.#view(actual), this.#view(expected))
   }
 
-  /** The same, also in what the view does not show: merging one into the other changes nothing. */
+  /** Asserts that two states are equal, including data that the view hides: merging either into the other changes nothing. */
   equivalent(actual: State, expected: State): void {
     this.same(actual, expected)
     assert.equal(this.merge(actual, expected).change, undefined, 'part of the original state was lost')
@@ -225,7 +225,7 @@ class Subject<State> {
     )
   }
 
-  /** As a store has it: a first value is merged into the empty one. */
+  /** Normalizes a state as a store does, by merging it into the empty state. */
   normal(state: State): State {
     return this.type.merge(this.type.empty(), state, WALL_NOW).state
   }
@@ -257,7 +257,7 @@ class Subject<State> {
   }
 }
 
-/** A small generator of random numbers with a seed. */
+/** A small seeded pseudorandom number generator. */
 function mulberry32(seed: number): Random {
   let state = seed >>> 0
   return () => {

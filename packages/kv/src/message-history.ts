@@ -1,4 +1,4 @@
-/** The last messages that were sent and received, for people who debug a cluster. */
+/** A history of recently sent and received messages, for debugging a cluster. */
 
 import type { QueuedPair } from './pair-queue.ts'
 import { decodePair, type KvPair } from './replication/codec.ts'
@@ -66,7 +66,7 @@ export class MessageHistory {
   /** Records a received pair and the effects of merging it. */
   received({ pair, channel }: Pick<QueuedPair, 'pair' | 'channel'>, effects: readonly KvEffect[], at: UnixMs): void {
     const item = effects.find((effect) => effect.kind === 'broadcast')?.item
-    // A forwarded change has the flags that the key has now.
+    // A forwarded change carries the key's deletion flags as of after the merge.
     const { deleted, updateTimeMs } = (item && decodePair(item.payload)) ?? pair
     const { version, names } = item ?? { version: 0, names: [] }
     this.#keep(this.#received, { ...pair, deleted, updateTimeMs }, { at, version, names, channel })

@@ -1,4 +1,4 @@
-/** What a store counts and measures. */
+/** The counters, gauges and histograms of a store. */
 import type { KeyTombstones } from './replication/entries.ts'
 import type { KvEffect, KvOutcome, PairChannel } from './replication/inputs-effects.ts'
 
@@ -227,7 +227,7 @@ export class RequestTimes {
     }
   }
 
-  /** One for each operation and status code that occurred. */
+  /** Returns one histogram for each combination of operation and status code that has occurred. */
   all(): readonly KvRequestTimes[] {
     return Array.from(this.#histograms, ([name, { counts }]) => {
       const [operation, code] = name.split(' ') as [KvRequest, string]

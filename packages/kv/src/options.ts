@@ -1,4 +1,4 @@
-/** The options of a store, and the checks of options and value types. */
+/** The options of a store, and validation of options and value types. */
 import type { Logger } from '@hearsay/runtime'
 import {
   assertOptions,
@@ -100,12 +100,12 @@ export const invalidOptions: ErrorFactory = (message) => new KvError('OPTION_INV
 /** Throws OPTION_INVALID, with every problem in its message. */
 export const checkStoreOptions = (options: KvStoreOptions): void => assertOptions(options, storeChecks, invalidOptions)
 
-/** Throws OPTION_INVALID for the options of a call. Most calls have none, and return at once. */
+/** Throws OPTION_INVALID if the options of a call are invalid. Returns immediately in the common case of no options. */
 export function checkCallOptions<Options extends object>(options: Options, checks: Checks<NoInfer<Options>>): void {
   if (Object.keys(options).length > 0) assertOptions(options, checks, invalidOptions)
 }
 
-/** The options of each call. Their values are checked where they are used. */
+/** The option names that each method accepts. The values are validated where they are used. */
 export const callChecks = {
   update: each(['attempts', 'signal'], checkedLater),
   cas: each(['attempts', 'expectVersion', 'noChangeRetryMs', 'signal'], checkedLater),
@@ -130,7 +130,7 @@ const methods = [
   'fromJson',
 ] as const
 
-/** What a value lacks to be a value type, a sentence for each. */
+/** Returns one message for each member of the `ValueType` interface that a value lacks. */
 export function valueTypeProblems(type: unknown): string[] {
   const given = Object(type) as Partial<AnyValueType>
   const problems = methods.filter((name) => typeof given[name] !== 'function').map((name) => `${name}() is missing`)

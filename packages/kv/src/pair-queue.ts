@@ -1,13 +1,13 @@
-/** The queue of received pairs that wait to be merged. */
+/** The queue of received pairs waiting to be merged. */
 import { Fifo } from '@hearsay/runtime'
 import type { KvPair } from './replication/codec.ts'
 import type { ChangeSource, PairChannel } from './replication/inputs-effects.ts'
 
-/** What arrived between two calls of `Receiver.idle`, or since the last one. */
+/** Tracks the input received between two calls of `Receiver.idle`, or since the last call. */
 export interface Arrivals {
-  /** Pairs and states that are not merged yet. */
+  /** Number of pairs and states that have not been merged yet. */
   waitingCount: number
-  /** Called when these and all earlier arrivals are merged. */
+  /** Called when this group of arrivals and all earlier groups have been merged. */
   whenMerged: (() => void) | undefined
 }
 
@@ -17,40 +17,40 @@ export const DEFAULT_INBOX_PAIRS_PER_KEY = 1024
 /** Maximum total size of the pairs waiting to be merged, across all keys: four full states of the maximum size. */
 export const MAX_INBOX_BYTES = 256 * 1024 * 1024
 
-/** Counted for each waiting pair besides its bytes, so that there is a bound for tiny pairs, too. */
+/** Overhead charged for each queued pair, so that the byte limit also bounds the number of tiny pairs. */
 const PAIR_OVERHEAD_BYTES = 64
 
-/** A pair that waits to be merged. */
+/** A received pair waiting to be merged. */
 export interface QueuedPair {
   readonly pair: KvPair
   readonly channel: PairChannel
   readonly source?: ChangeSource
-  /** The sender, if the pair is certainly its own state. */
+  /** The sender, if the pair is known to come from the sender's own state. */
   readonly member: string | undefined
   /** The broadcast that the pair was decoded from. */
   readonly message?: Uint8Array | undefined
   /** The hash of `message`, if it was computed on arrival. */
   digest?: number | undefined
-  /** The pair has only a key, to which the deletion log is applied. */
+  /** Marks a placeholder pair that only names a key to apply the deletion log to. */
   readonly appliesLog?: true
-  /** Only for the `Receiver`. */
+  /** The group of arrivals that the pair belongs to. Used only by `Receiver`. */
   readonly arrivals?: Arrivals
-  /** Of a pair that came over a connection. It gets whether all of the pair is stored. */
+  /** Set for a pair received over a connection. Called with true if the pair was accepted in full. */
   readonly onDone?: ((isTaken: boolean) => void) | undefined
 }
 
 /**
- * Pairs that wait to be merged. Those of one key stay in order; keys take turns, so that a busy one does not hold up the others. Each
- * pair that was taken is released when it is merged: until then no other of its key is taken.
+ * A queue that is FIFO within a key and round-robin across keys, so that a busy key does not delay the others. A dequeued pair
+ * must be released after its merge; until then, no other pair of its key is dequeued.
  */
 export class PairQueue {
   readonly #maxPairsPerKey: number
   readonly #maxBytes: number
-  /** The first pair of each key, in turn. */
+  /** The first pair of each key, in round-robin order. */
   #turns = new Fifo<QueuedPair>()
-  /** The keys with a pair that is not released, each with the pairs after that one. Most have none. */
+  /** The keys that have an unreleased pair, each with the pairs queued after it. Most keys have no further pairs. */
   readonly #byKey = new Map<string, Fifo<QueuedPair> | undefined>()
-  /** The keys whose first pair is being merged in steps, and so no longer waits. */
+  /** The keys whose first pair is being merged in steps, and so no longer counts as waiting. */
   readonly #held = new Set<string>()
   #size = 0
   #bytes = 0
@@ -60,19 +60,19 @@ export class PairQueue {
     this.#maxBytes = maxBytes
   }
 
-  /** Pairs that are not released yet. */
+  /** Number of pairs that have not been released. */
   get size(): number {
     return this.#size
   }
 
-  /** Their bytes, with {@link PAIR_OVERHEAD_BYTES} for each. */
+  /** Total size of the unreleased pairs, including {@link PAIR_OVERHEAD_BYTES} for each. */
   get bytes(): number {
     return this.#bytes
   }
 
   /**
-   * Adds a pair. False: there is no room. A full state has each key once, and who sends over a connection waits until much is merged, so for
-   * these pairs only the bytes are bounded.
+   * Adds a pair, or returns false if the queue is full. The per-key limit applies only to gossip: a full state contains each key
+   * once, and senders on connections are subject to backpressure.
    */
   push(item: QueuedPair): boolean {
     const bytes = sizeOf(item)
@@ -93,17 +93,17 @@ export class PairQueue {
     return true
   }
 
-  /** The next pair of the key whose turn it is. */
+  /** Dequeues the next pair in round-robin order. */
   take(): QueuedPair | undefined {
     return this.#turns.shift()
   }
 
-  /** The pair that was just taken will be released later. */
+  /** Marks a dequeued pair as being merged in steps, to be released later. */
   hold({ pair: { key } }: QueuedPair): void {
     this.#held.add(key)
   }
 
-  /** A pair is merged: the next of its key can be taken. */
+  /** Releases a merged pair, so that the next pair of its key can be dequeued. */
   release(item: QueuedPair): void {
     const { key } = item.pair
     const next = this.#byKey.get(key)?.shift()

@@ -1,7 +1,7 @@
 /**
- * Waits until other members have a value. A member has proven that by sending its own state, or by forwarding a change, which it does only
- * after merging it. So members of any implementation count. States that were forwarded by others prove nothing, and a member that restarts
- * has to prove it again.
+ * Waits until other members have a value. A member confirms a value by sending its own state, or by forwarding the change, which
+ * it does only after merging it. This works with members of any implementation. State relayed by a third member confirms nothing,
+ * and a member that restarts must confirm again.
  */
 
 import { whenAborted } from '@hearsay/runtime'
@@ -14,9 +14,9 @@ import { encodePair } from './replication/codec.ts'
 import { NEVER } from './replication/entry.ts'
 import type { Disarm, KvSystem, UnixMs } from './system.ts'
 
-/** How often waits check which members are left. Each time a store asks at most one of them for its state, however many waits there are. */
+/** Interval at which propagation waits are checked. In each round, a store requests at most one full state for all waits together. */
 export const PROOF_ROUND_MS = 250
-/** Rounds before members are asked: forwarded changes prove it without extra traffic. */
+/** Number of rounds before full states are requested. Until then, forwarded changes may confirm the value without extra traffic. */
 const ROUNDS_BEFORE_ASKING = 2
 /**
  * Maximum backoff, in rounds (8 s), before asking a member again. The backoff doubles after each reply that does not
@@ -60,16 +60,16 @@ export interface Propagation {
   readonly unproven: readonly string[]
 }
 
-/** What a member itself has sent of a key. */
+/** The state of a key as sent by a member itself. */
 export interface MemberReport {
-  /** See {@link Propagations.processOf}. */
+  /** The sender's process id; see {@link Propagations.processOf}. */
   readonly member: string
   readonly key: string
   readonly type: AnyValueType
   readonly state: unknown
-  /** Whether this is all that the member has of the key, and not only a change. */
+  /** Whether `state` is the member's whole value, as opposed to a delta. */
   readonly isWhole: boolean
-  /** When the key was deleted last, as far as the member knows. */
+  /** When the key was last deleted, according to the member. */
   readonly deletedAt: UnixMs | undefined
 }
 
@@ -79,7 +79,7 @@ interface Wanted {
   readonly type: AnyValueType
   readonly state: unknown
   readonly deleted: boolean
-  /** When the key was deleted last, if it ever was. */
+  /** When the key was last deleted, if ever. */
   readonly deletedAt: UnixMs | undefined
 }
 
@@ -87,44 +87,44 @@ interface Wait {
   readonly wanted: Wanted
   readonly fraction: number
   readonly exchange: boolean
-  /** Processes that have proven it. */
+  /** Processes that have confirmed the value. */
   readonly proven: Set<string>
-  /** What the others have sent so far, merged. */
+  /** For each process that has not confirmed yet, the merge of everything that it has sent. */
   readonly received: Map<string, unknown>
-  /** Processes that were asked over connections, until the round in which they are asked again. */
+  /** For each process that was sent a confirmation request over a connection, the round in which the request may be repeated. */
   readonly askedUntil: Map<string, number>
   rounds: number
   readonly resolve: (reached: Propagation) => void
-  /** Rejects with what was reached. */
+  /** Rejects the wait with an error that reports the progress so far. */
   readonly abort: (cause: unknown) => void
 }
 
-/** When a member was asked for its state last. */
+/** The last request for a member's full state. */
 interface Asked {
   readonly round: number
-  /** It is not asked again for so many rounds. */
+  /** Number of rounds before the request may be repeated. */
   pauseRounds: number
 }
 
 /**
- * All waits of a store. They share the exchanges of states, since one proves everything that the other member has. So the number of
- * exchanges does not grow with the number of writes.
+ * All propagation waits of a store. They share full-state exchanges, because one exchange confirms everything that the other
+ * member has. The number of exchanges therefore does not grow with the number of writes.
  */
 export class Propagations {
   readonly #system: KvSystem
   readonly #remedies: Remedies
   readonly #waits = new Set<Wait>()
-  /** Counts up while there are waits. */
+  /** The current round. It advances only while there are waits. */
   #round = 0
-  /** By process, while there are waits. */
+  /** The last state request to each process. Cleared when no wait is left. */
   readonly #asked = new Map<string, Asked>()
-  /** The process that was asked last, until it has answered. */
+  /** The process whose full state was requested last, until it responds. */
   #awaited: string | undefined
-  /** No member is asked before this round. */
+  /** The earliest round for the next state request. */
   #nextAskingRound = 0
   #disarm: Disarm | undefined
   host: KvHost | undefined
-  /** Members that can be asked over connections. */
+  /** Direct replication, used to request confirmations over connections. */
   peers: Pick<DirectReplicator, 'ask' | 'isReplicatedDirectly'> | undefined
 
   constructor(system: KvSystem, remedies: Remedies) {
@@ -133,8 +133,8 @@ export class Propagations {
   }
 
   /**
-   * A name for the current process of a member. It must be determined when a message arrives: by the time it is merged the member may have
-   * restarted.
+   * Returns an id for the current process of a member. Call it when a message arrives, because the member may restart before the
+   * message is merged.
    */
   processOf(member: string): string {
     return `${this.host?.incarnationOf?.(member) ?? 0} ${member}`
@@ -145,7 +145,7 @@ export class Propagations {
     return process.slice(process.indexOf(' ') + 1)
   }
 
-  /** Resolves when enough members have proven to have the value; without other members at once. */
+  /** Resolves when enough members have confirmed the value, or immediately if there are no other members. */
   async wait(wanted: Wanted, { fraction = 1, exchange = true, signal }: PropagationOptions): Promise<Propagation> {
     if (!(fraction > 0 && fraction <= 1))
       throw new KvError('OPTION_INVALID', `fraction: must be greater than 0 and at most 1, not ${fraction}`)
@@ -195,13 +195,13 @@ export class Propagations {
     })
   }
 
-  /** Whether there is a wait for a key. */
+  /** Whether a propagation wait is pending for a key. */
   isWaitedFor(key: string): boolean {
     for (const { wanted } of this.#waits) if (wanted.key === key) return true
     return false
   }
 
-  /** Checks the waits for a key with what a member has sent of it. */
+  /** Checks whether a member's state of a key confirms the pending waits for that key. */
   check(report: MemberReport): void {
     for (const wait of [...this.#waits]) {
       if (wait.wanted.key !== report.key || wait.proven.has(report.member)) continue
@@ -210,8 +210,9 @@ export class Propagations {
   }
 
   /**
-   * Takes note of a full state that a member has just sent. Returns a function that takes the keys in it: a member without a deleted key has
-   * deleted it. `undefined`: there is no wait for a deletion. Waits that begin while the state is read are not affected.
+   * Records that a member has sent its full state. Returns a callback for the keys in that state, because the absence of a key
+   * confirms its deletion, or `undefined` if no wait is for a deletion. Waits that start while the state is being read are not
+   * affected.
    */
   answered(member: string): ((keys: ReadonlySet<string>) => void) | undefined {
     const asked = this.#asked.get(member)
@@ -248,9 +249,9 @@ export class Propagations {
     return { proven: names.filter(isProven), unproven: names.filter((name) => !isProven(name)) }
   }
 
-  /** Resolves a wait if the share of the current members is reached. */
+  /** Resolves a wait, and returns true, if the required fraction of the current members has confirmed. */
   #isEnough(wait: Wait): boolean {
-    // Members that are gone may be among the proven ones. Counting them saves most of the looks at each member.
+    // `proven` may include departed members, so its size is an upper bound. Checking it first usually avoids a scan of all members.
     const memberCount = (this.host?.memberCount() ?? 1) - 1
     if (isTooFew(wait.proven.size, memberCount, wait)) return false
     const reached = this.#reached(wait)
@@ -278,7 +279,7 @@ export class Propagations {
     else this.#asked.clear()
   }
 
-  /** Sends the value to members over connections. They say when it is merged. */
+  /** Sends the value to unconfirmed members over connections, with a request for a receipt after the merge. */
   #askPeers(wait: Wait): void {
     const { peers } = this
     if (peers === undefined) return
@@ -307,7 +308,7 @@ export class Propagations {
     })
   }
 
-  /** Exchanges states with one member: of those that some wait lacks, the one that was asked least recently. */
+  /** Starts a full-state exchange with the unconfirmed member whose state was requested least recently. */
   #askFor(waits: readonly Wait[]): void {
     const others = (this.host?.memberNames?.() ?? []).filter((name) => !this.peers?.isReplicatedDirectly(name))
     const names = new Map(others.map((name) => [this.processOf(name), name]))
@@ -334,13 +335,13 @@ export class Propagations {
 const isTooFew = (provenCount: number, memberCount: number, { fraction }: Wait): boolean =>
   provenCount < fraction * memberCount // mutant: enough-proof
 
-/** Whether everything that a member has sent includes the wanted value, or a newer one. */
+/** Whether the merge of everything that a member has sent includes the wanted value or a newer one. */
 function proves({ wanted, received }: Wait, report: MemberReport, wallNow: UnixMs): boolean {
   const { member, state, isWhole, deletedAt } = report
   const { type } = wanted
   if (wanted.deletedAt !== undefined && (deletedAt === undefined || deletedAt < wanted.deletedAt)) return false
   try {
-    // What a later deletion has removed there is not missing.
+    // The member does not need the parts that a later deletion has removed.
     const needed = deletedAt && type.writtenAfter ? type.writtenAfter(wanted.state, deletedAt, wallNow) : wanted.state
     if (type !== report.type) return deletedAt !== undefined && type.names(needed).length === 0
     const before = received.get(member)
@@ -348,7 +349,7 @@ function proves({ wanted, received }: Wait, report: MemberReport, wallNow: UnixM
     if (type.merge(known, needed, wallNow).change === undefined) return true // mutant: is-proof
     received.set(member, known)
   } catch {
-    // A type that cannot merge proves nothing.
+    // If the type throws, the report does not count as a confirmation.
   }
   return false
 }

@@ -1,8 +1,8 @@
 /**
- * State that a member publishes, and that others can read while that member is in the cluster. The store has one map for each key, with an
- * entry for each member. Reading leaves out the members that are dead, so that one that was declared dead by mistake has its state back with
- * its next sign of life. Entries have no time to live, which a jump of any member's wall clock could end: the living remove those of members
- * that are gone, and a member writes its own again if it finds it removed.
+ * Per-member state that others can read while its publisher is in the cluster. Each key is a map with one entry per member. Reads
+ * filter out dead members, so a member that was wrongly declared dead has its state back as soon as it refutes. Entries have no
+ * TTL, because a jump of any member's wall clock could expire them. Instead, live members remove the entries of departed ones, and
+ * a member rewrites its own entry if it finds it removed.
  */
 import { droppable, EventStream } from '@hearsay/runtime'
 import { type Clock, pause, watchClockJumps } from '@hearsay/runtime/internal'
@@ -15,23 +15,23 @@ import { PUBLISHED_PREFIX } from './replication/reserves.ts'
 import { type LastWriterMap, lastWriterMap } from './values/last-writer-map.ts'
 import type { PlainValue } from './values/msgpack.ts'
 
-/** The member that publishes. */
+/** The local member, which publishes the state. */
 interface Publisher {
   readonly name: string
-  /** Differs after each start. */
+  /** A unique id for each start of the process. */
   readonly bootId: string
   readonly kv: KvStore
   members(): readonly { readonly name: string; readonly status: string }[]
 }
 
-/** State is removed from the store when its member was found to be gone for so long. */
+/** How long a member must have been gone before its state is removed from the store. */
 const RETENTION_MS = 10 * 60_000
-/** Interval between searches for the state of members that are gone. */
+/** Interval between sweeps for the state of departed members. */
 const SWEEP_INTERVAL_MS = 2 * 60_000
-/** Least time between two repairs of one entry. Two members with one name would otherwise overwrite each other without pause. */
+/** Minimum interval between repairs of one entry. Two members with the same name would otherwise overwrite each other in a tight loop. */
 const REPAIR_INTERVAL_MS = 1000
 
-/** One member's state, and the run of its process that published it. */
+/** One member's state, with the boot id of the process that published it. */
 interface Publication {
   readonly boot: string
   readonly value: PlainValue
@@ -45,21 +45,21 @@ const type = lastWriterMap<Publication>()
 
 const isLive = (status: string): boolean => status === 'alive' || status === 'suspect'
 
-/** Publishes state of this member, and reads that of others. */
+/** Publishes the local member's state, and reads the state of all members. */
 export class PublishedState {
   readonly #node: Publisher
   readonly #clock: Omit<Clock, 'random'>
-  /** The store with the published keys only. */
+  /** A view of the store that contains only the published keys. */
   readonly #store: KvClient
   /** What this member publishes, by key, including writes in flight. */
   readonly #own = new Map<string, { readonly value: PlainValue }>()
-  /** The keys that have entries, each with the monotonic time since which each of their members is known to be gone. */
+  /** For each key with entries, the monotonic time at which each departed publisher was first found to be gone. */
   readonly #goneSince = new Map<string, ReadonlyMap<string, number>>()
   /** The key that each stream watches. */
   readonly #streams = new Map<{ push(): void; end(): void }, string>()
   #membersChanged = false
   readonly #closing = new AbortController()
-  /** Keys whose entry of this member is being repaired. */
+  /** Keys in which the local member's entry is being repaired. */
   readonly #repairing = new Set<string>()
   #revision = 0
   #isSweeping = false
@@ -71,7 +71,7 @@ export class PublishedState {
     this.#store = prefixed(node.kv, PUBLISHED_PREFIX)
   }
 
-  /** Readable here at once, and elsewhere when gossip gets there. Rejects with what the store rejects with. */
+  /** Publishes a value, which is readable locally at once and on other members after replication. Rejects with the store's error. */
   publish(key: string, value: PlainValue): Promise<void> {
     return this.#unlessClosed(this.#publish(storedKey(key), value))
   }
@@ -81,7 +81,7 @@ export class PublishedState {
     return this.#unlessClosed(this.#unpublish(storedKey(key)))
   }
 
-  /** A timer of the application may publish once more after the end. That must not end the process as an unhandled rejection. */
+  /** Suppresses the unhandled rejection of a call after `close`, because an application timer may still publish. */
   #unlessClosed(call: Promise<void>): Promise<void> {
     return this.#closing.signal.aborted ? droppable(call) : call
   }
@@ -95,7 +95,7 @@ export class PublishedState {
     const former = this.#own.get(key)
     const next = { value }
     this.#own.set(key, next)
-    // After a jump backwards, members that join would refuse what was written before as coming from the future.
+    // After the clock jumps back, joining members would reject earlier writes as being from the future.
     if (!this.#closing.signal.aborted)
       this.#stopWatchingClock ??= watchClockJumps(this.#clock, () => this.clockJumped())
     try {
@@ -118,7 +118,7 @@ export class PublishedState {
     for (const key of [...this.#own.keys()]) await this.unpublish(key)
   }
 
-  /** What the members of the cluster publish under a key, by name. */
+  /** Returns the values that live members publish under a key, by member name. */
   published<T>(key: string): ReadonlyMap<string, T> {
     const map = this.#store.get(key, type)
     const found = new Map<string, T>()
@@ -131,7 +131,7 @@ export class PublishedState {
     return found
   }
 
-  /** The same as it is now, and again whenever it differs, until the signal aborts or the node closes. */
+  /** Yields the result of {@link published} now and after each change, until the signal aborts or the node closes. */
   watch<T>(key: string, signal?: AbortSignal): AsyncIterableIterator<ReadonlyMap<string, T>> {
     let mayDiffer = true
     let last: string | undefined
@@ -160,7 +160,7 @@ export class PublishedState {
     return stream.reader()
   }
 
-  /** For every change of a member. Of many at once, a stream looks once. */
+  /** Must be called for every membership change. A burst of changes wakes each stream once. */
   memberChanged(): void {
     if (this.#membersChanged || this.#streams.size === 0) return
     this.#membersChanged = true
@@ -170,7 +170,7 @@ export class PublishedState {
     })
   }
 
-  /** For every change of the store. */
+  /** Must be called for every change to the store. */
   storeChanged({ key: fullKey }: KvChange): void {
     if (!fullKey.startsWith(PUBLISHED_PREFIX)) return
     const key = fullKey.slice(PUBLISHED_PREFIX.length)
@@ -181,7 +181,7 @@ export class PublishedState {
     void this.#repair(key)
   }
 
-  /** The local clock or the cluster's time has jumped. Writes this member's entries again, with the new time. */
+  /** Rewrites this member's entries with new timestamps after the local clock or the cluster time has jumped. */
   clockJumped(): void {
     for (const key of this.#own.keys()) void this.#rewrite(key)
   }
@@ -200,7 +200,7 @@ export class PublishedState {
     return map.set(name, { boot, value: own.value, revision: ++this.#revision })
   }
 
-  /** Writes this member's entry as it should be. If the store refuses that, a missing entry is repaired later. */
+  /** Rewrites this member's entry from its intended value. If the store rejects the write, a missing entry is repaired later. */
   async #rewrite(key: string): Promise<void> {
     await this.#store.update(key, type, (map) => this.#withOwn(map, this.#own.get(key))).catch(() => {})
   }
@@ -244,12 +244,12 @@ export class PublishedState {
     else this.#goneSince.set(key, new Map(gone))
     const due = gone.filter(([, since]) => now - since >= RETENTION_MS)
     const withoutDue = (map: Publications): Publications => due.reduce((rest, [name]) => rest.delete(name), map)
-    // A refused removal is tried again by the next sweep.
+    // The next sweep retries a rejected removal.
     if (due.length > 0) await this.#store.update(key, type, withoutDue).catch(() => {})
     void this.#repair(key)
   }
 
-  /** `undefined` also if a peer has put a value of another type under the key, which must not end this process. */
+  /** Returns the stored map, or `undefined` if there is none or a peer has stored another type under the key, which must not throw. */
   #stored(key: string): Publications | undefined {
     try {
       return this.#store.get(key, type)
@@ -258,7 +258,7 @@ export class PublishedState {
     }
   }
 
-  /** Equal for two views with the same members, each with the same time of writing. */
+  /** Returns a fingerprint of a view: its member names, each with the timestamp of its entry. */
   #versionOf(key: string, view: ReadonlyMap<string, unknown>): string {
     const written = this.#store.get(key, type)?.written
     return [...view.keys()]

@@ -1,6 +1,6 @@
 /**
- * What arrives from peers: broadcasts and full states are taken apart into pairs, which wait until the store merges them in slices of a
- * few milliseconds. A large state and a large value are read in steps, while pairs of other keys are merged.
+ * Handles input from peers. Broadcasts and full states are split into pairs, which are queued and merged in slices of a few
+ * milliseconds. Large states and large values are decoded in steps, interleaved with the merges of other keys.
  */
 import { BytePages } from '@hearsay/encoding'
 import { Fifo } from '@hearsay/runtime'
@@ -20,7 +20,7 @@ import type { KvSystem } from './system.ts'
  */
 export const DEFAULT_MERGE_SLICE_MS = 4
 
-/** While there is a backlog, a slice lasts this share of the time that other work took since the last one. */
+/** During a backlog, a slice lasts this fraction of the time spent on other work since the previous slice. */
 const BACKLOG_SHARE = 0.25
 /** Maximum factor by which a merge slice grows while the event loop is busy. */
 const MAX_SLICE_STRETCH = 10
@@ -34,32 +34,32 @@ const PAIRS_PER_STEP = 256
 /** Maximum number of recent changes remembered in order to skip duplicates. */
 const MAX_RECENT_CHANGES = 4096
 
-/** Number of waiting pairs from which duplicates are recognized on arrival, and not only when it is their turn. */
+/** Queue length from which duplicates are detected on arrival, instead of just before their merge. */
 const BACKLOG_PAIRS = 32
 
 /**
- * A peer's deletion log is applied to stored values after that peer's values, which follow it within this time. The log also covers a set's
- * addition that a later one has replaced, and the element would be missing in between.
+ * Delay before a peer's deletion log is applied to stored values, so that the peer's values arrive first. The log also covers a
+ * set addition that a later one has replaced, and the element would otherwise disappear briefly.
  */
 const APPLY_LOG_DELAY_MS = 2000
 
-/** What the receiver needs of its store. */
+/** The parts of a store that the receiver depends on. */
 export interface ReceiverOptions {
   readonly system: KvSystem
   readonly counters: Counters
   readonly sliceMs: number
   /** See `KvMachine.reading`. */
   readonly reading: (pair: KvPair) => Reading | undefined
-  /** Whether the same change of a key may come several times, and is of no use then. */
+  /** Whether duplicates of a change to this key may be skipped. */
   readonly mayRepeat?: ((key: string) => boolean) | undefined
   /**
-   * `content` is given for a value that was decoded in steps; `isPart`: it is a part of it, and others follow. Returns whether all of it is
-   * stored now, or was before.
+   * Merges a pair, and returns true if the store now contains all of it. `content` is set for a value that was decoded in steps,
+   * and `isPart` if the content is only one part of the value.
    */
   readonly merge: (item: QueuedPair, content?: Content, isPart?: boolean) => boolean
-  /** Merges a deletion log, which is borrowed for the call, in steps. `onChanged` gets the keys to which it has to be applied. */
+  /** Merges a deletion log in steps. The log is borrowed for the call. `onChanged` receives the keys to which it must be applied. */
   readonly mergeLog?: ((log: Uint8Array, onChanged: (keys: readonly string[]) => void) => Iterator<void>) | undefined
-  /** Called for bytes that are no pairs. */
+  /** Called for input that cannot be decoded into pairs. */
   readonly reject: (rejection: KvRejection) => void
 }
 
@@ -86,7 +86,7 @@ export class Receiver {
   readonly #counters: Counters
   readonly #pairs: PairQueue
   readonly #pages = new BytePages()
-  /** Of both the first is being read. */
+  /** Full states waiting to be read. In this queue and in `#largeValues`, the first item is in progress. */
   #states = new Fifo<IncomingState>()
   #largeValues = new Fifo<LargeValue>()
   #stateBytes = 0
@@ -95,14 +95,14 @@ export class Receiver {
   #isClosed = false
   /** When the last slice ended, if it left a backlog. */
   #yieldedAt: number | undefined
-  /** Hashes of changes that were merged last. */
+  /** Hashes of the most recently merged changes. */
   readonly #recent = new Set<number>()
-  /** The same, the oldest first. Finding the first item of a `Set` is slow after many deletions. */
+  /** The hashes in `#recent`, oldest first. Finding the first item of a `Set` is slow after many deletions. */
   readonly #recentOrder = new Fifo<number>()
   /** Hashes of changes that arrived during a backlog and are still in the queue, which bounds their number. */
   readonly #queuedChanges = new Set<number>()
   #arrivals: Arrivals = { waitingCount: 0, whenMerged: undefined }
-  /** Earlier ones that somebody waits for, the oldest first. */
+  /** Earlier groups of arrivals that callers of {@link idle} are awaiting, oldest first. */
   readonly #awaited = new Fifo<Arrivals>()
 
   constructor(pairs: PairQueue, options: ReceiverOptions) {
@@ -111,7 +111,7 @@ export class Receiver {
     this.#counters = options.counters
   }
 
-  /** Takes one broadcast. The payload is lent. */
+  /** Handles one gossiped pair. `payload` is borrowed. */
   broadcast(payload: Uint8Array, member?: string): void {
     this.#counters.receivedBroadcasts++
     this.#counters.receivedBroadcastsBytes += payload.length
@@ -132,7 +132,7 @@ export class Receiver {
       })
   }
 
-  /** Gossip brings each change many times. In a backlog the copies are left out, or they would fill the queue of their key. */
+  /** Queues a gossiped pair. During a backlog, duplicates are skipped, because they would fill the queue of their key. */
   #queueBroadcast(item: QueuedPair): void {
     const digest = this.#pairs.size >= BACKLOG_PAIRS ? this.#digestIfRepeatable(item) : undefined
     if (digest !== undefined && (this.#recent.has(digest) || this.#queuedChanges.has(digest))) return this.#skip(item)
@@ -141,7 +141,7 @@ export class Receiver {
     else if (digest !== undefined) this.#queuedChanges.add(digest)
   }
 
-  /** Takes a full state. The bytes are lent. `onKeys` gets the keys in it, if all of it could be read. */
+  /** Handles a full state. `state` is borrowed. `onKeys` is called with its keys if it was decoded without error. */
   fullState(state: Uint8Array, member?: string, onKeys?: (keys: ReadonlySet<string>) => void): void {
     this.#counters.statePushes++
     this.#counters.statePushesBytes += state.length
@@ -192,7 +192,7 @@ export class Receiver {
     this.#read(incoming)
   }
 
-  /** Takes a part of a deletion log that came over a connection. The bytes are borrowed. */
+  /** Handles part of a deletion log received over a connection. `records` is borrowed. */
   log(records: Uint8Array): void {
     const sizeBytes = records.length
     if (this.#stateBytes + sizeBytes > MAX_STATE_BYTES) return void this.#counters.peerMessagesDropped++
@@ -203,7 +203,7 @@ export class Receiver {
     this.#runLogSteps(logSteps, sizeBytes, this.#arrivals)
   }
 
-  /** The steps wait their turn like a state without pairs. */
+  /** Queues the steps of a deletion log as if they were a full state without pairs. */
   #runLogSteps(logSteps: Iterator<void> | undefined, sizeBytes: number, arrivals: Arrivals): void {
     const reader = new FullStateReader(new Uint8Array(0))
     this.#read({ reader, sizeBytes, arrivals, logSteps, onPair: () => {}, onEnd: () => {} })
@@ -217,8 +217,8 @@ export class Receiver {
   }
 
   /**
-   * Takes pairs that came over a connection, in the layout of a full state: changes, or whole values. The bytes are kept. `onMerged` gets the
-   * positions of those that were not taken.
+   * Handles changes or whole values received over a connection, in the full-state layout. The bytes are retained, not copied.
+   * `onMerged` is called with the positions of the rejected pairs.
    */
   pairs(
     state: Uint8Array,
@@ -234,7 +234,7 @@ export class Receiver {
     const reader = new FullStateReader(state, MAX_STATE_PAIRS)
     const refused: number[] = []
     let count = 0
-    // One more until all are read.
+    // The count starts at 1, so that `onMerged` is not called before all pairs have been read.
     let waitingCount = 1
     const done = (): void => {
       if (--waitingCount === 0) onMerged?.(refused)
@@ -273,7 +273,7 @@ export class Receiver {
     }
   }
 
-  /** Most states are read completely here. */
+  /** Reads the first step of a state synchronously, which completes most states, and queues the rest. */
   #read(incoming: IncomingState): void {
     if (readPairs(incoming)) return
     incoming.arrivals.waitingCount++
@@ -293,7 +293,7 @@ export class Receiver {
     })
   }
 
-  /** Drops everything that waits. */
+  /** Discards all queued input. */
   close(): void {
     this.#isClosed = true
     this.#states = new Fifo()
@@ -325,7 +325,7 @@ export class Receiver {
     this.#isScheduled = false
     const { system, sliceMs } = this.#options
     let now = system.now()
-    // With a fixed slice, a backlog would grow without end in a process whose turns are long.
+    // With a fixed slice, the backlog would grow without bound in a process with long event loop turns.
     const restOfTurnMs = now - (this.#yieldedAt ?? now)
     const until = now + Math.min(Math.max(sliceMs, BACKLOG_SHARE * restOfTurnMs), MAX_SLICE_STRETCH * sliceMs)
     do {
@@ -336,7 +336,7 @@ export class Receiver {
     if (this.#isBusy) this.#schedule()
   }
 
-  /** Reads a little of the first state and of the first large value, and merges one pair. */
+  /** Decodes one step of the first state and of the first large value, and merges one pair. */
   #step(): void {
     const state = this.#states.first
     // Pairs that are read far ahead of their merge would survive several garbage collections.
@@ -356,7 +356,7 @@ export class Receiver {
     this.#largeValues.push({ item, reading, isTaken: true })
   }
 
-  /** Reads a little of a large value. True: something was merged, too. */
+  /** Decodes one step of a large value. Returns true if the step also merged content. */
   #readLarge(large: LargeValue): boolean {
     const { item, reading } = large
     const content = reading.step()
@@ -405,7 +405,7 @@ export class Receiver {
     this.#counters.observe({ kind: 'received', key, codecId, channel, outcome: 'unchanged' })
   }
 
-  /** One pair or state of these arrivals is merged. */
+  /** Records that one pair or state in a group of arrivals has been merged. */
   #done(arrivals: Arrivals | undefined): void {
     if (arrivals) arrivals.waitingCount--
     while (this.#awaited.first?.waitingCount === 0) this.#awaited.shift()!.whenMerged?.()
@@ -416,7 +416,7 @@ export class Receiver {
   }
 }
 
-/** Reads some pairs of a state. True: that was the end. */
+/** Reads up to `maxCount` pairs of a state. Returns true at the end of the state. */
 function readPairs(incoming: IncomingState, maxCount: number = PAIRS_PER_STEP): boolean {
   const { reader, onPair, onEnd } = incoming
   for (let count = 0; count < maxCount; count++) {

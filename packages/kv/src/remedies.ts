@@ -1,10 +1,10 @@
-/** The remedies that differ between a standalone store and the store of a node. */
+/** The advice in error messages that differs between a standalone store and the store of a node. */
 import { isPartOfNode } from '@hearsay/runtime/internal'
 
 export interface Remedies {
-  /** Completes "declare its type …". */
+  /** The end of the sentence "declare its type …". */
   readonly declareType: string
-  /** For a store without a membership layer. */
+  /** The advice for a store without a membership layer. */
   readonly attach: string
 }
 

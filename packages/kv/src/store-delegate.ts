@@ -3,8 +3,8 @@ import type { KvDelegate, KvPeers } from './delegate.ts'
 import { isStorePair } from './shared-channel.ts'
 
 /**
- * The store as a delegate. `isShared`: the application sends messages, too, and what is no pair is one of them. `peers`: the stores that can be told
- * things directly.
+ * Wraps a store's delegate to add the direct connections in `peers`. If `isShared` is true, the application also sends user
+ * messages, and the store ignores every message that is not a key-value pair.
  */
 export function storeDelegate(delegate: Required<KvDelegate>, peers: KvPeers, isShared: boolean): Required<KvDelegate> {
   return {

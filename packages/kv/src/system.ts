@@ -1,4 +1,4 @@
-/** Clocks and timers, and the times that they show. */
+/** Clocks, timers and time types. */
 import { MAX_CLOCK_DIFFERENCE_MS, nodeClock, unlessAborted } from '@hearsay/runtime'
 
 /**
@@ -49,7 +49,7 @@ export const nodeSystem: KvSystem = {
   arm: (delayMs, run, hold = false) => nodeClock.arm(delayMs, run, hold),
 }
 
-/** Resolves after a while, or rejects with the reason of the first signal that aborts. */
+/** Resolves after `delayMs`, or rejects with the reason of the first signal that aborts. */
 export function sleep(system: KvSystem, delayMs: number, signals: readonly AbortSignal[]): Promise<void> {
   let disarm: Disarm | undefined
   const elapsed = new Promise<void>((resolve) => {
@@ -58,8 +58,8 @@ export function sleep(system: KvSystem, delayMs: number, signals: readonly Abort
   return unlessAborted(elapsed, ...signals).finally(disarm)
 }
 
-/** The name of a store that was given none: random, so that no other has it. */
+/** Returns a random, unique writer name, for a store without the `writer` option. */
 export const randomName = (): string => Buffer.from(crypto.getRandomValues(new Uint8Array(8))).toString('hex')
 
-/** A random whole number from 0 to below `bound`. */
+/** Returns a uniform random integer in [0, `bound`). */
 export const randomBelow = (bound: number, random: () => number = Math.random): number => Math.floor(random() * bound)

@@ -47,7 +47,7 @@ export interface CrdtKey<State> {
 }
 
 type Store = Pick<KvStore, 'get' | 'update' | 'delete' | 'watch' | 'type' | 'declare' | 'closing'>
-/** Reports a value that a watcher did not get. */
+/** Reports an invalid value that a watcher skipped. */
 type OnSkipped = (key: string, error: unknown) => void
 
 export function bindKey(
@@ -95,7 +95,7 @@ function valueKey(store: Store, { name, schema }: KeyDefinition<unknown>, onSkip
     }
     return store.update(name, type, edit, options).then((result) => withValue({ ...result }, () => value))
   }
-  // As with `kv.update`, a write to a closed store that nobody awaits does not end the process.
+  // As with `kv.update`, an unawaited write to a closed store causes no unhandled rejection.
   const isClosed = (): boolean => store.closing.aborted
   const get = (): unknown => read(store.get(name, type))
   return {
@@ -139,7 +139,7 @@ function parse(schema: StandardSchema, value: unknown, subject: string): unknown
   return result.value
 }
 
-/** Not a generator, whose `return` would wait for a pending `next`, and which would subscribe only at the first `next`. */
+/** Watches one key. It is not a generator, whose `return` would wait for a pending `next`, and which would subscribe only on `next`. */
 function watchKey<Value>(
   store: Store,
   name: string,
@@ -177,7 +177,7 @@ function watchKey<Value>(
   }
 }
 
-/** Returns a function that warns of a value that a watcher did not get, at most once a minute. */
+/** Returns a function that logs a value skipped by a watcher, at most once a minute. */
 export function logSkippedValues(logger: Pick<ProblemLogger, 'warn'>, clock: { now(): number }): OnSkipped {
   const log = new ThrottledLogger(clock, logger)
   return (key, error) =>

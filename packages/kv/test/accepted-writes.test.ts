@@ -1,4 +1,4 @@
-// Whatever a write accepts, every reader and every restart accepts, also from plain JavaScript with arguments of any type.
+// Any value that a write accepts must be readable by peers and after a restart, even with arbitrary arguments from plain JavaScript.
 import { runInNewContext } from 'node:vm'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -36,7 +36,7 @@ const anything = fc.oneof(
     withTypedArray: true,
   }),
 )
-/** Mostly valid, so that one wrong argument is not hidden behind another. */
+/** Generates mostly valid arguments, so that one invalid argument does not mask another. */
 const mostly = (valid: fc.Arbitrary<unknown>): fc.Arbitrary<never> =>
   fc.oneof({ arbitrary: valid, weight: 3 }, anything) as fc.Arbitrary<never>
 

@@ -1,4 +1,4 @@
-// Stores that are compared find out what they lack, and those that agree say next to nothing.
+// Anti-entropy repairs the differences between stores, and causes almost no traffic when they agree.
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { counter } from '../src/values/counter.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
@@ -9,14 +9,14 @@ import { cluster, PeerNetwork } from './peer-network.ts'
 
 const HOUR = 3_600_000
 
-/** What is sent while nothing is written. */
+/** Returns the bytes sent during a period without writes. */
 async function idleBytes(network: PeerNetwork, durationMs: number): Promise<number> {
   network.passed.length = 0
   await network.system.advance(durationMs)
   return network.bytes()
 }
 
-/** Gives a store what another one has, as a join does. */
+/** Copies one store's full state to another, as a join does. */
 async function join(from: ReturnType<PeerNetwork['add']>, to: ReturnType<PeerNetwork['add']>, network: PeerNetwork) {
   to.delegate().mergeRemoteState(from.delegate().localState(true), true, { from: 'x', channel: 'stream' })
   await network.system.settle()
@@ -66,7 +66,7 @@ describe('a comparison', () => {
     await a.update('set', orSet, (set) => set.delete('both'))
     await a.delete('gone')
     await network.system.advance(20_000)
-    // It never gets tombstones that are forgotten.
+    // Member c never receives the tombstones that have been purged.
     const c = network.add('c', options)
     await join(b, c, network)
     await network.system.advance(20_000)
@@ -105,7 +105,7 @@ describe('a comparison', () => {
     const network = new PeerNetwork()
     const [odd, even] = [lastWriterMap<number>(), { ...mapType, codecId: 'even' }]
     const [a, b] = [network.add('a', { types: [even] }), network.add('b', { types: [even] })]
-    // One type that a member lacks, and keys with two types.
+    // Create two disagreements: a type that one member lacks, and keys with conflicting types.
     const c = network.add('c')
     network.cut('a', 'b')
     const text = 'x'.repeat(1000)
@@ -126,7 +126,7 @@ describe('a comparison', () => {
   })
 
   it('does not send a large value that changes all the time again and again, and finds what it lacks', async () => {
-    // The value is sent after five postponed comparisons of one pair, and chance decides how often that pair is compared.
+    // The value is sent after five postponed comparisons between two members, and peer selection is random, so use a fixed seed.
     let state = 1
     const random = vi.spyOn(Math, 'random').mockImplementation(() => {
       state = (state * 48_271) % 2_147_483_647
@@ -148,7 +148,7 @@ describe('a comparison', () => {
     }
     await busy(5000)
     const sizeBytes = a.entry('map')!.sizeBytes
-    // In four minutes.
+    // Count the transfers of the large value during the four minutes.
     expect(network.passed.filter(({ payload }) => payload.length > sizeBytes / 2).length).toBeLessThan(5)
     network.cut('m0', 'm1')
     await a.update('map', lastWriterMap, (map) => map.delete('entry 900'))

@@ -1,16 +1,16 @@
-// Thousands of changes do not delay a new one, and each of them is sent in the end.
+// A backlog of thousands of changes does not delay a new one, and every change is eventually sent.
 import { describe, expect, it } from 'vitest'
 import type { QueuedBroadcast } from '../src/delegate.ts'
 import { KvStore } from '../src/kv-store.ts'
 import { register } from '../src/values/register.ts'
 
-/** A store, and a gossip queue from which changes are taken by hand. */
+/** Creates a store with a gossip queue that the test drains manually. */
 function loaded() {
   const store = new KvStore({ maxGossipedBytes: 2000 })
   const queue: QueuedBroadcast[] = []
   store.delegate().attach({ broadcast: (item) => queue.push(item), memberCount: () => 3 })
   const put = (key: string, value: number) => store.update(key, register, (old) => old.set(value))
-  /** Sends so many of the changes, and returns their keys. */
+  /** Sends `count` queued changes, and returns their keys. */
   const send = (count: number): string[] =>
     queue.splice(0, count).map((item) => {
       item.onFinished('transmitted')

@@ -1,11 +1,11 @@
-// Many changes at once reach the others by their states, since gossip would take minutes for them.
+// A burst of changes is replicated by full-state exchanges, since gossip would take minutes.
 import { describe, expect, it } from 'vitest'
 import { Bursts } from '../src/gossip/full-state-fallback.ts'
 import { KvStore } from '../src/kv-store.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
-/** A store whose gossip sends nothing. */
+/** Creates a store whose gossip queue is never drained. */
 function world(others: number) {
   const system = new VirtualSystem()
   const store = new KvStore({ system, maxGossipedBytes: 1400 })

@@ -1,4 +1,4 @@
-// The other ways to use a store: with a prefix before its keys, and as one of several stores.
+// Tests of the store wrappers `prefixed` and `MultiClient`.
 import { describe, expect, it } from 'vitest'
 import { type KvClient, MultiClient, prefixed } from '../src/clients.ts'
 import { KvError } from '../src/errors.ts'
@@ -61,7 +61,7 @@ describe('an invalid key', () => {
           client.mergeIn(key as never, lastWriterMap, lastWriterMap.empty().set('x', 1)),
           client.delete(key as never),
         ]
-        // All at once: the store may hold one result back, and the others would be unhandled until then.
+        // Attach all handlers at once: the store may delay one result, and the other rejections would be unhandled until then.
         await Promise.all(
           writes.map((write) => expect(write).rejects.toMatchObject({ name: 'KvError', code: 'KEY_EMPTY' })),
         )

@@ -1,4 +1,4 @@
-// The encoded pairs and states against recorded messages of dskit, and against damaged input.
+// Tests the encoding of pairs and full states against recorded dskit messages and corrupt input.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'

@@ -1,4 +1,4 @@
-// How counts end: by clear(), by the deletion of the key, and with a fixed window.
+// Tests the three ways to reset a counter: clear(), deleting the key, and fixed windows.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -23,7 +23,7 @@ describe('clear() concurrent with add(100)', () => {
     await add(b, 100)
     await stores.exchange(a, b)
     expect(values(a, b, stores.restart(a, 'c'))).toEqual([100, 100, 100])
-    // The result outlasts the tombstones.
+    // The result must persist after the tombstones are purged.
     await stores.system.advance(3_600_000)
     await add(b, 1)
     await stores.exchange(a, b)

@@ -1,4 +1,4 @@
-// The counter: the laws, and that nothing that was counted is lost or counted twice.
+// Tests the counter's merge laws, and that no add is lost or counted twice.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/kv-store.ts'
@@ -13,7 +13,7 @@ const at = (ms: number) => asUnixMs(NOW + ms)
 checkLaws(counter, {
   describe,
   it,
-  // The sum depends on the time at which it is computed, the counts do not.
+  // Compare the counts, because the sum depends on the time at which it is computed.
   view: ({ counts }) => counter.toJson(new Counter(counts)).counts,
   arbitraryState: (random, wallNow) =>
     counter.fromJson({
@@ -80,10 +80,10 @@ describe('a counter', () => {
     const { state, change } = counter.expire!(sum, at(1000))
     expect([state.value, counter.names(change!)]).toEqual([1, ['a']])
     expect(counter.nextExpiry!(state)).toBeUndefined()
-    // It counted at 900, so it has not expired at 1000.
+    // The add at 900 renews the TTL, so the count has not expired at 1000.
     const renewed = write(a, (c) => c.add(1, { ttlMs: 1000 }), 'a', 900)
     expect(both(state, renewed, 1000).value).toBe(7)
-    // It has expired, so it begins with the new amount.
+    // The count has expired, so it restarts from the new amount.
     expect(write(a, (c) => c.add(1, { ttlMs: 1000 }), 'a', 1000).value).toBe(1)
   })
 

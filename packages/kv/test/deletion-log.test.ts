@@ -1,4 +1,4 @@
-// The deletion log: its merge and its bound, how it reaches other stores, and what it does to their values.
+// Tests the deletion log: its merge, its size limit, its replication, and its effect on stored values.
 import { isMarkedUncompressed } from '@hearsay/runtime/internal'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -170,7 +170,7 @@ describe('a store', () => {
         await meetAll()
         expect(values()).toEqual([5, 5, 5, 5])
 
-        // What was restored can be cleared for good, also against a copy from before the first clear.
+        // The restored count can be cleared permanently, even against a copy from before the first clear.
         await system.advance(awayMs)
         await witness.update('c', counter, (state) => state.clear())
         await meetAll()

@@ -1,4 +1,4 @@
-// Deleting and purging keys by the rules of dskit.
+// Tests deleting and purging keys under dskit's rules.
 import { describe, expect, it } from 'vitest'
 import type { KvMachineOptions } from '../src/options.ts'
 import { decodePair, encodePair } from '../src/replication/codec.ts'
@@ -86,7 +86,7 @@ describe('deleting a key', () => {
 
     const late = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     late.write('k', stateOf({ a: 0 }))
-    // The clock of the member that deleted it is ahead.
+    // The deleting member's clock is ahead.
     late.receive(deletedPair(START + 100 * TIMEOUT))
     late.now = 10 * TIMEOUT + 7
     late.handle({ kind: 'deadline' })
@@ -106,7 +106,7 @@ describe('deleting a key', () => {
     expect(peer.receive(livePair(stateOf({ a: 0 })))).toBe('stored')
     expect(peer.machine.entry('k')).toMatchObject({ version: 1, deleted: true, deletedAt: START })
     expect(decodePair(peer.takeBroadcasts()[0]!.payload)).toMatchObject({ deleted: true, updateTimeMs: START })
-    // It is remembered for as long as a deleted key is kept, and not with a time in the far future.
+    // A deletion is not remembered if it is older than the retention of deleted keys, or dated in the far future.
     for (const deletedAt of [START - TIMEOUT - 1, START + 100 * 3_600_000]) {
       const other = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
       other.receive(deletedPair(deletedAt))

@@ -1,4 +1,4 @@
-// Changes between stores that have connections to each other arrive at once, everywhere, and once.
+// Over direct connections, a change reaches every member promptly and exactly once.
 import { describe, expect, it } from 'vitest'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
 import { register } from '../src/values/register.ts'
@@ -59,7 +59,7 @@ describe('a change', () => {
     await stores[0]!.update('k', register, (state) => state.set(1))
     await system.advance(20)
     expect(stores[1]!.get('k', register)?.value).toBe(1)
-    // Whoever gets it passes it on, as members without connections do.
+    // Each receiver gossips the change too, as members without connections do.
     for (const name of ['m0', 'm1']) expect(network.members.get(name)!.queue.map(({ key }) => key)).toEqual(['k'])
   })
 
@@ -126,7 +126,7 @@ describe('a change', () => {
 
   it('that came over a connection is retransmitted once when it comes by gossip, too', async () => {
     const { network, stores, system } = await settledCluster(3)
-    // The detour by way of m1 is still under way when the gossip arrives.
+    // The detour through m1 is still in flight when the gossip arrives.
     network.cut('m0', 'm2')
     network.delayMs.set('m1 m2', 50)
     await write(network, 'm0', 'k')
@@ -244,7 +244,7 @@ describe('whenPropagated', () => {
     const { stores, system } = await settledCluster(4)
     for (let i = 0; i < 300; i++) void stores[0]!.update(`other${i}`, register, (state) => state.set(i))
     const { change } = await stores[0]!.update('k', lastWriterMap, (map) => map.set('a', 1))
-    // Each look at the clock takes time, so that merging takes many slices.
+    // Each clock read advances the time, so that merging takes many slices.
     system.costPerLookMs = 0.05
     const has = () => stores.map((store) => store.get('k', lastWriterMap)?.get('a'))
     const wait = watched(stores[0]!.whenPropagated('k', { change }).then((reached) => ({ reached, has: has() })))
@@ -265,7 +265,7 @@ describe('whenPropagated', () => {
     expect(all.value).toHaveLength(500)
     const bytes = network.bytes()
     expect(network.passed.length).toBeLessThan(20)
-    // Twice 500 changes, each of which would be twice as long if it were sent again.
+    // The limit allows for 500 changes to each of two members. Sending each change again would double the traffic.
     expect(bytes).toBeLessThan(2 * 500 * 100)
   })
 

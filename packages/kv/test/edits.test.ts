@@ -1,4 +1,4 @@
-// Local edits by compare-and-set.
+// Tests of local edits by compare-and-set.
 import { describe, expect, it } from 'vitest'
 import { KvError } from '../src/errors.ts'
 import { counter } from '../src/values/counter.ts'
@@ -252,7 +252,7 @@ describe('an edit that the store refuses', () => {
     store.close()
     expect(await codeOf(store.update('k', mapType, (state) => state))).toBe('STOPPED')
     expect(await codeOf(store.delete('k'))).toBe('STOPPED')
-    // These are not awaited: the test runner fails on an unhandled rejection.
+    // The following writes are not awaited, so the test runner fails if they cause an unhandled rejection.
     void store.update('k', mapType, (state) => state)
     void store.whenPropagated('k')
     expect(contents(store.get('k'))).toEqual({ a: 1 })

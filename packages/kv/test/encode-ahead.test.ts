@@ -1,4 +1,4 @@
-// What others will ask for is encoded before, a little in each turn of the event loop. Counted in entries that are encoded.
+// Values are encoded in the background, a few per event loop turn, before a peer requests them. The tests count encoded entries.
 import { afterEach, expect, it, vi } from 'vitest'
 import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
 import { lastWriterMap } from '../src/values/last-writer-map.ts'
@@ -23,7 +23,7 @@ it.each([
   const peer = new StorePeer()
   peer.delegate.mergeRemoteState(await stateOf(keys, entries), false, source)
   while (peer.system.io() > 0);
-  // A value that arrives whole keeps its bytes, and one that changes in part has to be encoded again.
+  // A value that arrives whole keeps its bytes, whereas a partly changed one must be encoded again.
   if (keys > 1)
     for (const key of peer.store.keys()) await peer.store.update(key, lastWriterMap, (value) => value.set('other', 1))
   const encode = vi.spyOn(Written.prototype, 'encode')
@@ -32,7 +32,7 @@ it.each([
     encode.mockClear()
     return length
   }
-  // Each look at the clock takes a millisecond, so a slice has a few steps.
+  // Each clock read takes a millisecond, so a slice has only a few steps.
   peer.system.costPerLookMs = 1
   const encoded: number[] = []
   const io = peer.system.io.bind(peer.system)
@@ -49,7 +49,7 @@ it.each([
   other.delegate.mergeRemoteState(state, false, source)
   await other.system.settle()
   expect(other.store.keys()).toHaveLength(keys)
-  // One more change needs little.
+  // One further change causes little encoding.
   await peer.store.update('key/0', lastWriterMap, (value) => value.set('more', 1))
   take()
   peer.delegate.localState(false)

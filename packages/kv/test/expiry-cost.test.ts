@@ -1,4 +1,4 @@
-// The cost of an expiry follows the change. It is counted in steps over arrays and tables, which any scan or copy takes.
+// The cost of an expiry depends on the change, not on the store's size. The tests count iteration steps over arrays and maps.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -41,7 +41,7 @@ function countSteps(work: () => void): number {
   return count
 }
 
-/** Of `size` entries the middle one expires after a second. */
+/** Returns TTLs such that only the middle one of `size` entries expires after a second. */
 const ttlOf = (at: number, size: number) => ({ ttlMs: at === size / 2 ? 1000 : LONG_MS + at })
 
 function write(peer: Peer, key: string, { codecId }: AnyValueType, state: unknown): void {
@@ -67,7 +67,7 @@ const shapes: Record<string, (peer: Peer, size: number) => void> = {
 describe.each(Object.entries(shapes))('among 50,000 %s', (_, fill) => {
   function stepsAmong(size: number) {
     const options = { leftIngestersTimeoutMs: RETENTION_MS, obsoleteEntriesTimeoutMs: RETENTION_MS }
-    // Nothing is sent, which saves encoding the values.
+    // Disable sending, so that the values are not encoded.
     const peer = new Peer({ ...options, maySend: () => false }, [lastWriterMap, orSet, register])
     fill(peer, size)
     const parts = (of: 'state' | 'visible') =>

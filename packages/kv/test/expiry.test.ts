@@ -1,4 +1,4 @@
-// Values that expire: they disappear from every store at the same time, without gossip.
+// Values with a TTL disappear from every store at the same time, without gossip.
 import { describe, expect, it } from 'vitest'
 import type { KvChange } from '../src/events.ts'
 import { KvStore } from '../src/kv-store.ts'
@@ -47,7 +47,7 @@ describe('a value with a time to live', () => {
       ])
     await system.advance(1)
     for (const store of [a, b]) expect(seen(store)).toEqual([undefined, [['y', 2]], ['y'], undefined])
-    // Their states are the same.
+    // Both stores have the same state, so an exchange changes no version.
     const versions = () => b.entries().map(({ version }) => version)
     const before = versions()
     await tell(a, b)
@@ -66,7 +66,7 @@ describe('a value with a time to live', () => {
     expect(a.get('k', register)?.value).toBe('x')
     await system.advance(1)
     expect(a.get('k', register)?.value).toBeUndefined()
-    // Without a time to live it stays, and writing the same again changes nothing.
+    // Without a TTL the value stays, and writing the same value again changes nothing.
     await a.update('k', register, (r) => r.set('x'))
     expect(await a.update('k', register, (r) => r.set('x'))).toMatchObject({ changed: false })
     await system.advance(1_000_000)

@@ -1,4 +1,4 @@
-// Times from the far future: they lose against all others, are not changed, and are reported with the name of the writer.
+// Far-future timestamps lose every conflict, are never altered, and are reported with the writer's name.
 import { describe, expect, it } from 'vitest'
 import type { QueuedBroadcast } from '../src/delegate.ts'
 import type { KvImplausible } from '../src/events.ts'
@@ -24,7 +24,7 @@ describe('a value from the far future', () => {
     expect(winner(plausible, atTheLimit)).toBe('ahead')
     expect(winner(beyond, farther)).toBe('farther')
     expect(winner(register.empty(), beyond)).toBe('far')
-    // It is like any other when its time is near.
+    // Once the timestamp is within the allowed skew, it is compared normally.
     expect(register.merge(plausible, beyond, asUnixMs(NOW + 1)).state.value).toBe('far')
   })
 

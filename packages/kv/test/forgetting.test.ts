@@ -1,4 +1,4 @@
-// Keys of which nothing is left: they leave the lists at once and memory after the retention time, and do not come back.
+// Empty keys disappear from listings immediately and from memory after the retention time, and do not reappear.
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'
 import type { KvChange } from '../src/events.ts'
@@ -26,7 +26,7 @@ class JumpingSystem extends VirtualSystem {
   }
 }
 
-/** The store knows rings by their codec id. */
+/** A stand-in for a ring, which the store recognizes by its codec id. */
 const ringLike = { ...stickyType, codecId: 'ringDesc' }
 
 function cluster() {
@@ -43,7 +43,7 @@ function cluster() {
 
 const stateOf = (store: KvStore): Uint8Array => store.delegate().localState(false)
 
-/** Everything that shows what a store holds in memory. */
+/** Returns every observable sign of the keys that a store holds in memory. */
 const held = (store: KvStore) => ({
   keys: store.metrics().storeCount,
   tombstones: store.metrics().valueTombstones.size,

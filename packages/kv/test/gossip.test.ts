@@ -1,4 +1,4 @@
-// What machines send each other, and what they do not need to send.
+// Tests which changes the state machines send to each other, and which they omit.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -79,7 +79,7 @@ describe('three peers', () => {
   it('get a change through a member that forwards it', () => {
     const [x, y, z] = [new Peer(), new Peer(), new Peer()]
     x.write('k', stateOf({ a: 0 }))
-    // X reaches only Y, Y only Z.
+    // X can reach only Y, and Y only Z.
     for (const item of x.takeBroadcasts()) y.receive(item.payload)
     for (const item of y.takeBroadcasts()) z.receive(item.payload)
     expect(z.seen('k')).toEqual({ a: 'v' })

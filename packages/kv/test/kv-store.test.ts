@@ -1,4 +1,4 @@
-// The store with a delegate: what it receives and sends.
+// Tests what a store receives and sends through its delegate.
 import { describe, expect, it } from 'vitest'
 import type { KvRejection } from '../src/events.ts'
 import { KvStore } from '../src/kv-store.ts'

@@ -1,5 +1,5 @@
-// The cost of a change to a map or a set follows the change and not the size: counted in looks at entries, with ten thousand of them.
-// The plain way, which looks at each entry, is the oracle.
+// The cost of changing a map or a set depends on the change, not on the size. The tests count accesses to 10,000 entries, and use the
+// naive algorithm, which visits every entry, as the oracle.
 import fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -46,7 +46,7 @@ describe.each(kinds)('%s of ten thousand entries', (_, codec, edit) => {
     const store = new KvStore({ writer: 'me' })
     const sent: Uint8Array[] = []
     store.delegate().attach({ broadcast: ({ payload }) => sent.push(payload), memberCount: () => 2 })
-    // Deleted and written again, and some entries are removed.
+    // Cover a key that was deleted and written again, with some entries removed.
     await store.update('key', type, (state) => add(state, 'first'))
     await store.delete('key')
     await store.update('key', type, (state) => {

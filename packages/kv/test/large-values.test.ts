@@ -1,4 +1,4 @@
-// Large values and large states are read in steps, with the same result: tested with a type of fifty steps and a manual event loop.
+// Decoding large values and states in steps gives the same result. The tests use a type with 50 steps and a manual event loop.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Counters } from '../src/metrics.ts'
@@ -15,7 +15,7 @@ const STEPS = 50
 const long = 'x'.repeat(70_000)
 const source = { from: 'peer', channel: 'stream' } as const
 
-/** Decodes in steps and counts them. */
+/** Creates a type that decodes in steps and counts them. */
 function slowType() {
   const type = {
     ...mapType,
@@ -56,7 +56,7 @@ describe('a large value', () => {
     peer.system.io()
     expect(namesOf(peer, 'other')).toEqual(['a'])
     expect(peer.store.get('ring')).toBeUndefined()
-    // Neither the edit of the key that is being read nor the value that is read is lost.
+    // The merge keeps both the local edit and the value that is being decoded.
     const { version } = await peer.store.update('ring', mapType, (state) => state.set('mine', 1))
     expect(version).toBe(1)
     peer.delegate.onMessage(small('third', 'b'), source)
@@ -211,7 +211,7 @@ describe('a state of many pairs', () => {
 
   it('is refused when too many others are being read', async () => {
     const peer = peerWith(mapType)
-    // A large pair after so many small ones that the state is not read at once.
+    // Put the large pair after enough small ones that the state is not read in one step.
     const bulky = state([pair('big', new Uint8Array(60 * 2 ** 20))])
     for (let round = 0; round < 5; round++) peer.delegate.mergeRemoteState(bulky, false, source)
     expect(peer.store.metrics()).toMatchObject({ statePushes: 5, statePushesMalformed: 2 })

@@ -1,4 +1,4 @@
-// For each law there are types that break it, for which the law must fail.
+// Each law check must fail for a type that violates the law.
 import { describe, expect, it } from 'vitest'
 import type { ValueType } from '../src/contract.ts'
 import { checkLaws, type Law, type Random } from '../src/laws.ts'
@@ -9,7 +9,7 @@ type Entry = { readonly at: number; readonly gone: boolean }
 
 const wins = (a: Entry, b: Entry | undefined) => b === undefined || a.at > b.at || (a.at === b.at && a.gone && !b.gone)
 
-/** A small type that keeps all laws. */
+/** A small type that satisfies all laws. */
 const lawful: ValueType<State> = {
   codecId: 'test.lawful',
   empty: () => new Map(),
@@ -47,7 +47,7 @@ const arbitraryState = (random: Random, wallNow: number): State =>
     ),
   )
 
-/** Laws that a type breaks. */
+/** Returns the laws that a type violates. */
 function brokenLaws(type: ValueType<State>, except: { [law in Law]?: string } = {}): string[] {
   const broken: string[] = []
   checkLaws(type, {

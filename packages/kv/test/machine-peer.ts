@@ -5,10 +5,10 @@ import { KvMachine } from '../src/replication/machine.ts'
 import { asUnixMs } from '../src/system.ts'
 import { type LastWriterMapJson, lastWriterMap } from '../src/values/last-writer-map.ts'
 
-/** The map type of the tests, and states of it with chosen times. */
+/** The map type used in the tests. */
 export const mapType = lastWriterMap<unknown>()
 
-/** The same type with the deletion rule of dskit. */
+/** The map type with dskit's sticky deletion rule. */
 export const { writtenAfter: _, ...stickyType } = mapType
 
 /** The wall clock when a test begins. */
@@ -16,7 +16,7 @@ export const START = 1_700_000_000_000
 
 type Times = { readonly [name: string]: number | readonly [value: unknown, timestampMs: number] }
 
-/** A state: `{ a: 5 }` is the value 'v' written at START + 5; `{ a: [x, 5] }` the value x; an x of `undefined` a tombstone. */
+/** Builds a state. `{ a: 5 }` is 'v' written at START + 5, `{ a: [x, 5] }` is the value x, and an x of `undefined` is a tombstone. */
 export function stateOf(times: Times) {
   const entries = Object.entries(times).map(([name, written]) => {
     const [value, at] = typeof written === 'number' ? ['v', written] : written
@@ -29,7 +29,7 @@ export function stateOf(times: Times) {
 /** How {@link contents} shows a tombstone. */
 export const GONE = Symbol('tombstone')
 
-/** What is in a state, tombstones included. */
+/** Returns the entries of a state, including tombstones. */
 export function contents(state: unknown): { [name: string]: unknown } {
   const json = mapType.toJson(state as never) as LastWriterMapJson
   return Object.fromEntries(
@@ -37,7 +37,7 @@ export function contents(state: unknown): { [name: string]: unknown } {
   )
 }
 
-/** A machine with manual clocks, and its effects. */
+/** A state machine with manual clocks that records its effects. */
 export class Peer {
   readonly machine: KvMachine
   now = 0
@@ -91,19 +91,19 @@ export class Peer {
     this.now = until
   }
 
-  /** Broadcasts since the last call. */
+  /** Returns the broadcasts since the last call. */
   takeBroadcasts(): readonly KvBroadcast[] {
     const items = this.effects.flatMap((effect) => (effect.kind === 'broadcast' ? [effect.item] : []))
     this.effects.length = 0
     return items
   }
 
-  /** Keys that watchers were told of since then. */
+  /** Returns the keys of the recorded watcher notifications. */
   notified(): readonly string[] {
     return this.effects.flatMap((effect) => (effect.kind === 'notify' ? [effect.note.key] : []))
   }
 
-  /** What readers get. */
+  /** Returns the visible entries of a key. */
   seen(key: string): { [name: string]: unknown } | undefined {
     const entry = this.machine.entry(key)
     return entry && contents(entry.visible)

@@ -1,4 +1,4 @@
-// How one machine merges pairs and edits.
+// Tests how one state machine merges received pairs and local edits.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodePair } from '../src/replication/codec.ts'
@@ -6,7 +6,7 @@ import { contents, GONE, mapType, Peer, START, stateOf } from './machine-peer.ts
 
 const MINUTE = 60_000
 
-/** What is in a broadcast. */
+/** Decodes the entries in a broadcast. */
 const carried = (payload: Uint8Array) => contents(mapType.decode(decodePair(payload)!.value))
 
 /** The broadcast that a peer with this state sends. */
@@ -85,7 +85,7 @@ describe('merging', () => {
     const peer = new Peer({ obsoleteEntriesTimeoutMs: MINUTE })
     peer.write('k', stateOf({ a: [undefined, 0], b: 0 }))
     expect([...peer.machine.tombstones()]).toEqual([['k', { remainingCount: 1, removedTotal: 0 }]])
-    // The timer that would drop them is late.
+    // Simulate a late timer, so that the tombstones have not been swept yet.
     peer.now += 2 * MINUTE
     expect(contents(peer.machine.entry('k')?.state)).toEqual({ a: GONE, b: 'v' })
     peer.write('k', stateOf({ c: MINUTE }))

@@ -1,4 +1,4 @@
-// The codec of values: only plain data can be encoded and decoded, also when the bytes are hostile.
+// The value codec encodes and decodes only plain data, even if the input is hostile.
 import { MAX_VALUE_FIELDS, MAX_VALUE_OBJECTS } from '@hearsay/encoding/plain-data'
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'

@@ -1,4 +1,4 @@
-// The set in which additions win: the laws, its own rules, and a comparison of late replicas with a model.
+// Tests the add-wins set: its merge laws, its own rules, and lagging replicas against a model.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -10,7 +10,7 @@ import { type OrSet, orSet } from '../src/values/or-set.ts'
 const NOW = asUnixMs(1_700_000_000_000)
 const at = (ms: number) => asUnixMs(NOW + ms)
 
-/** An addition that could exist: the same addition always has the same expiry, and a removal is of an earlier addition. */
+/** Generates a valid addition: equal additions have equal expiries, and a removal refers to an earlier addition. */
 function arbitraryAddition(random: Random, wallNow: number) {
   const turn = Math.floor(random() * 4)
   const addedAtMs = wallNow - 2800 + turn * 700
@@ -73,7 +73,7 @@ describe('a set', () => {
     const again = write(start, (s) => s.add('eu'), 'c', 50)
     expect([...both(removed, again)]).toEqual(['eu'])
     expect([...both(again, removed)]).toEqual(['eu'])
-    // Also when the first writer adds it again.
+    // The element also survives if the original writer adds it again.
     expect([
       ...both(
         removed,
@@ -112,7 +112,7 @@ describe('a set', () => {
     expect([...state]).toEqual(['us'])
     expect(words.names(change!)).toEqual(['eu'])
     expect(words.nextExpiry!(state)).toBeUndefined()
-    // A replica that gets it later has the same result.
+    // A replica that receives the addition later reaches the same state.
     expect(words.toJson(both(words.empty(), a, 5000))).toEqual(words.toJson(state))
     expect([
       ...both(

@@ -19,7 +19,7 @@ it('the spans of a range hold exactly its members, from every point of view', ()
       const spans = overlay.spans({ from, to })
       const found = spans.flatMap(({ start, end }) => overlay.members.slice(start, end))
       expect(found.sort()).toEqual(all.slice(1).filter(isInRange).sort())
-      // A span is sent on as a range, and must not lead back to the sender.
+      // A span is forwarded as a range, and must not lead back to the sender.
       for (const span of spans)
         expect(
           viewOf('other', all)

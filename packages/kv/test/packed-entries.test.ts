@@ -1,4 +1,4 @@
-// Goal: keeping values as their encoded pairs, and updating sizes and digests incrementally, changes nothing that a reader or a peer sees.
+// Packing values as encoded pairs, and updating sizes and digests incrementally, must be invisible to readers and peers.
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { AnyValueType, ValueType } from '../src/contract.ts'
 import { ENCODE_AFTER_MS } from '../src/encode-ahead.ts'
@@ -84,7 +84,7 @@ it('keeps the size and the digests of a store equal to those computed from scrat
     else write(`key ${index}`, type, (state) => edit(state as never, step, step % 3 === 0 ? {} : { ttlMs: 700 }))
     clock.ms += step % 50 === 0 ? 11_000 : 100
     while ((machine.nextDeadline()?.at ?? Number.POSITIVE_INFINITY) <= clock.ms) handle({ kind: 'deadline' })
-    // An update that is interrupted by further changes.
+    // Advance a digest update by one step, so that further changes interrupt it.
     if (update.next().done) update = machine.digests.update()
     if (step % 20 !== 10) continue
 

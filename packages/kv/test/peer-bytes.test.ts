@@ -1,4 +1,4 @@
-// Whatever comes over a connection is counted, and nothing is thrown.
+// Arbitrary input on a connection is counted, and never causes an exception.
 import { describe, expect, it } from 'vitest'
 import { KvStore } from '../src/kv-store.ts'
 import {
@@ -84,7 +84,7 @@ describe('a message between stores', () => {
     expect([peerMessagesReceived, peerMessagesReceivedBytes, inboxPairs]).toEqual([rounds, givenBytes, 0])
     expect(peerMessagesInvalid).toBeGreaterThan(rounds / 10)
     expect(store.keys().length).toBeGreaterThanOrEqual(100)
-    // Each question has one answer; that of a comparison may have all buckets of all types.
+    // Each request gets one response. A comparison response may contain all buckets of all types.
     expect(sentBytes).toBeLessThan(rounds * 4 * 6 * (BUCKETS + 1))
   })
 })

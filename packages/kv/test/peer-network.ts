@@ -3,7 +3,7 @@ import { KvStore } from '../src/kv-store.ts'
 import type { KvStoreOptions } from '../src/options.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
-/** A message on its way. */
+/** A message in flight. */
 export interface Passing {
   readonly from: string
   readonly to: string
@@ -11,13 +11,13 @@ export interface Passing {
 }
 
 /**
- * Stores with connections to each other in memory. Messages of one pair stay in order. What is sent on a link that is cut is lost, and so is
- * what nobody has confirmed then.
+ * Stores connected in memory. Messages between two members stay in order. Cutting a link drops its unacknowledged messages, and
+ * those sent on it afterwards.
  */
 export class PeerNetwork {
   readonly system = new VirtualSystem()
   readonly members = new Map<string, { readonly store: KvStore; readonly queue: QueuedBroadcast[] }>()
-  /** Members without connections: they get gossip, if the test brings it. */
+  /** Members without connections. They receive gossip only if the test delivers it. */
   readonly plain = new Set<string>()
   /** Members that acknowledge messages and ignore them, as a node without store traffic does. */
   readonly deaf = new Set<string>()
@@ -25,10 +25,10 @@ export class PeerNetwork {
   readonly delayMs = new Map<string, number>()
   readonly #cut = new Set<string>()
   readonly #underWay = new Set<() => void>()
-  /** Everything that has arrived. */
+  /** All delivered messages. */
   readonly passed: Passing[] = []
   readonly asked: string[] = []
-  /** Pairs that were sent as packets. They arrive only if the test brings them. */
+  /** Pairs that were sent as packets. They arrive only if the test delivers them. */
   readonly packets: Passing[] = []
   readonly unreachable: string[] = []
   onPassing: (passing: Passing) => void = () => {}
@@ -62,7 +62,7 @@ export class PeerNetwork {
     this.changed()
   }
 
-  /** Tells all who is there. */
+  /** Notifies every store of a membership change. */
   changed(): void {
     for (const { store } of this.members.values()) store.delegate().peersChanged()
   }
@@ -76,7 +76,7 @@ export class PeerNetwork {
     this.#cut.clear()
   }
 
-  /** Bytes that have arrived, for each kind of message. */
+  /** Returns the total bytes delivered. */
   bytes(): number {
     return this.passed.reduce((sum, { payload }) => sum + payload.length, 0)
   }
@@ -98,7 +98,7 @@ export class PeerNetwork {
         if (this.#cut.has(link) || target === undefined) return reject(new Error(`${link} is cut`))
         this.passed.push(passing)
         this.onPassing(passing)
-        // The bytes are only lent.
+        // The receiver only borrows the bytes.
         const lent = passing.payload.slice()
         if (!this.deaf.has(to)) target.store.delegate().onPeerMessage(lent, from)
         lent.fill(0xff)
@@ -108,14 +108,14 @@ export class PeerNetwork {
   }
 }
 
-/** So many stores, m0 and so on, that are connected. */
+/** Creates `count` connected stores, named m0, m1 and so on. */
 export function cluster(count: number, options: KvStoreOptions = {}) {
   const network = new PeerNetwork()
   const stores = Array.from({ length: count }, (_, index) => network.add(`m${index}`, options))
   return { network, stores, system: network.system }
 }
 
-/** The same once all greetings are over, with no traffic recorded yet. */
+/** Like {@link cluster}, but waits for all greetings and then clears the recorded traffic. */
 export async function settledCluster(count: number) {
   const made = cluster(count)
   await made.system.advance(600)
@@ -123,7 +123,7 @@ export async function settledCluster(count: number) {
   return made
 }
 
-/** The result of a promise so far. */
+/** Tracks a promise, so that its outcome can be inspected synchronously. */
 export function watched<T>(promise: Promise<T>) {
   const seen: { value?: T; error?: unknown } = {}
   promise.then(

@@ -1,4 +1,4 @@
-// A wait for propagation ends when members have proven to have a value, and not before.
+// A propagation wait resolves when members have confirmed the value, and not before.
 import { describe, expect, it } from 'vitest'
 import type { QueuedBroadcast } from '../src/delegate.ts'
 import type { KvError } from '../src/errors.ts'
@@ -9,7 +9,7 @@ import { orSet } from '../src/values/or-set.ts'
 import { register } from '../src/values/register.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
-/** Stores that communicate only when the test does it. The first one is tested. */
+/** Creates stores that communicate only when the test delivers a message. The first store is under test. */
 function cluster(size: number) {
   const system = new VirtualSystem()
   const names = Array.from({ length: size }, (_, index) => `m${index}`)
@@ -37,7 +37,7 @@ function cluster(size: number) {
     asked,
     gone,
     incarnations,
-    /** Sends the state of one member to another; `as` the state of another member, or of an `unknown` one. */
+    /** Delivers one member's full state to another. `as` sets the apparent sender, which may be `unknown`. */
     state: async (from: Member, to: Member, as = from.name) => {
       const state = from.store.delegate().localState(false)
       to.store.delegate().mergeRemoteState(state, false, {
@@ -55,7 +55,7 @@ function cluster(size: number) {
   }
 }
 
-/** The result of a promise so far. */
+/** Tracks a promise, so that its outcome can be inspected synchronously. */
 function watched<T>(promise: Promise<T>) {
   const seen: { value?: T; error?: KvError } = {}
   promise.then(
@@ -97,7 +97,7 @@ describe('whenPropagated', () => {
     await state(others[0], me)
     await gossip(others[1], me)
     expect(wait).toEqual({})
-    // A state that another member has sent proves nothing, nor does one from an unknown member.
+    // A member is not confirmed by a state attributed to another member, or to an unknown one.
     await state(others[2], me, 'm1')
     await state(others[2], me, 'unknown')
     await system.settle()
@@ -219,7 +219,7 @@ describe('whenPropagated', () => {
       for (const other of others) await state(me, other)
       for (const name of asked.slice(before)) await state(others.find((other) => other.name === name)!, me)
     }
-    // A write is proven after two rounds without questions, and one for each member.
+    // A write is confirmed after two rounds without requests, plus one round per member.
     expect(waits.slice(0, -10 * 5).filter(({ value }) => value === undefined)).toEqual([])
   })
 
@@ -236,11 +236,11 @@ describe('whenPropagated', () => {
       return { m1: asked.filter((name) => name === 'm1').length, m2: asked.filter((name) => name === 'm2').length }
     }
     void me.store.whenPropagated('k')
-    // After pauses of 1, 2, 4, 8, 16 and 32 rounds, and then every 8 s.
+    // Requests follow after backoffs of 1, 2, 4, 8, 16 and 32 rounds, and then every 8 s.
     const silent = await countFor(80_000)
     expect(silent.m1).toBeGreaterThanOrEqual(10)
     expect(silent.m1).toBeLessThanOrEqual(16)
-    // A member that has proven something is asked soon when there is more to prove.
+    // A confirmation resets the member's backoff.
     await state(me, others[1])
     await state(others[1], me)
     await set(me.store, 'b')
@@ -262,7 +262,7 @@ describe('whenPropagated', () => {
     expect(asked).toEqual(['m1'])
     await system.advance(PROOF_ROUND_MS)
     expect(asked).toEqual(['m1', 'm2'])
-    // A member that does not answer holds up the others for 2 s.
+    // An unresponsive member delays the requests to the others by 2 s.
     await system.advance(2_000)
     expect(asked).toEqual(['m1', 'm2', 'm3'])
   })

@@ -1,4 +1,4 @@
-// Pairs with an unknown type, an empty key or a damaged value.
+// Tests of received pairs with an unknown type, an empty key or a corrupt value.
 import { describe, expect, it } from 'vitest'
 import { decodePair, encodeFullState, encodePair, type KvPair } from '../src/replication/codec.ts'
 import { MAX_UNDECLARED_BYTES } from '../src/replication/unmerged-pairs.ts'

@@ -1,4 +1,4 @@
-// Which option decides how long the tombstones inside a value are kept.
+// Tests which option determines the retention of tombstones inside a value.
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'
 import { KvStore } from '../src/kv-store.ts'
@@ -12,7 +12,7 @@ import { VirtualSystem } from './virtual-system.ts'
 const MINUTE = 60_000
 const DAY = 24 * 60 * MINUTE
 
-/** Like a ring, it does not know when its parts were written. */
+/** A type without `writtenAfter`, like a ring. */
 const { writtenAfter: _, ...undated } = { ...lastWriterMap, codecId: 'undated' }
 
 /** Whether a store keeps a tombstone that arrives at this age. */

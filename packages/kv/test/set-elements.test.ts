@@ -1,4 +1,4 @@
-// What makes two elements of a set the same, and how much an element keeps of the processes that added it.
+// Tests the identity of set elements, and how much per-writer metadata an element retains.
 import { describe, expect, it } from 'vitest'
 import type { KvStore } from '../src/kv-store.ts'
 import type { WriteOptions } from '../src/values/common.ts'

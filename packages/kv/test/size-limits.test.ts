@@ -1,4 +1,4 @@
-// Everything that reading refuses is refused when it is written, with the limit in the message. So nothing is accepted and then lost.
+// A value that readers would reject is rejected on write, with the limit in the message, so that no accepted write is lost.
 import { MAX_VALUE_FIELDS } from '@hearsay/encoding/plain-data'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -13,7 +13,7 @@ import { register } from '../src/values/register.ts'
 const source = { from: 'peer', channel: 'stream' } as const
 const limit = new RegExp(`${MAX_VALUE_ITEMS}`)
 
-/** What another store has after it got the state of this one. */
+/** Returns a new store that has merged the full state of `from`. */
 async function received(from: KvStore): Promise<KvStore> {
   const to = new KvStore()
   to.delegate().mergeRemoteState(from.delegate().localState(true), true, source)
@@ -88,7 +88,7 @@ describe('a store with more bytes than members accept', () => {
     await expect(full()).rejects.toMatchObject({ code: 'STORE_FULL', message: expect.stringContaining('20000 bytes') })
     expect(count).toBe(19)
     expect(store.delegate().localState(true).length).toBeLessThanOrEqual(maxStateBytes)
-    // The sizes of values that are written again and again are not added up.
+    // Rewriting a value must not accumulate its size.
     for (let round = 0; round < 50; round++) await put(store, 'k1')
     await expect(put(store, 'more')).rejects.toMatchObject({ code: 'STORE_FULL' })
     await store.delete('k2')

@@ -1,4 +1,4 @@
-// Snapshots: a damaged one is refused, a recent one is merged, and an old one brings nothing back that was removed.
+// A corrupt snapshot is rejected, a recent one is merged, and a stale one does not resurrect removed data.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'

@@ -1,4 +1,4 @@
-// Goal: the log has what a store refuses, once a minute for each reason, and says whose clock is wrong.
+// A store logs rejected values once a minute per reason, and identifies the wrong clock.
 import { LOG_PERIOD_MS, MAX_LOGGED_SUBJECTS } from '@hearsay/runtime'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { asUnixMs, KvStore, lastWriterMap, orSet, register } from '../src/index.ts'
@@ -7,7 +7,7 @@ import { nodeSystem } from '../src/system.ts'
 
 const HOUR_MS = 3_600_000
 
-/** A store with a log, on a monotonic clock that stands still. Its wall clock is so far ahead. */
+/** Creates a store with a logger and a paused monotonic clock. Its wall clock is `aheadMs` ahead. */
 function setUp({ aheadMs = 0 } = {}) {
   const lines: [string, Record<string, unknown>][] = []
   const warn = (message: string, fields?: unknown) => void lines.push([message, fields as Record<string, unknown>])
@@ -96,7 +96,7 @@ describe('the log of a store', () => {
 describe('the clock of this machine', () => {
   const codes = (lines: readonly [string, Record<string, unknown>][]) => new Set(lines.map(([, { code }]) => code))
 
-  /** Peers write new keys, one every 15 s. `errors`: how far the clock of each is from the true time. */
+  /** Makes peers write a new key every 15 s. `errors` holds each peer's clock offset from the true time. */
   async function hearPeers(aheadMs: number, errors: readonly number[]) {
     const { lines, clock, trueMs, hear } = setUp({ aheadMs })
     for (; clock.ms <= 60_000; clock.ms += 15_000)

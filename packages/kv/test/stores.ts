@@ -15,12 +15,12 @@ export class Stores {
     await this.system.settle()
   }
 
-  /** Two rounds, so that what a store derives from the first also reaches the others. */
+  /** Exchanges full states twice, so that changes derived in the first round also reach the other stores. */
   async exchange(...stores: readonly KvStore[]): Promise<void> {
     for (const from of [...stores, ...stores]) for (const to of stores) if (to !== from) await this.send(from, to)
   }
 
-  /** A new process that has only the snapshot of an earlier one. */
+  /** Simulates a restart: creates a store from the snapshot of an earlier one. */
   restart(store: KvStore, writer: string): KvStore {
     const next = this.start(writer)
     next.restore(store.snapshot())

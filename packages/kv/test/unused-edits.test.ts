@@ -19,7 +19,7 @@ const contents = new Map<AnyValueType, unknown>([
   [counter, counter.empty().add(1)],
 ])
 
-/** The warnings of what `act` does to a store in which 'k' has something of the type. */
+/** Returns the warnings logged while `act` runs on a store in which 'k' holds a value of the type. */
 async function warningsOf(type: AnyValueType, act: (store: KvStore) => Promise<unknown>): Promise<unknown[]> {
   const warnings: unknown[] = []
   const store = new Stores().start('a', { logger: { warn: (_message, fields) => void warnings.push(fields) } })

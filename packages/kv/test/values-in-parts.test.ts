@@ -1,4 +1,4 @@
-// A large map or set is read and merged in parts, with the same result as at once. Other keys are merged in between.
+// Merging a large map or set in parts gives the same result as merging it at once, and lets other keys be merged in between.
 import { expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'
 import { encodeFullState, encodePair } from '../src/replication/codec.ts'
@@ -11,7 +11,7 @@ const source = { from: 'peer', channel: 'stream', member: 'peer' } as const
 const SIZE = 20_000
 const names = Array.from({ length: SIZE }, (_, at) => `entry ${at}`)
 
-/** A peer whose clock goes on by a slice with each look at it, so that it does one step in a turn of the event loop. */
+/** Creates a peer whose clock advances by one slice per read, so that it performs one step per event loop turn. */
 function slowPeer(options: { readonly types?: readonly AnyValueType[] } = {}): StorePeer {
   const peer = new StorePeer(options)
   peer.system.costPerLookMs = 5
@@ -53,7 +53,7 @@ it.each([
   await peer.system.settle()
   expect(peer.store.keys().sort()).toEqual(['large', 'other'])
   expect(peer.store.metrics()).toMatchObject({ inboxPairs: 0, inboxBytes: 0 })
-  // The same as all at once.
+  // The result equals that of a merge in one step.
   const plain = new StorePeer({ types: [{ ...type, decodeInParts: undefined } as unknown as AnyValueType] })
   plain.delegate.mergeRemoteState(state, true, source)
   await plain.system.settle()

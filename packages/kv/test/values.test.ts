@@ -1,4 +1,4 @@
-// `register` and `lastWriterMap`: the laws and their own rules.
+// Tests the merge laws and the specific rules of `register` and `lastWriterMap`.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { checkLaws, type Random } from '../src/laws.ts'
@@ -12,7 +12,7 @@ import { register } from '../src/values/register.ts'
 const NOW = asUnixMs(1_700_000_000_000)
 const pick = <T>(random: Random, items: readonly T[]): T => items[Math.floor(random() * items.length)]!
 
-/** There are few times, values and writers, so that many are equal. Some times are in the far future, some values expire. */
+/** Generates a write from few times, values and writers, so that ties are common. Some are in the far future, and some expire. */
 function arbitraryWritten(random: Random, wallNow: number) {
   const timestampMs = wallNow + (random() < 0.15 ? 2 * MAX_CLOCK_SKEW_MS : 0) - Math.floor(random() * 4) * 700
   const writer = pick(random, ['', 'a', 'b'])

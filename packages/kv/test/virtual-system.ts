@@ -12,7 +12,7 @@ export class VirtualSystem implements KvSystem {
   #now = 0
   readonly #timers = new Set<Timer>()
   #afterIo: (() => void)[] = []
-  /** How much time each reading of the clock takes, so that slices end. */
+  /** Time added by each clock read, so that time slices end. */
   costPerLookMs = 0
 
   #state = 1
@@ -42,7 +42,7 @@ export class VirtualSystem implements KvSystem {
     this.#afterIo.push(run)
   }
 
-  /** Calls what `afterIo` was given. Returns the number of callbacks. */
+  /** Runs the callbacks queued by `afterIo`, and returns their number. */
   io(): number {
     const round = this.#afterIo
     this.#afterIo = []
@@ -50,7 +50,7 @@ export class VirtualSystem implements KvSystem {
     return round.length
   }
 
-  /** Advances the clock, with timers in order and promises in between. */
+  /** Advances the clock, firing timers in order and settling promises between them. */
   async advance(byMs: number): Promise<void> {
     const until = this.#now + byMs
     await this.settle()
@@ -66,7 +66,7 @@ export class VirtualSystem implements KvSystem {
     this.#now = Math.max(this.#now, until)
   }
 
-  /** Does everything that needs no time. */
+  /** Runs all pending I/O callbacks and promises without advancing the clock. */
   async settle(): Promise<void> {
     for (let i = 0; i < 20; i++) {
       while (this.io() > 0);

@@ -10,7 +10,7 @@ const set = (peer: StorePeer, key: string, name: string, value: unknown) =>
 
 const seenIn = (result: IteratorResult<KvChange>): { [name: string]: unknown } => contents(result.value?.value)
 
-/** The result if there is one already. */
+/** Returns the promise's result if it has already settled, otherwise 'waiting'. */
 async function pending<T>(promise: Promise<T>): Promise<T | 'waiting'> {
   return Promise.race([promise, new Promise<'waiting'>((resolve) => setImmediate(() => resolve('waiting')))])
 }
@@ -114,7 +114,7 @@ describe('watching a prefix', () => {
     const first = watch.next()
     await set(peer, 'ha/0', 'a', 0)
     expect((await first).value?.key).toBe('ha/0')
-    // The reader is busy with the first one.
+    // The reader is still handling the first change.
     for (let i = 1; i <= 5; i++) await set(peer, `ha/${i}`, 'a', 0)
     expect([(await watch.next()).value?.key, (await watch.next()).value?.key]).toEqual(['ha/1', 'ha/2'])
     expect(await pending(watch.next())).toBe('waiting')

@@ -5,7 +5,7 @@ import { KvStore } from '../src/kv-store.ts'
 import { counter } from '../src/values/counter.ts'
 import { VirtualSystem } from './virtual-system.ts'
 
-/** Lets promises resolve, without input and output. */
+/** Runs pending microtasks without running I/O callbacks. */
 async function microtasks(): Promise<void> {
   for (let i = 0; i < 5_000; i++) await Promise.resolve()
 }
@@ -27,7 +27,7 @@ describe('a loop of writes', () => {
   it.each(Object.entries(ways))('lets input and output be handled every few milliseconds: %s', async (_, write) => {
     const system = new VirtualSystem()
     const store = new KvStore({ system })
-    // Each write looks at the clock, so that it takes time.
+    // Each write reads the clock, which advances the time.
     system.costPerLookMs = 0.1
     let count = 0
     const loop = (async () => {

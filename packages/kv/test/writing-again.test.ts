@@ -1,4 +1,4 @@
-// Writing to a deleted key, with types that have `writtenAfter`, in every order of arrival.
+// Tests writes to a deleted key, for types with `writtenAfter`, in every order of arrival.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { runs } from '../../../vitest.runs.ts'
@@ -147,7 +147,7 @@ describe('a deleted key', () => {
     pushPull(x, y)
     pushPull(x, y)
     expect([x.seen('k'), y.seen('k')]).toEqual([{ b: 'v' }, { b: 'v' }])
-    // It is not purged: it was written after the deletion.
+    // The key is not purged, because it was written after the deletion.
     y.advance(300_000)
     expect(y.seen('k')).toEqual({ b: 'v' })
   })
@@ -317,5 +317,5 @@ describe('any order of writes and deletions', () => {
   })
 })
 
-/** A removal wins over every value of its millisecond. */
+/** Ranks values with equal timestamps. A removal outranks every value. */
 const rank = (value: unknown): number => (value === undefined ? Number.POSITIVE_INFINITY : (value as number))

@@ -1,4 +1,4 @@
-// Confirmed writes under clocks that are ahead, behind or corrected, and values that are written back after a deletion.
+// Tests acknowledged writes under clocks that are ahead, behind or corrected, and values written back after a deletion.
 import { describe, expect, it } from 'vitest'
 import type { AnyValueType } from '../src/contract.ts'
 import { KvStore } from '../src/kv-store.ts'
@@ -13,7 +13,7 @@ import { Stores } from './stores.ts'
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const RETENTION_MS = 4000
-/** Long enough for every tombstone to be purged. */
+/** A delay long enough for every tombstone to be purged. */
 const PURGE_MS = 3 * RETENTION_MS
 
 interface Kind {
@@ -50,11 +50,11 @@ const kinds = Object.entries<Kind>({
   },
 })
 
-/** Stores with clocks of their own, and one key of one kind. */
+/** Stores with independent clocks that share one key of a given type. */
 class Cluster {
   readonly #stores = new Stores()
   readonly #kind: Kind
-  /** Added to every wall clock, so that hours pass without running their timers. */
+  /** An offset added to every wall clock, so that hours can pass without running timers. */
   #skippedMs = 0
 
   constructor(kind: Kind) {
@@ -273,7 +273,7 @@ describe.each(kinds)('a %s', (name, kind) => {
     }
   })
 
-  // The deadline of a count never moves closer.
+  // Counters are excluded, because the expiry of a count never moves earlier.
   if (name !== 'counter')
     it('stays gone after its TTL was shortened twice while a member was away', async () => {
       const cluster = new Cluster(kind)

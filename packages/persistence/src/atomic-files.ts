@@ -1,10 +1,10 @@
-/** File operations that a crash cannot leave half done. */
+/** Crash-safe file operations. */
 import { dirname, join } from 'node:path'
 import type { Disk } from './host.ts'
 
 /**
- * Makes a directory and its parents, which others may be making at the same time. Node's `recursive` never ends where the system does not
- * allow it.
+ * Creates a directory and its parents, tolerating concurrent creation. Node's `recursive` option can loop forever on file systems
+ * that do not allow creating the directory.
  */
 export async function makeDirectory(disk: Disk, path: string): Promise<void> {
   try {
@@ -24,15 +24,15 @@ async function makeUnlessPresent(disk: Disk, path: string): Promise<void> {
   }
 }
 
-/** Whether an error of the file system says that there is no such file. */
+/** Whether a file system error is `ENOENT`. */
 export const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT'
 
-/** The end of the names of files that are being written. */
+/** The suffix of temporary files (drafts) that are being written. */
 const DRAFT = '.new'
 
 /**
- * Replaces a file in one step: after a crash, the old or the new one is there, complete. Rejects with the file system's own error; the old
- * file is then still there, and nothing of the new one, which would fill a disk that is full.
+ * Replaces a file atomically: after a crash, either the old or the new file exists in full. Rejects with the file system's error,
+ * in which case the old file is intact and the draft is removed, so that it does not occupy a full disk.
  *
  * @param writerId Keeps the drafts of concurrent writers apart. Not needed in a locked directory.
  */
@@ -47,7 +47,7 @@ export async function replaceFile(
   try {
     try {
       await file.writeFile(content)
-      // Without it, the name could survive a power failure and the content not.
+      // Without fsync, the rename could survive a power failure while the content is lost.
       await file.sync()
     } finally {
       await file.close()
@@ -59,11 +59,11 @@ export async function replaceFile(
   }
 }
 
-/** Removes what {@link replaceFile} has left in a directory when its process was killed. Nobody may write there meanwhile. */
+/** Removes the drafts that {@link replaceFile} left in a directory when its process was killed. Requires that there is no other writer. */
 export async function removeDrafts(disk: Disk, directory: string): Promise<void> {
   for (const name of await disk.readdir(directory))
     if (name.endsWith(DRAFT)) await disk.rm(join(directory, name), { force: true }).catch(() => {})
 }
 
-/** The content of a text file. A byte order mark is kept. */
+/** Decodes the content of a text file, keeping any byte order mark. */
 export const textOf = (content: Uint8Array): string => Buffer.from(content).toString()

@@ -115,12 +115,12 @@ export class DataDir {
   }
 }
 
-/** Characters that some systems do not allow in a name: dots at either end, and the star, which URIs keep. */
+/** Characters that `encodeURIComponent` keeps, but some systems forbid in file names: leading or trailing dots, and asterisks. */
 const FORBIDDEN = /^\.+|\.+$|\*/g
 const percentEncode = (text: string): string =>
   text.replace(/./g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`)
 
-/** A string as the name of a file: readable where that is possible, a hash where it would be too long. */
+/** Converts a string to a file name: percent-encoded, or hashed if that would be too long. */
 function fileName(text: string): string {
   const name = encodeURIComponent(Buffer.from(text).toString()).replace(FORBIDDEN, percentEncode)
   return name.length <= 150 ? name : createHash('sha256').update(text).digest('hex')

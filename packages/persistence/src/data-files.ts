@@ -23,24 +23,25 @@ interface StoreSettings {
 const MAX_STORE_FILE_BYTES = 512 * 1024 * 1024
 /** Maximum size of an incarnation file to read. Valid files are much smaller. */
 const MAX_INCARNATION_FILE_BYTES = 4096
-/** Shortest pause before a failed save of the store is repeated. Pauses double up to the snapshot interval. */
+/** Initial backoff after a failed save of the store. It doubles up to the snapshot interval. */
 const MIN_RETRY_PAUSE_MS = 100
-/** How often the last save of the store is repeated. Closing takes less than a second longer then. */
+/** Number of retries of the final save. They delay closing by less than a second. */
 const CLOSING_RETRIES = 2
 
 /**
- * Keeps a store in a file, so that a restarted member has its values. What was saved is never overwritten unread: a damaged file is renamed,
- * and one that cannot be read is an error of the start. An error while writing is logged once until it is gone, and the save is repeated with backoff.
+ * Persists a store in a file, so that a restarted member has its values. A saved file is never overwritten without being read: a
+ * corrupt file is renamed, and an unreadable one fails the start. A failed save is retried with backoff, and logged once until a
+ * save succeeds.
  */
 export class StoreFile {
   readonly #disk: Disk
   readonly #path: string
   readonly #store: KvStore
-  /** `undefined` for a store of an older release, whose snapshot contains its deletion log. */
+  /** The snapshot with separate log files. `undefined` for a store of an older release, whose snapshot contains its deletion log. */
   readonly #logged: LoggedSnapshot | undefined
   readonly #settings: StoreSettings
   readonly #closing = new AbortController()
-  /** The revision that is in the file. `undefined`: the file was not read yet, and must not be replaced. */
+  /** The store revision in the file, or `undefined` if the file has not been read yet and must not be replaced. */
   #written: number | undefined
   #isFailing = false
   #writing: Promise<void> = Promise.resolve()
@@ -54,19 +55,19 @@ export class StoreFile {
     this.#logged = saved && new LoggedSnapshot(this.#path, saved, this.#disk, settings.logger)
   }
 
-  /** Restores the store from the file, if there is one, and begins to write changes. Rejects with the error of the file system. */
+  /** Restores the store from the file, if it exists, and starts saving periodically. Rejects with the file system's error. */
   async open(): Promise<void> {
     await this.#load()
     this.#written = this.#store.revision
     void this.#keep()
   }
 
-  /** Stops writing, since the file belongs to another process now. */
+  /** Stops saving, because another process has taken over the directory. */
   abandon(): void {
     this.#closing.abort()
   }
 
-  /** Writes the last changes. */
+  /** Stops the periodic saves, and saves the remaining changes. */
   async close(): Promise<void> {
     if (this.#closing.signal.aborted) return this.#writing
     this.#closing.abort()
@@ -124,7 +125,7 @@ export class StoreFile {
       })
   }
 
-  /** Writes the store if it has changed, once at a time. */
+  /** Saves the store if it has changed. Saves run one at a time. */
   #save(): Promise<void> {
     this.#writing = this.#writing.then(async () => {
       const { revision } = this.#store
@@ -145,8 +146,8 @@ export class StoreFile {
 }
 
 /**
- * Keeps the tokens of an instance in dskit's format, so that either program can start with the other's file. A damaged file counts as none
- * and is renamed, never overwritten. The file of another instance is refused and stays as it is. Errors of the file system are thrown.
+ * Persists an instance's tokens in dskit's format, so that either program can start with the other's file. A corrupt file is
+ * renamed and treated as missing. A file of another instance is rejected and left unchanged. File system errors are thrown.
  */
 export class TokensFile implements TokenStore {
   readonly #disk: Disk
@@ -155,7 +156,7 @@ export class TokensFile implements TokenStore {
   readonly #logger: ProblemLogger | undefined
   /** No lock protects a `tokensFile`: during an overlapping restart, two processes write it. */
   readonly #writerId = hexDigits(nodeSystem, 8)
-  /** One at a time, since all write to the same draft. */
+  /** Serializes saves, since all of them write to the same draft. */
   #saving: Promise<void> = Promise.resolve()
 
   /** `instanceId` is the id in the ring. */
@@ -206,8 +207,8 @@ export class TokensFile implements TokenStore {
 }
 
 /**
- * Keeps the incarnation as `{"incarnation":…}`, so that it never goes backwards. A damaged file counts as none and is renamed. Errors of the
- * file system are thrown.
+ * Persists the incarnation as `{"incarnation":…}`, so that it never goes backwards. A corrupt file is renamed and treated as
+ * missing. File system errors are thrown.
  */
 export class IncarnationFile implements IncarnationStore {
   readonly #disk: Disk
@@ -228,7 +229,7 @@ export class IncarnationFile implements IncarnationStore {
       const { incarnation } = JSON.parse(textOf(content)) as { incarnation?: unknown }
       if (Number.isSafeInteger(incarnation) && (incarnation as number) >= 0) return incarnation as number
     } catch (error) {
-      // What is no JSON object, too.
+      // A TypeError means that the JSON is `null`, which also counts as corrupt.
       if (!(error instanceof SyntaxError || error instanceof TypeError || error instanceof TooLargeError)) throw error
     }
     const file = await setAside(this.#disk, this.#path)

@@ -1,4 +1,4 @@
-/** What this package needs of its host. A simulation has its own. */
+/** The host interfaces that this package depends on. A simulation can substitute its own. */
 import type { Clock } from '@hearsay/runtime/internal'
 
 /**

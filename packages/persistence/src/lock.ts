@@ -1,8 +1,8 @@
 /**
- * Keeps a `dataDir` to one node. Node.js has no lock that the system releases when a process dies, on every system and network volume. A file
- * therefore names the process that uses the directory, and is written again every second. A process that is certainly dead loses the
- * directory at once. Of one in another container or on another machine we cannot know, and wait for the next write. So a killed process never
- * keeps the next one from starting, even if another process has its number now.
+ * Locks a `dataDir` for one node. Node.js has no portable lock that is released when a process dies and works on network volumes.
+ * Instead, a lock file names the holder, which rewrites it every second as a heartbeat. A holder that is known to be dead loses
+ * the lock immediately. A holder in another container or on another machine cannot be checked, so a contender waits for its next
+ * heartbeat. A killed process therefore never blocks the next one, even if its pid has been reused.
  */
 import { join } from 'node:path'
 import type { ProblemLogger } from '@hearsay/runtime'
@@ -11,35 +11,35 @@ import { makeDirectory, removeDrafts, textOf } from './atomic-files.ts'
 import type { OpenFile, PersistenceSystem, ProcessIdentity } from './host.ts'
 
 interface LockSettings {
-  /** The name of the node, for the error of another one. */
+  /** The node's name, which appears in the error of another node that finds the directory locked. */
   readonly name: string
   readonly logger: ProblemLogger | undefined
   readonly system: PersistenceSystem
 }
 
-/** How often the file is written again. */
+/** Interval between heartbeats, which rewrite the lock file. */
 const WRITE_INTERVAL_MS = 1000
-/** A process that has not written for so long is dead: a start after a crash in another container takes that much longer. */
+/** Time without a heartbeat after which the holder counts as dead. It delays a start after a crash in another container. */
 export const SILENCE_MS = 3000
-/** Of two processes that replace a dead one at the same moment, the last one stays. Each looks again after so long. */
+/** Delay before a takeover is verified. If two processes replace a dead holder's lock at the same time, the last write wins. */
 const SETTLING_MS = 50
 const READ_INTERVAL_MS = 100
 
-/** The content of the file. */
+/** The content of the lock file. */
 interface Holder extends ProcessIdentity {
   readonly node: string
   readonly since: string
-  /** Unique. */
+  /** A unique id for this holder. */
   readonly id: string
 }
 
-/** The file at one moment. */
+/** The content and modification time of the lock file at one moment. */
 interface LockFile {
   readonly text: string
   readonly writtenAtMs: number
 }
 
-/** The right to use a directory. */
+/** An exclusive lock on a directory. */
 export class DataDirLock {
   readonly #directory: string
   readonly #settings: LockSettings
@@ -51,7 +51,7 @@ export class DataDirLock {
   #taking: Promise<string | undefined> | undefined
   #keeping: Promise<void> | undefined
 
-  /** `onLost` is called when another process has taken the directory because this one did not write for too long. */
+  /** `onLost` is called when another process has taken over the lock because this one missed its heartbeats. */
   constructor(directory: string, settings: LockSettings, onLost: () => void) {
     this.#directory = directory
     this.#settings = settings
@@ -61,13 +61,13 @@ export class DataDirLock {
     this.#path = join(directory, 'in-use.json')
   }
 
-  /** Resolves with a description of the other process if one has the directory. Rejects with the file system's error. */
+  /** Acquires the lock, or resolves to a description of the process that holds it. Rejects with the file system's error. */
   take(): Promise<string | undefined> {
     this.#taking ??= this.#take()
     return this.#taking
   }
 
-  /** Gives the directory back, and ends a {@link take} that is under way. */
+  /** Releases the lock, and aborts a pending {@link take}. */
   async release(): Promise<void> {
     this.#ending.abort()
     await this.#taking?.catch(() => {})
@@ -91,7 +91,7 @@ export class DataDirLock {
     throw signal.reason
   }
 
-  /** Replaces the file that was found by ours. False: another process was faster. */
+  /** Creates the lock file, or replaces the one that was found. Returns false if another process won the race. */
   async #write(text: string, found: LockFile | undefined): Promise<boolean> {
     if (!found) return this.#create(text)
     const draft = `${this.#path}.${this.#id}`
@@ -117,7 +117,7 @@ export class DataDirLock {
     return true
   }
 
-  /** Writes a new file and closes it, or removes it. If the disk is full, it may be so because of a draft that nobody needs. */
+  /** Writes and closes a new file, or removes it on failure. A failed write is retried after removing drafts, which may fill the disk. */
   async #fill(file: OpenFile, path: string, text: string): Promise<void> {
     try {
       await file.write(text, 0).catch(async () => {
@@ -161,17 +161,17 @@ export class DataDirLock {
         )
         return this.#onLost()
       } catch {
-        // A disk that fails for a moment. Writing the store logs it.
+        // Ignore a transient disk error. Saving the store logs it.
       }
     }
   }
 
   /**
-   * Writes the same content: only its owner can set the date of a file, and on some network volumes we are not the owner. False: the file is
-   * not ours any more.
+   * Rewrites the lock file with the same content, because only a file's owner can set its modification time, and on some network
+   * volumes this process is not the owner. Returns false if another process holds the lock now.
    */
   async #writeAgain(): Promise<boolean> {
-    // One handle for both steps: if another process replaces the file in between, we write into the old one.
+    // Read and write through one handle, so that if another process replaces the file in between, the write goes to the old file.
     const file = await this.#system.disk.open(this.#path, 'r+')
     try {
       const text = textOf(await file.readFile())
@@ -187,7 +187,7 @@ export class DataDirLock {
     return textOf(await this.#system.disk.readFile(this.#path)).includes(this.#id)
   }
 
-  /** Opens the file each time: on a network volume, what is known of a file may be old otherwise. */
+  /** Reads the lock file. It is reopened each time, because a network volume may otherwise return stale cached attributes. */
   async #read(): Promise<LockFile | undefined> {
     const file = await this.#system.disk.open(this.#path, 'r').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return undefined

@@ -1,5 +1,5 @@
 /**
- * The names and the bytes of the files that hold the deletion log.
+ * The names and the format of the files that hold the deletion log.
  *
  * Saves that change the log are numbered from 1. `deletions-<first>-<last>.log` has the records of a range of saves, and replaces every file
  * within that range. Its layout, big-endian:
@@ -23,7 +23,7 @@ const CHECKSUM_BYTES = 4
 
 export const logFileName = ({ first, last }: SaveRange): string => `deletions-${first}-${last}.log`
 
-/** The log files among the names of a directory. The newest comes first, and a file comes before those that it replaces. */
+/** Parses the log files from a directory listing, sorted newest first. A file comes before the files that it replaces. */
 export function listLogFiles(names: readonly string[]): SaveRange[] {
   return names
     .flatMap((name) => {

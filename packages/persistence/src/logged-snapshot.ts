@@ -59,9 +59,9 @@ export class LoggedSnapshot {
   #files: readonly LogFile[] = []
   /** The number of the last committed save. */
   #last = 0
-  /** The revision of the log that the files have. */
+  /** The revision of the deletion log that has been saved. */
   #savedRevision = 0
-  /** What the next file has besides new changes: the records from a save on. `undefined`: it has to have the whole log. */
+  /** The records since save `first`, which the next file must contain besides new changes. `undefined` if it needs the whole log. */
   #tail: { readonly first: number; readonly log: Uint8Array } | undefined
 
   constructor(path: string, store: SavedStore, disk: Disk, logger: ProblemLogger | undefined) {
@@ -72,7 +72,7 @@ export class LoggedSnapshot {
     this.#logger = logger
   }
 
-  /** Restores the log and then the values. Rejects with the error of the file system. */
+  /** Restores the log and then the values. Rejects with the file system's error. */
   async restore(snapshot: Snapshot | undefined): Promise<void> {
     const { log } = this.#store
     const committed = snapshot && committedNumber(snapshot)
@@ -87,20 +87,21 @@ export class LoggedSnapshot {
     for (const { deletionLog } of snapshot.pairs) if (deletionLog) await this.#merge(deletionLog)
     const { takenAt } = snapshot
     const pairs = snapshot.pairs.filter(({ deletionLog }) => deletionLog === undefined)
-    // Every log file counts for a snapshot that names none, so it gets its number before the log changes. The next save reports a failure.
+    // A snapshot without a log number matches every log file, so commit its number before the log changes. The next save reports a
+    // failure.
     if (committed !== this.#last || !isComplete)
       await this.#commit((logPair) => encodeSnapshot([logPair, ...pairs.map(encodePair)], takenAt)).catch(() => {})
     this.#store.restore({ pairs, takenAt })
   }
 
-  /** Rejects with the error of the file system. The previous save is then intact, and the next one has the changes. */
+  /** Saves the store. On failure, rejects with the file system's error; the previous save is intact, and the next one has the changes. */
   save(): Promise<void> {
     return this.#commit((logPair) => this.#store.snapshot(logPair))
   }
 
   async #commit(encode: (logPair: Uint8Array) => Uint8Array): Promise<void> {
     const { revision } = this.#store.log
-    // The log and the values are read in one turn, so that they belong together.
+    // The log and the values are read in the same turn, so that they are consistent.
     const next = revision === this.#savedRevision ? undefined : this.#nextFile()
     const snapshot = encode(encodePair(commitPair(next?.last ?? this.#last)))
     if (next === undefined) return replaceFile(this.#disk, this.#path, snapshot)
@@ -113,18 +114,18 @@ export class LoggedSnapshot {
     this.#last = last
     this.#savedRevision = revision
     this.#tail = log.length < TAIL_BYTES ? { first, log } : { first: last + 1, log: EMPTY_LOG }
-    // The next start removes what is left.
+    // If a removal fails, the next start removes the file.
     for (const file of replaced) await this.#remove(file).catch(() => {})
   }
 
-  /** The changes, or the whole log once half of what the files have is obsolete. That keeps the bytes written per record constant. */
+  /** Returns the next file: the changes, or the whole log once half of the saved bytes are obsolete. This bounds write amplification. */
   #nextFile(): SaveRange & { readonly log: Uint8Array } {
     const { log } = this.#store
     const changes = log.takeChanges()
     const tail = changes && this.#tail && { ...this.#tail, log: concatLogs(this.#tail.log, changes) }
     const fileBytes = this.#files.reduce((sum, { sizeBytes }) => sum + sizeBytes, tail?.log.length ?? 0)
     const isWasteful = fileBytes > 2 * (log.sizeBytes + TAIL_BYTES) || this.#files.length >= MAX_LOG_FILES
-    // Kept for the next attempt, in case this one fails.
+    // Keep the tail for the next attempt, in case this save fails.
     this.#tail = isWasteful || (tail && tail.log.length > log.sizeBytes) ? undefined : tail
     return { last: this.#last + 1, ...(this.#tail ?? { first: 1, log: log.encode() }) }
   }
@@ -133,13 +134,13 @@ export class LoggedSnapshot {
   async #loadFiles(committed: number | undefined): Promise<boolean> {
     const found = listLogFiles(await this.#disk.readdir(this.#directory))
     const newest = found[0]?.last ?? 0
-    // A snapshot from a backup is behind the files as well, but then its own file is gone or several others follow it.
+    // A snapshot restored from a backup is also older than the files, but then its own file is missing or several files follow it.
     const isInterrupted = committed === newest - 1 && (committed === 0 || found.some(({ last }) => last === committed))
     this.#last = isInterrupted ? newest - 1 : Math.max(newest, committed ?? 0)
     let expected = this.#last
     let hasGap = false
     let isIntact = true
-    // The newest first: its horizon keeps out the evicted records in the others.
+    // Load the newest file first, because its horizon filters out the evicted records in older files.
     for (const file of found) {
       if (file.last > expected) {
         await this.#remove(file)
@@ -183,7 +184,7 @@ export class LoggedSnapshot {
     for (const _step of this.#store.mergeLog(encoded)) await this.#yield()
   }
 
-  /** Lets the event loop turn. A file operation does that sooner than a timer, and also while an injected clock is paused. */
+  /** Yields to the event loop. A file operation does that sooner than a timer, and also works while an injected clock is paused. */
   async #yield(): Promise<void> {
     await this.#disk.stat(this.#directory)
   }

@@ -6,7 +6,7 @@ export class TooLargeError extends Error {
   readonly code = 'TOO_LARGE'
 }
 
-/** The content of a file; `undefined` when there is none. */
+/** Reads a file, or returns `undefined` if it does not exist. Throws {@link TooLargeError} if it exceeds `maxBytes`. */
 export async function readWithin(disk: Disk, path: string, maxBytes: number): Promise<Uint8Array | undefined> {
   const size = await sizeOf(disk, path)
   if (size === undefined) return undefined
@@ -14,12 +14,12 @@ export async function readWithin(disk: Disk, path: string, maxBytes: number): Pr
   return unlessMissing(disk.readFile(path))
 }
 
-/** Renames a damaged file to the first of `.damaged`, `.damaged-2` … that no file has. Returns the name. */
+/** Renames a corrupt file with the first unused suffix of `.damaged`, `.damaged-2` and so on. Returns the new path. */
 export async function setAside(disk: Disk, path: string): Promise<string> {
   for (let number = 1; ; number++) {
     const name = number === 1 ? `${path}.damaged` : `${path}.damaged-${number}`
     if ((await sizeOf(disk, name)) !== undefined) continue
-    // Another process may have set it aside just now.
+    // Another process may have renamed the file concurrently.
     await unlessMissing(disk.rename(path, name))
     return name
   }
@@ -29,7 +29,7 @@ async function sizeOf(disk: Disk, path: string): Promise<number | undefined> {
   return (await unlessMissing(disk.stat(path)))?.size
 }
 
-/** The result of an operation on a file; `undefined` when there is no such file. */
+/** Returns the result of a file operation, or `undefined` if the file does not exist. */
 async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
     return await operation

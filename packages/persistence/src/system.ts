@@ -1,4 +1,4 @@
-/** The disk and the processes of the real host. */
+/** The Node.js implementation of the disk and process interfaces. */
 import { randomInt } from 'node:crypto'
 import { constants, readFileSync, readlinkSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
@@ -14,7 +14,7 @@ export const ownProcess = (): ProcessIdentity => ({
   began: beginningOf(process.pid),
 })
 
-/** Whether a process has certainly ended. Of one in another place nothing is known. */
+/** Whether a process has certainly exited. Always false for a process in another pid namespace or on another machine. */
 export function isSurelyDead({ pid, place, began }: ProcessIdentity): boolean {
   if (place !== ownPlace()) return false
   try {
@@ -26,10 +26,10 @@ export function isSurelyDead({ pid, place, began }: ProcessIdentity): boolean {
   return began !== undefined && now !== undefined && now !== began
 }
 
-/** Equals no result of {@link ownPlace}. */
+/** A placeholder for an unknown pid namespace, which never equals a result of {@link ownPlace}. */
 const UNKNOWN_PLACE = ''
 
-/** On Linux, the boot of the machine and the namespace of process numbers; elsewhere the machine. `undefined` if unknown. */
+/** Identifies the local pid namespace: by boot id and namespace on Linux, elsewhere by host name. Returns `undefined` if unknown. */
 function ownPlace(): string | undefined {
   try {
     return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${readlinkSync('/proc/self/ns/pid')}`
@@ -39,7 +39,7 @@ function ownPlace(): string | undefined {
   }
 }
 
-/** The clock ticks at which a process began: field 22 of `proc_pid_stat(5)`. The name before it may contain anything. */
+/** Returns a process's start time in clock ticks: field 22 of `proc_pid_stat(5)`. The command name before it may contain any character. */
 function beginningOf(pid: number): string | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')

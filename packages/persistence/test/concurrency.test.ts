@@ -1,4 +1,4 @@
-// Goal: members that start together can create and save their files. Method: real directories; a disk whose calls the test orders.
+// Members that start together can create and save their files. The tests use real directories, and control the order of disk calls.
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ function dataDirAt(path: string): DataDir {
   return dataDir
 }
 
-/** A disk on which no rename begins before `count` of them were asked for. */
+/** Returns a disk that blocks renames until `count` of them are pending. */
 function renamingTogether(count: number): Disk {
   const waiting: (() => void)[] = []
   const rename = async (from: string, to: string): Promise<void> => {

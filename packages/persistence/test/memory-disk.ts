@@ -1,4 +1,4 @@
-/** One directory in memory, whose operations can fail, and which records what a crash after each of them would leave. */
+/** An in-memory directory with fault injection, which records the files that a crash after each operation would leave. */
 import { basename } from 'node:path'
 import type { Disk, OpenFile } from '../src/host.ts'
 

@@ -1,4 +1,4 @@
-// Goal: a DataDir that is used without a node refuses options that cannot work, all in one error.
+// A standalone DataDir rejects invalid options, and lists all of them in one error.
 import { KvStore } from '@hearsay/kv'
 import { expect, it } from 'vitest'
 import { DataDir, type DataDirOptions } from '../src/index.ts'

@@ -46,7 +46,7 @@ async function open(files?: Files, wallNow: number = NOW) {
       return disk.writtenBytes - before
     },
     set: (key: string, value: number) => store.update(key, register, (state) => state.set(value)),
-    /** Adds records, or dates those from `first` on later. */
+    /** Adds records to the deletion log, or gives those from `first` on a later time. */
     fill(records: number, first = count): void {
       for (let index = first; index < first + records; index++) {
         const atMs = NOW - DAY_MS + count++
@@ -65,13 +65,13 @@ type Member = Awaited<ReturnType<typeof open>>
 
 const logFiles = ({ disk }: Member): string[] => [...disk.files.keys()].filter((name) => name !== 'store.snapshot')
 
-/** Its record alone would lose the key, and its value alone would lack the record. */
+/** Deletes and rewrites a key, so that saving only the log record, or only the value, would be detected. */
 async function rewrite({ store, set }: Member, value: number): Promise<void> {
   await store.delete('key')
   await set('key', value)
 }
 
-/** A member that has saved a value and a log. */
+/** Creates a member that has saved a value and a log. */
 async function saved(records: number): Promise<Member> {
   const member = await open()
   member.fill(records)
@@ -219,7 +219,7 @@ describe('a start', () => {
 
   it('with a clock that is far behind loses nothing on disk, however often it is repeated', async () => {
     const member = await saved(5)
-    // Records of a whole key, and of parts, whose values were written again.
+    // Create records for a whole key and for parts, and then write their values again.
     await member.store.update('key', register, (state) => state.clear())
     await member.set('key', 1)
     await member.set('deleted', 1)

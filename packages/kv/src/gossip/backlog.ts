@@ -1,4 +1,4 @@
-/** Changes that wait for the gossip queue while it is full. */
+/** Buffers changes while the gossip queue is full. */
 import type { KvBroadcastEnd, QueuedBroadcast } from '../delegate.ts'
 
 /**
@@ -7,24 +7,24 @@ import type { KvBroadcastEnd, QueuedBroadcast } from '../delegate.ts'
 export const MAX_WAITING_CHANGES = 262_144
 /** Maximum total size of the changes waiting for the gossip queue. */
 export const MAX_WAITING_CHANGE_BYTES = 32 * 1024 * 1024
-/** Of so many changes in a row the last one is the oldest, the others are the newest. */
+/** One in this many dequeued changes is the oldest; the others are the newest. */
 const TURNS = 8
 
 interface Waiting {
   readonly item: QueuedBroadcast
   readonly name: string
-  /** {@link Backlog.countNewOnes} was called so often before. */
+  /** The number of calls of {@link Backlog.countNewOnes} before the change was added. */
   readonly generation: number
-  /** False when it was sent, replaced or dropped. */
+  /** False once the change has been sent, superseded or dropped. */
   isWaiting: boolean
 }
 
 /**
- * Gives out the newest changes first, so that many older ones do not delay them, and the oldest one now and then, so that each gets its turn.
- * A change replaces one of the same parts of the same key.
+ * A queue that mostly dequeues the newest change, so that old changes do not delay new ones, and periodically the oldest, so that
+ * none starves. A change supersedes a queued change to the same parts of the same key.
  */
 export class Backlog {
-  /** In the order of arrival, from `#first` on, with those that do not wait any more. */
+  /** Changes in arrival order, starting at `#first`. Includes removed changes until the next compaction. */
   #all: Waiting[] = []
   #first = 0
   readonly #byName = new Map<string, Waiting>()
@@ -33,12 +33,12 @@ export class Backlog {
   #generation = 0
   #newBytes = 0
 
-  /** Bytes of local changes that came since the last call of {@link countNewOnes}, and still wait. */
+  /** Bytes of queued local changes that were added since the last call of {@link countNewOnes}. */
   get newBytes(): number {
     return this.#newBytes
   }
 
-  /** From now on, no change that waits counts as new. */
+  /** Resets {@link newBytes}, so that the changes queued so far no longer count as new. */
   countNewOnes(): void {
     this.#generation++
     this.#newBytes = 0
@@ -62,14 +62,14 @@ export class Backlog {
     }
   }
 
-  /** Removes and returns the change whose turn it is. */
+  /** Removes and returns the next change to gossip. */
   next(): QueuedBroadcast | undefined {
     if (this.#byName.size === 0) return undefined
     this.#turn = (this.#turn + 1) % TURNS
     return this.#turn === 0 ? this.#oldest() : this.#newest()
   }
 
-  /** Ends all. */
+  /** Removes all changes, and finishes each with the given reason. */
   clear(end: KvBroadcastEnd): void {
     for (let item = this.#oldest(); item; item = this.#oldest()) item.onFinished(end)
   }

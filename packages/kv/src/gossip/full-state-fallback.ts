@@ -1,33 +1,33 @@
 /**
- * Sends many new changes at once. Gossip sends some hundreds of small ones a second, so that thousands would take long. As soon as that is
- * clear, full states are exchanged with some members, one after the other.
+ * Falls back to full-state exchanges after a burst of changes. Gossip sends a few hundred small changes per second, which is too
+ * slow for thousands, so the store exchanges its full state with a few members, one at a time.
  */
 
 import type { Disarm, KvSystem } from '../system.ts'
 import { type SentChanges, stateReceivers } from './queue.ts'
 
-/** How long changes wait before states are exchanged. */
+/** How long changes stay in the backlog before full states are exchanged. */
 export const BURST_AFTER_MS = 500
-/** Between two exchanges: encoding a large state takes long. */
+/** Delay between two full-state exchanges, because encoding a large state is expensive. */
 const NEXT_EXCHANGE_MS = 50
-/** With a smaller share of new changes in the state, merging all of it takes longer than gossip. */
+/** Minimum size of the backlog as a fraction of the full state. Below it, gossip is faster than merging the full state. */
 const MIN_SHARE_OF_STATE = 1 / 20
 /** Pause after a burst of full-state exchanges, per byte sent: 2 s per MiB, which takes about 0.5 s to merge. */
 const PAUSE_MS_PER_BYTE = 2000 / 1024 / 1024
 
-/** What {@link Bursts} needs of its store. */
+/** The parts of a store that {@link Bursts} depends on. */
 export interface BurstsOptions {
   readonly system: Pick<KvSystem, 'arm' | 'now' | 'random'>
-  /** The state of the store is not larger. */
+  /** Returns an upper bound of the size of the full state. */
   readonly stateBytes: () => number
   readonly sent: Pick<SentChanges, 'host' | 'lateBytes' | 'sentState'>
-  /** Members that get each change at once. */
+  /** Whether a member receives changes over direct connections, and so needs no full state. */
   readonly isReached?: ((member: string) => boolean) | undefined
 }
 
 export class Bursts {
   readonly #options: BurstsOptions
-  /** Who still gets the state. */
+  /** Members that have yet to be sent the full state. */
   #members: string[] = []
   #notBeforeMs = 0
   #disarm: Disarm | undefined
@@ -36,7 +36,7 @@ export class Bursts {
     this.#options = options
   }
 
-  /** A local change waits for gossip. */
+  /** Called when a local change is added to the gossip backlog. */
   changeWaits(): void {
     this.#arm(Math.max(BURST_AFTER_MS, this.#notBeforeMs - this.#options.system.now()))
   }

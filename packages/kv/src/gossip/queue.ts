@@ -9,40 +9,40 @@ import { Backlog } from './backlog.ts'
 /** Maximum number of members sent the full state when gossip is too slow. In a larger cluster, they forward it. */
 export const MAX_STATE_RECEIVERS = 8
 
-/** At most {@link MAX_STATE_RECEIVERS} of the members, beginning with a random one. */
+/** Picks at most {@link MAX_STATE_RECEIVERS} consecutive members, starting at a random position. */
 export function stateReceivers(members: readonly string[], random?: () => number): string[] {
   const first = randomBelow(members.length, random)
   return [...members.slice(first), ...members.slice(0, first)].slice(0, MAX_STATE_RECEIVERS)
 }
 
-/** Until a member that has not answered is asked for another exchange. */
+/** Retry interval for a full-state exchange that a member has not answered. */
 const ASK_AGAIN_MS = 500
 
-/** The changes of this store that are in the gossip queue, or wait for room there. */
+/** Tracks this store's changes in the gossip queue and in its backlog. */
 export class SentChanges {
   readonly #counters: Counters
-  /** By class of broadcast. */
+  /** Number of queued changes by broadcast class. */
   readonly #queued = { local: 0, relayed: 0 }
   readonly #backlog = new Backlog()
   readonly #maxGossipedBytes: number
-  /** Of the changes that are in the gossip queue. */
+  /** Total size of the changes in the gossip queue, excluding the backlog. */
   #gossipedBytes = 0
   #whenFlushed: (() => void)[] = []
-  /** Exchanges that somebody waits for. */
+  /** Full-state exchanges that a caller is awaiting. */
   readonly #exchanges = new Set<{ readonly members: Set<string>; readonly done: () => void }>()
-  /** Whether gossip could not send some local change, which is then only in the full state. */
+  /** Whether gossip has dropped a local change, which then replicates only with the full state. */
   #hasDropped = false
-  /** Bytes of such changes since the state was sent. */
+  /** Bytes of local changes that gossip has dropped since the full state was last sent. */
   #droppedBytes = 0
   queuedBytes = 0
-  /** Called when a local change waits until others are sent. */
+  /** Called when a local change is added to the backlog or dropped. */
   onWaiting: (() => void) | undefined
-  /** Without a host nothing is sent: peers get everything by push/pull later. */
+  /** The membership layer. Until it is attached nothing is sent, and peers catch up by push/pull. */
   host: KvHost | undefined
 
   /**
-   * `maxGossipedBytes`: changes that are in the gossip queue at the same time. The queue sends long ones first, so that a short one would wait
-   * behind thousands of others.
+   * `maxGossipedBytes` limits the total size of the changes in the gossip queue. The queue sends long messages first, so without a
+   * limit a short one could wait behind thousands of others.
    */
   constructor(counters: Counters, maxGossipedBytes: number) {
     this.#counters = counters
@@ -71,12 +71,12 @@ export class SentChanges {
     }
   }
 
-  /** Whether a further change has to wait for room in the gossip queue. */
+  /** Whether the gossip queue is full, so that further changes go to the backlog. */
   get isSaturated(): boolean {
     return this.#gossipedBytes >= this.#maxGossipedBytes
   }
 
-  /** Gossip cannot send a change: it is larger than members take in one message, or there are too many. */
+  /** Records a change that gossip dropped because it exceeds the message size limit or the queue overflowed. */
   #dropped(broadcastClass: KvBroadcast['class'], sizeBytes: number): void {
     this.#counters.messagesToBroadcastDropped++
     if (broadcastClass !== 'local') return
@@ -86,7 +86,7 @@ export class SentChanges {
   }
 
   #gossip(item: QueuedBroadcast): void {
-    // One that is larger than a packet goes on a stream, beside the others.
+    // Cap the counted size, because a change larger than a packet is sent on a stream and does not block the others.
     const sizeBytes = Math.min(item.payload.length, this.#maxGossipedBytes / 4)
     this.#gossipedBytes += sizeBytes
     let isGossiped = true
@@ -105,24 +105,24 @@ export class SentChanges {
     this.host?.broadcast({ ...item, onFinished })
   }
 
-  /** Bytes of new local changes for which gossip will take seconds: it sends each change several times before the next. */
+  /** Bytes of new local changes that gossip would need seconds to send, because it retransmits each change several times. */
   get lateBytes(): number {
     const newBytes = this.#backlog.newBytes + this.#droppedBytes
     return newBytes > this.#maxGossipedBytes ? newBytes : 0
   }
 
-  /** The changes that wait now are sent with the whole state. */
+  /** Records that a full state is being sent, which includes all changes now in the backlog. */
   sentState(): void {
     this.#backlog.countNewOnes()
     this.#droppedBytes = 0
   }
 
-  /** Number of queued changes, by the names that metrics have for the classes. */
+  /** Number of queued changes, keyed by the class names used in metrics. */
   get queued(): { readonly local: number; readonly gossip: number } {
     return { local: this.#queued.local, gossip: this.#queued.relayed }
   }
 
-  /** Resolves when no local change is queued any more, or the signal aborts. True: none is queued. */
+  /** Waits until no local change is queued or the signal aborts. Resolves to true if none is queued and none was dropped. */
   async flushed(signal?: AbortSignal): Promise<boolean> {
     if (this.#queued.local > 0 && !signal?.aborted)
       await new Promise<void>((resolve) => {
@@ -136,8 +136,8 @@ export class SentChanges {
   }
 
   /**
-   * Exchanges full states with some of the members, and resolves when all of these have answered, or the signal aborts. The answer of a member whose store was empty is
-   * not reported, so that it is asked again.
+   * Exchanges full states with some of the members, and resolves when all of them have responded or the signal aborts. The
+   * response of a member with an empty store is not reported, so the exchange is retried.
    */
   async exchange(
     members: readonly string[],
@@ -166,7 +166,7 @@ export class SentChanges {
     })
   }
 
-  /** A member has sent its state, and so has received the local one. */
+  /** Records that a member has sent its state, which implies that it has received the local one. */
   answered(member: string): void {
     for (const { members, done } of this.#exchanges) if (members.delete(member) && members.size === 0) done()
   }

@@ -3,7 +3,7 @@
  * rarely to notice overload in time, and spurious timeouts add load to a cluster that is already slow.
  */
 
-/** It is below the interval of gossip, so that the fallback starts within the first gossip round. */
+/** Minimum acknowledgement timeout. It is below the gossip interval, so that the fallback starts within the first gossip round. */
 export const MIN_ACK_TIMEOUT_MS = 75
 export const MAX_ACK_TIMEOUT_MS = 2000
 /**
@@ -17,7 +17,7 @@ const HEADROOM = 2
 export class AckTimeout {
   #peakRttMs = 0
 
-  /** Takes a round-trip time. The peak rises at once, and loses about 40 % with each round of samples from all `peerCount` peers. */
+  /** Records a round-trip time. The peak rises immediately, and decays by about 40% per round of samples from all `peerCount` peers. */
   sample(rttMs: number, peerCount: number): void {
     const decayedMs = this.#peakRttMs * (1 - 0.5 / Math.max(2, peerCount))
     this.#peakRttMs = Math.max(decayedMs, Math.min(rttMs, MAX_ACK_TIMEOUT_MS / HEADROOM))

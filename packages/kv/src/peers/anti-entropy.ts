@@ -1,7 +1,8 @@
 /**
- * Finds out where this store and that of another member differ, and sends each what it lacks: the anti-entropy of Demers and others (1987), as a
- * state machine without I/O. One compares digests with another: of all values, then of the buckets that differ, then of the keys in these. Each
- * message is answered from what is stored then, so that nothing has to be remembered, and each leads only to one of the next kind.
+ * Anti-entropy (Demers et al., 1987) as a state machine without I/O: finds the keys on which two stores differ, and sends each
+ * store what it lacks. The stores compare digests of all values, then of the buckets that differ, then of the keys in those
+ * buckets. Each message is answered from the current contents of the store, so the responder is stateless, and leads only to a
+ * message of the next kind.
  */
 import type { AnyValueType } from '../contract.ts'
 import { encodeFullState } from '../replication/codec.ts'
@@ -30,11 +31,11 @@ import {
   type TotalsMessage,
 } from './messages.ts'
 
-/** How often a store is compared with that of a random member, if nothing calls for it earlier. */
+/** Interval between comparisons with a random member, unless a loss or a repair triggers one earlier. */
 export const COMPARE_INTERVAL_MS = 30_000
-/** After something was lost or learned. Twice as long each time until two stores agree. */
+/** Initial delay of a comparison after a loss or a repair. It doubles until two stores agree. */
 const FIRST_GAP_MS = 1000
-/** A comparison that has not come to its end by then is over. */
+/** Timeout for one comparison. */
 const ROUND_TIMEOUT_MS = 60_000
 /**
  * Maximum number of new members queued for an anti-entropy comparison. A comparison that finds a difference triggers
@@ -47,9 +48,9 @@ const MAX_QUESTIONS = 4096
 export const MAX_COMPARED_KEYS = 16_384
 /** Maximum bytes of values in one anti-entropy message, unless a single value is larger. */
 const MAX_MESSAGE_BYTES = 64 * 1024
-/** A value that has changed within this time may differ only because a change is on its way. */
+/** A value that changed within this time may differ only because the change is still in flight. */
 const SETTLED_AFTER_MS = 2000
-/** A comparison that waits for that comes so often at most. */
+/** Minimum interval between follow-up comparisons for recently changed keys. */
 const SETTLE_EVERY_MS = 10_000
 /**
  * Maximum number of comparisons for which the repair of a recently changed key is postponed. Some values never stop
@@ -63,64 +64,64 @@ const MAX_POSTPONED = 5
 const MAX_ATTEMPTS = 3
 /** Maximum number of disagreements remembered. */
 export const MAX_DISAGREEMENTS = 65_536
-/** After this time each is tried once more. */
+/** Interval after which the repair of a disagreement is attempted again. */
 const RETRY_DISAGREEMENT_MS = 3_600_000
 
-/** What is compared. */
+/** The parts of a store that anti-entropy reads. */
 export interface ComparedStore {
   entries(): Iterable<Entry>
   readonly digests: Pick<BucketDigests, 'update' | 'of'>
   /** Types whose values may be sent. */
   types(): readonly AnyValueType[]
-  /** Only its digest is sent from here: see `log-sync.ts`. */
+  /** The deletion log. This module sends only its digest; `log-sync.ts` exchanges the records. */
   readonly log?: DeletionLog | undefined
 }
 
 type Question = TotalsMessage | BucketsMessage | KeysMessage | DifferencesMessage
 
 export type ComparisonInput =
-  /** Who can be reached now. */
+  /** The set of reachable members has changed. */
   | { readonly kind: 'members'; readonly names: readonly string[] }
-  /** Something may not have got to a member. */
+  /** A change may not have reached a member. */
   | { readonly kind: 'lost'; readonly member: string }
-  /** Something was new that others may lack, too. */
+  /** A repair delivered data that other members may lack too. */
   | { readonly kind: 'learned' }
-  /** Values that were exchanged in vain may be accepted now. */
+  /** The clock has stepped, so values that were rejected earlier may be accepted now. */
   | { readonly kind: 'clock-stepped' }
   | { readonly kind: 'message'; readonly member: string; readonly message: Question }
   | { readonly kind: 'confirmed'; readonly member: string; readonly payload: Uint8Array }
   | { readonly kind: 'failed'; readonly member: string; readonly payload: Uint8Array }
-  /** Do a little of the work that {@link AntiEntropy.isWorking} speaks of. */
+  /** Performs one step of the pending work; see {@link AntiEntropy.isWorking}. */
   | { readonly kind: 'work' }
   | { readonly kind: 'deadline' }
 
 export type ComparisonEffect =
   | { readonly kind: 'send'; readonly member: string; readonly payload: Uint8Array }
-  /** A comparison that began here is over. `differences`: keys that differed, apart from those on which the stores cannot agree. */
+  /** A locally started comparison has finished. `differences` counts the keys that differed, excluding disagreements. */
   | { readonly kind: 'compared'; readonly member: string; readonly differences: number }
-  /** Whole values were sent. */
+  /** Whole values were sent to repair a member. */
   | { readonly kind: 'repaired'; readonly member: string; readonly count: number }
-  /** A value cannot be sent over a connection. */
+  /** A value is too large to be sent over a connection. */
   | { readonly kind: 'too-large' }
 
-/** A comparison that began here. */
+/** A comparison started by this store. */
 interface Round {
   readonly member: string
   readonly endsAt: number
-  /** Some buckets that differ were left for the next one. */
+  /** Whether some differing buckets were deferred to the next comparison. */
   isCut: boolean
 }
 
-/** Whole values for a member. */
+/** The whole values still to be sent to a member. */
 interface Repair {
   entries: Entry[]
-  /** What is not confirmed. */
+  /** The message in flight, until it is acknowledged. */
   payload: Uint8Array | undefined
 }
 
 interface Options {
   readonly store: ComparedStore
-  /** From 0 to below 1. Default: chance. */
+  /** Returns a uniform random number in [0, 1). Default: `Math.random`. */
   readonly random?: (() => number) | undefined
 }
 
@@ -135,15 +136,15 @@ export class AntiEntropy {
   #round: Round | undefined
   #nextAt: number | undefined
   #gapMs = FIRST_GAP_MS
-  /** What is to be answered: for each member one message of a round that began here, and one of a round that began there. */
+  /** Messages waiting for a reply. Each member has at most two: one for a local comparison, and one for a comparison that it started. */
   readonly #questions = new Map<string, { readonly member: string; readonly question: Question | undefined }>()
   #work: Iterator<void, void> | undefined
   readonly #repairs = new Map<string, Repair>()
-  /** How often a key was sent that differs in the same way. */
+  /** Repair attempts for each combination of member, key and pair of digests. */
   readonly #attempts = new Map<string, { readonly count: number; readonly at: number }>()
-  /** By member, keys that still differ although values were exchanged. */
+  /** For each member, the number of keys that still differ after their values were exchanged. */
   readonly #disagreements = new Map<string, number>()
-  /** How often a key of a member was left to the next comparison. */
+  /** How often each key was deferred to the next comparison with a member. */
   readonly #postponed = new Map<string, number>()
   #settlesAgainAt = 0
   #now = 0
@@ -199,12 +200,12 @@ export class AntiEntropy {
     return at === undefined ? undefined : { at }
   }
 
-  /** Keys on which this store and another one cannot agree. */
+  /** Number of keys on which this store cannot converge with a peer: the maximum over all peers. */
   get disagreementCount(): number {
     return Math.max(0, ...this.#disagreements.values())
   }
 
-  /** Whether there is something to compute. It is done in steps of about a millisecond. */
+  /** Whether work is pending. Each `work` input performs about a millisecond of it. */
   get isWorking(): boolean {
     return this.#work !== undefined || this.#questions.size > 0
   }
@@ -238,7 +239,7 @@ export class AntiEntropy {
     this.#compareSoon()
   }
 
-  /** Members that learned something together do not ask together. */
+  /** Adds jitter, so that members that were repaired at the same time do not compare at the same time. */
   #vary(ms: number): number {
     return 0.75 * ms + randomBelow(ms / 2, this.#random)
   }
@@ -266,12 +267,12 @@ export class AntiEntropy {
   #nextMember(): string | undefined {
     const [due] = this.#due
     if (due !== undefined) return due
-    // A member that cannot be reached must not keep others from their turn.
+    // Prefer members with lost changes only half of the time, so that an unreachable one cannot starve the others.
     const names = this.#lossy.size > 0 && randomBelow(2, this.#random) === 0 ? [...this.#lossy] : this.#names
     return names[randomBelow(names.length, this.#random)]
   }
 
-  /** Something is to be answered; without a question, a round begins. */
+  /** Queues a message to be answered or, without a message, the start of a comparison. */
   #ask(member: string, question: Question | undefined): void {
     const isTheirs = question?.kind === 'totals' || question?.kind === 'keys'
     if (this.#questions.size < MAX_QUESTIONS) this.#questions.set(`${isTheirs} ${member}`, { member, question })
@@ -289,7 +290,7 @@ export class AntiEntropy {
     this.#endRound()
   }
 
-  /** A comparison is over. After one that found something, another one follows soon, since others may lack the same. */
+  /** Finishes a comparison. If it found differences, another one follows soon, because other members may lack the same data. */
   #compared(member: string, differences: number): void {
     if (this.#round?.member !== member) return
     const { isCut } = this.#round
@@ -326,7 +327,7 @@ export class AntiEntropy {
     if (this.#work.next().done) this.#work = undefined
   }
 
-  /** Answers a member, or begins a round with it. */
+  /** Answers a member's message, or starts a comparison with the member. */
   *#answer(member: string, question: Question | undefined): Generator<void, void> {
     switch (question?.kind) {
       case undefined: {
@@ -357,11 +358,11 @@ export class AntiEntropy {
     }
   }
 
-  /** By the digest of the codec id. */
+  /** Returns the bucket sums of each value type, keyed by the digest of its codec id. */
   *#sums(): Generator<void, ReadonlyMap<number, BucketSums>> {
     const { digests } = this.#store
     yield* digests.update()
-    // One place is for the deletion log.
+    // One slot is reserved for the deletion log.
     const types = this.#store.types().slice(0, MAX_COMPARED_TYPES - 1)
     return new Map(types.map(({ codecId }) => [digestOf(codecId), digests.of(codecId)]))
   }
@@ -385,7 +386,7 @@ export class AntiEntropy {
     }
     const buckets: BucketKeys[] = []
     let keyCount = 0
-    // So that each bucket has its turn.
+    // Start at a random bucket, so that the key limit does not always exclude the same ones.
     const first = randomBelow(wanted.length, this.#random)
     for (const each of [...wanted.slice(first), ...wanted.slice(0, first)]) {
       if (buckets.length > 0 && keyCount + each.digests.size > MAX_COMPARED_KEYS) break
@@ -422,7 +423,7 @@ export class AntiEntropy {
     this.#repair(member, this.#sendable(selected.filter(({ place }) => places.has(place))))
   }
 
-  /** Leaves a key to the next comparison with this member, but not too often. */
+  /** Defers a key to the next comparison with this member. Returns false if it has been deferred too often. */
   #postpone(member: string, place: number): boolean {
     if (this.#postponed.size >= MAX_DISAGREEMENTS) this.#postponed.clear()
     const name = `${member} ${place}`
@@ -434,7 +435,7 @@ export class AntiEntropy {
     return true
   }
 
-  /** Under load there is always something on its way, so this is only done now and then. */
+  /** Schedules a comparison for when recent changes have arrived. It is rate-limited, because under load some are always in flight. */
   #compareWhenSettled(): void {
     if (this.#now < this.#settlesAgainAt) return
     this.#settlesAgainAt = this.#now + SETTLE_EVERY_MS
@@ -442,7 +443,7 @@ export class AntiEntropy {
     this.#nextAt = Math.min(this.#nextAt ?? at, at)
   }
 
-  /** Whether it makes sense to exchange a key. If it was done before with the same result, it does not. */
+  /** Whether to attempt the repair of a key. Returns false if repeated attempts have left the same two digests. */
   #mayAgree(member: string, place: number, a: number, b: number): boolean {
     if (this.#attempts.size >= MAX_DISAGREEMENTS) this.#attempts.clear()
     const name = `${member} ${place} ${Math.min(a, b)} ${Math.max(a, b)}`
@@ -473,7 +474,7 @@ export class AntiEntropy {
     this.#effects.push({ kind: 'send', member, payload: encodeStoreMessage(message) })
   }
 
-  /** Sends whole values, a message at a time. */
+  /** Sends whole values to a member, with one message in flight at a time. */
   #repair(member: string, entries: readonly Entry[]): void {
     if (entries.length === 0) return
     const repair = this.#repairs.get(member) ?? { entries: [], payload: undefined }
@@ -495,7 +496,7 @@ export class AntiEntropy {
         else pairs.push(pair)
         bytes += pair.length
       } catch {
-        // A value that cannot be encoded stays here.
+        // Skip a value that cannot be encoded.
       }
     }
     repair.entries.splice(0, count)

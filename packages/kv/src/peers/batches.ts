@@ -7,7 +7,7 @@ import type { UnixMs } from '../system.ts'
 /** Maximum bytes of changes in one batch, unless a single change is larger. */
 export const MAX_BATCH_BYTES = 64 * 1024
 
-/** An encoded pair. With `part` it can be merged with others of its key. */
+/** An encoded pair. If `part` is set, it can be coalesced with other changes to its key. */
 export interface Packable {
   readonly key: string
   readonly payload: Uint8Array
@@ -16,13 +16,13 @@ export interface Packable {
 
 export interface Packed<Change> {
   readonly changes: readonly Change[]
-  /** In the layout of a full state. */
+  /** The pairs, encoded in the full-state layout. */
   readonly pairs: Uint8Array
   /** For each change, the position of its pair. */
   readonly positions: readonly number[]
 }
 
-/** Keeps the order of the changes. */
+/** Splits changes into batches of bounded size, preserving their order. */
 export function* packBatches<Change extends Packable>(
   all: readonly Change[],
   wallNow: UnixMs,
@@ -45,7 +45,7 @@ function mergedOrSeparate(changes: readonly Packable[], wallNow: UnixMs): Pairs 
   try {
     return mergeByKey(changes, wallNow)
   } catch {
-    // A value type that cannot merge its own changes.
+    // The value type failed to merge its own changes, so send them separately.
     return { payloads: changes.map(({ payload }) => payload), positions: changes.map((_, index) => index) }
   }
 }

@@ -1,7 +1,8 @@
 /**
- * Broadcast over the overlay (El-Ansary et al., 2003). The sender of a batch splits a range of member names among its peers in that range,
- * and each of them does the same with its part. So each member gets the batch once, and somebody is responsible for each member even where
- * views differ. A relay reports when it has dealt with its range; otherwise the sender gives the range to another member.
+ * Broadcast over the overlay (El-Ansary et al., 2003). The sender of a batch splits a range of member names among its peers in
+ * that range, and each of them does the same with its subrange. Each member therefore receives the batch once, and every name has
+ * a responsible relay even if membership views differ. A relay reports when it has covered its range; otherwise the sender
+ * reassigns the range.
  */
 import { encodeBatch, type ReceiptMessage } from './messages.ts'
 import { hopsFor, type NameRange, type Overlay, type Span } from './overlay.ts'
@@ -14,23 +15,23 @@ export const MAX_REROUTES = 3
 /** A batch of this size stays in flight until it is merged, which applies backpressure to the sender. */
 const LARGE_BATCH_BYTES = 16 * 1024
 
-/** Pairs to be sent, and who is told what became of them. */
+/** Pairs to broadcast, with callbacks for the outcome. */
 export interface Batch {
-  /** In the layout of a full state. */
+  /** The pairs, encoded in the full-state layout. */
   readonly pairs: Uint8Array
-  /** False: nobody is responsible for other members, so that the recipients treat the pairs as gossip. */
+  /** Whether every member has a designated sender. If false, recipients treat the pairs as gossip. */
   readonly isRouted: boolean
-  /** Whether a peer outside of the range may be asked to reach a member that did not acknowledge. */
+  /** Whether a peer outside the range may be used to reach a member that did not acknowledge. */
   readonly mayDetour?: boolean | undefined
-  /** The member that the batch came from. It is no use for a detour. */
+  /** The member that the batch came from, which is never chosen for a detour. */
   readonly sender?: string | undefined
-  /** Asks each direct recipient for a receipt, and gets it; `undefined`: none arrived. */
+  /** If set, each direct recipient is asked for a receipt. Called with the receipt, or `undefined` if none arrived. */
   readonly onReceipt?: ((member: string, receipt: ReceiptMessage | undefined) => void) | undefined
-  /** A member, or some members if none is named, may not get the batch in time. */
+  /** Called when a member may not receive the batch in time. Without a name, it applies to several unspecified members. */
   readonly onUnreached?: ((member?: string) => void) | undefined
-  /** Every member in the range has the batch, or `onUnreached` was called for it. */
+  /** Called once every member in the range has the batch or has been reported to `onUnreached`. */
   readonly onRouted?: (() => void) | undefined
-  /** Nothing of the batch is in flight any more. */
+  /** Called when no delivery of the batch is in flight any more. */
   readonly onEnd?: (() => void) | undefined
 }
 
@@ -38,12 +39,12 @@ export interface Batch {
 interface Broadcast {
   readonly batch: Batch
   readonly recipients: Set<string>
-  /** Deliveries that have neither ended nor become overdue. */
+  /** Number of deliveries that have neither ended nor become overdue. */
   awaitedCount: number
   inFlightCount: number
 }
 
-/** A relay that was given a range and did not report. */
+/** The reassignment of a range whose relay did not report. */
 interface Reroute {
   readonly failed: string
   readonly count: number
@@ -54,13 +55,13 @@ export class BroadcastTree {
   readonly #hasName: boolean
   #lastReceipt = 0
 
-  /** `hasName`: the store knows the name of its member. Without it there are no ranges, and every recipient is a leaf. */
+  /** `hasName` is true if the store knows its member's name. Without the name there are no ranges, and every recipient is a leaf. */
   constructor(links: PeerLinks, hasName: boolean) {
     this.#links = links
     this.#hasName = hasName
   }
 
-  /** Sends a batch to all members in some spans of the current overlay. Returns those that get it directly from here. */
+  /** Sends a batch to all members in the given spans of the current overlay. Returns the direct recipients. */
   broadcast(batch: Batch, spans: readonly Span[]): ReadonlySet<string> {
     const { overlay } = this.#links
     return this.#run(batch, (broadcast) => {
@@ -68,13 +69,13 @@ export class BroadcastTree {
     })
   }
 
-  /** Sends a batch to the named members only. Returns those that it was queued for. */
+  /** Sends a batch to the named members only. Returns the members that it was queued for. */
   sendTo(batch: Batch, members: readonly string[]): ReadonlySet<string> {
     return this.#run(batch, (broadcast) => this.#sendToLeaves(broadcast, members))
   }
 
   #run(batch: Batch, send: (broadcast: Broadcast) => void): ReadonlySet<string> {
-    // Counted from one, so that no callback comes before all deliveries have begun.
+    // The counts start at 1, so that no callback fires before all deliveries have started.
     const broadcast: Broadcast = { batch, recipients: new Set(), awaitedCount: 1, inFlightCount: 1 }
     send(broadcast)
     stopAwaiting(broadcast)
@@ -88,7 +89,7 @@ export class BroadcastTree {
     for (const [index, position] of relays.entries()) {
       const member = overlay.members[position]!
       const next = relays[index + 1]
-      // Members between two relays belong to the first one, and those before all relays, too.
+      // Each relay covers the members up to the next relay. The first one also covers those before it.
       const from = index === 0 ? span.from : member // mutant: range-start
       const to = next === undefined ? span.to : overlay.members[next]!
       const size = (next ?? span.end) - (index === 0 ? span.start : position)
@@ -104,7 +105,7 @@ export class BroadcastTree {
     }
   }
 
-  /** Positions of the peers in a span that can take a part of it, or else of the first member that may be able to. */
+  /** Returns the positions of the peers in a span that can relay or, if there are none, of the first member that may be able to. */
   #relaysIn({ members, peers }: Overlay, { start, end }: Span, reroute: Reroute | undefined): number[] {
     if (!this.#hasName || (reroute?.count ?? 0) > MAX_REROUTES) return []
     const mayRelay = (position: number): boolean => {
@@ -134,7 +135,10 @@ export class BroadcastTree {
     }
   }
 
-  /** Perhaps only the link from here is broken. One more message is cheap, also for a batch that is too large for gossip. */
+  /**
+   * Reports a member as unreached and tries a detour, in case only the direct link is broken. This also suits batches too large
+   * for gossip.
+   */
   #unacknowledged(broadcast: Broadcast, member: string): void {
     const links = this.#links
     broadcast.batch.onUnreached?.(member)
@@ -154,7 +158,7 @@ export class BroadcastTree {
     const wantsReceipt = relayHops > 0 || onReceipt !== undefined || pairs.length >= LARGE_BATCH_BYTES
     if (wantsReceipt) this.#lastReceipt = (this.#lastReceipt % 0xffff_fffe) + 1
     const receipt = wantsReceipt ? this.#lastReceipt : 0
-    // The report of a relay holds up its sender, so it does not wait for a member that is known to be slow.
+    // The sender is waiting for this relay's report, so do not delay the report for a member that is known to be slow.
     const link = this.#links.find(member)
     let isAwaited = !link?.isStalled && !link?.isWindowFull
     const finishWaiting = (): void => {

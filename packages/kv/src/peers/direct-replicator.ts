@@ -1,6 +1,7 @@
 /**
- * Replication over connections that stay open. It wires together the links, dissemination and anti-entropy of one store, and dispatches the
- * messages of other stores. Members without such connections are reached by gossip and push/pull, as those of memberlist.
+ * Replication over persistent connections. Composes the links, dissemination and anti-entropy of one store, and dispatches
+ * messages from other stores. Members without such connections, such as Go memberlist members, are reached by gossip and
+ * push/pull.
  */
 import { Driver, unlessAborted, whenAborted } from '@hearsay/runtime'
 import type { KvHost, KvPeers } from '../delegate.ts'
@@ -30,17 +31,17 @@ import { PeerLinks } from './peer-links.ts'
 /** Interval at which a postponed comparison checks whether the state of a join has arrived. */
 const STATE_POLL_MS = 250
 
-/** Number of keys from which a repair needs more than gossip and the moment that a leaving member stays. */
+/** Minimum number of keys in a repair for which gossip may not finish before a leaving member exits. */
 const LARGE_REPAIR_KEYS = 32
 
-/** An encoded pair that members may have. */
+/** An encoded pair whose merge members are requested to confirm. */
 export interface AskedPair {
   readonly key: string
   readonly codecId: string
   readonly payload: Uint8Array
 }
 
-/** What a {@link DirectReplicator} needs of its store. */
+/** The parts of a store that a {@link DirectReplicator} depends on. */
 export interface DirectReplicatorOptions {
   readonly host: KvHost
   readonly peers: KvPeers
@@ -49,9 +50,9 @@ export interface DirectReplicatorOptions {
   readonly counters: Counters
   readonly store: ComparedStore
   readonly maySend: (codecId: string) => boolean
-  /** Merges what came from a member. The bytes are kept. */
+  /** Merges pairs received from a member. The callee may keep the bytes. */
   readonly merge: (message: PairsMessage, member: string, onMerged: (refused: readonly number[]) => void) => void
-  /** Merges a part of a member's deletion log, which is lent; `undefined`: the member's release keeps none. */
+  /** Merges part of a member's deletion log, which is borrowed. `log` is `undefined` if the member's release keeps no log. */
   readonly mergeLog: (log: Uint8Array | undefined) => void
   /** Resolves when everything that was received so far is merged. */
   readonly idle: () => Promise<void>
@@ -71,7 +72,7 @@ export class DirectReplicator {
   readonly #whenSent = new Set<() => void>()
   /** Whether a state has arrived while other members were connected. Unlike the state that a new member fetches, they may lack it. */
   #isEstablished = false
-  /** The keys that repairs have changed since then, without a pause of a whole anti-entropy interval. */
+  /** Number of keys changed by the current run of repairs, and when the run ends: one anti-entropy interval after the last repair. */
   readonly #repair = { keyCount: 0, endsAt: 0 }
   #isWorking = false
   #cancelPoll: Disarm | undefined
@@ -107,7 +108,7 @@ export class DirectReplicator {
     })
   }
 
-  /** The names that `KvPeers` has have changed. */
+  /** Called when the result of `KvPeers.names` has changed. */
   membersChanged(): void {
     this.#links.membersChanged()
   }
@@ -117,7 +118,10 @@ export class DirectReplicator {
     this.#isEstablished ||= this.#links.connected().some((other) => other !== member)
   }
 
-  /** Resolves to whether a large repair has arrived that anti-entropy may not have passed on yet. Waits for its merge until `signal` aborts. */
+  /**
+   * Resolves to whether a large repair has arrived that anti-entropy may not have spread yet. Waits for its merge until `signal`
+   * aborts.
+   */
   async hasUnspreadRepair(signal: AbortSignal): Promise<boolean> {
     if (!this.#isEstablished || this.#links.hasGossipOnlyMember) return false
     await unlessAborted(this.#options.idle(), signal).catch(() => {})
@@ -136,16 +140,16 @@ export class DirectReplicator {
     return links.find(member)?.isUsable ?? !links.hasGossipOnlyMember
   }
 
-  /** Asks members to confirm that they have merged a pair. */
+  /** Requests confirmation from members that they have merged a pair. */
   ask(members: readonly string[], pair: AskedPair, onSettled: OnSettled): void {
     if (this.#options.maySend(pair.codecId) && pair.payload.length <= MAX_PAIR_BYTES)
       this.dissemination.ask(members, pair, onSettled)
   }
 
-  /** Takes a message of a member. It is lent. */
+  /** Handles a message from a member. `payload` is borrowed. */
   received(payload: Uint8Array, member: string): void {
     const { counters } = this.#options
-    // The greeting of a release that does not relay.
+    // An empty message is the greeting of a release that does not relay.
     if (payload.length === 0) return this.#links.greetedBy(member, false)
     counters.peerMessagesReceived++
     counters.peerMessagesReceivedBytes += payload.length
@@ -168,8 +172,8 @@ export class DirectReplicator {
   }
 
   /**
-   * Sends a correction to the member that sent deleted data. An unknown sender that has connections gets it after its next comparison, so
-   * that a returning member does not make the whole cluster gossip about every key that it has missed.
+   * Sends a correction to the member that sent deleted data. An unidentified sender with connections is corrected by its next
+   * comparison instead, so that a returning member does not make the whole cluster gossip about every deletion that it missed.
    */
   correct(member: string | undefined, codecId: string, item: KvBroadcast): void {
     if (member !== undefined && this.isReplicatedDirectly(member))
@@ -177,7 +181,7 @@ export class DirectReplicator {
     else if (member !== undefined || this.#links.hasGossipOnlyMember) this.#options.gossip(item)
   }
 
-  /** Resolves when none of the local changes so far is queued or in flight, or the signal aborts. True: none is, and none was dropped. */
+  /** Waits until the local changes so far are no longer queued or in flight, or the signal aborts. Resolves to true if all were sent. */
   async flushed(signal?: AbortSignal): Promise<boolean> {
     const { dissemination } = this
     const count = dissemination.localCount
@@ -199,7 +203,7 @@ export class DirectReplicator {
     return dissemination.hasSent(count) && this.#behind.size === 0
   }
 
-  /** Keys on which this store and another one cannot agree. */
+  /** Number of keys on which this store cannot converge with a peer. */
   get disagreementCount(): number {
     return this.#comparisons.disagreementCount
   }
@@ -225,14 +229,14 @@ export class DirectReplicator {
     const { store, mergeLog, idle } = this.#options
     const total = totals.get(LOG_CODEC)
     if (total === undefined) return mergeLog(undefined)
-    // A log that is still being merged would differ, and be sent again.
+    // Wait for pending merges, because a partly merged log would differ and be sent again.
     void idle().then(() => {
       const answer = store.log && answerLogTotal(store.log, total)
       if (answer) this.#post(member, encodeStoreMessage(answer))
     })
   }
 
-  /** Sends one message per turn of the event loop. A message that is lost is made up for by the next comparison. */
+  /** Sends the differing log records, one message per event loop turn. The next comparison makes up for a lost message. */
   #sendLog(member: string, message: LogBucketsMessage): void {
     const { store, system, idle } = this.#options
     if (store.log === undefined) return
@@ -282,7 +286,7 @@ export class DirectReplicator {
     return peers.send(member, payload)
   }
 
-  /** Sends a message outside of the send window, and tells what became of it. */
+  /** Sends a message outside the send window, and reports the outcome to `onEnd`. */
   #post(member: string, payload: Uint8Array, onEnd?: (kind: 'confirmed' | 'failed') => void): void {
     if (this.#isClosed) return
     this.#transmit(member, payload).then(
@@ -313,7 +317,7 @@ export class DirectReplicator {
     }
   }
 
-  /** Does the work of comparisons in slices, after what has arrived is merged. */
+  /** Runs pending anti-entropy work in slices, after all received input has been merged. */
   #work(): void {
     if (this.#isWorking || !this.#comparisons.isWorking) return
     this.#isWorking = true
@@ -322,7 +326,7 @@ export class DirectReplicator {
 
   #sliceWhenMerged(): void {
     const { host, system, idle } = this.#options
-    // A comparison would find everything missing that the join is about to deliver, and send it over the same link again.
+    // During a join, a comparison would find the incoming state missing and transfer it a second time over the same link.
     if (host.isReceivingState?.()) this.#cancelPoll = system.arm(STATE_POLL_MS, () => this.#sliceWhenMerged())
     else void idle().then(() => this.#slice())
   }

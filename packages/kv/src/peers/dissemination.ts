@@ -1,6 +1,6 @@
 /**
- * Decides where a change goes. A local change is broadcast over connections, and gossip is the fallback: it starts as soon as any member
- * finds that another one may not be reached, and is then as strong as it would be without connections.
+ * Chooses the route of each change. A local change is broadcast over connections, with gossip as the fallback. Gossip starts as
+ * soon as any member finds that another may not be reached, and then retransmits as often as it would without connections.
  */
 import type { KvHost } from '../delegate.ts'
 import { FullStateReader, MAX_STATE_PAIRS } from '../replication/codec.ts'
@@ -22,19 +22,19 @@ const PACE_MS_PER_PEER = 1
 export const MAX_HEDGED_PAIRS = 8
 /** A larger batch is gossiped if the link is still stalled after this time. */
 const STALL_CONFIRMATION_MS = 2000
-/** A large repair is over after this time without a further key. */
+/** A large repair ends when no further key has been repaired for this long. */
 const REPAIR_GAP_MS = 500
 
-/** Gets whether a member has merged a change; `undefined`: that is not known. */
+/** Called with whether a member has merged a change, or with `undefined` if that is unknown. */
 export type OnSettled = (member: string, isTaken: boolean | undefined) => void
 
-/** A pair that members are asked to confirm. */
+/** A request for members to confirm that they have merged a pair. */
 interface Question extends Packable {
   readonly members: readonly string[]
   readonly onSettled: OnSettled
 }
 
-/** A local change that waits for the next batch. */
+/** A local change waiting for the next batch. */
 interface Outgoing extends Packable {
   readonly change: KvBroadcast
   readonly questions: Question[]
@@ -44,15 +44,15 @@ export interface DisseminationOptions {
   readonly host: KvHost
   readonly system: KvSystem
   readonly links: PeerLinks
-  /** Whether pairs of a codec may leave this member. */
+  /** Whether this member may send pairs of a codec. */
   readonly maySend: (codecId: string) => boolean
   /** Queues a change for gossip. */
   readonly gossip: (change: KvBroadcast) => void
-  /** Whether more changes wait for gossip than it can carry now. */
+  /** Whether the gossip queue is full. */
   readonly isGossipSaturated: () => boolean
-  /** Asks anti-entropy for a comparison soon. */
+  /** Schedules an anti-entropy comparison soon. */
   readonly scheduleAntiEntropy: () => void
-  /** Local changes that were queued or in flight have ended. */
+  /** Called when a batch of local changes is no longer in flight. */
   readonly onProgress: () => void
 }
 
@@ -66,7 +66,7 @@ export class Dissemination {
   readonly #lastOutgoing = new Map<string, Outgoing>()
   #unrouted: KvBroadcast[] = []
   #questions: Question[] = []
-  /** Local changes so far, and how many of them were put into batches. */
+  /** Number of local changes so far. `#batchedCount` is how many of them have been put into batches. */
   #localCount = 0
   #batchedCount = 0
   /** For each batch in flight, the number of local changes before it. In ascending order. */
@@ -75,9 +75,9 @@ export class Dissemination {
   #largeRepairEndsAt = Number.NEGATIVE_INFINITY
   #cancelFlush: Disarm | undefined
   #isClosed = false
-  /** Local batches stay in flight until they are merged, since somebody waits for that. */
+  /** Whether a caller is awaiting a flush. If so, local batches request receipts, and stay in flight until they are merged. */
   isFlushing = false
-  /** Some value does not fit into a message, so that members also need push/pulls. */
+  /** Whether a value is too large for a direct message, so that members also need push/pulls. */
   hasOversizedValue = false
 
   constructor(options: DisseminationOptions) {
@@ -86,18 +86,18 @@ export class Dissemination {
     this.#tree = new BroadcastTree(options.links, options.host.name !== undefined)
   }
 
-  /** Sends on a change that was new to this store. */
+  /** Sends or forwards a change that was new to this store, by the route that suits its source. */
   disseminate(change: KvBroadcast, source: ChangeSource): void {
     const { gossip, scheduleAntiEntropy, system } = this.#options
     const isOversized = change.payload.length > MAX_PAIR_BYTES
     this.hasOversizedValue ||= isOversized
     if (source === 'repair') {
-      // Our peers may have missed it too. Anti-entropy finds out without sending the whole value to each of them.
+      // Our peers may have missed the change too. Anti-entropy detects that without sending the whole value to each of them.
       scheduleAntiEntropy()
       if (isOversized || !(this.#isLeftToAntiEntropy() || this.#isConnectedToAll)) gossip(change)
     } else if (isOversized) gossip(change)
     else if (source === 'unrouted') {
-      // Nobody is responsible for the other members. Passing it around the circle reaches those that gossip misses.
+      // No relay is responsible for the other members. Forwarding along the circle of names reaches those that gossip misses.
       gossip(change) // mutant: retransmit-gossip
       this.#unrouted.push(change)
       this.#flushSoon()
@@ -110,17 +110,18 @@ export class Dissemination {
   }
 
   /**
-   * A pair arrived by gossip. If it came over a connection before, it is retransmitted now as if it were new. Otherwise the members that
-   * already have a change would smother the epidemic that is meant for the others.
+   * Handles a pair received by gossip. If it arrived over a connection earlier, it is gossiped now as if it were new. Otherwise
+   * the members that already have the change would stop the epidemic before it reaches the rest.
    */
   heardByGossip(payload: Uint8Array): void {
-    // A backlog of changes that nearly everybody has would keep gossip busy long after the fault is over.
+    // Skip this if the queue is full: a backlog of changes that most members have would keep gossip busy long after the fault.
     if (!this.#options.isGossipSaturated()) this.#gossipRecent(payload) // mutant: join-epidemic
   }
 
   /**
-   * Forwards a received batch to the members that its sender has named. `whenMerged` defers work until the batch is merged here. `onRouted` is called
-   * when each of those members has it or the fallback has begun. False: this member declines the range.
+   * Forwards a received batch to the range that its sender assigned. `whenMerged` defers work until the batch is merged locally.
+   * `onRouted` is called once every member in the range has the batch or the fallback has started. Returns false if this member
+   * declines the range.
    */
   relay(
     { pairs, range, passTo }: PairsMessage,
@@ -136,12 +137,12 @@ export class Dissemination {
       return true
     }
     if (!this.#maySendAll(pairs)) return false
-    // Only a merged change is known well enough to be gossiped.
+    // Gossip only after the merge, which is what adds the change to the recent changes.
     const gossip = (): void =>
       whenMerged(() => {
         for (const payload of payloadsOf(pairs, MAX_STATE_PAIRS)) this.#gossipRecent(payload)
       })
-    // A range without its receiver is a detour. It is not detoured again, and its sender does not wait for it.
+    // A range that excludes this member is a detour. It is not detoured again, and its sender does not wait for it.
     const isDetour = !this.#links.overlay.includesSelf(range)
     if (isDetour) onRouted()
     const onUnreached = this.#fallback(pairs, gossip)
@@ -157,13 +158,13 @@ export class Dissemination {
     return true
   }
 
-  /** A link is up. A member that has just joined missed what was broadcast before its predecessor knew of it. */
+  /** Sends the recent changes to a newly connected successor, which may have joined after they were broadcast. */
   connected(member: string): void {
     if (!this.#successors().includes(member)) return
     this.#sendUnrouted(this.#recent.all(this.#options.system.now()), [member]) // mutant: catch-up
   }
 
-  /** Asks members to confirm that they have merged a pair, which is sent to them unless the next batch has it anyway. */
+  /** Requests confirmation that members have merged a pair. The pair is sent separately unless the next batch contains it. */
   ask(members: readonly string[], pair: Packable, onSettled: OnSettled): void {
     const question = { key: pair.key, payload: pair.payload, members, onSettled }
     const outgoing = this.#lastOutgoing.get(pair.key)
@@ -188,7 +189,10 @@ export class Dissemination {
     this.#cancelFlush?.()
   }
 
-  /** Whether a repair is too large for gossip. Otherwise a new member would gossip the whole store, which everybody has, for minutes. */
+  /**
+   * Whether a repair is too large for gossip. Otherwise a new member would spend minutes gossiping a store that all others already
+   * have.
+   */
   #isLeftToAntiEntropy(): boolean {
     if (this.#links.hasGossipOnlyMember) return false
     const now = this.#options.system.now()
@@ -220,7 +224,7 @@ export class Dissemination {
       this.#cancelFlush = system.arm(delayMs, () => this.#flush())
       return
     }
-    // With a timer the process would sleep first, and on a busy machine wait for its turn.
+    // Avoid a timer, because the process would go to sleep, and on a busy machine would have to wait to be scheduled again.
     this.#cancelFlush = () => {}
     system.afterIo(() => this.#isClosed || this.#flush())
   }
@@ -238,7 +242,7 @@ export class Dissemination {
     this.#sendQuestions(questions)
   }
 
-  /** Adds to `unasked` the questions for members that get their changes through a relay. */
+  /** Broadcasts local changes. Confirmation requests for members that are reached through a relay are appended to `unasked`. */
   #sendLocal(outgoing: readonly Outgoing[], unasked: Question[]): void {
     const { system, gossip, onProgress } = this.#options
     for (const { changes, pairs, positions } of packBatches(outgoing, system.wallNow())) {
@@ -270,7 +274,7 @@ export class Dissemination {
 
   #sendUnrouted(changes: readonly KvBroadcast[], members: readonly string[]): void {
     if (members.length === 0) return
-    // Not merged by key: the receiver gossips them, and others recognise a change by its bytes.
+    // Do not coalesce by key: the receiver gossips these changes, and other members recognise a change by its bytes.
     const separate = changes.map(({ key, payload }) => ({ key, payload }))
     for (const { pairs } of packBatches(separate, this.#options.system.wallNow()))
       this.#tree.sendTo({ pairs, isRouted: false, onUnreached: this.#fallback(pairs) }, members)
@@ -290,13 +294,13 @@ export class Dissemination {
       }
   }
 
-  /** The successors up to the first working relay, which passes an unrouted change on in turn. Members of older releases do not. */
+  /** Returns the successors up to the first healthy relay, which forwards an unrouted change in turn. Older releases do not forward. */
   #successors(): string[] {
     const links = this.#links
     const successors: string[] = []
     for (const member of links.overlay.members.slice(0, MAX_LEAVES)) {
       const link = links.find(member)
-      // Among members that only gossip, dialling unknown ones would mostly fail.
+      // If some members support only gossip, skip those without a link, because dialling them would mostly fail.
       if (link ? link.status === 'unsupported' : links.hasGossipOnlyMember) continue
       successors.push(member)
       if (link?.canRelay && link.isHealthy) break
@@ -304,7 +308,7 @@ export class Dissemination {
     return successors
   }
 
-  /** What to do when a member may not get a batch: start the epidemic, once, and send the member the pairs as packets. */
+  /** Returns the handler for a member that may miss a batch: it starts gossip once, and sends the member the pairs as packets. */
   #fallback(pairs: Uint8Array, gossip?: () => void): NonNullable<Batch['onUnreached']> {
     const { host, system } = this.#options
     let isGossiped = false
@@ -314,7 +318,7 @@ export class Dissemination {
     }
     return (member) => {
       const link = member === undefined ? undefined : this.#links.find(member)
-      // Members that only gossip get nothing else, as among Go members, where zone-aware routing decides who talks to whom.
+      // Gossip-only members get no direct packets, because among Go members zone-aware routing decides which members communicate.
       if (link === undefined || link.status === 'unsupported') return gossipOnce()
       const payloads = payloadsOf(pairs, MAX_HEDGED_PAIRS + 1)
       const isHedged = payloads.length <= MAX_HEDGED_PAIRS
@@ -336,7 +340,7 @@ export class Dissemination {
   }
 }
 
-/** The first encoded pairs of a batch, as views. */
+/** Returns the first `maxCount` encoded pairs of a batch, as views. */
 function payloadsOf(pairs: Uint8Array, maxCount: number): Uint8Array[] {
   const reader = new FullStateReader(pairs, maxCount)
   const payloads: Uint8Array[] = []
@@ -344,7 +348,7 @@ function payloadsOf(pairs: Uint8Array, maxCount: number): Uint8Array[] {
   return payloads
 }
 
-/** Passes a receipt on to the questions about each change of a batch. `positions` has the position of each change's pair. */
+/** Returns a function that settles the confirmation requests of a batch from a receipt. `positions` maps each change to its pair. */
 const settling =
   (questions: readonly (readonly Question[])[], positions: readonly number[]) =>
   (member: string, receipt: ReceiptMessage | undefined): void => {

@@ -1,6 +1,6 @@
 /**
- * What two stores say to each other over a connection. The first byte is the kind. Unknown kinds are skipped, so that later versions can
- * have more. Integers are big-endian; a digest has six bytes.
+ * The messages that stores exchange over a connection. The first byte is the kind. Unknown kinds are ignored, so that later
+ * versions can add more. Integers are big-endian, and a digest has six bytes.
  */
 import { ByteReader, ByteWriter, encodeText } from '@hearsay/encoding'
 import { BUCKETS, type BucketSums } from '../replication/digests.ts'
@@ -30,69 +30,69 @@ export const MAX_RANGE_BOUND_BYTES = 512
 /** Maximum number of value types in one comparison. */
 export const MAX_COMPARED_TYPES = 256
 
-/** Changes, or whole values. */
+/** A batch of changes or whole values. */
 export interface PairsMessage {
   readonly kind: 'pairs'
-  /** Everything that the sender has of these keys, and not only a change. */
+  /** Whether the pairs are the sender's whole values, as opposed to deltas. */
   readonly isWhole: boolean
-  /** Somebody is responsible for bringing the changes to all other members, so that the receiver need not gossip them. */
+  /** Whether every other member has a designated sender for these changes, so that the receiver need not gossip them. */
   readonly isRouted: boolean
   /** The members for which the receiver is responsible. */
   readonly range?: NameRange | undefined
-  /** The sender wants a receipt with this number when all are merged; 0: none. */
+  /** The id of the receipt to send once all pairs are merged, or 0 if no receipt is requested. */
   readonly receipt: number
-  /** Members to which the receiver shall pass them on. Only older releases name any. */
+  /** Members to which the receiver must forward the pairs. Only older releases set this. */
   readonly passTo: readonly string[]
-  /** In the layout of a full state. */
+  /** The pairs, encoded in the full-state layout. */
   readonly pairs: Uint8Array
 }
 
-/** Says that the pairs of a message are merged. */
+/** Confirms that the pairs of a message have been merged. */
 export interface ReceiptMessage {
-  /** `relayed`: the range of the message is dealt with, too. A plain receipt declines the range. */
+  /** `relayed` also confirms that the message's range has been covered. A plain `receipt` declines the range. */
   readonly kind: 'receipt' | 'relayed'
   readonly receipt: number
-  /** Positions of the pairs that were not taken. */
+  /** Positions of the rejected pairs. */
   readonly refused: readonly number[]
 }
 
-/** Begins a comparison. By the digest of the codec id, one digest of all values. */
+/** Starts a comparison. Carries one digest of all values of each type, keyed by the digest of the codec id. */
 export interface TotalsMessage {
   readonly kind: 'totals'
   readonly totals: ReadonlyMap<number, number>
 }
 
-/** The answer: the buckets of the types whose totals differ. Without any the stores agree. */
+/** The reply to `totals`: the bucket digests of the types whose totals differ. It is empty if the stores agree. */
 export interface BucketsMessage {
   readonly kind: 'buckets'
   readonly types: ReadonlyMap<number, BucketSums>
 }
 
-/** The keys in one bucket that differs: the digest of each place. */
+/** The key digests of one differing bucket, indexed by key hash (`placeOf`). */
 export interface BucketKeys {
   readonly codec: number
   readonly bucket: number
   readonly digests: ReadonlyMap<number, number>
 }
 
-/** The answer to that: the keys in buckets that differ. */
+/** The reply to `buckets`: the key digests of the buckets that differ. */
 export interface KeysMessage {
   readonly kind: 'keys'
-  /** Changes for the other side were lost. */
+  /** Whether the sender has dropped changes that were meant for the receiver. */
   readonly isLossy: boolean
   readonly buckets: readonly BucketKeys[]
 }
 
-/** The answer to that: places of keys that differ. The values follow, and are expected from the other side, too. */
+/** The reply to `keys`: the hashes of the keys that differ. Both sides then send their values of these keys. */
 export interface DifferencesMessage {
   readonly kind: 'differences'
   readonly places: ReadonlySet<number>
 }
 
-/** The digests of the buckets of a deletion log. The receiver sends its records of those that differ. */
+/** The bucket digests of a deletion log. The receiver replies with its records in the buckets that differ. */
 export interface LogBucketsMessage {
   readonly kind: 'log-buckets'
-  /** It answers such a message, and is not answered with another one. */
+  /** Whether this message is a reply to `log-buckets`, and so must not be answered with another one. */
   readonly isAnswer: boolean
   readonly sums: BucketSums
 }
@@ -103,7 +103,7 @@ export interface LogRecordsMessage {
   readonly records: Uint8Array
 }
 
-/** Everything that one store says to another. */
+/** Any message between two stores. */
 export type StoreMessage =
   | PairsMessage
   | ReceiptMessage
@@ -118,8 +118,8 @@ export type StoreMessage =
 const WHOLE = 1
 const ROUTED = 2
 /**
- * The list of names holds the two bounds of a range, each behind a NUL. A release that does not know this flag finds no such members to pass
- * the pairs on to, merges them, and answers with a plain receipt.
+ * Flag for a name list that holds the two bounds of a range, each prefixed with NUL. A release that does not know this flag finds
+ * no members with those names, merges the pairs, and replies with a plain receipt.
  */
 const RANGE = 4
 
@@ -142,7 +142,7 @@ export function encodeBatch(
   return out.finish()
 }
 
-/** Opens a connection: no pairs for an empty range. Only a member that relays answers it with `relayed`. */
+/** The first message on a connection: an empty batch for an empty range. Only a member that relays replies with `relayed`. */
 export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
   isWhole: false,
   isRouted: true,
@@ -150,7 +150,7 @@ export const GREETING: Uint8Array = encodeBatch(new Uint8Array(0), {
   range: { from: '', to: '' },
 })
 
-/** Encodes what is no {@link PairsMessage}. */
+/** Encodes any message other than a {@link PairsMessage}. */
 export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>): Uint8Array {
   const out = new ByteWriter()
   out.u8(Kind[message.kind])
@@ -198,7 +198,7 @@ export function encodeStoreMessage(message: Exclude<StoreMessage, PairsMessage>)
   return out.finish()
 }
 
-/** Decodes a message; `undefined` for an unknown kind. The pairs are a view. Throws a DecodeError for bytes that are no message. */
+/** Decodes a message, or returns `undefined` for an unknown kind. The pairs are a view of `payload`. Throws a DecodeError if malformed. */
 export function decodeStoreMessage(payload: Uint8Array): StoreMessage | undefined {
   const reader = new ByteReader(payload)
   const kind = reader.u8()

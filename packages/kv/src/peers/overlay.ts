@@ -3,7 +3,7 @@
  * members at growing distances, so that both its connections and the hops of a broadcast grow with the logarithm of the cluster size.
  */
 
-/** Successors, and as many predecessors, that are peers. In a cluster of up to 33 members, every member is a peer of every other one. */
+/** Number of successors, and of predecessors, that are peers. A cluster of up to 33 members is therefore a full mesh. */
 export const NEIGHBOURS = 16
 /** Distant peers are at 2, 3 and 4 times a step that begins at {@link NEIGHBOURS} and grows by this factor. */
 const RADIX = 4
@@ -20,17 +20,20 @@ export interface Span extends NameRange {
   readonly end: number
 }
 
-/** One member's view of the circle. It is immutable: a change of membership makes a new one. */
+/** One member's immutable view of the circle. Each membership change creates a new one. */
 export class Overlay {
   /** The other members, beginning with the successor of the local one. */
   readonly members: readonly string[]
   /** Positions in {@link members} of the selected peers, ascending. */
   readonly peers: readonly number[]
-  /** All other members. */
+  /** The span of all other members. */
   readonly everyone: Span
   readonly #self: string
 
-  /** Distant peers of the `previous` view are kept where they still fit, since otherwise each join would replace connections everywhere. */
+  /**
+   * Distant peers of the `previous` view are kept if they are near their ideal position, so that a join does not replace many
+   * connections.
+   */
   constructor(self: string, others: readonly string[], previous?: Overlay) {
     this.#self = self
     const sorted = [...others].sort()
@@ -84,7 +87,7 @@ export class Overlay {
   }
 }
 
-/** Hops that a relay needs to reach a span of `size` members. */
+/** Returns the number of hops that a relay needs to reach a span of `size` members. */
 export const hopsFor = (size: number): number => (size <= NEIGHBOURS ? 1 : 1 + hopsFor(size / RADIX))
 
 function selectPeers(count: number, kept: readonly number[]): number[] {

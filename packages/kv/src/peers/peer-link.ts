@@ -15,7 +15,7 @@ export const MAX_IN_FLIGHT_BYTES = 512 * 1024
  * Maximum bytes of batches queued for one member. Additional batches are dropped, and anti-entropy repairs the member.
  */
 export const MAX_QUEUED_BYTES = 4 * 1024 * 1024
-/** Memory of a queued batch besides its payload. */
+/** Memory overhead of a queued batch, in addition to its payload. */
 const DELIVERY_OVERHEAD_BYTES = 256
 /** A batch that is still in flight after this time counts as lost. */
 const DELIVERY_TIMEOUT_MS = 15_000
@@ -23,13 +23,13 @@ const DELIVERY_TIMEOUT_MS = 15_000
 /** One message for one member. */
 export interface Delivery {
   readonly payload: Uint8Array
-  /** The number of the receipt to wait for; 0: the acknowledgement is enough. */
+  /** The id of the receipt to wait for, or 0 if the acknowledgement is enough. */
   readonly receipt: number
-  /** Hops that the member needs to reach its range; 0: it has nobody to relay to. */
+  /** Number of hops that the member needs to cover its range, or 0 if it does not have to relay. */
   readonly relayHops: number
-  /** The member, or its range, may not get the message in time. Called at most once, and before {@link onEnd}. */
+  /** Called if the member or its range may not receive the message in time: at most once, and before {@link onEnd}. */
   readonly onOverdue?: ((isAcknowledged: boolean) => void) | undefined
-  /** Called once when nothing more is awaited, with the receipt if one arrived. */
+  /** Called once when the delivery ends, with the receipt if one arrived. */
   readonly onEnd?: ((receipt: ReceiptMessage | undefined) => void) | undefined
 }
 
@@ -41,15 +41,15 @@ export interface Pending {
   isOverdue: boolean
 }
 
-/** `new`: nothing was acknowledged yet. `unsupported`: the member speaks only memberlist's protocol. */
+/** A link is `new` until its first acknowledgement, and `unsupported` if the member speaks only the memberlist protocol. */
 export type LinkStatus = 'new' | 'up' | 'down' | 'unsupported'
 
 export class PeerLink {
   readonly member: string
   status: LinkStatus = 'new'
-  /** An acknowledgement is overdue. */
+  /** Whether an acknowledgement is overdue. */
   isStalled = false
-  /** Whether the member accepts a range; `undefined`: that is not known yet. */
+  /** Whether the member accepts a range to relay to, or `undefined` if that is not known yet. */
   canRelay: boolean | undefined
   readonly #timeout: AckTimeout
   readonly #transmit: (pending: Pending) => void
@@ -57,27 +57,27 @@ export class PeerLink {
   #queuedBytes = 0
   readonly #inFlight = new Set<Pending>()
   #inFlightBytes = 0
-  /** When the oldest watched delivery was answered. The timeout of the next one runs from here, so that a backlog alone is no stall. */
+  /** When the oldest watched delivery was last answered. The next timeout starts here, so that a backlog is not mistaken for a stall. */
   #progressAt = 0
 
-  /** `transmit` sends a payload, and leads to {@link acknowledged} or {@link fail} later. */
+  /** `transmit` sends a payload, and must eventually result in a call of {@link acknowledged} or {@link fail}. */
   constructor(member: string, timeout: AckTimeout, transmit: (pending: Pending) => void) {
     this.member = member
     this.#timeout = timeout
     this.#transmit = transmit
   }
 
-  /** Whether it makes sense to send. */
+  /** Whether the link accepts deliveries. */
   get isUsable(): boolean {
     return this.status === 'up' || this.status === 'new'
   }
 
-  /** Whether what is sent is expected to arrive in time. */
+  /** Whether deliveries are expected to arrive in time. */
   get isHealthy(): boolean {
     return this.isUsable && !this.isStalled
   }
 
-  /** Whether a further delivery has to wait in the queue. */
+  /** Whether the send window is full, so that further deliveries are queued. */
   get isWindowFull(): boolean {
     return this.#inFlightBytes >= MAX_IN_FLIGHT_BYTES
   }
@@ -86,7 +86,7 @@ export class PeerLink {
     return this.#inFlight.size > 0
   }
 
-  /** False: the queue is full, and the delivery was dropped without a callback. */
+  /** Queues a delivery. Returns false, without calling any of its callbacks, if the queue is full. */
   send(delivery: Delivery, now: number): boolean {
     if (this.#queuedBytes > 0 && this.#queuedBytes + sizeOf(delivery) > MAX_QUEUED_BYTES) return false
     this.#queue.push({ delivery, sentAt: now, isAcknowledged: false, isOverdue: false })
@@ -122,7 +122,7 @@ export class PeerLink {
     }
   }
 
-  /** When {@link expire} has something to do; `Infinity`: nothing is in flight. */
+  /** The time of the next timeout for {@link expire}, or `Infinity` if nothing is in flight. */
   get deadline(): number {
     const [oldest] = this.#inFlight
     return Math.min(
@@ -131,7 +131,7 @@ export class PeerLink {
     )
   }
 
-  /** Handles the timeouts up to `dueBy`. `lost`: the caller has to {@link fail} the link. */
+  /** Handles the timeouts that are due by `dueBy`. If it returns `lost`, the caller must {@link fail} the link. */
   expire(dueBy: number, now: number): 'overdue' | 'lost' | undefined {
     for (const pending of this.#inFlight) {
       if (pending.sentAt + DELIVERY_TIMEOUT_MS > dueBy) break
@@ -148,7 +148,7 @@ export class PeerLink {
     return 'overdue'
   }
 
-  /** Gives up everything that is queued or in flight. */
+  /** Fails every delivery that is queued or in flight. */
   fail(status: 'down' | 'unsupported'): void {
     const lost = [...this.#inFlight, ...this.#queued()]
     this.status = status
@@ -169,7 +169,7 @@ export class PeerLink {
     return all
   }
 
-  /** The oldest delivery whose acknowledgement, or whose relay's report, is awaited and not overdue. */
+  /** Returns the oldest delivery that is awaiting an acknowledgement or a relay's report, and is not overdue yet. */
   #watched(): Pending | undefined {
     for (const pending of this.#inFlight)
       if (!pending.isOverdue && (!pending.isAcknowledged || pending.delivery.relayHops > 0)) return pending
@@ -179,7 +179,7 @@ export class PeerLink {
   #overdueAt(pending: Pending | undefined): number {
     if (pending === undefined) return Number.POSITIVE_INFINITY
     const { payload, relayHops } = pending.delivery
-    // A relay reports only after its own timeouts, so it gets one more for each hop below it.
+    // A relay reports only after its own timeouts, so allow one more timeout for each hop below it.
     const hops = pending.isAcknowledged ? 1 + relayHops : 1
     return Math.max(pending.sentAt, this.#progressAt) + hops * this.#timeout.of(payload.length) // mutant: ack-timeout
   }

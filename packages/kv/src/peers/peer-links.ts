@@ -1,4 +1,4 @@
-/** The links of a store to other members: it follows membership, greets the selected peers, retries them with backoff, and runs the timeouts. */
+/** Manages a store's links: tracks membership, greets the selected peers, retries them with backoff, and runs the timeouts. */
 import type { KvHost, KvPeers } from '../delegate.ts'
 import type { Counters } from '../metrics.ts'
 import { type Disarm, type KvSystem, randomBelow } from '../system.ts'
@@ -7,7 +7,7 @@ import { GREETING, type ReceiptMessage } from './messages.ts'
 import { Overlay } from './overlay.ts'
 import { type Delivery, PeerLink, type Pending } from './peer-link.ts'
 
-/** Membership changes that arrive within this time select peers once. */
+/** Delay before peers are selected again, so that a burst of membership changes causes one selection. */
 const SELECTION_DELAY_MS = 10
 /** The member with the greater name waits this long before it greets, so that two members do not dial each other at the same time. */
 const SECOND_GREETER_DELAY_MS = 500
@@ -18,7 +18,7 @@ const MAX_RETRY_MS = 30_000
 const UPGRADE_CHECK_MS = 300_000
 /** Event-loop turns that a batch and its acknowledgement need when both members are as slow as this one. */
 const TURNS_PER_ROUND_TRIP = 4
-/** A live member that is unreachable for so long is reported. A crashed one is declared dead sooner. */
+/** Time after which an unreachable live member is reported. A crashed member is declared dead sooner. */
 const REPORT_AFTER_MS = 30_000
 
 export interface PeerLinksOptions {
@@ -28,15 +28,15 @@ export interface PeerLinksOptions {
   readonly counters: Counters
   /** Sends a message, and resolves when it is acknowledged. */
   readonly transmit: (member: string, payload: Uint8Array) => Promise<void>
-  /** The result of {@link PeerLinks.connected} has changed. `added` is the member that was added, if any. */
+  /** Called when the result of {@link PeerLinks.connected} changes. `added` is the newly connected member, if any. */
   readonly onConnected: (added?: string) => void
-  /** The queue of a member was full, and a batch was dropped. */
+  /** Called when a batch is dropped because a member's queue is full. */
   readonly onOverflow: (member: string) => void
 }
 
-/** When to greet a link next. */
+/** The retry state of a link. */
 interface Retry {
-  /** `Infinity`: no greeting is planned. */
+  /** Time of the next greeting, or `Infinity` if none is scheduled. */
   at: number
   attempts: number
   failingSince: number | undefined
@@ -46,18 +46,18 @@ export class PeerLinks {
   readonly #options: PeerLinksOptions
   readonly #system: KvSystem
   readonly #links = new Map<string, { readonly link: PeerLink; readonly retry: Retry }>()
-  /** Links with something in flight. */
+  /** Links with deliveries in flight. */
   readonly #busy = new Set<PeerLink>()
   #overlay: Overlay
   #isStale = true
-  /** As of the last refresh: all live members, and those of them that are not the local one. */
+  /** Number of live members at the last refresh. `#otherCount` excludes the local member. */
   #memberCount = 0
   #otherCount = 0
   #unsupportedCount = 0
   readonly #greetings: Alarm
   readonly #timeouts: Alarm
   readonly #ackTimeout = new AckTimeout()
-  /** No timeout is checked before this time, because this process was late. */
+  /** Timeouts are suspended until this time, because the local event loop was delayed. */
   #graceUntil = 0
   #isClosed = false
 
@@ -77,7 +77,7 @@ export class PeerLinks {
     if (!this.#isClosed) this.#greetings.setBy(this.#system.now() + SELECTION_DELAY_MS)
   }
 
-  /** The current view. */
+  /** The overlay for the current membership. */
   get overlay(): Overlay {
     // Membership changes before its events are delivered, and a host need not report members that it does not offer as peers.
     if (this.#options.host.memberCount() !== this.#memberCount) this.membersChanged()
@@ -90,31 +90,31 @@ export class PeerLinks {
     return this.overlay.members.length < this.#otherCount || this.#unsupportedCount > 0
   }
 
-  /** Members that acknowledged the last message, or have not failed since. */
+  /** Returns the members whose links are up. */
   connected(): string[] {
     return [...this.#links.values()].filter(({ link }) => link.status === 'up').map(({ link }) => link.member)
   }
 
-  /** The link to a member that is a selected peer, or that something was sent to. */
+  /** Returns the link to a member. Links exist for selected peers, and for members that messages were exchanged with. */
   find(member: string): PeerLink | undefined {
     return this.#links.get(member)?.link
   }
 
   /**
-   * Queues a delivery, connecting if necessary. False: the member cannot be reached or its queue is full, and no callback of the delivery
-   * is called.
+   * Queues a delivery, connecting if necessary. Returns false, without calling any of its callbacks, if the member is unreachable
+   * or its queue is full.
    */
   send(member: string, delivery: Delivery): boolean {
     const known = this.#links.get(member) ?? (this.#overlay.has(member) ? this.#add(member) : undefined)
     if (known === undefined || this.#isClosed) return false
     const { link, retry } = known
     if (link.isUsable) return this.#enqueue(link, delivery)
-    // Only selected peers are retried on a timer; the others when they are needed.
+    // Only selected peers are retried on a timer. Other members are retried on demand.
     if (link.status === 'down' && retry.at <= this.#system.now()) this.#greet(member)
     return false
   }
 
-  /** A member has greeted this one, so a connection to it is open. */
+  /** Handles a greeting from a member, which implies that a connection to it is open. */
   greetedBy(member: string, canRelay: boolean): void {
     if (!this.overlay.has(member)) return
     const { link } = this.#links.get(member) ?? this.#add(member)
@@ -169,14 +169,14 @@ export class PeerLinks {
     }
   }
 
-  /** Opens the connection, and finds out whether the member relays. */
+  /** Sends a greeting, which opens the connection and detects whether the member relays. */
   #greet(member: string): void {
     const { link, retry } = this.#links.get(member)!
     retry.at = Number.POSITIVE_INFINITY
     if (this.#isClosed || (!link.isUsable && link.isBusy)) return
     const onEnd = (): void => {
       if (link.status !== 'up') return
-      // A relay's answer follows, or has arrived with the acknowledgement.
+      // If the member relays, its `relayed` receipt has arrived with the acknowledgement or will follow it.
       link.canRelay ??= false
       if (!link.canRelay) retry.at = Math.min(retry.at, this.#system.now() + UPGRADE_CHECK_MS)
       this.#greetings.setBy(retry.at)
@@ -240,7 +240,7 @@ export class PeerLinks {
     if (status === 'up') this.#options.onConnected()
   }
 
-  /** With jitter, so that members do not retry in step after an outage. */
+  /** Returns an exponential backoff with jitter, so that members do not retry in step after an outage. */
   #backoffMs(attempts: number): number {
     const delayMs = Math.min(FIRST_RETRY_MS * 2 ** attempts, MAX_RETRY_MS)
     return delayMs / 2 + randomBelow(delayMs / 2, this.#system.random)
@@ -260,7 +260,7 @@ export class PeerLinks {
   #checkTimeouts(dueAt: number): void {
     if (this.#isClosed) return
     const now = this.#system.now()
-    // While this process is paused or overloaded, its messages leave late, and that is not the fault of their recipients.
+    // A paused or overloaded process sends late, so extend the timeouts instead of blaming the recipients.
     const graceMs = Math.min(TURNS_PER_ROUND_TRIP * Math.max(0, now - dueAt), MAX_ACK_TIMEOUT_MS)
     this.#graceUntil = now + graceMs
     for (const link of [...this.#busy]) {
@@ -291,7 +291,7 @@ class Alarm {
     this.#ring = ring
   }
 
-  /** Makes the alarm ring at `at`, unless it rings earlier already. */
+  /** Sets the alarm to `at`, unless it is already set to an earlier time. */
   setBy(at: number): void {
     if (at >= this.#at) return
     this.cancel()

@@ -3,17 +3,17 @@ import { Fifo } from '@hearsay/runtime'
 import { digestOf } from '../replication/digests.ts'
 import type { KvBroadcast } from '../replication/inputs-effects.ts'
 
-/** How long a change is kept: longer than the timeouts of a broadcast, and than an epidemic needs to reach a member. */
+/** How long a change is kept. It exceeds both the broadcast timeouts and the time that gossip needs to reach a member. */
 const RETENTION_MS = 5000
 /** Maximum total size of the recent changes kept. The oldest are discarded first. */
 export const MAX_RECENT_BYTES = 4 * 1024 * 1024
-/** Memory of a kept change besides its payload. */
+/** Memory overhead of a retained change, in addition to its payload. */
 const CHANGE_OVERHEAD_BYTES = 512
 
 interface Recent {
   readonly at: number
   readonly sizeBytes: number
-  /** `undefined`: it was taken. */
+  /** The change, or `undefined` once `take` has removed it. */
   change: KvBroadcast | undefined
   digest: number | undefined
 }
@@ -43,7 +43,7 @@ export class RecentChanges {
     return change
   }
 
-  /** All changes, the oldest first. */
+  /** Returns all retained changes, oldest first. */
   all(now: number): KvBroadcast[] {
     this.#index(now)
     return Array.from(this.#byDigest.values(), ({ change }) => change!)

@@ -1,4 +1,4 @@
-/** The limits of a store on keys and bytes. Expired keys give way, and rings and published state have reserves. */
+/** Enforces a store's key and size limits. Expired keys are evicted first, and rings and published state have reserved capacity. */
 import { LENGTH_BYTES } from './codec.ts'
 import type { EntryTable } from './entries.ts'
 import { type Entry, hasVisible } from './entry.ts'
@@ -14,7 +14,7 @@ const FEWER_KEYS =
   'Write short-lived data with ttlMs, group small values in a lastWriterMap, or delete keys; a deleted key counts until obsoleteEntriesTimeoutMs has passed.'
 const FEWER_BYTES = 'Delete values, write short-lived data with ttlMs, or keep large values in a database.'
 
-/** Why a merge is not stored. */
+/** The reason why the result of a merge is not stored. */
 interface Refusal {
   readonly outcome: KvOutcome
   readonly cause?: unknown
@@ -34,7 +34,7 @@ export class Capacity {
     this.#onEvicted = onEvicted
   }
 
-  /** Refuses a local edit that makes the store larger than members accept, unless it only removes something. */
+  /** Rejects a local edit that would exceed the size limit, unless the edit only removes data. */
   admitEdit({ entry, change }: Merge, addedBytes: number): Refusal | undefined {
     try {
       if (entry.deleted || this.#hasRoom(entry, addedBytes) || !hasVisible(entry.type, change)) return undefined
@@ -48,10 +48,10 @@ export class Capacity {
     }
   }
 
-  /** Makes room for a new key. Returns the result of the merge if it is not to be stored. */
+  /** Admits a new key, evicting an expired one if necessary. Returns a refusal if the key must not be stored. */
   admitKey(entry: Entry): Refusal | undefined {
     const isFull = this.#entries.byKey.size >= this.#maxKeys
-    // Tombstones of an unknown key are not worth the room of another key, or a warning.
+    // An unknown key with only tombstones justifies neither an eviction nor a warning.
     if (entry.isExpired) return isFull || !this.#fits(entry) ? { outcome: 'unchanged' } : undefined
     if (!isFull || this.#evict(entry.key) || this.#entries.hasReserveFor(entry)) return undefined
     return {
@@ -60,29 +60,29 @@ export class Capacity {
     }
   }
 
-  /** Removes expired keys until the bytes of an entry fit. False: they still do not. */
+  /** Evicts expired keys until an entry fits. Returns false if it still does not fit. */
   makeRoom(entry: Entry, addedBytes: number): boolean {
     while (!this.#fits(entry, addedBytes)) if (!this.#evict(entry.key)) return false
     return true
   }
 
-  /** `addedBytes`: the size of the change; by default all of the entry. */
+  /** Whether an entry fits. `addedBytes` is the size of the change, and defaults to the size of the whole entry. */
   #fits(entry: Entry, addedBytes?: number): boolean {
     try {
       return this.#hasRoom(entry, addedBytes ?? entry.encoded.length)
     } catch {
-      // A value that cannot be encoded is not sent, so it takes no room.
+      // A value that cannot be encoded is not sent, so it does not count toward the limit.
       return true
     }
   }
 
-  /** Whether there is room for an entry that a change of `addedBytes` leads to. Throws what its type throws. */
+  /** Whether an entry fits after a change of `addedBytes`. Propagates errors from the value type. */
   #hasRoom(entry: Entry, addedBytes: number): boolean {
     const entries = this.#entries
     if (entries.totalBytes + addedBytes + LENGTH_BYTES <= this.#maxBytes) return true
     for (const key of entries.unencoded) entries.measure(key)
     const growth = entry.encoded.length + LENGTH_BYTES - (entries.byKey.get(entry.key)?.sentBytes ?? 0)
-    // The reserves may have taken the total above the limit, which must not stop an edit that needs no more room.
+    // Reserved keys may have pushed the total above the limit, which must not block an edit that does not grow the store.
     if (growth <= 0 || entries.totalBytes + growth <= this.#maxBytes) return true
     const reserve = reserveOf(entry.key, entry.type.codecId)
     if (reserve === undefined) return false
@@ -91,7 +91,7 @@ export class Capacity {
     return reservedBytes <= RESERVED_SHARE * this.#maxBytes
   }
 
-  /** Makes room by removing an expired key other than `needed`. False: there is none. */
+  /** Evicts one expired key other than `needed`. Returns false if there is none. */
   #evict(needed: string): boolean {
     const key = this.#entries.evict(needed)
     if (key !== undefined) this.#onEvicted(key)

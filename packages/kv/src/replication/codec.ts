@@ -1,4 +1,4 @@
-/** The bytes of key-value pairs: as one broadcast, as the full state of a push/pull, and as a snapshot. */
+/** The encodings of key-value pairs: as a broadcast, as the full state of a push/pull, and as a snapshot. */
 import { crc32 } from 'node:zlib'
 import {
   ByteWriter,
@@ -30,13 +30,13 @@ import { asUnixMs, type UnixMs } from '../system.ts'
  */
 export interface KvPair {
   readonly key: string
-  /** In a decoded pair a view of the message. */
+  /** The encoded value. In a decoded pair, it is a view of the message. */
   readonly value: Uint8Array
   readonly codecId: string
   readonly deleted: boolean
   /** When the key was deleted; 0 when it was not. A deletion without a time has no effect. */
   readonly updateTimeMs: UnixMs
-  /** Of a pair that a snapshot has from an earlier one, because it could not be merged since: when that one was taken. */
+  /** For an unmerged pair that was carried over from an earlier snapshot, the time of that snapshot. */
   readonly savedAtMs?: UnixMs
   /** An encoded deletion log. The other fields of such a pair are ignored. */
   readonly deletionLog?: Uint8Array
@@ -79,8 +79,8 @@ export function encodePair(pair: KvPair): Uint8Array {
 }
 
 /**
- * Decodes a pair; `undefined` when the bytes are no such message. Fields may be in any order, the last of several counts, and
- * unknown ones are skipped. An empty key is accepted here.
+ * Decodes a pair, or returns `undefined` if it is malformed. Fields may be in any order, the last occurrence of a repeated field
+ * wins, and unknown fields are skipped. An empty key is accepted here.
  */
 export function decodePair(bytes: Uint8Array): KvPair | undefined {
   try {
@@ -91,8 +91,8 @@ export function decodePair(bytes: Uint8Array): KvPair | undefined {
 }
 
 /**
- * Whether a message has nothing but the pair that was decoded from it, in our order, so that it can be stored and forwarded as it is. False for
- * deleted pairs, whose size is not known exactly.
+ * Whether a message is the canonical encoding of the pair decoded from it, so that it can be stored and forwarded unchanged.
+ * Always false for deleted pairs, whose exact size is not known.
  */
 export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
   return (
@@ -106,7 +106,7 @@ export function isAllOf(message: Uint8Array, pair: KvPair): boolean {
   )
 }
 
-/** The most bytes of an encoded pair; the exact number unless it is deleted or has an empty field. */
+/** Returns an upper bound of the size of an encoded pair. It is exact unless the pair has a timestamp or an empty field. */
 export function pairBytes({ key, value, codecId, deleted, updateTimeMs, savedAtMs, deletionLog }: KvPair): number {
   return (
     delimitedSize(KEY, textSize(key)) +
@@ -119,7 +119,7 @@ export function pairBytes({ key, value, codecId, deleted, updateTimeMs, savedAtM
   )
 }
 
-/** The value in a pair that {@link encodePair} made, as a view. */
+/** Returns a view of the value within a pair from {@link encodePair}. */
 export function valueIn(encoded: Uint8Array, key: string, sizeBytes: number): Uint8Array {
   const end = valueEnd(key, sizeBytes)
   return encoded.subarray(end - sizeBytes, end)
@@ -168,7 +168,7 @@ function readPair(fields: FieldReader): KvPair {
   return savedAt === 0n ? pair : { ...pair, savedAtMs: asTime(savedAt) }
 }
 
-/** A number outside of the safe range is no time, and could not be forwarded unchanged: it counts as not set. */
+/** Converts a decoded timestamp. One outside the safe integer range could not be forwarded unchanged, so it is treated as unset. */
 function asTime(updateTime: bigint): UnixMs {
   const time = Number(updateTime)
   return asUnixMs(Number.isSafeInteger(time) ? time : 0)
@@ -177,7 +177,7 @@ function asTime(updateTime: bigint): UnixMs {
 /** An absent value is the empty protobuf message as a snappy block. */
 const emptyMessage = Uint8Array.of(0)
 
-/** The bytes for the codec to decode. */
+/** Returns the bytes that the value type should decode. */
 export const valueBytes = ({ value }: KvPair): Uint8Array => (value.length === 0 ? emptyMessage : value)
 
 /** The big-endian length before each pair. */
@@ -190,9 +190,9 @@ export const MAX_STATE_PAIRS = 1_048_576
 export interface DecodedFullState {
   /** Values are views of the state they came in. */
   readonly pairs: readonly KvPair[]
-  /** Pairs without a key. */
+  /** Number of pairs skipped because they have no key. */
   readonly skippedCount: number
-  /** Where reading stopped, and why; `undefined` when everything was read. */
+  /** The offset and reason of the first error, or `undefined` if the whole state was read. */
   readonly fault: { readonly offset: number; readonly detail: string } | undefined
 }
 
@@ -200,7 +200,7 @@ export interface DecodedFullState {
 export const fullStateBytes = (pairs: readonly EncodedPair[]): number =>
   pairs.reduce((total, pair) => total + LENGTH_BYTES + pair.length, 0)
 
-/** The user state of a push/pull: each pair after its length. */
+/** Encodes the user state of a push/pull: a sequence of length-prefixed pairs. */
 export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
   const state = new Uint8Array(fullStateBytes(pairs))
   const view = Buffer.from(state.buffer)
@@ -214,7 +214,7 @@ export function encodeFullState(pairs: readonly EncodedPair[]): Uint8Array {
   return state
 }
 
-/** A full state with one more pair in front, which has a deletion log made of `chunks`. They are copied only once, as they may be megabytes. */
+/** Prepends a pair with a deletion log, given as `chunks`, to a full state. The chunks are copied only once, as they may be megabytes. */
 export function prependLog(state: Uint8Array, pair: KvPair, chunks: readonly Uint8Array[]): Uint8Array {
   const logBytes = chunks.reduce((total, { length }) => total + length, 0)
   const fields = new ByteWriter(pairBytes(pair) + 2 * MAX_VARINT_BYTES)
@@ -253,7 +253,7 @@ export class FullStateReader implements Pick<DecodedFullState, 'skippedCount' | 
     this.#maxPairs = maxPairs
   }
 
-  /** The next pair that has a key; `undefined` at the end or at a fault. */
+  /** Returns the next pair that has a key, or `undefined` at the end or after an error. */
   next(): KvPair | undefined {
     while (this.fault === undefined && this.#offset < this.#state.length) {
       if (this.#count >= this.#maxPairs) return this.#stop(`more than ${this.#maxPairs} pairs`)
@@ -298,7 +298,7 @@ export interface Snapshot {
   readonly pairs: readonly KvPair[]
 }
 
-/** Encodes a snapshot of pairs that {@link encodePair} made. */
+/** Encodes a snapshot from pairs returned by {@link encodePair}. */
 export function encodeSnapshot(pairs: readonly EncodedPair[], takenAt: UnixMs): Uint8Array {
   const state = encodeFullState(pairs)
   const bytes = new Uint8Array(HEADER_BYTES + state.length + CHECKSUM_BYTES)

@@ -1,9 +1,9 @@
 /**
- * The deletion log: a fixed-size record of each deletion, which outlives the tombstone. A member that was away for longer than tombstones are
- * kept still has the deleted data, and the log tells that data from writes that the others have not seen yet. Only a record removes anything,
- * so a missing or truncated log can bring data back, but cannot lose any.
+ * The deletion log: a fixed-size record of each deletion, which outlives the tombstone. A member that was offline for longer than the
+ * tombstone retention still has the deleted data, and the log distinguishes that data from writes that the others have not seen yet.
+ * Data is removed only if a record covers it, so a missing or truncated log can resurrect data, but cannot lose any.
  *
- * The log is a CRDT: records of one id are joined by taking the maximum, and so is the horizon.
+ * The log is a CRDT: records with the same id merge by taking the maximum, and so does the horizon.
  *
  *     log:     <6> horizon, records
  *     record:  <8> id   <4> place of the key   <8> `upTo` as a float   <6> `atMs`
@@ -32,10 +32,10 @@ const RECORD_BYTES = TIME_OFFSET + TIME_BYTES
 /** An encoded log without records or a horizon. */
 export const EMPTY_LOG: Uint8Array = new Uint8Array(TIME_BYTES)
 
-/** What the log has of a removal. */
+/** A removal as stored in the log, without the name of its part. */
 export type LoggedRemoval = Omit<Removal, 'part'>
 
-/** The records whose ids begin with one byte, sorted by id, so that equal sets have equal bytes. */
+/** The records whose ids share their first byte. They are sorted by id, so that equal sets have equal bytes. */
 interface Bucket {
   bytes: Buffer
   /** Bytes in use. */
@@ -43,7 +43,7 @@ interface Bucket {
   digest: number | undefined
 }
 
-/** An eviction reads every time twice, and the methods of `Buffer` are several times slower than this. */
+/** Reads a record's time. An eviction does this twice per record, and the methods of `Buffer` are several times slower. */
 function timeAt(bytes: Buffer, offset: number): number {
   const at = offset + TIME_OFFSET
   const high = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!
@@ -51,28 +51,28 @@ function timeAt(bytes: Buffer, offset: number): number {
 }
 const upToAt = (bytes: Buffer, offset: number): number => bytes.readDoubleBE(offset + UP_TO_OFFSET)
 
-/** A cryptographic hash, because names may come from users, and a collision would remove live data. */
+/** Returns a record id. The hash is cryptographic, because names may come from users and a collision would remove live data. */
 const idOf = (key: string, part: string): Buffer => hash('sha256', encodeText(`${key.length} ${key}${part}`), 'buffer')
 
 export class DeletionLog {
   readonly #buckets = new Map<number, Bucket>()
   readonly #maxSize: number
-  /** Ids of the records that changed since {@link takeChanges}; `undefined`: the changes are not known. */
+  /** Ids of the records changed since the last {@link takeChanges}, or `undefined` if changes are not being tracked. */
   #changedIds: Set<bigint> | undefined
   /** Number of records. */
   size = 0
-  /** Deletions up to this time were forgotten for lack of room; 0: none were. */
+  /** Records up to this time have been evicted because the log was full. 0 if none have been evicted. */
   horizonMs = 0
-  /** No record has a later time, or covers a later write. */
+  /** Upper bound of the times of all records, and of the timestamps of the writes that they cover. */
   latestMs = 0
-  /** Grows with each change. */
+  /** A counter that increases with each change. */
   revision = 0
 
   constructor(maxSize: number = MAX_LOGGED_DELETIONS) {
     this.#maxSize = maxSize
   }
 
-  /** Whether there is nothing to send or to save. */
+  /** Whether the log has neither records nor a horizon, so that it need not be sent or saved. */
   get isEmpty(): boolean {
     return this.size === 0 && this.horizonMs === 0
   }
@@ -91,7 +91,7 @@ export class DeletionLog {
       : undefined
   }
 
-  /** Returns whether the log has changed. */
+  /** Adds a record. Returns whether the log has changed. */
   add(key: string, { part, upTo, atMs }: Removal, wallNow: UnixMs): boolean {
     if (!this.#accepts(upTo, atMs, wallNow)) return false
     const record = idOf(key, part)
@@ -103,7 +103,7 @@ export class DeletionLog {
     return isNew
   }
 
-  /** Removes the record of a part. Another member that has it brings it back. */
+  /** Removes the record of a part locally. Synchronizing with a member that still has the record restores it. */
   remove(key: string, part: string): void {
     const id = idOf(key, part)
     const bucket = this.#buckets.get(id[0]!)
@@ -119,7 +119,7 @@ export class DeletionLog {
     this.#changedIds = undefined
   }
 
-  /** Merges all or part of an encoded log. Returns the places of the keys that changed, or `undefined` if the bytes are malformed. */
+  /** Merges all or part of an encoded log. Returns the hashes (`placeOf`) of the affected keys, or `undefined` if it is malformed. */
   merge(encoded: Uint8Array, wallNow: UnixMs): ReadonlySet<number> | undefined {
     if (!isValidLog(encoded)) return undefined
     const bytes = Buffer.from(encoded.buffer, encoded.byteOffset, encoded.length)
@@ -134,7 +134,7 @@ export class DeletionLog {
     return places
   }
 
-  /** A copy of an encoded log without the buckets that this log has already. A member that joins again mostly has the same ones. */
+  /** Copies an encoded log, omitting the buckets that this log already has. For a rejoining member, that is most of them. */
   withoutKnown(encoded: Uint8Array): Uint8Array {
     if (!isValidLog(encoded)) return new Uint8Array(encoded)
     const kept: Uint8Array[] = []
@@ -161,8 +161,8 @@ export class DeletionLog {
   }
 
   /**
-   * The horizon and the records that changed since the last call, as an encoded log. Returns `undefined` if only the whole log will do: at the
-   * first call, after too many changes, and after a record was removed other than by the horizon.
+   * Returns the horizon and the records changed since the last call, as an encoded log. Returns `undefined` if the whole log must
+   * be saved: on the first call, after too many changes, and after a record was removed other than by eviction.
    */
   takeChanges(): Uint8Array | undefined {
     const ids = this.#changedIds
@@ -179,7 +179,7 @@ export class DeletionLog {
     return this.#withHorizon([records.subarray(0, length)])
   }
 
-  /** The records of the buckets that differ from those of another log, as logs of at most `maxBytes` each. There is at least one. */
+  /** Yields the records in the buckets that differ from `sums`, as one or more encoded logs of at most `maxBytes` each. */
   *encodeUnlike(sums: BucketSums, maxBytes: number): Generator<Uint8Array, void> {
     const own = this.sums()
     const records = Buffer.concat(this.#records((index) => own[index] !== sums[index]))
@@ -214,7 +214,7 @@ export class DeletionLog {
     return Number.isSafeInteger(upTo) && upTo >= 0 && atMs > this.horizonMs && isPlausible(atMs, wallNow)
   }
 
-  /** Joins the record at an offset of `source` with the log. Returns whether that changed anything. */
+  /** Merges the record at offset `start` of `source` into the log. Returns whether the log has changed. */
   #join(source: Buffer, start: number): boolean {
     const index = source[start]!
     const bucket = this.#buckets.get(index) ?? { bytes: Buffer.alloc(0), length: 0, digest: undefined }
@@ -233,13 +233,13 @@ export class DeletionLog {
     bucket.digest = undefined
     if (this.#changedIds && this.#changedIds.add(source.readBigUInt64BE(start)).size > MAX_UNSAVED_DELETIONS)
       this.#changedIds = undefined
-    // A greater `upTo` is no time.
+    // An `upTo` beyond 48 bits is not a timestamp.
     this.latestMs = Math.max(this.latestMs, atMs, upTo < 2 ** (8 * TIME_BYTES) ? upTo : 0)
     this.revision++
     return true
   }
 
-  /** Frees an eighth at a time, so that the cost of reading all records is spread over many deletions. */
+  /** Evicts the oldest eighth of a full log, so that the cost of scanning all records is amortized over many deletions. */
   #evict(): void {
     if (this.size <= this.#maxSize) return
     const times = new Float64Array(this.size)
@@ -269,7 +269,7 @@ export function isValidLog({ length }: Uint8Array): boolean {
   return Number.isInteger(count) && count <= MAX_LOGGED_DELETIONS
 }
 
-/** Splits an encoded log into logs of at most {@link RECORDS_PER_STEP} records. There is at least one. Malformed bytes stay in one piece. */
+/** Splits an encoded log into one or more logs of at most {@link RECORDS_PER_STEP} records. A malformed log is not split. */
 export function* splitLog(encoded: Uint8Array): Generator<Uint8Array, void> {
   const stepBytes = RECORDS_PER_STEP * RECORD_BYTES
   if (encoded.length <= TIME_BYTES + stepBytes || !isValidLog(encoded)) return yield encoded
@@ -277,11 +277,14 @@ export function* splitLog(encoded: Uint8Array): Generator<Uint8Array, void> {
     yield Buffer.concat([encoded.subarray(0, TIME_BYTES), encoded.subarray(start, start + stepBytes)])
 }
 
-/** One encoded log with the horizon of the later one and the records of both. An id may occur twice. */
+/** Concatenates two encoded logs, keeping the horizon of the later one. An id may occur twice in the result. */
 export const concatLogs = (earlier: Uint8Array, later: Uint8Array): Uint8Array =>
   Buffer.concat([later, earlier.subarray(TIME_BYTES)])
 
-/** The time that sorting would put at an index. A radix selection, 16 bits per pass, which is several times faster than sorting. */
+/**
+ * Returns the time at index `rank` in sorted order, by radix selection with 16 bits per pass, which is several times faster than
+ * sorting.
+ */
 function timeOfRank(times: Float64Array, rank: number): number {
   let from = 0
   let left = rank
@@ -303,7 +306,7 @@ function countDigits(times: Float64Array, from: number, width: number): Uint32Ar
   return counts
 }
 
-/** Moves the records after a time to the front of a bucket, in runs. Returns their length in bytes. */
+/** Compacts a bucket to the records later than `horizonMs`, copying them in runs. Returns their length in bytes. */
 function keepAfter({ bytes, length }: Bucket, horizonMs: number): number {
   let kept = 0
   let runStart = 0
@@ -316,7 +319,7 @@ function keepAfter({ bytes, length }: Bucket, horizonMs: number): number {
   return kept
 }
 
-/** The offset of the record with the id at `start` of `source`. If there is none, the bitwise complement of where it belongs. */
+/** Returns the offset of the record whose id is at `start` of `source`, or the bitwise complement of its insertion point. */
 function search({ bytes, length }: Bucket, source: Buffer, start: number): number {
   const [high, low] = [source.readUInt32BE(start), source.readUInt32BE(start + 4)]
   let from = 0

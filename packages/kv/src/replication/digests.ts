@@ -1,32 +1,32 @@
 /**
- * Hashes of what is stored, so that two stores find out where they differ without sending it: one number for each value type, one for each of
- * its buckets, one for each key. Only what readers see counts. Tombstones and deleted keys are forgotten at different times by different members.
+ * Digests that let two stores find their differences without sending values: one per value type, one per bucket, and one per key.
+ * Only visible data counts, because members purge tombstones and deleted keys at different times.
  */
 import { hash } from 'node:crypto'
 import { addDigests, subtractDigests } from '../values/common.ts'
 import { type Entry, hasVisible } from './entry.ts'
 
-/** Keys are spread over so many buckets. */
+/** Number of buckets that keys are hashed into. */
 export const BUCKETS = 256
 
-/** Of a hash, 48 bits. */
+/** Length of a digest in hexadecimal digits: 48 bits. */
 const HEX_DIGITS = 12
 
-/** The hash of some bytes, or of a text. */
+/** Returns the 48-bit digest of a byte array or a string. */
 export const digestOf = (content: Uint8Array | string): number =>
   Number.parseInt(hash('sha256', content, 'hex').slice(0, HEX_DIGITS), 16)
 
-/** Where a key belongs: 32 bits of FNV-1a. Two keys may have the same place. */
+/** Returns a key's "place": its 32-bit FNV-1a hash, with a final mix. Two keys may collide. */
 export function placeOf(key: string): number {
   let place = 0x811c9dc5
   for (let index = 0; index < key.length; index++) place = Math.imul(place ^ key.charCodeAt(index), 0x01000193)
   return (place ^ (place >>> 15)) >>> 0
 }
 
-/** The bucket of a place. */
+/** Returns the bucket for a key hash from {@link placeOf}. */
 export const bucketOf = (place: number): number => place % BUCKETS
 
-/** The digest of an entry, in steps; 0 if readers see nothing, or its type cannot encode it. */
+/** Computes the digest of an entry in steps. It is 0 if the entry has no visible data, or its type cannot encode it. */
 function* entryDigest(entry: Entry): Generator<void, number> {
   entry.digest ??= yield* computeDigest(entry)
   return entry.digest
@@ -81,7 +81,7 @@ export class BucketDigests {
     this.#changed.delete(key)
   }
 
-  /** Brings the sums up to date in steps. A key that changes meanwhile may be left to the next call. */
+  /** Updates the sums in steps. A key that changes meanwhile may be deferred to the next call. */
   *update(): Generator<void, void> {
     let leftCount = this.#changed.size
     for (const key of this.#changed.keys()) {
@@ -122,10 +122,10 @@ interface Counted {
 
 const counted = ({ type, digest }: Entry): Counted => ({ codecId: type.codecId, digest: digest! })
 
-/** One number for all buckets. */
+/** Returns the combined digest of all buckets. */
 export const totalOf = (buckets: BucketSums): number => buckets.reduce(addDigests, 0)
 
-/** Looks at the entries of some places or buckets in steps. */
+/** Collects, in steps, the entries that `isWanted` selects by codec id and key hash. */
 export function* selectEntries(
   entries: Iterable<Entry>,
   isWanted: (codecId: string, place: number) => boolean,
@@ -141,7 +141,7 @@ export function* selectEntries(
   return selected
 }
 
-/** An entry with its place and its digest. */
+/** An entry with its key hash and its digest. */
 export interface PlacedEntry {
   readonly entry: Entry
   readonly place: number

@@ -1,11 +1,11 @@
-/** A key in the heap. It knows its position, so that sifting needs no lookups by key. */
+/** A heap node. It stores its own position, so that sifting needs no lookups by key. */
 interface Item {
   readonly key: string
   at: number
   position: number
 }
 
-/** Keys in the order of a time: an indexed binary min-heap, in which a key is added, moved or removed in O(log n). */
+/** A priority queue of keys by time: an indexed binary min-heap, in which a key is added, moved or removed in O(log n). */
 export class DueKeys {
   readonly #heap: Item[] = []
   readonly #byKey = new Map<string, Item>()
@@ -20,7 +20,7 @@ export class DueKeys {
     return this.#heap[0]?.at ?? Number.POSITIVE_INFINITY
   }
 
-  /** Adds a key, or gives it another time. */
+  /** Adds a key, or updates its time. */
   set(key: string, at: number): void {
     let item = this.#byKey.get(key)
     if (item === undefined) {
@@ -41,7 +41,7 @@ export class DueKeys {
     if (last !== item) this.#sift(last, item.position)
   }
 
-  /** Moves an item up or down from a free position to where it belongs. */
+  /** Sifts an item up or down from a vacant position until the heap is ordered. */
   #sift(item: Item, from: number): void {
     const heap = this.#heap
     let position = from

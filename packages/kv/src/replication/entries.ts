@@ -1,4 +1,4 @@
-/** What is stored: one entry for each key, when something of it expires or is purged, and how large all of it is. */
+/** The table of stored entries, with their expiry and purge schedules and their total size. */
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { LENGTH_BYTES } from './codec.ts'
@@ -17,25 +17,25 @@ export interface KeyTombstones {
   readonly removedTotal: number
 }
 
-/** Tombstones that a merge left in a value, and those that it dropped. */
+/** The number of tombstones that a merge kept in a value, and the number that it dropped. */
 export interface TombstoneCount {
   readonly remainingCount: number
   readonly removedCount: number
 }
 
-/** What a sweep did to a key. */
+/** The result of sweeping one key. */
 export type Swept =
-  /** `change`: what expired; `undefined` if only old tombstones were dropped. `isSetBack`: the clock is before the last change. */
+  /** `change` holds the expired parts, if any. `isSetBack` is true if the clock is earlier than the entry's last change. */
   | { readonly kind: 'changed'; readonly entry: Entry; readonly change: unknown; readonly isSetBack: boolean }
-  /** Nothing was left of the value, so the key was removed. */
+  /** The value was empty, so the key was removed. */
   | { readonly kind: 'purged'; readonly entry: Entry }
-  /** The type threw. The value is not tried again until it changes. */
+  /** The value type threw. The key is not swept again until it changes. */
   | { readonly kind: 'failed'; readonly entry: Entry; readonly cause: unknown }
 
-/** The shortest wait for a sweep, so that a type that expires nothing when it said it would cannot keep the store busy. */
+/** Minimum delay before a sweep, so that a type that reports an expiry but expires nothing cannot cause a busy loop. */
 const LEAST_WAIT_MS = 1
 
-/** The longest wait for a sweep. Expiry is by the wall clock and timers are not, so a jump of the clock is noticed within this time. */
+/** Maximum delay before a sweep. Expiry follows the wall clock but timers do not, so this bounds the time to notice a clock jump. */
 const CLOCK_CHECK_MS = 1000
 
 /** Maximum number of keys swept per event-loop turn, which takes a few milliseconds. */
@@ -44,35 +44,35 @@ const MAX_SWEPT_KEYS = 512
 /** Maximum number of small values that stay decoded after a read. All are released when it is reached. */
 export const MAX_DECODED_KEYS = 8192
 
-/** Tombstones that a faster clock has dated outlast their sweep. The wait for the next one doubles, beginning with this. */
+/** Initial backoff for sweeping a key whose tombstones, stamped by a faster clock, outlasted a sweep. It doubles each time. */
 const FIRST_RETRY_MS = 1000
 
 /**
- * The entries of a store by key. Deleted ones stay until they are purged.
+ * The entries of a store by key. Deleted entries stay until they are purged.
  *
- * Values of types with `writtenAfter` are swept: their old tombstones are dropped without another write, and the key goes with the last
- * one. That is no deletion and nothing is sent, so it cannot remove a write that this store does not know of. A copy that arrives later
- * consists of old tombstones, or turns into them when it is merged, and does not create the key again.
+ * Values of types with `writtenAfter` are swept: their old tombstones are dropped without another write, and the key is removed
+ * with the last one. This is not a deletion and is not replicated, so it cannot remove a write that this store has not seen. A
+ * copy that arrives later consists of old tombstones, or turns into them when it is merged, and does not recreate the key.
  */
 export class EntryTable {
   readonly byKey = new Map<string, Entry>()
-  /** Of each key that has or had tombstones. */
+  /** Tombstone counts for each key that has or had tombstones. */
   readonly tombstones = new Map<string, KeyTombstones>()
   /** The keys that may use each reserve. */
   readonly reserved: Readonly<Record<Reserve, Set<string>>> = { rings: new Set(), published: new Set() }
   readonly digests: BucketDigests = new BucketDigests(this.byKey)
-  /** The keys that are sent, and have not been encoded since their last change. */
+  /** The replicated keys that have not been encoded since their last change. */
   readonly unencoded = new Set<string>()
-  /** Upper bound of the size of a full state. It is exact but for the {@link unencoded} keys. */
+  /** Upper bound of the size of a full state. It is exact except for the {@link unencoded} keys. */
   totalBytes = 0
-  /** Grows with each entry that is stored or purged. */
+  /** A counter that increases whenever an entry is stored or purged. */
   revision = 0
   /** Monotonic time of the next {@link purge}. */
   purgeAt: number | undefined
-  /** By the wall-clock time of their next sweep. A key is in at most one of the two. */
+  /** Keys by the wall-clock time of their next sweep. A key is in at most one of `#due` and `#evictable`. */
   readonly #due = new DueKeys()
   readonly #evictable = new DueKeys()
-  /** Monotonic time before which no sweep follows one that was cut short. */
+  /** Monotonic time at which sweeping resumes after a sweep has reached its key limit. */
   #resumeAt = Number.NEGATIVE_INFINITY
   readonly #deletedKeys = new Set<string>()
   readonly #decodedKeys = new Set<string>()
@@ -81,8 +81,8 @@ export class EntryTable {
   readonly #orderNowOf: (type: AnyValueType) => UnixMs
 
   /**
-   * Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their type; 0: never. Their
-   * timestamps are compared with `orderNowOf` their type.
+   * Deleted keys are purged after `purgeAfterMs`, and tombstones inside values are dropped after `retentionOf` their type. 0 means
+   * never. Tombstone ages are measured against `orderNowOf` their type.
    */
   constructor(
     purgeAfterMs: number,
@@ -96,7 +96,7 @@ export class EntryTable {
 
   /** Stores the result of a merge. `addedBytes` is the size of the encoded change, or 0 if it is not sent. */
   set(entry: Entry, tombstones: TombstoneCount | undefined, addedBytes: number, now: number, wallNow: UnixMs): void {
-    // Not for each expired key that a new member is sent: these counts are metrics with the key as a label.
+    // Skip unknown expired keys, of which a new member receives many: these counts become metrics with the key as a label.
     if (tombstones && (!entry.isExpired || this.byKey.has(entry.key))) this.#countTombstones(entry.key, tombstones)
     this.#put(entry, now, addedBytes)
     this.#schedule(entry, tombstones?.remainingCount ?? 0, wallNow)
@@ -127,7 +127,7 @@ export class EntryTable {
     }
   }
 
-  /** Whether the reserve of a new key, if it has one, can take it. */
+  /** Whether a new key belongs to a reserve that is not full. */
   hasReserveFor({ key, type }: Entry): boolean {
     const reserve = reserveOf(key, type.codecId)
     return reserve !== undefined && this.reserved[reserve].size < MAX_RESERVED_KEYS
@@ -138,8 +138,9 @@ export class EntryTable {
   }
 
   /**
-   * Removes the key that expired first, other than `needed`, before its retention time is over, and returns it. A late copy of an expired
-   * value expires by itself, so its tombstones are expendable. Those of a removal are not: a key in which a merge has left any is kept.
+   * Evicts the earliest expired key other than `needed` before its retention ends, and returns it. Expiry tombstones are
+   * expendable, because a late copy of the value expires by itself. Removal tombstones are not, so a key that has any is never
+   * evicted.
    */
   evict(needed: string): string | undefined {
     if (this.#evictable.first === needed) {
@@ -152,14 +153,14 @@ export class EntryTable {
   }
 
   /**
-   * Removes keys that were deleted longer ago than the timeout, and returns them. It runs once in a timeout, while there are
-   * deleted keys, so that one is kept for one to two timeouts.
+   * Removes and returns the keys that were deleted longer ago than the timeout. It runs once per timeout while there are deleted
+   * keys, so a deleted key is kept for one to two timeouts.
    */
   purge(now: number, wallNow: UnixMs): readonly string[] {
     const purged: string[] = []
     for (const key of this.#deletedKeys) {
       const entry = this.byKey.get(key)
-      // It was written again.
+      // The key has been written again since its deletion.
       // mutant: written-again
       if (!entry?.deleted) this.#deletedKeys.delete(key)
       else if (isPurgeable(entry, wallNow, this.#orderNowOf(entry.type), this.#purgeAfterMs)) purged.push(key)
@@ -169,14 +170,14 @@ export class EntryTable {
     return purged
   }
 
-  /** Monotonic time of the next {@link sweep}, by the two clocks as they are now. */
+  /** Returns the monotonic time of the next {@link sweep}, given the current readings of both clocks. */
   sweepAt(now: number, wallNow: UnixMs): number | undefined {
     const waitMs = Math.min(this.#due.firstAt, this.#evictable.firstAt) - wallNow
     if (waitMs === NONE) return undefined
     return waitMs <= 0 ? Math.max(now, this.#resumeAt) : now + Math.min(Math.max(waitMs, LEAST_WAIT_MS), CLOCK_CHECK_MS)
   }
 
-  /** Turns what has expired into tombstones, drops old tombstones, and removes the keys of which nothing is left. */
+  /** Turns expired parts into tombstones, drops old tombstones, and removes the keys that are left empty. */
   sweep(now: number, wallNow: UnixMs): readonly Swept[] {
     const swept: Swept[] = []
     for (let count = 0; count < MAX_SWEPT_KEYS; count++) {
@@ -188,7 +189,7 @@ export class EntryTable {
     return swept
   }
 
-  /** The wall clock was set back. Sweeps the keys that changed at a later time, since they may have expired too early. */
+  /** After the wall clock was set back, schedules a sweep of the keys that changed at a later time, which may have expired too early. */
   revisit(wallNow: UnixMs): void {
     for (const { key, type, updatedAt } of this.byKey.values()) {
       if (updatedAt <= wallNow || type.writtenAfter === undefined) continue
@@ -197,7 +198,7 @@ export class EntryTable {
     }
   }
 
-  /** Sweeps one key ahead of the timer, if something in it has expired, or may have expired before the clock was set back. */
+  /** Sweeps one key ahead of the timer, if part of it has expired, or may have expired before the clock was set back. */
   sweepKey(key: string, now: number, wallNow: UnixMs): readonly Swept[] {
     const entry = this.byKey.get(key)
     const swept: Swept[] = []
@@ -239,12 +240,15 @@ export class EntryTable {
     }
   }
 
-  /** 0 where sweeps drop nothing: dskit drops tombstones only in merges, and a deleted key is purged as a whole. */
+  /**
+   * Returns the retention for a sweep, or 0 if it drops nothing: dskit drops tombstones only in merges, and deleted keys are
+   * purged whole.
+   */
   #retentionOfSwept({ type, deleted }: Entry): number {
     return deleted || type.writtenAfter === undefined ? 0 : this.#retentionOf(type)
   }
 
-  /** Plans the next sweep of a key: at its next expiry, or when the tombstones of its last change are old enough to be dropped. */
+  /** Schedules the next sweep of a key: at its next expiry, or when the tombstones of its last change are old enough to be dropped. */
   #schedule(entry: Entry, tombstoneCount: number, wallNow: UnixMs): void {
     const { key, expiresAt = NONE } = entry
     const retentionMs = tombstoneCount > 0 || entry.isEmpty ? this.#retentionOfSwept(entry) : 0
@@ -278,7 +282,7 @@ export class EntryTable {
     }
   }
 
-  /** A pair is at most as large as its predecessor and the change together, so it need not be encoded at each change. */
+  /** Updates the size estimate without encoding: a pair is at most as large as its previous version plus the change. */
   #countBytes(entry: Entry, bytesBefore: number, addedBytes: number): void {
     if (bytesBefore + addedBytes === 0) return
     const { key, isEncoded } = entry
@@ -311,8 +315,8 @@ export class EntryTable {
 }
 
 /**
- * Whether a deleted key is old enough to be purged. Its age counts from the last update where the deletion time is not plausible, and where
- * the value has tombstones that are younger than the deletion: they must not be forgotten before the others have them.
+ * Whether a deleted key is old enough to be purged. Its age counts from its last update if the deletion time is implausible, or if
+ * the value has tombstones newer than the deletion, which must be kept until other members have received them.
  */
 function isPurgeable(entry: Entry, wallNow: UnixMs, orderNow: UnixMs, afterMs: number): boolean {
   const { type, state, deletedAt, updatedAt } = entry
@@ -327,7 +331,7 @@ function hasTombstonesSince(type: AnyValueType, state: unknown, time: UnixMs): b
   try {
     return type.dropTombstones(state, time).remainingCount > 0
   } catch {
-    // Whoever reads the value is told.
+    // The error is reported when the value is read.
     return false
   }
 }

@@ -1,4 +1,4 @@
-/** One version of one key. */
+/** The stored form of one version of a key. */
 import { compareBytes } from '@hearsay/encoding'
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
@@ -14,15 +14,15 @@ interface EntryFields {
   readonly type: AnyValueType
   /** The merged value, tombstones included. */
   readonly state: unknown
-  /** 1 when first stored, one more with each merge that changes something. It is local and never sent. */
+  /** A local counter that starts at 1 and increases with each merge that changes the entry. It is never sent. */
   readonly version: number
-  /** Marked for deletion, until the purge removes the entry. */
+  /** Whether the key is marked as deleted. The purge removes the entry later. */
   readonly deleted: boolean
-  /** When it was deleted last; {@link NEVER} if it never was. A key that was written again keeps the time. */
+  /** When the key was last deleted, or {@link NEVER}. The time is kept if the key is written again. */
   readonly deletedAt: UnixMs
   /** The local wall clock at the last merge that changed something. */
   readonly updatedAt: UnixMs
-  /** If nothing is visible in `state`, the key counts as expired. Otherwise an edit has emptied it, and readers get the empty value. */
+  /** Whether a state without visible parts counts as expired. Otherwise an edit has emptied it, and readers get the empty value. */
   readonly isExpired?: boolean | undefined
 }
 
@@ -33,9 +33,9 @@ interface EntryFields {
  * stays decoded only while it is {@link retain}ed.
  */
 export class Entry implements EntryFields {
-  /** The packed entry that was used last. It stays decoded, so that one merge or sweep decodes its key only once. */
+  /** The most recently used packed entry. It stays decoded, so that one merge or sweep decodes its key only once. */
   static #lastUsed: Entry | undefined
-  /** An own property, so that a spread copy has it. */
+  /** Defines `state` as an own enumerable getter, so that a spread copy of the entry includes it. */
   static readonly #stateProperty: PropertyDescriptor = {
     enumerable: true,
     get(this: Entry): unknown {
@@ -50,14 +50,14 @@ export class Entry implements EntryFields {
   readonly deleted: boolean
   readonly deletedAt: UnixMs
   readonly updatedAt: UnixMs
-  /** The last part of the value has expired, or nothing but tombstones of it ever arrived. Never true for a dskit type. */
+  /** Whether the last part of the value has expired, or only tombstones were ever received. Never true for a dskit type. */
   readonly isExpired: boolean
-  /** It has expired, or only tombstones are left although it is not deleted. Never true for a dskit type. */
+  /** Whether the entry has expired, or has only tombstones without being deleted. Never true for a dskit type. */
   readonly isEmpty: boolean
-  /** When the first part of the value expires; `undefined`: none does. */
+  /** When the first part of the value expires, or `undefined` if nothing expires. */
   readonly expiresAt: UnixMs | undefined
   #state: unknown
-  /** For a packed entry, set while it is retained. */
+  /** The cached visible value. For a packed entry, it is set only while the entry is retained. */
   #visible: unknown
   #pair: EncodedPair | undefined
   /** Size of the value in `#pair`. */
@@ -65,7 +65,7 @@ export class Entry implements EntryFields {
   #sentBytes = 0
   #digest: number | undefined
 
-  /** Throws what the type throws. */
+  /** Propagates errors from the value type. */
   constructor(fields: EntryFields) {
     this.key = fields.key
     this.type = fields.type
@@ -88,12 +88,12 @@ export class Entry implements EntryFields {
     return this.#visible
   }
 
-  /** Whether readers and writers see no such key. A deleted value of a dskit type stays readable until the purge. */
+  /** Whether the key appears absent to readers and writers. A deleted value of a dskit type stays readable until the purge. */
   get isGone(): boolean {
     return this.isExpired || (this.deleted && this.type.writtenAfter !== undefined)
   }
 
-  /** The entry as readers see it at a time. The timer that expires it may be late, or the wall clock may have jumped. */
+  /** Returns the entry with expiry applied as of `wallNow`, because the expiry timer may be late or the wall clock may have jumped. */
   at(wallNow: UnixMs): Entry {
     if (this.expiresAt === undefined || this.expiresAt > wallNow) return this
     try {
@@ -104,12 +104,12 @@ export class Entry implements EntryFields {
       previews.set(this, preview)
       return preview
     } catch {
-      // The sweep reports it.
+      // The next sweep reports the error.
       return this
     }
   }
 
-  /** Upper bound of the bytes that it takes in a full state; 0 if it is not sent. Maintained by its table. */
+  /** Upper bound of the entry's size in a full state, or 0 if it is not replicated. Maintained by `EntryTable`. */
   get sentBytes(): number {
     return this.#sentBytes
   }
@@ -136,7 +136,7 @@ export class Entry implements EntryFields {
     return typeof this.#pair === 'string'
   }
 
-  /** The pair in the form in which it is kept. Throws if the type cannot encode its state. */
+  /** The encoded pair in its stored form, packed or not. Throws if the type cannot encode the state. */
   get encoded(): EncodedPair {
     if (this.#pair === undefined) {
       const value = this.type.encode(this.#state)
@@ -152,7 +152,7 @@ export class Entry implements EntryFields {
     return typeof encoded === 'string' ? unpackBytes(encoded) : encoded
   }
 
-  /** The encoded value, a view of {@link pair}. Throws as that does. */
+  /** The encoded value, as a view of {@link pair}. Throws if the type cannot encode the state. */
   get value(): Uint8Array {
     return valueIn(this.pair, this.key, this.#sizeBytes)
   }
@@ -202,7 +202,7 @@ export class Entry implements EntryFields {
     if (this.isPacked) this.#state = this.#visible = undefined
   }
 
-  /** Whether these bytes are known to be the encoded value. It is never encoded for that. */
+  /** Whether `value` equals the cached encoding. Returns false, without encoding, if there is none. */
   isEncodedAs(value: Uint8Array): boolean {
     if (this.#pair === undefined || this.#sizeBytes !== value.length || value.length === 0) return false
     return compareBytes(this.value, value) === 0
@@ -231,11 +231,11 @@ const previews = new WeakMap<Entry, Entry>()
 
 const NONE = Number.POSITIVE_INFINITY
 
-/** A pair with the flags of `entry` and a value that may be only a change. */
+/** Encodes a pair with the key and flags of `entry`. `value` may be a delta. */
 export const encodeEntryPair = ({ key, type, deleted, deletedAt }: Entry, value: Uint8Array): Uint8Array =>
   encodePair({ key, value, codecId: type.codecId, deleted, updateTimeMs: deletedAt })
 
-/** Whether there is anything but tombstones in a state. */
+/** Whether a state contains anything other than tombstones. */
 export const hasVisible = (type: AnyValueType, state: unknown): boolean =>
   state !== undefined && !isEmpty(type, type.dropTombstones(state, undefined).state)
 
@@ -243,7 +243,7 @@ function hasOnlyTombstones(type: AnyValueType, state: unknown): boolean {
   try {
     return !hasVisible(type, state)
   } catch {
-    // Whoever reads the value is told.
+    // The error is reported when the value is read.
     return false
   }
 }
@@ -279,12 +279,12 @@ export function entryInfo(entry: Entry): KvEntryInfo {
   try {
     sizeBytes = entry.sizeBytes
   } catch {
-    // One value that cannot be encoded must not make a list fail.
+    // A value that cannot be encoded must not make a listing of all keys fail.
   }
   return { ...facts, sizeBytes, deletedAt: deleted ? deletedAt : undefined }
 }
 
-/** The next version of an entry in which something expired. A deleted key in which nothing is left is deleted again. */
+/** Returns the next version of an entry after an expiry. A previously deleted key that is left empty is marked as deleted again. */
 export function afterExpiry(entry: Entry, state: unknown, wallNow: UnixMs): Entry {
   const { type, deletedAt, version } = entry
   const deleted = type.writtenAfter ? deletedAt > NEVER && !hasVisible(type, state) : entry.deleted

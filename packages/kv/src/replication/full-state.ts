@@ -1,4 +1,4 @@
-/** The local state of a push/pull: every entry that may be sent, encoded. */
+/** Builds the local state for a push/pull from all entries that may be sent. */
 
 import { type EncodedPair, encodeFullState, fullStateBytes } from './codec.ts'
 import type { EntryTable } from './entries.ts'
@@ -13,7 +13,7 @@ export class FullStates {
   readonly #entries: EntryTable
   readonly #maxBytes: number
   readonly #maySend: (codecId: string) => boolean
-  /** Where the last state ended, if it was too large to be sent completely. */
+  /** Where the next state starts, if the previous one was truncated at the size limit. */
   #cutAt = 0
 
   constructor(entries: EntryTable, maxBytes: number, maySend: (codecId: string) => boolean) {
@@ -23,9 +23,10 @@ export class FullStates {
   }
 
   /**
-   * Entries that cannot be encoded are left out and reported to `onSkipped`. So are those that do not fit: members that write at the same time may
-   * exceed the limit together, and a peer would refuse all of the state. The next state begins with them. Rings and published state are
-   * in every state, so that a new member has them when it has joined.
+   * Encodes the full state. Entries that cannot be encoded are omitted and reported to `onSkipped`. Entries beyond the size limit
+   * are omitted too, and the next state starts with them: concurrent writers can exceed the limit together, and a peer would
+   * reject an oversized state entirely. Rings and published state are always included, so that a new member has them once it has
+   * joined.
    */
   encode(onSkipped?: OnSkipped, wants?: (codecId: string) => boolean): Uint8Array {
     const entries = this.encodable(onSkipped, wants)
@@ -59,7 +60,7 @@ export class FullStates {
     return encodeFullState(fitting)
   }
 
-  /** The entries that can be encoded, by default of the types that may be sent. */
+  /** Returns the entries that can be encoded. By default, only types that may be sent are included. */
   encodable(onSkipped?: OnSkipped, wants: (codecId: string) => boolean = this.#maySend): Entry[] {
     const entries: Entry[] = []
     // mutant: full-state
@@ -74,7 +75,7 @@ export class FullStates {
     return entries
   }
 
-  /** Encodes the changed keys in steps. Large values of types that cannot do that are left to {@link encode}. */
+  /** Encodes the changed keys in steps. Large values of types without `encodeInSteps` are left to {@link encode}. */
   *encodeInSteps(): Generator<unknown, void> {
     const entries = this.#entries
     // Keys that change meanwhile wait for the next call.

@@ -1,4 +1,4 @@
-/** The inputs and effects of {@link KvMachine}: everything that can happen to it, and everything that it can ask for. */
+/** The inputs and effects of {@link KvMachine}. */
 import type { AnyValueType, ImplausibleEntry } from '../contract.ts'
 import type { ChangeNote, KvTypeFailure } from '../events.ts'
 import type { MemberReport } from '../propagation.ts'
@@ -6,29 +6,29 @@ import type { UnixMs } from '../system.ts'
 import type { KvPair } from './codec.ts'
 import type { UnknownDeletions } from './stale-data.ts'
 
-/** How a pair arrived. */
+/** The channel on which a pair arrived. */
 export type PairChannel = 'broadcast' | 'full-state' | 'snapshot'
 
 /**
- * Where a change came from, which decides where it goes next.
+ * The source of a change, which determines how it is forwarded.
  *
  * - `local`: an edit of this store.
  * - `routed`: a broadcast over connections, in which every member has a designated sender.
- * - `unrouted`: gossip, or a peer that makes no such promise.
+ * - `unrouted`: gossip, or a batch from a peer without that guarantee.
  * - `repair`: a whole value, from a push/pull or from anti-entropy.
  */
 export type ChangeSource = 'local' | 'routed' | 'unrouted' | 'repair'
 
-/** Returns a state that was decoded before, or throws what its decoder threw. */
+/** Returns a previously decoded state, or rethrows the decoder's error. */
 export type Content = () => unknown
 
-/** Everything that can happen to the store. Pairs come one at a time, so that a driver can stop between any two. */
+/** An input to the store's state machine. Pairs are passed one at a time, so that a driver can yield between any two. */
 export type KvInput =
-  /** A value type can be read from now on. */
+  /** Registers a value type. */
   | { readonly kind: 'declare'; readonly type: AnyValueType }
   /**
-   * A local edit: merge a state, or replace the stored one, so that what is missing becomes a tombstone. With an `expectedVersion`
-   * above 0 it is done only if that version is stored. Answered by one `settled`.
+   * A local edit, which merges a state, or replaces the stored one so that missing parts become tombstones. If `expectedVersion`
+   * is above 0, the edit applies only to that version. Produces one `settled` effect.
    */
   | {
       readonly kind: 'write'
@@ -38,43 +38,43 @@ export type KvInput =
       readonly state: unknown
       readonly expectedVersion: number
     }
-  /** Mark a key as deleted. Answered by one `settled`. */
+  /** Marks a key as deleted. Produces one `settled` effect. */
   | { readonly kind: 'delete'; readonly key: string }
-  /** One pair from a peer. Its bytes are lent for the call. */
+  /** One pair from a peer. Its bytes are borrowed for the call. */
   | {
       readonly kind: 'remote-pair'
       readonly pair: KvPair
       readonly channel: PairChannel
       /** Default: `unrouted`. */
       readonly source?: ChangeSource | undefined
-      /** The sender, if the pair is certainly its own state (`Propagations.processOf`). */
+      /** The sender's process (`Propagations.processOf`), if the pair is known to come from its own state. */
       readonly member?: string | undefined
       /** The broadcast that the pair was decoded from. */
       readonly message?: Uint8Array | undefined
-      /** Of a value that was decoded in steps (see `KvMachine.reading`). */
+      /** The decoded value, if it was decoded in steps (see `KvMachine.reading`). */
       readonly content?: Content | undefined
-      /** The content is only a part of the value. */
+      /** Whether `content` is only one part of the value. */
       readonly isPart?: boolean | undefined
     }
-  /** The pairs of a snapshot. They are merged at once, except those of an old one whose types the deletion log does not cover: these are hints. */
+  /** Restores a snapshot. Pairs are merged immediately, but in a stale snapshot, types not covered by the deletion log become hints. */
   | { readonly kind: 'restore'; readonly pairs: readonly KvPair[]; readonly takenAt: UnixMs }
-  /** Merge the hint of a key that is about to be written, or all hints. */
+  /** Merges the hints of a key that is about to be written, or all hints. */
   | { readonly kind: 'use-hints'; readonly key: string | undefined }
-  /** The deletion log of another member, or a part of it, which is lent for the call; `undefined`: the member's release keeps none. */
+  /** All or part of another member's deletion log, borrowed for the call. `log` is `undefined` if the member's release keeps none. */
   | {
       readonly kind: 'remote-log'
       readonly log: Uint8Array | undefined
-      /** Given while further parts follow. It collects the places of the keys that changed, instead of a `log-changed` for each part. */
+      /** Set while further parts follow. It collects the hashes of the affected keys, instead of a `log-changed` effect for each part. */
       readonly places?: Set<number> | undefined
     }
-  /** Remove from a key what the deletion log covers. */
+  /** Removes the data that the deletion log covers from a key. */
   | { readonly kind: 'apply-log'; readonly key: string }
-  /** A deadline was reached. One of those that are due is handled. */
+  /** Handles the earliest deadline that is due. */
   | { readonly kind: 'deadline' }
-  /** Send nothing from now on. Local edits are still possible. */
+  /** Stops all outgoing replication. Local edits are still possible. */
   | { readonly kind: 'stop' }
 
-/** What a deadline is for. Equal ones are handled in this order. */
+/** The purpose of a deadline. Simultaneous deadlines are handled in this order. */
 export type KvDeadlineReason = 'notify' | 'expiry' | 'purge' | 'hints' | 'log'
 
 /** When the machine needs a `deadline` input. */
@@ -137,7 +137,7 @@ export type KvOutcome =
   /** The store has reached its key limit or size limit. */
   | 'store-full'
 
-/** Everything that the machine asks for or reports, in the order in which a driver must handle it. */
+/** An action or a report from the state machine. A driver must handle effects in order. */
 export type KvEffect =
   | { readonly kind: 'broadcast'; readonly item: KvBroadcast; readonly source: ChangeSource }
   | { readonly kind: 'notify'; readonly note: ChangeNote }
@@ -149,7 +149,7 @@ export type KvEffect =
       readonly channel: PairChannel
       readonly outcome: KvOutcome
       readonly cause?: unknown
-      /** What the sender has of the key, if the value could be read and the sender is certain. */
+      /** The sender's state of the key, if the value could be decoded and the sender is known. */
       readonly report?: MemberReport | undefined
       /** @deprecated The former name of `report`. */
       readonly testimony?: MemberReport | undefined
@@ -168,16 +168,16 @@ export type KvEffect =
       readonly outcome: KvOutcome
       readonly version: number
       readonly cause?: unknown
-      /** What differs from before, when something was stored. */
+      /** The delta, if the edit was stored. */
       readonly change?: unknown
     }
   /** A change could not be encoded, so it is not sent. */
   | { readonly kind: 'broadcast-dropped'; readonly key: string; readonly cause: unknown }
-  /** The deletion log has news about these keys: each needs an `apply-log`. */
+  /** The deletion log has new records for these keys, each of which needs an `apply-log` input. */
   | { readonly kind: 'log-changed'; readonly keys: readonly string[] }
   /** A peer sent deleted data, and needs this change to remove it. */
   | { readonly kind: 'correction'; readonly codecId: string; readonly item: KvBroadcast }
-  /** Deleted data may return. The log reaches back to `horizonMs`; 0: it has forgotten nothing. */
+  /** Deleted data may reappear. The log reaches back to `horizonMs`, which is 0 if no record has been evicted. */
   | { readonly kind: 'deletions-unknown'; readonly reason: UnknownDeletions; readonly horizonMs: number }
   /** The wall clock or the cluster's time has stepped, so values that were rejected or had expired may be valid now. */
   | { readonly kind: 'clock-stepped'; readonly setBackMs: number }

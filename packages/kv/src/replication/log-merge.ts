@@ -1,4 +1,4 @@
-/** Merges a deletion log in steps. All at once, a full log would block the event loop for half a second. */
+/** Merges a deletion log in steps, because merging a full log at once would block the event loop for half a second. */
 import { type DeletionLog, splitLog } from './deletion-log.ts'
 import { placeOf } from './digests.ts'
 import type { Entry } from './entry.ts'
@@ -6,23 +6,23 @@ import type { Entry } from './entry.ts'
 /** Number of stored keys that are checked against new records per step, which takes a few milliseconds if all of them match. */
 export const KEYS_PER_STEP = 2048
 
-/** What {@link mergeLogInSteps} needs of its store. */
+/** The parts of a store that {@link mergeLogInSteps} depends on. */
 export interface LogMergeTarget {
   readonly log: DeletionLog
   readonly entries: () => Iterable<Entry>
-  /** Merges a part of the log, and adds the places of the keys that changed to `places`. */
+  /** Merges part of the log, and adds the hashes of the affected keys to `places`. */
   readonly mergePart: (part: Uint8Array, places: Set<number>) => void
   /** Called with keys that may have new records. */
   readonly onChanged: (keys: readonly string[]) => void
 }
 
-/** A small log and a small store take one step. */
+/** Merges an encoded log, and reports the affected keys. A small log and a small store take one step. */
 export function* mergeLogInSteps(encoded: Uint8Array, target: LogMergeTarget): Generator<void, void> {
   const places = new Set<number>()
   for (const part of splitLog(encoded)) {
     target.mergePart(part, places)
     if (part === encoded) break
-    // Otherwise the next comparison would hash the whole log in one turn.
+    // Update the digests now, or the next comparison would hash the whole log in one turn.
     target.log.sums()
     yield
   }

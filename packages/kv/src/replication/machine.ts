@@ -64,7 +64,7 @@ export const DEFAULT_MAX_KEYS = 262_144
 /** Default retention for a deleted key. dskit's 30 s is shorter than the push/pull interval of a large cluster. */
 export const DEFAULT_OBSOLETE_TIMEOUT_MS = 5 * 60_000
 
-/** In this order the deadlines are handled that are due at the same time. */
+/** The order in which simultaneous deadlines are handled. */
 const deadlineReasons: readonly KvDeadlineReason[] = ['notify', 'expiry', 'purge', 'hints', 'log']
 
 /** Interval at which the deletion log is applied again to keys that have records that are not yet in effect. */
@@ -83,7 +83,10 @@ export class KvMachine {
   readonly #notifyIntervalMs: number
   readonly #hintGraceMs: number
   readonly #writer: string
-  /** The writer of counts. It changes when the clock is set back, so that later adds do not inherit a deadline from the wrong clock. */
+  /**
+   * The writer name for counters. It changes when the clock is set back, so that later adds do not inherit an expiry from the
+   * wrong clock.
+   */
   #countWriter: string
   #setBackCount = 0
   readonly #maySend: (codecId: string) => boolean
@@ -99,7 +102,7 @@ export class KvMachine {
   #sweepAt: number | undefined
   #applyLogAt: number | undefined
   #stopped = false
-  /** Of the input that is being handled. */
+  /** The monotonic time of the input being handled. `#wallNow` and `#effects` also belong to that input. */
   #now = 0
   #wallNow = asUnixMs(0)
   #effects: KvEffect[] = []
@@ -142,7 +145,7 @@ export class KvMachine {
     this.#effects = effects
     const step = this.#clock.set(now, wallNow, cluster)
     if (step) this.#clockStepped(step.setBackMs)
-    // An edit begins with `use-hints`. Neither it nor a merge may find what has expired, however late the timer is.
+    // Expire the key first, so that no merge or edit sees expired parts if the timer is late. An edit starts with `use-hints`.
     const key = input.kind === 'remote-pair' ? input.pair.key : input.kind === 'use-hints' ? input.key : undefined
     if (key !== undefined) this.#report(this.#entries.sweepKey(key, now, wallNow))
     switch (input.kind) {
@@ -187,7 +190,7 @@ export class KvMachine {
     return effects
   }
 
-  /** When to send a `deadline` input, and what for. */
+  /** Returns the time and the purpose of the next `deadline` input. */
   nextDeadline(): KvDeadline | undefined {
     let next: KvDeadline | undefined
     const times = [this.#notifyAt, this.#sweepAt, this.#entries.purgeAt, this.#snapshot.useAt, this.#applyLogAt]
@@ -198,7 +201,7 @@ export class KvMachine {
     return next
   }
 
-  /** The entry of a key. Deleted ones are there until they are purged. */
+  /** Returns the entry of a key, including a deleted one that has not been purged. */
   entry(key: string): Entry | undefined {
     return this.#entries.byKey.get(key)
   }
@@ -213,7 +216,7 @@ export class KvMachine {
     return this.#entries.byKey.values()
   }
 
-  /** Grows with each change of what is stored. */
+  /** A counter that increases with each change to the entries or the deletion log. */
   get revision(): number {
     return this.#entries.revision + this.staleData.log.revision
   }
@@ -228,7 +231,7 @@ export class KvMachine {
     return this.#entries.byKey.size
   }
 
-  /** Pairs of an old snapshot that are not used yet. */
+  /** Pairs from a stale snapshot that have not been merged yet. */
   get hints(): readonly SavedPair[] {
     return this.#snapshot.hints
   }
@@ -243,12 +246,12 @@ export class KvMachine {
     return [...this.#types.values()]
   }
 
-  /** A large value of a pair, to be decoded in steps before the pair is handled; `undefined` when {@link handle} can decode it. */
+  /** Returns an incremental decoder for a pair with a large value, or `undefined` if {@link handle} can decode it in one step. */
   reading({ key, codecId, value, deleted }: KvPair): Reading | undefined {
     const type = this.#types.get(codecId)
     if (value.length < LARGE_VALUE_BYTES || type === undefined || this.#storedAs(type, key, value)) return undefined
     if (type.decodeInSteps) return new Reading(() => type.decodeInSteps!(value, this.#knownState(type, key)))
-    // A part of a deleted value could be taken for all that is left of it.
+    // A deleted value is not split, because one part could be mistaken for all that remains of it.
     if (type.decodeInParts === undefined || deleted) return undefined
     return new Reading(() => type.decodeInParts!(value), true)
   }
@@ -268,17 +271,17 @@ export class KvMachine {
     return this.#entries.tombstones.entries()
   }
 
-  /** Keys whose changes wait for the notify interval. */
+  /** Number of keys with changes waiting for the notify interval. */
   get pendingNotifications(): number {
     return this.#pendingChanges.size
   }
 
-  /** Everything for a snapshot: the deletion log, the entries that can be encoded, and what is not merged of the last snapshot. */
+  /** Returns the pairs for a snapshot: the deletion log, the encodable entries, and the unmerged pairs of the previous snapshot. */
   pairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly Uint8Array[] {
     return this.encodedPairs(onSkipped, log).map((pair) => (typeof pair === 'string' ? unpackBytes(pair) : pair))
   }
 
-  /** The same as {@link pairs}, without copying those that are packed. */
+  /** Like {@link pairs}, but returns packed pairs without copying them. */
   encodedPairs(onSkipped?: (key: string, cause: unknown) => void, log = this.staleData.pair()): readonly EncodedPair[] {
     const entries = this.#fullStates.encodable(onSkipped, () => true).map((entry) => entry.encoded)
     return [...(log ? [log] : []), ...entries, ...this.#snapshot.all.map(encodePair)]
@@ -295,12 +298,12 @@ export class KvMachine {
     return this.#fullStates.encodable()
   }
 
-  /** The state that is sent to others is not larger. */
+  /** Upper bound of the size of the full state. */
   get stateBytes(): number {
     return this.#entries.totalBytes
   }
 
-  /** Whether {@link encodeInSteps} is of use. */
+  /** Whether the store is large enough to benefit from {@link encodeInSteps}. */
   get isLarge(): boolean {
     return this.#entries.totalBytes >= LARGE_VALUE_BYTES
   }
@@ -310,7 +313,7 @@ export class KvMachine {
     return this.#fullStates.encodeInSteps()
   }
 
-  /** What is stored of a key, if it has that type. */
+  /** Returns the stored state of a key, if it has the given type. */
   #knownState(type: AnyValueType, key: string): unknown {
     const entry = this.#entries.byKey.get(key)
     return entry?.type === type ? entry.state : undefined
@@ -328,7 +331,7 @@ export class KvMachine {
     this.#effects.push({ kind: 'clock-stepped', setBackMs })
   }
 
-  /** The first declaration of a codec id stands. */
+  /** Registers a value type. The first declaration of a codec id wins. */
   #declare(type: AnyValueType): void {
     const { codecId } = type
     if (this.#types.has(codecId)) return
@@ -357,7 +360,7 @@ export class KvMachine {
     return { ...this.staleData.deletionsOf(key, type, this.#clock.times.plausibleNow), afterMs }
   }
 
-  /** What a local edit adds from the far future. What the store has already may stay, since the clock may have been set back. */
+  /** Returns an error if a local edit adds a far-future timestamp. Stored ones are allowed, since the clock may have been set back. */
   #timeProblem(key: string, type: AnyValueType, state: unknown): Error | undefined {
     if (!type.withoutImplausible) return undefined
     const { plausibleNow } = this.#clock.timesOf(type)
@@ -388,7 +391,7 @@ export class KvMachine {
     const { outcome, cause, state } = this.#mergePair(input)
     if (outcome === 'stored') this.#snapshot.takeHints(key)
     const type = this.#types.get(codecId)
-    // A member that withholds its own old snapshot sends no such value.
+    // A logged type shows that the sender is not withholding a stale snapshot of its own, so its state is current.
     if (channel === 'full-state' && isLogged(type)) this.staleData.release()
     const deletedAt = pair.deleted || type?.writtenAfter ? pair.updateTimeMs || undefined : undefined
     const report =
@@ -398,7 +401,7 @@ export class KvMachine {
     this.#effects.push({ kind: 'received', key, codecId, channel, outcome, cause, report, testimony: report })
   }
 
-  /** Also returns the state in the pair, if it could be decoded. */
+  /** Merges a received pair. The result includes the pair's state, if it could be decoded. */
   #mergePair(input: RemotePair): Result & { readonly state?: unknown } {
     const { pair, channel } = input
     const { key, codecId, deleted: isDeletion, updateTimeMs } = pair // mutant: read-deletion
@@ -414,13 +417,13 @@ export class KvMachine {
       if (channel === 'full-state' && codecId !== '') this.undeclared.set(pair, this.#wallNow)
       return { outcome: 'unknown-codec' }
     }
-    // The deletion alone would also remove what was counted here since. The log may still be waiting to be applied.
+    // Apply pending log records first, because the deletion alone would also remove what has been counted locally since.
     if (type.changesInPlace && deletedAt > (this.entry(key)?.deletedAt ?? deletedAt)) this.#applyLog(key)
     let state: unknown
     let live: unknown
     let isWhole = !isDeletionFar && !input.isPart
     try {
-      // Members that are in step send each other what both have: comparing is much faster than decoding.
+      // Members that are in sync exchange identical values, and comparing bytes is much faster than decoding them.
       const same = this.#storedAs(type, key, pair.value)
       if (same) state = same.state
       else state = input.content ? input.content() : type.decode(valueBytes(pair), this.#knownState(type, key))
@@ -441,7 +444,10 @@ export class KvMachine {
     return { outcome, cause, state }
   }
 
-  /** Logs the deletions in a peer's value, and returns its state without what was deleted. The peer is told. Throws what the type throws. */
+  /**
+   * Logs the deletions in a peer's value, and returns its state without deleted data. Emits a correction for the peer if it sent
+   * any. Propagates errors from the value type.
+   */
   #withoutDeleted(key: string, value: Correction): unknown {
     const { type } = value
     const current = this.entry(key)
@@ -450,7 +456,7 @@ export class KvMachine {
     const deletedAt = asUnixMs(Math.max(value.deletedAt, current?.deletedAt ?? NEVER))
     const theirs = this.staleData.correctionOf(key, { ...value, deletedAt }, logNow)
     if (theirs && !this.#stopped && this.#maySend(type.codecId)) {
-      // The name is that of no part, so that it replaces no change in the gossip queue.
+      // No part has this name, so the correction supersedes no change in the gossip queue.
       const item = {
         key,
         names: ['\0'],
@@ -461,7 +467,7 @@ export class KvMachine {
       this.#effects.push({ kind: 'correction', codecId: type.codecId, item })
     }
     const state = theirs ? corrected(value.state, theirs, times) : value.state
-    // An old tombstone alone would also remove what was counted here since.
+    // An old tombstone alone would also remove what has been counted locally since.
     const ours = hasOldNews && current?.type === type && this.staleData.correctionOf(key, current, logNow)
     return ours ? corrected(state, ours, times) : state
   }
@@ -478,7 +484,7 @@ export class KvMachine {
     }
   }
 
-  /** The correction is merged like a repair from a peer, so that members without a log hear of it, too. */
+  /** Applies the deletion log to a key. The correction is merged like a peer's repair, so that it also reaches members without a log. */
   #applyLog(key: string): void {
     const current = this.entry(key)
     if (current === undefined) return
@@ -502,7 +508,10 @@ export class KvMachine {
     if (reason) this.#effects.push({ kind: 'deletions-unknown', reason, horizonMs: this.staleData.log.horizonMs })
   }
 
-  /** `received`: the pair that the incoming state was in, unless it is a local edit. `isWhole`: all of the pair is in `incoming`. */
+  /**
+   * Merges a state into a key. `received` is the source pair, unless this is a local edit. `isWhole` is true if `incoming` is all
+   * of it.
+   */
   #merge(
     key: string,
     incoming: Incoming,
@@ -531,7 +540,7 @@ export class KvMachine {
     try {
       payload = this.#payload(merged, source)
     } catch (cause) {
-      // A local edit that cannot be sent is refused. What a peer sent is kept: only this node cannot forward it.
+      // Reject a local edit that cannot be encoded. A peer's change is kept, although this member cannot forward it.
       if (received === undefined) return { outcome: 'encode-failed', cause }
       this.#effects.push({ kind: 'broadcast-dropped', key, cause })
     }
@@ -551,7 +560,7 @@ export class KvMachine {
     return { outcome, change }
   }
 
-  /** Throws what the type throws. */
+  /** Computes the merged entry without storing it. Propagates errors from the value type. */
   #mergeEntry(key: string, current: Entry | undefined, given: Incoming): Merge | NoMerge {
     const { type, known } = given
     const times = this.#clock.timesOf(type)
@@ -575,7 +584,7 @@ export class KvMachine {
     this.#effects.push({ kind: 'purged', key })
   }
 
-  /** Values expire at the same time everywhere, so only watchers are told. */
+  /** Turns sweep results into effects. Expiries are not replicated, because every member expires values itself. */
   #report(results: readonly Swept[]): void {
     for (const swept of results) {
       const { key, type } = swept.entry
@@ -584,7 +593,7 @@ export class KvMachine {
         this.#effects.push({ kind: 'type-failed', failure: { key, codecId: type.codecId, cause: swept.cause } })
       else {
         if (swept.change !== undefined) this.#notify(swept.entry, swept.change, 'expiry')
-        // What is no longer expired may have been deleted while it was hidden.
+        // A part that is no longer expired may have been deleted while it was hidden.
         if (swept.change !== undefined && swept.isSetBack) this.#applyLog(key)
       }
     }
@@ -605,7 +614,7 @@ export class KvMachine {
     this.#notify(entry, told, origin)
   }
 
-  /** The change as bytes for gossip; `undefined` when it is not to be sent. `received`: the pair that it came in. */
+  /** Encodes a change for replication, or returns `undefined` if it must not be sent. `received` is the pair that it arrived in. */
   #payload({ entry, change, outcome }: Merge, received: RemotePair | undefined): Uint8Array | undefined {
     if (outcome !== 'stored' || this.#stopped || !this.#maySend(entry.type.codecId)) return undefined
     if (received) {
@@ -624,7 +633,7 @@ export class KvMachine {
   }
 
   #restoreAll(pairs: readonly KvPair[], takenAt: UnixMs): void {
-    // After a start with a clock that is far behind, the saved log is not lost.
+    // Use the later time, so that the saved log survives a start with a clock that is far behind.
     const latest = asUnixMs(Math.max(this.#wallNow, takenAt))
     this.#clock.restored(takenAt)
     if (!isPlausible(takenAt, this.#wallNow)) this.#clockStepped(takenAt - this.#wallNow)
@@ -637,7 +646,7 @@ export class KvMachine {
       this.staleData.withhold(this.#now + this.#hintGraceMs)
   }
 
-  /** Merges a pair of a snapshot. It is not sent to others. What cannot be merged is kept for the next snapshot. */
+  /** Merges a pair from a snapshot without replicating it. A pair that cannot be merged is kept for the next snapshot. */
   #restore(pair: SavedPair): void {
     const { key, codecId } = pair
     const type = this.#types.get(codecId)

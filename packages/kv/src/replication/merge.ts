@@ -1,9 +1,9 @@
 /**
- * How a received value, or a local edit, is merged into an entry. There are two rules for deletions.
+ * Merges a received value or a local edit into an entry. There are two rules for deletions.
  *
- * In dskit a deletion is sticky: it wins over everything that is written until the key is purged. Types that know when their parts
- * were written (`writtenAfter`) have another rule: a deletion removes what was written up to its time, and nothing else. Both the
- * value and the time of the deletion are then joined by taking the later, so the order in which changes arrive does not matter.
+ * In dskit a deletion is sticky: it overrides every write until the key is purged. For types that timestamp their parts
+ * (`writtenAfter`), a deletion removes only what was written up to its time. Both the value and the deletion time then merge by
+ * taking the later one, so the order in which changes arrive does not matter.
  */
 import type { AnyValueType, KnownDeletions, MergeContext, Merged } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
@@ -16,49 +16,49 @@ import type { Times } from './store-clock.ts'
 /** Default retention for tombstones inside values: Mimir's `left-ingesters-timeout`. */
 export const DEFAULT_TOMBSTONE_TIMEOUT_MS = 5 * 60_000
 
-/** What is merged into a key. */
+/** A state to merge into a key. */
 export interface Incoming {
   readonly type: AnyValueType
   /** The whole value, or only a change. */
   readonly state: unknown
-  /** `replace`, for local edits: what the stored value has and this one lacks was removed. */
+  /** In `replace` mode, used by local edits, stored parts that are missing from `state` are removed. */
   readonly mode: 'merge' | 'replace'
   /** The writer of a local edit. */
   readonly writer: string | undefined
   readonly deleted: boolean
   /** When the key was deleted; 0 if it was not. */
   readonly deletedAt: UnixMs
-  /** For a local edit of a type with `writtenAfter`. */
+  /** The known deletions of the key. Set for a local edit of a type with `writtenAfter`. */
   readonly known?: Known | undefined
 }
 
-/** What a store knows about a key beyond its entry. A local edit is ordered after all of it. */
+/** The deletions of a key that a store knows in addition to its entry. A local edit is ordered after all of them. */
 export interface Known extends KnownDeletions {
-  /** The edit gets a later timestamp. */
+  /** The edit's timestamp must be later than this time. */
   readonly afterMs: number
 }
 
-/** As the `wallNow` of `writtenAfter`, it keeps the parts that are ahead of the local clock. That clock may be behind. */
+/** A `wallNow` for `writtenAfter` that keeps parts with future timestamps, because the local clock may be behind. */
 export const END_OF_TIME: UnixMs = asUnixMs(MAX_TIMESTAMP_MS)
 
-/** A merge that changed something: store `entry` and tell watchers. */
+/** The result of a merge that changed the entry, which must be stored and reported to watchers. */
 export interface Merge {
-  /** `shrunk`: a visible part became a tombstone so old that it was dropped at once. It is not sent to others. */
+  /** `shrunk` means that a tombstone removed a visible part, but was too old to keep. Such a change is not replicated. */
   readonly outcome: 'stored' | 'shrunk'
   readonly entry: Entry
-  /** Only what differs, for other members. */
+  /** The delta to replicate to other members. */
   readonly change: unknown
   /** Names of the parts that differ. */
   readonly names: readonly string[]
-  /** What watchers get: the change, with tombstones of what a deletion removed. */
+  /** The delta for watchers, which also has tombstones for the parts that a key deletion removed. */
   readonly told: unknown
   readonly tombstones: TombstoneCount | undefined
 }
 
-/** Why a merge changed nothing. */
+/** The reason why a merge changed nothing. */
 export type NoMerge = 'unchanged' | 'type-mismatch' | 'deleted'
 
-/** Merges into an entry. `tombstoneTimeoutMs` 0 keeps tombstones forever. Throws what the value type throws. */
+/** Merges a state into an entry. A `tombstoneTimeoutMs` of 0 keeps tombstones forever. Propagates errors from the value type. */
 export function mergeEntry(
   key: string,
   current: Entry | undefined,
@@ -100,30 +100,30 @@ export function mergeEntry(
   return { outcome: 'stored', entry, change, names, told, tombstones }
 }
 
-/** Tombstones older than this are dropped; `undefined`: none are. */
+/** Returns the time before which tombstones are dropped, or `undefined` if they are kept forever. */
 const tombstoneLimit = (wallNow: UnixMs, timeoutMs: number): UnixMs | undefined =>
   timeoutMs > 0 ? asUnixMs(wallNow - timeoutMs) : undefined // mutant: tombstone-limit
 
-/** Whether `change`, which is nothing but expired tombstones, removes something that readers of `current` see. */
+/** Whether `change`, which consists only of expired tombstones, removes a visible part of `current`. */
 function hides(type: AnyValueType, current: Entry, change: unknown): boolean {
   const seen = new Set(type.names(current.visible))
   return type.names(change).some((name) => seen.has(name))
 }
 
-/** The value and the deletion of both sides. */
+/** The merged value and deletion status of a key. */
 interface Joined {
   readonly type: AnyValueType
   readonly state: unknown
-  /** What is new in the value; `undefined`: nothing. */
+  /** The delta of the value, or `undefined` if it did not change. */
   readonly change: unknown
-  /** Tombstones of what a deletion removed. Other members remove it themselves, by the time of the deletion. */
+  /** Tombstones for the parts that a key deletion removed. Other members derive them from the deletion time. */
   readonly removed: unknown
   readonly deleted: boolean
   readonly deletedAt: UnixMs
   readonly isDeletionNew: boolean
 }
 
-/** The rule of dskit. */
+/** Merges by dskit's rule: a deletion overrides every write until the purge. */
 function joinSticky(current: Entry | undefined, incoming: Incoming, wallNow: UnixMs): Joined | NoMerge {
   if (current !== undefined && current.type.codecId !== incoming.type.codecId) return 'type-mismatch'
   const type = current?.type ?? incoming.type
@@ -137,7 +137,7 @@ function joinSticky(current: Entry | undefined, incoming: Incoming, wallNow: Uni
   return { type, state, change, removed: undefined, deleted, deletedAt, isDeletionNew: deleted !== wasDeleted }
 }
 
-/** The rule of types with `writtenAfter`. */
+/** Merges by the rule for types with `writtenAfter`: a deletion removes only earlier writes. */
 function joinDated(current: Entry | undefined, incoming: Incoming, times: Times): Joined | NoMerge {
   const { plausibleNow } = times
   const applied = plausibleTime(current?.deletedAt ?? NEVER, plausibleNow)
@@ -195,7 +195,7 @@ function applyEdit(
 const visibleCount = (type: AnyValueType, state: unknown): number =>
   type.names(type.dropTombstones(state, undefined).state).length
 
-/** Both states as values of one type. Of two types the one whose value was deleted, removed or has expired completely gives way. */
+/** Returns both sides as states of one type, or `undefined` on a type conflict. A side without visible data yields to the other's type. */
 function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedAt: UnixMs, times: Times) {
   const { type, state } = incoming
   if (current === undefined) return { type, before: type.empty(), incoming: state }
@@ -203,22 +203,22 @@ function sidesOfOneType(current: Entry | undefined, incoming: Incoming, deletedA
   if (current.type.writtenAfter === undefined) return undefined
   const hasRest = (of: AnyValueType, value: unknown) =>
     hasVisible(of, remaining(of, value, deletedAt, times.plausibleNow))
-  // The incoming side first: if neither has anything left, two members would otherwise swap types without end.
+  // Check the incoming side first. If both sides are empty, two members would otherwise swap types forever.
   const live = incoming.writer === undefined ? (type.expire?.(state, times.wallNow).state ?? state) : state
   const isSpent = incoming.writer === undefined && !hasRest(type, live)
   if (isSpent) return { type: current.type, before: current.state, incoming: current.type.empty() }
   return hasRest(current.type, current.state) ? undefined : { type, before: type.empty(), incoming: state }
 }
 
-/** What a deletion leaves of a state. */
+/** Returns the parts of a state that survive a deletion at `deletedAt`. */
 const remaining = (type: AnyValueType, state: unknown, deletedAt: UnixMs, wallNow: UnixMs): unknown =>
   deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(state, deletedAt, wallNow) : state
 
-/** A deletion from the far future is ignored, or the key could not be written until then. */
+/** Ignores a deletion time in the far future, which would block writes to the key until then. */
 const plausibleTime = (deletedAt: UnixMs, wallNow: UnixMs): UnixMs =>
   isPlausible(deletedAt, wallNow) ? deletedAt : NEVER
 
-/** A local deletion. In dskit it sends the whole value once more; otherwise it removes all parts, also those from faster clocks. */
+/** Builds a local deletion. A dskit type resends its whole value. Other types remove all parts, including those from faster clocks. */
 export function deletionOf({ type, state, deletedAt }: Entry, writer: string, times: Times, known?: Known): Incoming {
   const now = Math.floor(times.orderNow)
   if (type.writtenAfter === undefined)
@@ -228,7 +228,7 @@ export function deletionOf({ type, state, deletedAt }: Entry, writer: string, ti
   return { type, state: type.empty(), mode: 'replace', writer, deleted: true, deletedAt: later }
 }
 
-/** Merges a pair of a snapshot as if a peer had sent it, but creates deleted keys, too. Throws what the value type throws. */
+/** Merges a snapshot's pair as if a peer had sent it, except that deleted keys are also created. Propagates errors from the value type. */
 export function restoreEntry(
   pair: KvPair,
   type: AnyValueType,
@@ -242,7 +242,7 @@ export function restoreEntry(
   const { key, deleted, updateTimeMs: deletedAt } = pair
   const isDeletedKey = current === undefined && deleted
   const saved = type.decode(valueBytes(pair))
-  // The clock may be behind, also when the snapshot was taken. Only dskit's values lose their entries from the future: owners rewrite them.
+  // The clock may be behind, now or when the snapshot was taken. Only dskit values lose future entries, which their owners rewrite.
   const latest = type.writtenAfter ? END_OF_TIME : asUnixMs(Math.max(wallNow, takenAt)) // mutant: restore-future
   const state = type.implausible?.(saved, latest).length ? (type.withoutImplausible?.(saved, latest) ?? saved) : saved
   const given = { type, state, mode: 'merge', writer: undefined, deleted: deleted && !isDeletedKey, deletedAt } as const
@@ -263,21 +263,21 @@ const MAX_DELETIONS = 65_536
 const MAX_DELETED_KEY_LENGTH = 1024
 
 /**
- * Deletions of keys that this store does not have. In dskit a member ignores them, so an old copy that arrives later creates the key
- * again. Here the copy is deleted from the start.
+ * Remembers deletions of keys that this store does not have. dskit ignores them, so a stale copy that arrives later recreates the
+ * key. Here such a copy is deleted on arrival.
  */
 export class Deletions {
   readonly #timeoutMs: number
-  /** In the order in which they arrived. */
+  /** Deletion times by key, in arrival order. */
   readonly #deletedAt = new Map<string, UnixMs>()
   #trimAtSize = 1024
 
-  /** Each is remembered for as long as a deleted key is kept; 0: forever. */
+  /** `timeoutMs` is how long a deletion is remembered, and equals the retention of deleted keys. 0 means forever. */
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs
   }
 
-  /** An unknown key was deleted. */
+  /** Records the deletion of an unknown key. */
   add(key: string, deletedAt: UnixMs, wallNow: UnixMs): void {
     if (key.length > MAX_DELETED_KEY_LENGTH || deletedAt <= (this.#deletedAt.get(key) ?? 0)) return
     if (!isPlausible(deletedAt, wallNow)) return
@@ -289,14 +289,14 @@ export class Deletions {
     this.#trimAtSize = Math.min(MAX_DELETIONS, 2 * this.#deletedAt.size + 1024)
   }
 
-  /** Adds the deletion of an unknown key to what arrives of it, where the type knows what was written before. */
+  /** Adds a remembered deletion to an incoming state before its merge, if the type has `writtenAfter`. */
   applyBefore(key: string, incoming: Incoming, wallNow: UnixMs): Incoming {
     const deletedAt = this.#deletedAt.get(key) ?? NEVER
     const isNewer = incoming.type.writtenAfter && deletedAt > incoming.deletedAt && this.#isRecent(deletedAt, wallNow)
     return isNewer ? { ...incoming, deletedAt } : incoming
   }
 
-  /** Marks a new entry as deleted if its key was. From then on the entry says so. */
+  /** Marks a new entry as deleted if a deletion of its key is remembered. The entry then replaces the remembered deletion. */
   applyAfter(merged: Merge, wallNow: UnixMs): Merge {
     const { key, deletedAt: known } = merged.entry
     const deletedAt = this.#deletedAt.get(key)

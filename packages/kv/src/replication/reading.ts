@@ -1,13 +1,13 @@
 import type { Content } from './inputs-effects.ts'
 
-/** Values of this size and more are decoded in steps, where their type can do that. */
+/** Minimum size of a value that is decoded in steps, if its type supports that. */
 export const LARGE_VALUE_BYTES = 64 * 1024
 
-/** A large value that is decoded a little at a time. The store may change in the meantime. */
+/** An incremental decoder for a large value. The store may change between steps. */
 export class Reading {
-  /** Each content is a part, to be merged at once. Otherwise there is one, with the whole value. */
+  /** Whether each step yields a part to merge immediately. Otherwise only the last step yields content: the whole value. */
   readonly isInParts: boolean
-  /** There are no further steps. */
+  /** Whether decoding has finished or failed. */
   isDone = false
   readonly #begin: () => Iterator<unknown, unknown>
   #steps: Iterator<unknown, unknown> | undefined
@@ -18,7 +18,7 @@ export class Reading {
     this.isInParts = isInParts
   }
 
-  /** Decodes a little more. Returns the content that is complete now, also when the decoder threw. */
+  /** Decodes one step, and returns any content that it completed. A decoder error is returned as content that throws. */
   step(): Content | undefined {
     try {
       this.#steps ??= this.#begin()

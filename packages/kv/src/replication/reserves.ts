@@ -1,15 +1,15 @@
-/** Room that is set aside for rings and for published state, so that a store full of application data does not lock them out. */
+/** Capacity reserved for rings and for published state, so that a store full of application data does not lock them out. */
 
-/** The keys of the store that hold published state begin with it. */
+/** The prefix of the store keys that hold published state. */
 export const PUBLISHED_PREFIX = 'hearsay/published/'
 
 /** Number of keys reserved for rings in a full store. Published state has a separate reserve of the same size. */
 export const MAX_RESERVED_KEYS = 4096
 
-/** The share of `maxStateBytes` that rings may have in a full store. Published state may have as much. */
+/** The fraction of `maxStateBytes` reserved for rings in a full store. Published state has a separate reserve of the same size. */
 export const RESERVED_SHARE = 0.25
 
-/** Each has a reserve of its own: an application can publish without bound, and must not lock out rings that way. */
+/** The reserves are separate, because an application can publish without bound, which must not lock out rings. */
 export type Reserve = 'rings' | 'published'
 
 /** The reserve that a key may use; `undefined` for application data. */

@@ -1,4 +1,4 @@
-/** What a store writes into its deletion log, and how it finds data in a value that the log says was deleted. */
+/** Records deletions in the deletion log, and finds data in a value that the log marks as deleted. */
 import type { AnyValueType, FindRemoval, KnownDeletions } from '../contract.ts'
 import { asUnixMs, isPlausible, type UnixMs } from '../system.ts'
 import { builtInTypes } from '../values/built-in-types.ts'
@@ -12,13 +12,13 @@ import { type Entry, NEVER } from './entry.ts'
 import { END_OF_TIME, type Incoming, mergeAt } from './merge.ts'
 import type { Times } from './store-clock.ts'
 
-/** The part name of a whole key. Those of value types begin with a digit. */
+/** The part name for the deletion of a whole key. The part names of value types start with a digit. */
 const WHOLE_KEY = ''
 
-/** A log that overflows is reported when it reaches back less far than this. */
+/** An overflowed log is reported if it covers less than this period. */
 const EXPECTED_ABSENCE_MS = 7 * 24 * 3_600_000
 
-/** The pair that carries the log. To a member that does not know that field, it is the deletion of an unknown key. */
+/** The pair that carries the log. A member that does not know the log field reads it as the deletion of an unknown key. */
 export const LOG_PAIR: KvPair = {
   key: 'hearsay/deletions',
   codecId: register.codecId,
@@ -27,15 +27,15 @@ export const LOG_PAIR: KvPair = {
   updateTimeMs: NEVER,
 }
 
-/** Why deleted data may return. */
+/** The reason why deleted data may reappear. */
 export type UnknownDeletions = 'log-overflow' | 'snapshot-older-than-log' | 'member-without-log'
 
-/** What has to be merged into a value that has deleted data. */
+/** The change that removes deleted data from a value. */
 export interface Correction {
   readonly type: AnyValueType
   /** Tombstones of the deleted parts. */
   readonly state: unknown
-  /** When the key was deleted, if the value has something from before; otherwise {@link NEVER}. */
+  /** When the key was deleted, if the value has parts from before that time; otherwise {@link NEVER}. */
   readonly deletedAt: UnixMs
 }
 
@@ -57,10 +57,10 @@ export class StaleData {
   /** Keys with data that a record will remove once it is in effect. The store applies the log to them again, and clears this. */
   readonly pending = new Set<string>()
   readonly #tombstoneTimeoutOf: (type: AnyValueType) => number
-  /** When an old snapshot was taken, until a member has shown how far back the cluster's log reaches. */
+  /** The time of a restored stale snapshot, kept until a peer's log shows how far back the cluster's log reaches. */
   #awaySinceMs: number | undefined
   #isOverflowReported = false
-  /** Monotonic time. */
+  /** Monotonic time until which a stale snapshot is withheld from full states. */
   #withheldUntil = Number.NEGATIVE_INFINITY
 
   constructor(tombstoneTimeoutOf: (type: AnyValueType) => number) {
@@ -68,8 +68,8 @@ export class StaleData {
   }
 
   /**
-   * Logs the deletions in a state that is merged into `current`. Returns whether a part was removed so long ago that the log is in effect for
-   * it, and the log did not have that. Throws what the type throws.
+   * Logs the deletions in a state that is merged into `current`. Returns true if one of them was new to the log and is old enough
+   * to be in effect already. Propagates errors from the value type.
    */
   record(key: string, { type, state, deletedAt }: Correction, current: Entry | undefined, wallNow: UnixMs): boolean {
     if (type.writtenAfter === undefined) return false
@@ -86,8 +86,8 @@ export class StaleData {
   }
 
   /**
-   * What removes the deleted data from a value; `undefined`: it has none. `deletedAt` of the value is the last deletion of the key that is
-   * applied to it anyway. Throws what the type throws.
+   * Returns the correction that removes deleted data from a value, or `undefined` if it has none. `value.deletedAt` is the latest
+   * key deletion that is applied to it anyway. Propagates errors from the value type.
    */
   correctionOf(key: string, value: Correction, wallNow: UnixMs): Correction | undefined {
     const { type, state } = value
@@ -108,7 +108,7 @@ export class StaleData {
     return { keyDeletedAt, find: (part) => this.#findPart(key, type, part, wallNow), latestMs: this.log.latestMs }
   }
 
-  /** The time of the latest logged deletion by which other members would drop part of a local change; `undefined`: there is none. */
+  /** Returns the time of the latest logged deletion that would make other members drop part of a local change, if there is one. */
   coveredAt(key: string, { type, deletedAt }: Entry, change: unknown, wallNow: UnixMs): number | undefined {
     let latestMs = 0
     const correction = this.#correctionOf(key, { type, state: change, deletedAt }, wallNow, ({ atMs }) => {
@@ -118,12 +118,12 @@ export class StaleData {
     return correction && Math.max(latestMs, correction.deletedAt)
   }
 
-  /** The log as a pair; `undefined` when it is empty. To a member that does not know its field, it is the deletion of an unknown key. */
+  /** Returns the log as an encoded {@link LOG_PAIR}, or `undefined` if the log is empty. */
   pair(): Uint8Array | undefined {
     return this.log.isEmpty ? undefined : encodePair({ ...LOG_PAIR, deletionLog: this.log.encode() })
   }
 
-  /** Values of a snapshot that is older than tombstones are kept were merged. */
+  /** Records that values were restored from a snapshot older than the tombstone retention. */
   restoredOld(takenAt: UnixMs): void {
     this.#awaySinceMs = Math.min(takenAt, this.#awaySinceMs ?? takenAt)
   }
@@ -136,7 +136,7 @@ export class StaleData {
     this.#withheldUntil = until
   }
 
-  /** The store is as current as other members can make it. */
+  /** Stops withholding data, because the store has caught up with other members as far as possible. */
   release(): void {
     this.#withheldUntil = Number.NEGATIVE_INFINITY
   }
@@ -145,7 +145,7 @@ export class StaleData {
     return now < this.#withheldUntil
   }
 
-  /** The log of another member was merged, or the member has none. Returns why data of an old snapshot may have been deleted, once. */
+  /** Called after a peer's log was merged, or the peer has none. Returns, at most once, why a stale snapshot may hold deleted data. */
   checkSnapshot(hasLog: boolean): UnknownDeletions | undefined {
     const sinceMs = this.#awaySinceMs
     this.#awaySinceMs = undefined
@@ -154,7 +154,7 @@ export class StaleData {
     return this.log.horizonMs > sinceMs ? 'snapshot-older-than-log' : undefined
   }
 
-  /** Returns a problem once if the log has become too short for an ordinary absence. */
+  /** Returns `log-overflow`, at most once, if the log no longer covers the expected downtime of a member. */
   checkOverflow(wallNow: UnixMs): UnknownDeletions | undefined {
     const { horizonMs } = this.log
     if (this.#isOverflowReported || horizonMs === 0 || wallNow - horizonMs >= EXPECTED_ABSENCE_MS) return undefined
@@ -192,9 +192,9 @@ export class StaleData {
   }
 
   /**
-   * A record from the far future was logged before the clock was set back. Other members have refused it, or have their own copy. It is dropped
-   * once data that it covers turns up, which it would otherwise remove when its time comes. Until then it is kept, because it may be the
-   * clock that is behind.
+   * Looks up a record, ignoring those from the far future. Such a record was logged before the clock was set back, and other
+   * members have rejected it or have their own copy. It is dropped once it covers some data, which it would otherwise remove when
+   * its time is reached. Until then it is kept, because the local clock may be the wrong one.
    */
   #find(key: string, part: string, wallNow: UnixMs, covers = (_atMs: number) => true): LoggedRemoval | undefined {
     const removal = this.log.size === 0 ? undefined : this.log.find(key, part)
@@ -203,7 +203,7 @@ export class StaleData {
     return undefined
   }
 
-  /** The removal of a set's addition or of a count covers only what its writer had seen, so it is valid whatever its time. */
+  /** Looks up a part's record. Removals in sets and counters cover only observed writes, so they are valid whatever their time. */
   #findPart(
     key: string,
     type: AnyValueType,
@@ -216,9 +216,10 @@ export class StaleData {
   }
 
   /**
-   * A recent removal of a part is left to its tombstone. The log takes over halfway through the tombstone's life, so that clock differences
-   * leave no gap. Deletions of keys are in effect at once, since a member that never had the key keeps no tombstone to pass on.
-   * So is a removal that is dated well ahead: the clock that dated it may have purged the tombstone before it was corrected.
+   * Whether a logged removal of a part applies yet. A recent removal is left to its tombstone, and the log takes over halfway
+   * through the tombstone's retention, so that clock skew leaves no gap. A removal dated well into the future applies immediately,
+   * because its writer may have purged the tombstone before its clock was corrected. Key deletions always apply immediately, since
+   * a member that never had the key keeps no tombstone to forward.
    */
   #isInEffect(type: AnyValueType, { atMs }: LoggedRemoval, wallNow: UnixMs): boolean {
     const timeoutMs = this.#tombstoneTimeoutOf(type)
@@ -226,13 +227,13 @@ export class StaleData {
   }
 }
 
-/** A state without the data that a correction removes. */
+/** Returns a state without the data that a correction removes. */
 export function corrected(state: unknown, { type, state: tombstones, deletedAt }: Correction, times: Times): unknown {
   const merged = mergeAt(type, state, tombstones, times).state
   return deletedAt > NEVER && type.writtenAfter ? type.writtenAfter(merged, deletedAt, times.plausibleNow) : merged
 }
 
-/** A correction for a peer. If a set's element was added again, the tombstones of its earlier additions alone would hide it there. */
+/** Adds the live additions of re-added set elements to a peer's correction, because the tombstones alone would hide those elements. */
 export function withReplacements(correction: Correction, current: Entry | undefined, times: Times): Correction {
   const { type, state, deletedAt } = correction
   if (type.merge !== orSet.merge || current?.type !== type || deletedAt > NEVER) return correction
@@ -240,7 +241,7 @@ export function withReplacements(correction: Correction, current: Entry | undefi
   return { ...correction, state: mergeAt(type, state, live, times).state } // mutant: correction-with-addition
 }
 
-/** A correction as a change to merge. */
+/** Converts a correction to an input for `mergeEntry`. */
 export const asIncoming = (correction: Correction): Incoming => ({
   ...correction,
   mode: 'merge',
@@ -248,7 +249,7 @@ export const asIncoming = (correction: Correction): Incoming => ({
   deleted: correction.deletedAt > NEVER,
 })
 
-/** A correction as an ordinary pair, which members of every release understand. Throws what the type throws. */
+/** Converts a correction to an ordinary pair, which members of every release understand. Propagates errors from the value type. */
 export const correctionPair = (key: string, { type, state, deletedAt }: Correction): KvPair => ({
   key,
   codecId: type.codecId,

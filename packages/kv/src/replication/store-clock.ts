@@ -1,4 +1,4 @@
-/** The times of a store. The wall clock decides what has expired. The order of writes has its own time, which resists a wrong wall clock. */
+/** The clocks of a store. Expiry follows the local wall clock. Writes are ordered by a separate time that tolerates a wrong wall clock. */
 import type { AnyValueType } from '../contract.ts'
 import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../system.ts'
 
@@ -8,22 +8,25 @@ import { asUnixMs, type KvSystem, MAX_CLOCK_SKEW_MS, type UnixMs } from '../syst
  */
 const MAX_ORDER_SKEW_MS = MAX_CLOCK_SKEW_MS / 2
 
-/** A smaller step of the wall clock is ordinary clock synchronization. */
+/** Minimum jump of the wall clock that counts as a step. Smaller jumps are ordinary clock synchronization. */
 const MIN_STEP_MS = 2000
 
 /** The times at which one input is handled. */
 export interface Times {
   /** The local wall clock, for expiry. */
   readonly wallNow: UnixMs
-  /** For timestamps and for the age of tombstones. */
+  /** The time used for timestamps and for the age of tombstones. */
   readonly orderNow: UnixMs
-  /** For rejecting timestamps from the future. It is before `wallNow` only if that is clearly wrong, so that slow peers cannot invalidate stored data. */
+  /**
+   * The reference for rejecting future timestamps. It is earlier than `wallNow` only if the local clock is clearly wrong, so that
+   * peers with slow clocks cannot invalidate stored data.
+   */
   readonly plausibleNow: UnixMs
 }
 
 const timesAt = (wallNow: UnixMs): Times => ({ wallNow, orderNow: wallNow, plausibleNow: wallNow })
 
-/** What a store is told about the clocks of other members. */
+/** A store's source of information about the clocks of other members. */
 export type ClusterClock = Pick<KvSystem, 'clusterOffsetMs' | 'isClockOutvoted'>
 
 function timesIn(cluster: ClusterClock | undefined, wallNow: UnixMs): Times {
@@ -44,7 +47,7 @@ export class StoreClock {
   times: Times = timesAt(asUnixMs(0))
   /** Monotonic time of {@link times}. */
   #now: number | undefined
-  /** At least the latest `orderNow` so far, unless that is too far ahead for other members to accept. */
+  /** A high-water mark of `orderNow`. It is reset if it gets too far ahead for other members to accept. */
   #latestMs = 0
 
   /** Reads the clocks. Returns the step since the last call, if there was one. */
@@ -62,12 +65,12 @@ export class StoreClock {
     return { setBackMs: Math.max(0, before.wallNow - wallNow) }
   }
 
-  /** An earlier process took a snapshot at this time. */
+  /** Advances the high-water mark to the time of a restored snapshot, unless that is too far ahead. */
   restored(takenAt: UnixMs): void {
     if (takenAt <= this.times.orderNow + MAX_ORDER_SKEW_MS) this.#latestMs = Math.max(this.#latestMs, takenAt)
   }
 
-  /** dskit's values keep dskit's rules, which know only the wall clock. */
+  /** Returns the times for a value type. dskit types follow dskit's rules, which use only the local wall clock. */
   timesOf(type: AnyValueType | undefined): Times {
     const { times } = this
     return type?.writtenAfter || times.orderNow === times.wallNow ? times : timesAt(times.wallNow)
@@ -79,8 +82,8 @@ export class StoreClock {
   }
 
   /**
-   * No tombstone with a later timestamp has been purged. It is ahead of the clock only after that was set back, when a write must still
-   * win over the purged tombstones that other members hold.
+   * Returns an upper bound of the timestamps of purged tombstones. It is ahead of the clock only after the clock was set back,
+   * when a write must still win over purged tombstones that other members hold.
    */
   purgedUpTo(retentionMs: number): number {
     return retentionMs > 0 ? this.#latestMs - retentionMs : 0

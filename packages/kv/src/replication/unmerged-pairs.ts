@@ -1,4 +1,4 @@
-/** Pairs that are kept without being merged: those of undeclared types, and those of an old snapshot. */
+/** Pairs that are kept without being merged: those of undeclared types, and those from a stale snapshot. */
 import type { AnyValueType } from '../contract.ts'
 import type { UnixMs } from '../system.ts'
 import { type KvPair, valueBytes } from './codec.ts'
@@ -6,7 +6,7 @@ import { type KvPair, valueBytes } from './codec.ts'
 /** Maximum total size of the stored values with undeclared types. */
 export const MAX_UNDECLARED_BYTES = 1024 * 1024
 
-/** Counted for each pair besides its bytes, so that there is a bound for tiny pairs, too. */
+/** Overhead charged for each pair, so that the byte limit also bounds the number of tiny pairs. */
 const PAIR_OVERHEAD_BYTES = 128
 
 /** A value of an undeclared type. It is kept for inspection only and is never replicated. */
@@ -18,13 +18,13 @@ export interface UndeclaredPair {
   readonly receivedAt: UnixMs
 }
 
-/** The last pair of each key whose type is not declared. Those received the longest ago are dropped first. */
+/** The latest pair of each key whose type is not declared. The least recently received pairs are evicted first. */
 export class UndeclaredPairs {
   readonly byKey = new Map<string, UndeclaredPair>()
   /** Bytes of all pairs, with {@link PAIR_OVERHEAD_BYTES} for each. */
   bytes = 0
 
-  /** Keeps a copy of a pair, unless it is larger than the whole bound. */
+  /** Stores a copy of a pair, unless the pair alone exceeds the size limit. */
   set({ key, codecId, value, deleted }: KvPair, receivedAt: UnixMs): void {
     this.delete(key)
     const size = sizeOf({ key, codecId, value })
@@ -37,7 +37,7 @@ export class UndeclaredPairs {
     this.bytes += size
   }
 
-  /** Drops the pairs of a codec, which was declared. */
+  /** Drops the pairs of a codec whose type has now been declared. */
   deleteCodec(codecId: string): void {
     for (const pair of [...this.byKey.values()]) if (pair.codecId === codecId) this.delete(pair.key)
   }
@@ -66,28 +66,28 @@ export interface KvHint {
   readonly ageMs: number
 }
 
-/** A pair of a snapshot, which is kept as it was until it is merged. */
+/** A pair from a snapshot, which is kept unchanged until it is merged. */
 export type SavedPair = KvPair & { readonly savedAtMs: UnixMs }
 
 /**
- * Pairs of a snapshot that are not merged yet. When a snapshot is older than tombstones are kept, entries that were removed since
- * would come back with it, unless the deletion log covers their type. Its other pairs, such as rings, are hints until the key is written here,
- * or no peer has sent it for a while.
+ * The unmerged pairs of a snapshot. A snapshot older than the tombstone retention would resurrect entries removed since, unless
+ * the deletion log covers their type. Pairs of other types, such as rings, are therefore kept as hints until the key is written
+ * locally or the grace period ends without a peer sending it.
  *
- * Pairs that cannot be merged, since their type is not declared or cannot read them, are kept. The next snapshot has all of them again,
- * so that nothing is lost by a start that does not know their types.
+ * Pairs whose type is undeclared or fails to decode them are kept as well. The next snapshot includes them, so that starting
+ * without a type loses no data.
  */
 export class SnapshotPairs {
-  /** By key. Values of several types may have been saved for one. */
+  /** Hints by key. Values of several types may have been saved for one key. */
   readonly #hints = new Map<string, readonly SavedPair[]>()
-  /** By codec and key. */
+  /** Pairs that cannot be merged, by codec id and key. */
   readonly #kept = new Map<string, SavedPair>()
   /** Monotonic time at which the remaining hints are used. */
   useAt: number | undefined
   readonly #maxAgeMs: number
   readonly #graceMs: number
 
-  /** `maxAgeMs`: the age up to which a snapshot is merged at once. */
+  /** `maxAgeMs` is the maximum age at which a snapshot is merged immediately. */
   constructor(maxAgeMs: number, graceMs: number) {
     this.#maxAgeMs = maxAgeMs
     this.#graceMs = graceMs
@@ -97,7 +97,7 @@ export class SnapshotPairs {
     return [...this.#hints.values()].flat()
   }
 
-  /** Everything that is not merged, for the next snapshot. */
+  /** All unmerged pairs, for the next snapshot. */
   get all(): readonly SavedPair[] {
     return [...this.#kept.values(), ...this.hints]
   }
@@ -120,7 +120,7 @@ export class SnapshotPairs {
     return recent
   }
 
-  /** Whether tombstones that are younger than a pair may be gone. */
+  /** Whether a pair is so old that tombstones written after it may have been purged. */
   isOld({ savedAtMs }: SavedPair, wallNow: UnixMs): boolean {
     return wallNow - savedAtMs > this.#maxAgeMs
   }
@@ -162,7 +162,7 @@ export class SnapshotPairs {
 
 const none: readonly SavedPair[] = []
 
-/** A pair of an old snapshot for people to look at. */
+/** Converts a pair from a stale snapshot to its public form, for inspection. */
 export function hintOf(pair: KvPair, type: AnyValueType | undefined, ageMs: number): KvHint {
   const { key, codecId, deleted } = pair
   try {

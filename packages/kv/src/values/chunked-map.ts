@@ -1,9 +1,9 @@
 /**
- * An immutable map whose versions share most of their memory, so that work on a new version follows the change and not the size. Entries
- * are kept in chunks, which are the leaves of a radix tree over their slots. A write copies one path of the tree.
+ * A persistent map with structural sharing, so that the cost of a new version depends on the size of the change, not of the map.
+ * Entries are kept in chunks, which are the leaves of a radix tree over their slots. A write copies one path of the tree.
  */
 
-/** Entries in one chunk, and children of one inner node: 2 to the power of this. */
+/** Base-2 logarithm of the number of entries per chunk, and of children per inner node. */
 const BITS = 5
 const CHUNK_SIZE = 1 << BITS
 
@@ -13,7 +13,7 @@ interface NameIndex {
   readonly names: string[]
 }
 
-/** Times of an entry by which it can be found without a scan; `Infinity` or missing: it has none. */
+/** The times by which entries are indexed, so that they can be found without a scan. `Infinity` or absent if there is no such time. */
 interface Times {
   readonly earliestExpiryMs?: number
   readonly oldestTombstoneMs?: number
@@ -21,7 +21,7 @@ interface Times {
 
 /** A node of the tree, with the minimum of each time below it. `NaN` marks a copy that `with` is still writing to. */
 interface TreeNode {
-  /** Entries in a chunk, otherwise nodes. */
+  /** The entries of a chunk, or the children of an inner node. */
   readonly items: (object | undefined)[]
   earliestExpiryMs: number
   oldestTombstoneMs: number
@@ -38,9 +38,9 @@ export class ChunkedMap<V extends object> {
   readonly size: number
   readonly #index: NameIndex
   readonly #root: TreeNode
-  /** The bits of a slot below those that select an item of the root; 0: the root is a chunk. */
+  /** Number of slot bits below those that index the root. It is 0 if the root is a chunk. */
   readonly #shift: number
-  /** Slots of this version. The shared index may have more, which other versions added; those are empty here. */
+  /** Number of slots in this version. Further slots that other versions added to the shared index are empty here. */
   readonly #slotCount: number
 
   private constructor(size: number, index: NameIndex, root: TreeNode, shift: number, slotCount: number) {
@@ -77,12 +77,12 @@ export class ChunkedMap<V extends object> {
       yield* this.#entriesOf(this.#chunkOf(first), first)
   }
 
-  /** The entries in which something expires by `wallNow`. */
+  /** Returns the entries that have an expiry at or before `wallNow`. */
   expiredBy(wallNow: number): [string, V][] {
     return this.#select(({ earliestExpiryMs = NONE }) => earliestExpiryMs <= wallNow)
   }
 
-  /** The entries with a tombstone from before a time. */
+  /** Returns the entries that have a tombstone older than `time`. */
   withTombstonesBefore(time: number): [string, V][] {
     return this.#select(({ oldestTombstoneMs = NONE }) => oldestTombstoneMs < time)
   }
@@ -154,7 +154,7 @@ export class ChunkedMap<V extends object> {
       if (slot === undefined || slot >= slotCount) {
         if (value === undefined) continue
         slot ??= index.names.length
-        // An index that others have filled would leave this version mostly empty. All maps begin with the same empty one.
+        // Copy an index that other versions have filled, or this version would be mostly empty. All maps start from the same empty index.
         if (slotCount === 0 || slot > 2 * slotCount + CHUNK_SIZE) {
           index = copyIndex(index, slotCount)
           slot = slotCount
@@ -204,7 +204,7 @@ export class ChunkedMap<V extends object> {
     return entries
   }
 
-  /** The entries that match, in the subtrees whose minimum matches. */
+  /** Returns the matching entries, skipping subtrees whose minimum times do not match. */
   #select(matches: (times: Times) => boolean): [string, V][] {
     const found: [string, V][] = []
     const visit = ({ items }: TreeNode, shift: number, first: number): void => {
@@ -231,7 +231,7 @@ const draftOf = (items: TreeNode['items']): TreeNode => ({
 
 const isDraft = (node: TreeNode): boolean => Number.isNaN(node.earliestExpiryMs)
 
-/** The node itself if this write has copied it already, otherwise a copy. An array that is pushed to from empty would reserve 17 items. */
+/** Returns the node if it is already a draft, otherwise a copy. The copy has one item, because pushing to an empty array reserves 17. */
 const writable = (node: TreeNode): TreeNode =>
   isDraft(node) ? node : draftOf(node === emptyNode ? [undefined] : node.items.slice())
 

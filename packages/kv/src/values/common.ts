@@ -1,4 +1,4 @@
-/** What the value types in this folder have in common: writers and times, the time to live, and parts of their encodings. */
+/** Helpers shared by the built-in value types: writer names, timestamps, TTLs and encoding. */
 import { hash } from 'node:crypto'
 import { wellFormed } from '@hearsay/encoding/plain-data'
 import { shown } from '@hearsay/runtime'
@@ -13,10 +13,10 @@ export const MAX_TIMESTAMP_MS = 8.64e15
 /** Maximum length of a writer name, in characters. */
 export const MAX_WRITER_LENGTH = 512
 
-/** Longer writer names are shortened. It leaves room for the prefix of the lines that record a `clear` of a counter. */
+/** Maximum length of a writer name before it is shortened. It leaves space for the prefix of the lines that record a counter's `clear`. */
 const UNSHORTENED_WRITER_LENGTH = 480
 
-/** The name under which a store writes: one that every reader accepts and decodes unchanged. Different names stay different. */
+/** Returns a writer name that every reader accepts and decodes unchanged. Distinct names stay distinct. */
 export function writerName(name: string): string {
   if (name.length <= UNSHORTENED_WRITER_LENGTH && wellFormed(name) === name) return name
   const suffix = `#${hash('sha256', JSON.stringify(name), 'hex').slice(0, 16)}`
@@ -33,13 +33,13 @@ export interface WriteOptions {
   readonly ttlMs?: number | undefined
 }
 
-/** Whole milliseconds to live. Throws VALUE_INVALID for less than one, and OPTION_INVALID for any other option. */
+/** Returns the TTL in whole milliseconds. Throws VALUE_INVALID if it is below 1, and OPTION_INVALID for any other option. */
 export function lifetimeOf(options: WriteOptions): UnixMs | undefined {
   checkCallOptions(options, callChecks.write)
   return durationOf(options.ttlMs, 'ttlMs')
 }
 
-/** An optional duration in whole milliseconds. Throws VALUE_INVALID for less than one. */
+/** Parses an optional duration into whole milliseconds. Throws VALUE_INVALID if it is below 1. */
 export function durationOf(given: unknown, option: string): UnixMs | undefined {
   if (given === undefined) return undefined
   const ms = numberOf(given)
@@ -47,32 +47,32 @@ export function durationOf(given: unknown, option: string): UnixMs | undefined {
   throw new KvError('VALUE_INVALID', `${option}: must be at least 1 millisecond, not ${shown(given)}`)
 }
 
-/** A number, or a numeric string such as an environment variable gives. `NaN` for anything else. */
+/** Converts a number or a numeric string, such as an environment variable, to a number. Returns `NaN` for anything else. */
 export function numberOf(given: unknown): number {
   if (typeof given === 'number') return given
   return typeof given === 'string' && given.trim() !== '' ? Number(given) : Number.NaN
 }
 
-/** When something expires that is written now. */
+/** Returns the expiry time of a value written now with the given TTL. */
 export const expiryOf = (ttlMs: number, wallNow: UnixMs): UnixMs =>
   asUnixMs(Math.min(MAX_TIMESTAMP_MS, Math.floor(wallNow) + ttlMs))
 
-/** The time of a write: now, but later than the write that it replaces, or a slow clock would lose its own edits. */
+/** Returns the timestamp for a write: now, but after the write that it replaces, so that a slow clock does not lose its own edits. */
 export const timeAfter = (last: number, wallNow: UnixMs): UnixMs =>
   asUnixMs(Math.min(MAX_TIMESTAMP_MS, Math.max(Math.floor(wallNow), last + 1)))
 
-/** Whether something is a time, or a duration, in whole milliseconds above 0. */
+/** Whether a value is a valid timestamp or duration: a positive whole number of milliseconds. */
 export const isTimestamp = (value: unknown): value is number =>
   typeof value === 'number' && Number.isInteger(value) && value > 0 && value <= MAX_TIMESTAMP_MS
 
-/** Numbers of a writer as they are encoded: without zeros at the end. */
+/** Encodes a writer's name and numbers as one row, omitting trailing zeros. */
 export function encodeNumbers(writer: string, numbers: readonly number[]): readonly PlainValue[] {
   let { length } = numbers
   while (numbers[length - 1] === 0) length--
   return [writer, ...numbers.slice(0, length)]
 }
 
-/** Splits what {@link encodeNumbers} made. Throws VALUE_INVALID when there is no writer, or more than `maxCount` numbers. */
+/** The inverse of {@link encodeNumbers}. Throws VALUE_INVALID if the row has no writer, or more than `maxCount` numbers. */
 export function decodeNumbers(row: PlainValue | undefined, maxCount: number): [writer: string, numbers: PlainValue[]] {
   const [writer, ...numbers] = Array.isArray(row) ? (row as readonly PlainValue[]) : []
   if (typeof writer !== 'string' || writer.length > MAX_WRITER_LENGTH || numbers.length > maxCount)
@@ -80,20 +80,20 @@ export function decodeNumbers(row: PlainValue | undefined, maxCount: number): [w
   return [writer, numbers]
 }
 
-/** The JSON form of numbers by name: without those that are 0. */
+/** Returns a copy of an object without the properties that are 0, for its JSON form. */
 export const withoutZeros = <Numbers extends object>(numbers: Numbers): Partial<Numbers> =>
   Object.fromEntries(Object.entries(numbers).filter(([, number]) => number !== 0)) as Partial<Numbers>
 
-/** An object in JSON. Throws VALUE_INVALID with the path of what is none. */
+/** Returns `json` if it is a JSON object. Otherwise throws VALUE_INVALID with the path. */
 export function jsonObject(json: unknown, path: string): { readonly [name: string]: unknown } {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) throw malformedJson(path, 'must be an object')
   return json as { readonly [name: string]: unknown }
 }
 
-/** The error for JSON that is no such value. */
+/** Creates the error for malformed JSON at a path. */
 export const malformedJson = (path: string, what: string): KvError => new KvError('VALUE_INVALID', `${path}: ${what}`)
 
-/** A value type that can be used as it is, `orSet`, or called for values of one type, `orSet<string>()`. Both are the same object. */
+/** Makes a value type usable both directly, as `orSet`, and with a type argument, as `orSet<string>()`. Both have the same methods. */
 export function callable<Type extends object, Call extends () => unknown>(type: Type): Type & Call {
   return Object.assign(() => type, type) as unknown as Type & Call
 }
@@ -101,7 +101,7 @@ export function callable<Type extends object, Call extends () => unknown>(type: 
 /** Digests have 48 bits, so that sums of two are exact. */
 const DIGEST_MODULUS = 2 ** 48
 
-/** The digest of two sets of things together, in whatever order. */
+/** Combines two digests. The operation is commutative and associative. */
 export function addDigests(a: number, b: number): number {
   const sum = a + b
   return sum >= DIGEST_MODULUS ? sum - DIGEST_MODULUS : sum
@@ -110,6 +110,6 @@ export function addDigests(a: number, b: number): number {
 /** The inverse of {@link addDigests}. */
 export const subtractDigests = (sum: number, digest: number): number => addDigests(sum, DIGEST_MODULUS - digest)
 
-/** What belongs to writers, in the order of their names, so that equal values have equal bytes on every member. */
+/** Returns per-writer entries sorted by writer name, so that equal values have equal bytes on every member. */
 export const inOrder = <T>(byWriter: ReadonlyMap<string, T>): (readonly [writer: string, T])[] =>
   byWriter.size < 2 ? [...byWriter] : [...byWriter].sort(([a], [b]) => (a < b ? -1 : 1))

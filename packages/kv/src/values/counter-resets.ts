@@ -1,4 +1,4 @@
-/** Resets of a counter: keeping what was added concurrently, and their records in the deletion log. */
+/** Counter resets: preserving concurrent adds, and recording resets in the deletion log. */
 import type { FindRemoval, MergeContext, Removal } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
 import { MAX_WRITER_LENGTH, timeAfter, writerName } from './common.ts'
@@ -20,7 +20,7 @@ import { stampAfter } from './merge-context.ts'
  */
 type LineKind = 'cleared' | 'reached' | 'kept' | 'restored'
 
-/** The count of one writer from one epoch on. */
+/** Identifies one writer's count in one epoch. */
 interface CountId {
   readonly writer: string
   readonly epochMs: number
@@ -28,13 +28,13 @@ interface CountId {
 
 const lineName = (kind: LineKind, { epochMs, writer }: CountId): string => `~${kind}/${epochMs}/${writer}`
 
-/** The count that a line is about; `undefined` if the line is of another kind. */
+/** Parses the id of the count that a line refers to. Returns `undefined` if the line is of another kind. */
 function countIdOf(kind: LineKind, name: string): CountId | undefined {
   const match = name.startsWith('~') ? /^~(\w+)\/([1-9]\d*)\/(.*)$/s.exec(name) : null
   return match?.[1] === kind ? { epochMs: Number(match[2]), writer: match[3]! } : undefined
 }
 
-/** A sum that readers accept. A merge must not throw, as {@link sum} does. */
+/** Adds two amounts, capped at the maximum that readers accept, because a merge must not throw on overflow. */
 const cappedSum = (a: number, b: number): number => Math.min(a + b, Number.MAX_SAFE_INTEGER)
 
 /** Adds to `news` the lines that restore what was added concurrently with a `clear`. */
@@ -68,7 +68,7 @@ export function keepConcurrentAdds(state: Counts, incoming: Counts, news: Map<st
     const isAllCleared = reached.added === cleared.added && reached.subtracted === cleared.subtracted
     if (isAllCleared && !(kept && isLive(kept))) continue
     raise(lineName('kept', id), {
-      // A later `clear` resets this line, and begins a new epoch of it for what that one did not see.
+      // A later `clear` resets this line, and starts a new epoch of it for the adds that the later `clear` did not see.
       epochMs: resetAtMs,
       added: cappedSum(reached.added, cleared.subtracted),
       subtracted: cappedSum(reached.subtracted, cleared.added),
@@ -85,7 +85,7 @@ export function clearedLine(counts: Counts, name: string, count: Count, wallNow:
   const seen = keptOf ? counts.get(lineName('reached', keptOf)) : count
   const cleared = lineName('cleared', keptOf ?? { writer: name, epochMs: count.epochMs })
   if (seen === undefined || cleared.length > MAX_WRITER_LENGTH) return undefined
-  // The time is the epoch of the next `kept` line. That has to replace the one that is reset now, and to outlast a deletion of the key now.
+  // The reset time is the epoch of the next `kept` line, which must replace the line being reset and survive a key deletion made now.
   return [
     cleared,
     { ...seen, resetAtMs: timeAfter(Math.max(keptOf ? count.epochMs : 0, Math.floor(wallNow)), wallNow) },
@@ -128,7 +128,7 @@ export function restoredLine(
   ]
 }
 
-/** How much of a count was cleared, the expiry of a count that had none before, and a live count that a later epoch replaces. */
+/** Yields the log records for a change: cleared amounts, an expiry set on a count that had none, and counts replaced by a later epoch. */
 export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, void> {
   for (const [name, { epochMs, added, subtracted, resetAtMs: atMs, expiresAtMs }] of counts) {
     if (countIdOf('reached', name)) continue
@@ -150,7 +150,7 @@ export function* removalsOf(counts: Counts, before: Counts): Generator<Removal, 
   }
 }
 
-/** The removal that had seen all that a `kept` line restores, such as a deletion of the key that was concurrent with the `clear`. */
+/** Returns the removal that covers everything that a `kept` line restores, such as a key deletion concurrent with the `clear`. */
 function removalOfKept(name: string, kept: Count, find: FindRemoval): ReturnType<FindRemoval> {
   const id = countIdOf('kept', name)
   // With subtractions, the amounts of the count cannot be derived from the line.
@@ -178,14 +178,14 @@ function missedLines(name: string, count: Count, find: FindRemoval): [string, Co
   ]
 }
 
-/** The change that brings the counts of a member that was away up to date with the log, and restores what it has added since. */
+/** Returns the change that applies the log to the counts of a member that was offline, preserving what it has added since. */
 export function correctionsOf(counts: Counts, find: FindRemoval): Counts {
   const missedIn = (lines: Counts): Map<string, Count> =>
     new Map([...lines].flatMap(([name, count]) => (isLive(count) ? missedLines(name, count, find) : [])))
   const changed = missedIn(counts)
   if (changed.size === 0) return changed
-  // The deletion of a key drops the lines from which `kept` follows, so the change has to contain it. Expiry is checked when it is merged.
+  // A key deletion drops the lines that `kept` is derived from, so the change must contain `kept`. Expiry is checked on merge.
   keepConcurrentAdds(counts, changed, changed, asUnixMs(0))
-  // What was restored may have been cleared since.
+  // The restored counts may have been cleared since.
   return new Map([...changed, ...missedIn(changed)])
 }

@@ -51,7 +51,7 @@ const windowEnd = (windowMs: number, wallNow: UnixMs): UnixMs =>
 const longer = (a: number | undefined, b: number | undefined): number | undefined =>
   a === undefined || b === undefined ? (a ?? b) : Math.max(a, b)
 
-/** The next count of a writer. If the last one was reset or has expired, it begins at 0. */
+/** Applies a pending edit to a writer's count. If the previous count was reset or has expired, the new one starts at 0. */
 function countMore(last: Count | undefined, pending: PendingCount, context: MergeContext): Count {
   const { expiryNow } = context
   const { added, subtracted, ttlMs, windowMs } = pending
@@ -62,7 +62,7 @@ function countMore(last: Count | undefined, pending: PendingCount, context: Merg
     epochMs: isNew ? stampAfter(last?.epochMs ?? 0, context) : current.epochMs,
     added: sum(base.added, added),
     subtracted: sum(base.subtracted, subtracted),
-    // Edits never make it expire earlier, so that members agree whichever edits they know.
+    // An edit never moves the expiry earlier, so that members converge whichever edits they have seen.
     expiresAtMs: Math.max(
       base.expiresAtMs,
       ttlMs ? expiryOf(ttlMs, expiryNow) : 0, // mutant: deadline-from-stamp
@@ -73,7 +73,7 @@ function countMore(last: Count | undefined, pending: PendingCount, context: Merg
   }
 }
 
-/** Whether something can be counted: a whole number from 0 to 2^53 − 1. */
+/** Whether a value is a valid amount: an integer from 0 to 2^53 − 1. */
 const isAmount = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
 
 function sum(a: number, b: number): number {
@@ -151,7 +151,7 @@ export interface CounterJson {
 
 const empty = new Counter()
 
-/** The counts for which `change` returns another one. */
+/** Returns the counts that `change` modifies, with their new values. */
 function changedCounts({ counts }: Counter, change: (count: Count, writer: string) => Count | undefined): Counts {
   const changed = new Map<string, Count>()
   for (const [writer, count] of counts) {
@@ -161,7 +161,7 @@ function changedCounts({ counts }: Counter, change: (count: Count, writer: strin
   return changed
 }
 
-/** Shares objects where it can, so that the store keeps and forwards the `received` bytes instead of encoding them again. */
+/** Applies changed counts. It reuses objects, so that the store can keep and forward the `received` bytes without encoding them again. */
 function withCounts(state: Counter, changed: Counts, received?: Counter): Merged<Counter> {
   if (changed.size === 0) return { state, change: undefined }
   const counts = new Map(state.counts)
@@ -193,7 +193,7 @@ function merge(
     const joined = ours === undefined ? theirs : joinCounts(ours, theirs, expiryNow)
     if (joined !== ours) news.set(name, joined)
   }
-  // A restored count is no concurrent add.
+  // A restored count must not be treated as a concurrent add.
   const others = restored ? new Map([...incoming.counts].filter(([name]) => !restored.has(name))) : incoming.counts
   keepConcurrentAdds(state.counts, others, news, expiryNow)
   const { pending } = incoming
@@ -223,7 +223,7 @@ function replace(
   return { state: merged.state, change: new Counter(new Map([...resets, ...merged.change.counts])) }
 }
 
-/** The counter without some of its counts; the same object when all are kept. */
+/** Filters the counts of a counter. Returns the same object if all are kept. */
 function keep(state: Counter, keeps: (count: Count) => boolean): Counter {
   const kept = [...state.counts].filter(([, count]) => keeps(count))
   if (kept.length === state.counts.size) return state
@@ -329,7 +329,7 @@ const type: ValueType<Counter, CounterJson> = {
     return changed.size === 0 ? undefined : new Counter(changed)
   },
   changesInPlace: true,
-  // A count has no times of single adds, so one that began before is removed with everything that was counted since.
+  // Individual adds have no timestamps, so a count that started before `time` is removed with everything added to it since.
   writtenAfter: (state, time) => keep(state, ({ epochMs }) => epochMs > time),
   nextExpiry,
   expire: (state, wallNow) =>

@@ -1,4 +1,4 @@
-/** The lines of a counter, and how two of one writer are merged. */
+/** The per-writer counts ("lines") of a counter, and their merge. */
 import type { UnixMs } from '../system.ts'
 
 /** One writer's count. Only that writer increases it, so two versions merge by taking the maximum of each number. */
@@ -26,7 +26,7 @@ export function checkExpiry(count: Count, wallNow: UnixMs): Count {
   return isExpired === count.isExpired ? count : { ...count, isExpired }
 }
 
-/** Both together. The same object as `a` when there is nothing new in `b`. */
+/** Merges two versions of a count. Returns `a` itself if `b` adds nothing. */
 export function joinCounts(a: Count, b: Count, wallNow: UnixMs): Count {
   if (a.epochMs !== b.epochMs) return a.epochMs > b.epochMs ? a : b
   const joined = {

@@ -1,4 +1,4 @@
-/** JSON shows dates, bytes, large integers and `NaN` as strings. With the value's encoding beside it, they survive being saved and written back. */
+/** Lossless JSON. JSON shows dates, bytes, large integers and `NaN` as strings, so the original encoding is kept to restore them. */
 import { decodeValue, encodeJsonAt, encodeValue, type PlainValue, toJsonValue } from './msgpack.ts'
 
 const isContainer = (value: unknown): value is Readonly<Record<string, unknown>> =>
@@ -8,7 +8,7 @@ const isContainer = (value: unknown): value is Readonly<Record<string, unknown>>
 export const isExactInJson = (value: unknown): boolean =>
   isContainer(value) ? Object.values(value).every(isExactInJson) : toJsonValue(value as PlainValue) === value
 
-/** The JSON value, with the original in place of each string that stands for one and was not edited. */
+/** Returns the JSON value with each unedited string replaced by the original value that it represents. */
 function withOriginals(json: unknown, original: unknown): unknown {
   if (!isContainer(original)) return toJsonValue(original as PlainValue) === json ? original : json
   if (!isContainer(json)) return json

@@ -12,7 +12,10 @@ import { removalOf, tombstoneFor } from './removals.ts'
 import { editResult } from './unused-edits.ts'
 import { Written, type WrittenJson } from './written.ts'
 
-/** A name as other members decode it. Plain JavaScript may look up any value, and finds nothing. */
+/**
+ * Normalizes an entry name to the form that other members decode. A non-string from plain JavaScript is unchanged, and matches
+ * nothing.
+ */
 const storedName = (name: string): string => (typeof name === 'string' ? wellFormed(name) : name)
 
 const withEntry = <T>(map: LastWriterMap<T>, name: string, written: Written<T> | undefined): LastWriterMap<T> =>

@@ -1,4 +1,4 @@
-/** Long MessagePack lists, joined from parts and taken apart again, so that neither takes long at a time. */
+/** Joins and splits encoded MessagePack arrays, so that long ones can be encoded and decoded incrementally. */
 import { Scan } from '@hearsay/encoding/plain-data'
 import { invalidValue } from './msgpack.ts'
 
@@ -7,7 +7,7 @@ const SHORT_LENGTH = 16
 const LENGTH_IN_2 = 0xdc
 const LENGTH_IN_4 = 0xdd
 
-/** One list with the items of all. */
+/** Concatenates encoded arrays into one. */
 export function joinLists(lists: readonly Uint8Array[]): Uint8Array {
   if (lists.length === 1) return lists[0]!
   let count = 0
@@ -21,7 +21,7 @@ export function joinLists(lists: readonly Uint8Array[]): Uint8Array {
   return withHeader(count, items, sizeBytes)
 }
 
-/** Takes a list apart into lists of at most `count` items, one after the other. Throws VALUE_INVALID for what is no list. */
+/** Splits an encoded array into arrays of at most `count` items. Throws VALUE_INVALID if the bytes are not an array. */
 export function* splitList(bytes: Uint8Array, count: number): Generator<Uint8Array, void> {
   const { length, start } = headerOf(bytes)
   const scan = new Scan(bytes, start, invalidValue)

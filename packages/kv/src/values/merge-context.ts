@@ -10,8 +10,8 @@ export const contextAt = (wallNow: UnixMs): MergeContext => ({ expiryNow: wallNo
 export const stampAfter = (knownMs: number, { stampMs }: MergeContext): UnixMs => timeAfter(knownMs, stampMs)
 
 /**
- * The latest timestamp of a part that a known deletion or replacement removes; 0 if there is none, or the merge is no local edit. Removals
- * before `writtenAtMs` may be left out: each lookup costs a hash.
+ * Returns the latest timestamp of a part that a known deletion or replacement covers, or 0 if there is none or the merge is not a
+ * local edit. Removals before `writtenAtMs` may be ignored, because each lookup costs a hash.
  */
 export function removedUpTo(part: string, writtenAtMs: number, { deletions }: MergeContext): number {
   if (deletions === undefined) return 0

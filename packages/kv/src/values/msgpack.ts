@@ -31,7 +31,7 @@ export function encodeValue(value: PlainValue): Uint8Array {
   return encodeValueAt(value, '$')
 }
 
-/** {@link encodeValue} for a part of a larger value: errors have the path from `path` on. */
+/** Like {@link encodeValue}, for part of a larger value. Paths in error messages start with `path`. */
 export function encodeValueAt(value: PlainValue, path: string): Uint8Array {
   return encodeData(value, path, invalidValue)
 }
@@ -44,9 +44,9 @@ export function decodeValue(bytes: Uint8Array): PlainValue {
   return decodeData(bytes, invalidValue)
 }
 
-/** {@link encodeValueAt} for a value from JSON. There an infinite number is one that was too large to be read. */
+/** Like {@link encodeValueAt}, for a value parsed from JSON. Rejects infinite numbers, which result from overflow while parsing. */
 export function encodeJsonAt(value: unknown, path: string): Uint8Array {
-  // It also makes sure that the value is not nested too deeply.
+  // Encode first, because that also limits the nesting depth for the recursive check below.
   const bytes = encodeValueAt(value as PlainValue, path)
   demandFinite(value, path)
   return bytes
@@ -76,7 +76,7 @@ export function freeze(value: PlainValue): PlainValue {
   return Object.freeze(value)
 }
 
-/** Plain data as JSON: dates, `bigint` and numbers that JSON lacks become strings, bytes base64. */
+/** Converts plain data to JSON. Dates, `bigint` and non-finite numbers become strings, and bytes become base64. */
 export function toJsonValue(value: PlainValue): unknown {
   if (typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))) return value.toString()
   if (typeof value !== 'object' || value === null) return value

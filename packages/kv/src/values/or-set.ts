@@ -42,17 +42,18 @@ const keyOf = (writer: string, variant: Variant | undefined): string => (variant
 const writerOf = (key: string, { variant }: Addition): string => (variant ? key.slice(variant.name.length + 1) : key)
 
 /**
- * The last addition of one writer to one element, in milliseconds. Its additions are numbered by its clock, and a removal says up to which of
- * them it had seen, so an addition that the remover did not know stays. Two of one writer are merged by taking the later of each pair.
+ * One writer's latest addition of an element, with times in milliseconds. Additions are ordered by the writer's clock, and a
+ * removal records the latest one that it observed, so a concurrent addition survives. Two versions merge by taking the later
+ * addition and the later removal.
  */
 interface AdditionTimes {
-  /** Always later than the addition before. */
+  /** The timestamp of the addition, always later than the writer's previous one. */
   readonly addedAtMs: number
-  /** When that addition expires; 0: never. */
+  /** When the addition expires, or 0 for never. */
   readonly expiresAtMs: number
-  /** The last addition that was removed; 0: none. */
+  /** The timestamp of the latest removed addition, or 0 if there is none. */
   readonly removedUpToMs: number
-  /** When it was removed, or expired; 0: it was not. */
+  /** When that addition was removed or expired, or 0 if there is none. */
   readonly buriedAtMs: number
 }
 
@@ -83,7 +84,7 @@ const isExpiredEarly = (addition: Addition, expiryNow: UnixMs): boolean =>
 
 const lasts = ({ expiresAtMs }: Addition): number => (expiresAtMs === 0 ? Number.POSITIVE_INFINITY : expiresAtMs)
 
-/** Both together. The same object as `a` when there is nothing new in `b`. */
+/** Merges two versions of a writer's addition. Returns `a` itself if `b` adds nothing. */
 function join(a: Addition, b: Addition): Addition {
   const isAddedLater = b.addedAtMs > a.addedAtMs || (b.addedAtMs === a.addedAtMs && lasts(b) > lasts(a))
   const isRemovedLater =
@@ -127,7 +128,7 @@ function hasVariant(additions: ReadonlyMap<string, Addition>): boolean {
 class Element implements Part<Element> {
   /** The canonical encoding of the value. */
   readonly bytes: Uint8Array
-  /** By writer; see {@link keyOf}. */
+  /** The additions by writer; see {@link keyOf}. */
   readonly additions: ReadonlyMap<string, Addition>
   readonly pending: PendingAddition | undefined
   readonly isVisible: boolean
@@ -135,7 +136,7 @@ class Element implements Part<Element> {
   readonly oldestTombstoneMs: number
   readonly earliestExpiryMs: number
   readonly earliestWriteMs: number
-  /** An addition from the far future is no problem: additions are only compared with those of the same writer. */
+  /** Always 0: far-future timestamps are harmless, because additions are compared only with those of the same writer. */
   readonly latestWriteMs = 0
   readonly itemCount: number
   #value: { readonly value: PlainValue } | undefined
@@ -165,13 +166,13 @@ class Element implements Part<Element> {
     this.itemCount = itemCount
   }
 
-  /** The encoding in which the element is in the set; `undefined`: the canonical one. */
+  /** The non-canonical encoding under which the element is in the set, or `undefined` if it is the canonical one. */
   get variant(): Variant | undefined {
     for (const addition of this.additions.values()) if (isLive(addition)) return addition.variant
     return this.pending?.variant
   }
 
-  /** The value, frozen. The same object each time. */
+  /** The frozen value. Always the same object. */
   get value(): PlainValue {
     this.#value ??= { value: freeze(decodeValue(this.variant?.bytes ?? this.bytes)) }
     return this.#value.value
@@ -186,7 +187,7 @@ class Element implements Part<Element> {
   ): Element | undefined {
     const { expiryNow } = context
     let news: Map<string, Addition> | undefined
-    /** What this member adds: the edit, or the longest-lived addition that was written back after its removal. */
+    /** The addition to make locally: the pending edit, or the longest-lived addition that was written back after its removal. */
     let renewed: Addition | undefined
     for (const [from, addition] of this.additions) {
       const ours = current?.additions.get(from)
@@ -264,7 +265,7 @@ class Element implements Part<Element> {
     })
   }
 
-  /** The additions that `change` replaces; `undefined`: none. */
+  /** Returns an element with only the additions that `change` modifies, or `undefined` if there are none. */
   #changed(change: (addition: Addition) => Addition): Element | undefined {
     const changed = new Map<string, Addition>()
     for (const [writer, addition] of this.additions) {
@@ -274,7 +275,7 @@ class Element implements Part<Element> {
     return changed.size === 0 ? undefined : new Element(this.bytes, changed)
   }
 
-  /** What `select` leaves of the additions: itself if that is all, `undefined` if it is nothing. */
+  /** Filters the additions with `select`. Returns this element if none changed, or `undefined` if none is left. */
   #keep(select: (addition: Addition) => Addition | undefined): Element | undefined {
     const kept = new Map<string, Addition>()
     let isSame = true
@@ -293,7 +294,7 @@ function remove(addition: Addition, { stampMs }: MergeContext): Addition {
   return {
     ...addition,
     removedUpToMs: addition.addedAtMs, // mutant: remove-seen
-    // A tombstone with the time of the deadline is that of an expiry.
+    // A tombstone dated exactly at the deadline denotes an expiry, so a removal must avoid that time.
     buriedAtMs: now === addition.expiresAtMs ? now + 1 : now,
   }
 }
@@ -319,9 +320,9 @@ const beforeEarlyExpiry = (ours: Addition, theirs: Addition, expiryNow: UnixMs):
 
 const nameOfBytes = (bytes: Uint8Array): string => `\u0000${Buffer.from(bytes).toString('base64')}`
 
-/** What identifies an element. */
+/** The identity of a set element. */
 interface Identity {
-  /** A string is its own name. Other values go by their canonical encoding. */
+  /** The element's name: the value itself for a string, otherwise derived from its canonical encoding. */
   readonly name: string
   /** The canonical encoding, in which properties are sorted. */
   readonly bytes: Uint8Array
@@ -329,7 +330,7 @@ interface Identity {
   readonly variant: Variant | undefined
 }
 
-/** The identity of an encoded value. Throws VALUE_INVALID for bytes that are none. */
+/** Returns the identity of an encoded value. Throws VALUE_INVALID if the bytes are malformed. */
 function identify(given: Uint8Array): Identity {
   const value = decodeValue(given)
   if (typeof value === 'string') return { name: value, bytes: given, variant: undefined }
@@ -507,7 +508,7 @@ function addFromJson(elements: Map<string, Element>, name: string, json: unknown
 
 const loggedPart = (name: string, writer: string): string => `${writer.length} ${writer}${name}`
 
-/** Deleted additions, and those that would outlive the addition that replaces them. An ordinary expiry needs no record. */
+/** Yields log records for deleted additions, and for those that would outlive their replacement. An ordinary expiry needs no record. */
 function* removals({ parts }: Any, before: Any): Generator<Removal, void> {
   for (const [name, { additions }] of parts.entries())
     for (const [writer, addition] of additions) {
@@ -536,7 +537,7 @@ function tombstonesFor({ parts }: Any, find: FindRemoval, wallNow: UnixMs): Any 
   return elements.length === 0 ? undefined : withParts<Element, Any>(empty, elements)
 }
 
-/** The elements of `stored` that have the name of one in `named`. */
+/** Returns the elements of `stored` whose names also occur in `named`. */
 export function sameElements(stored: OrSet<unknown>, named: OrSet<unknown>): OrSet<unknown> {
   const elements = Array.from(named.parts.entries(), ([name]) => [name, stored.parts.get(name)] as const)
   return withParts<Element, Any>(empty, elements)

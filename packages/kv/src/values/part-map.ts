@@ -7,21 +7,21 @@ import { joinLists, splitList } from './lists.ts'
 import { contextAt } from './merge-context.ts'
 import { encodeValue, MAX_VALUE_ITEMS, type PlainValue } from './msgpack.ts'
 
-/** A named part. Immutable. */
+/** An immutable, independently merged part of a {@link PartMap}. */
 export interface Part<Self> {
   readonly isVisible: boolean
   readonly tombstoneCount: number
-  /** `Infinity` without tombstones. */
+  /** The time of the oldest tombstone, or `Infinity` if there is none. */
   readonly oldestTombstoneMs: number
-  /** `Infinity` when nothing expires. */
+  /** The earliest expiry, or `Infinity` if nothing expires. */
   readonly earliestExpiryMs: number
-  /** {@link writtenAfter} an earlier time is the part itself; `Infinity` when it is not stamped yet. */
+  /** The earliest timestamp, or `Infinity` if unstamped. For any earlier time, {@link writtenAfter} returns the part itself. */
   readonly earliestWriteMs: number
-  /** No time in it is later, as far as it has to be plausible. */
+  /** Upper bound of the timestamps that must be checked for plausibility. */
   readonly latestWriteMs: number
-  /** MessagePack values in its encoding. */
+  /** Number of MessagePack items in the part's encoding. */
   readonly itemCount: number
-  /** What this part has that the `current` one lacks; `undefined`: nothing. Stamps edits with the time and the writer. */
+  /** Returns the delta of this part against `current`, or `undefined` if nothing is new. Stamps edits with the time and the writer. */
   newsFor(
     current: Self | undefined,
     wallNow: UnixMs,
@@ -29,27 +29,27 @@ export interface Part<Self> {
     context?: MergeContext,
     name?: string,
   ): Self | undefined
-  /** This part after a merge of `news`, which {@link newsFor} has returned. */
+  /** Returns this part merged with a delta from {@link newsFor}. */
   with(news: Self): Self
-  /** Its removal by an edit that has `next` in its place; `undefined`: it is not removed. */
+  /** Returns the tombstone for an edit that replaces this part with `next`, or `undefined` if the edit does not remove it. */
   removalBy(next: Self | undefined, wallNow: UnixMs, writer: string, context?: MergeContext): Self | undefined
-  /** The tombstones of what has expired; `undefined`: nothing has. */
+  /** Returns tombstones for the contents that have expired, or `undefined` if there are none. */
   expiryAt(wallNow: UnixMs): Self | undefined
-  /** Itself without older tombstones; `undefined`: nothing is left. */
+  /** Returns this part without tombstones older than `olderThan`, or `undefined` if nothing is left. */
   withoutTombstones(olderThan: number): Self | undefined
-  /** What was written later than a time: itself, a smaller part, or `undefined`. */
+  /** Returns the contents written after `time`: this part itself, a smaller part, or `undefined`. */
   writtenAfter(time: UnixMs, wallNow: UnixMs): Self | undefined
 }
 
-/** What is known of all parts together, so that not each has to be looked at. */
+/** Aggregates over all parts, which avoid scanning them. */
 interface Totals {
   /** Number of visible parts. */
   readonly size: number
   readonly tombstoneCount: number
-  /** Nothing was written earlier, or later. */
+  /** Lower bound of the timestamps of all parts. `latestWriteMs` is the upper bound. */
   readonly earliestWriteMs: number
   readonly latestWriteMs: number
-  /** MessagePack values in the encoding of all parts. */
+  /** Number of MessagePack items in the encoding of all parts. */
   readonly itemCount: number
 }
 
@@ -61,7 +61,7 @@ const noTotals: Totals = {
   itemCount: 0,
 }
 
-/** An immutable map of parts. Its data are own properties and not getters of the class, so that a spread copy has them. */
+/** An immutable map of parts. Its fields are own properties rather than getters, so that a spread copy includes them. */
 export class PartMap<P extends Part<P>> implements Totals {
   /** Every part, tombstones included. */
   readonly parts: ChunkedMap<P>
@@ -95,7 +95,7 @@ export class PartMap<P extends Part<P>> implements Totals {
 
 const noTombstones: unknown = ChunkedMap.empty()
 
-/** Collecting the tombstones for each version would make an edit depend on their number. */
+/** Computes `tombstones` lazily, because collecting them for each version would make an edit's cost depend on their number. */
 const tombstonesOnRead: PropertyDescriptor = {
   enumerable: true,
   get<P extends Part<P>>(this: PartMap<P>): ChunkedMap<P> {
@@ -108,14 +108,14 @@ const chunkDigests = new WeakMap<object, number>()
 
 type News<P> = (readonly [name: string, part: P])[]
 
-/** A map with these parts and totals. */
+/** Creates a map of the same class as `state`, with these parts and totals. */
 const makeLike = <P extends Part<P>, State extends PartMap<P>>(
   state: State,
   parts: ChunkedMap<P>,
   totals: Totals,
 ): State => new (state.constructor as new (parts: ChunkedMap<P>, totals: Totals) => State)(parts, totals)
 
-/** The map with other parts; those that are `undefined` are removed. All new versions are made here, so that the totals are right. */
+/** Returns the map with parts set, or removed where `undefined`. All new versions are created here, so that the totals stay correct. */
 export function withParts<P extends Part<P>, State extends PartMap<P>>(
   state: State,
   changes: News<P | undefined>,
@@ -138,7 +138,7 @@ export function withParts<P extends Part<P>, State extends PartMap<P>>(
     latestWriteMs,
     itemCount,
   })
-  // Readers get a version without tombstones. It is carried on, and not made again from all of them.
+  // Update the tombstone-free version for readers incrementally, instead of rebuilding it from all parts.
   const visible = state.tombstoneCount === 0 ? state : visibleVersions.get(state)
   if (tombstoneCount > 0 && visible && changes.length < state.parts.size) {
     const shown = changes
@@ -149,10 +149,10 @@ export function withParts<P extends Part<P>, State extends PartMap<P>>(
   return next
 }
 
-/** Of states that have tombstones. */
+/** Cache of the tombstone-free version of each state that has tombstones. */
 const visibleVersions = new WeakMap<object, unknown>()
 
-/** The state without any tombstones, the same object each time. */
+/** Returns the state without tombstones. Always the same object. */
 function visibleVersion<P extends Part<P>, State extends PartMap<P>>(state: State): State {
   if (state.tombstoneCount === 0) return state
   let visible = visibleVersions.get(state) as State | undefined
@@ -163,7 +163,7 @@ function visibleVersion<P extends Part<P>, State extends PartMap<P>>(state: Stat
   return visible
 }
 
-/** The parts that have tombstones older than a time, without these. */
+/** Returns the changes that drop all tombstones older than `olderThan`. */
 function withoutTombstones<P extends Part<P>>({ parts }: PartMap<P>, olderThan: number): News<P | undefined> {
   if (parts.oldestTombstoneMs >= olderThan) return []
   return parts.withTombstonesBefore(olderThan).map(([name, part]) => [name, part.withoutTombstones(olderThan)])
@@ -178,7 +178,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
   itemsOf: (name: string, part: P) => readonly PlainValue[],
   decode: (bytes: Uint8Array) => State,
 ) {
-  /** The state with some news in it, and the news as a state. */
+  /** Builds a merge result from the deltas in `news` and the merged parts in `parts`. */
   const merged = (state: State, news: News<P>, parts: News<P>, received?: State): Merged<State> => {
     if (news.length === 0) return { state, change: undefined }
     // Sharing these objects lets the store keep and forward the received bytes instead of encoding them again.
@@ -224,7 +224,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     return mergeParts(state, incoming.parts.entriesUnlike(state.parts), wallNow, writer, context, received)
   }
 
-  /** Merges what `newsOf` returns for some parts of a state. */
+  /** Merges the deltas that `newsOf` returns for the given parts of a state. */
   const update = (
     state: State,
     entries: Iterable<readonly [string, P]>,
@@ -262,7 +262,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
   return {
     empty: () => empty,
     merge,
-    /** The edit began with the visible version, so that only what differs from that has to be looked at. */
+    /** Replaces the state with an edit. The edit started from the visible version, so only parts that differ from it are examined. */
     replace: (state: State, next: State, wallNow: UnixMs, writer = '', context = contextAt(wallNow)): Merged<State> => {
       const before = visibleVersion<P, State>(state).parts
       const missing = before.entriesUnlike(next.parts)
@@ -278,7 +278,7 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     },
     encode: ({ parts }: State): Uint8Array => joinLists(parts.joined(encodeParts)),
     encodeInSteps: ({ parts }: State): Iterator<unknown> => parts.joinedInSteps(encodeParts),
-    /** Members get parts in different orders. */
+    /** Computes an order-independent digest, because members receive parts in different orders. */
     *digestInSteps({ parts }: State, hash: (bytes: Uint8Array) => number): Generator<unknown, number> {
       let digest = 0
       const digestParts = (entries: readonly (readonly [string, P])[]): number =>
@@ -291,11 +291,11 @@ export function partMapMethods<P extends Part<P>, State extends PartMap<P>>(
     },
     decode,
     *decodeInParts(this: Pick<ValueType<State>, 'decode'>, bytes: Uint8Array): Generator<State> {
-      // An application may have made a type of its own from this one, with another encoding.
+      // An application may have derived a custom type with a different encoding from this one.
       if (this.decode !== decode) yield this.decode(bytes)
       else for (const list of splitList(bytes, ENTRIES_PER_STEP)) yield decode(list)
     },
-    // One more for the list of all parts.
+    // The array of all parts counts as one more item.
     tooLarge: ({ itemCount, parts }: State) =>
       itemCount + 1 > MAX_VALUE_ITEMS
         ? `the value is too large: ${parts.size} entries, including tombstones, encode to ${itemCount + 1} items, and the limit is ${MAX_VALUE_ITEMS}. Split it across several keys.`

@@ -1,9 +1,9 @@
-/** How values with dated writes take part in the deletion log. */
+/** Deletion log records for values with timestamped writes. */
 import type { FindRemoval, Removal } from '../contract.ts'
 import { asUnixMs, type UnixMs } from '../system.ts'
 import { Written } from './written.ts'
 
-/** Everything up to the time `upTo` was deleted. */
+/** Creates the record that all writes to a part up to the time `upTo` were deleted. */
 export const deletion = (part: string, upTo: number, atMs: number): Removal => ({ part: `deleted ${part}`, upTo, atMs })
 
 /** The lifetime in a {@link replacement} has 11 bits, on a logarithmic scale that is accurate to 1.5%. */
@@ -11,9 +11,10 @@ const LIFETIME_STEPS = 2048
 const STEPS_PER_DOUBLING = 48
 
 /**
- * A write that expires has replaced one that would outlive it. An ordinary expiry is not logged, because every copy expires by itself.
+ * Creates the record that an expiring write has replaced one that would outlive it. An ordinary expiry is not logged, because every
+ * copy expires by itself.
  *
- * Records merge by their maximum, so `upTo` has the timestamp above the lifetime: the latest write decides, not the longest lifetime.
+ * Records merge by their maximum, so `upTo` has the timestamp in its high bits: the latest write wins, not the longest lifetime.
  */
 export function replacement(part: string, writtenAtMs: number, expiresAtMs: number): Removal {
   const steps = Math.floor(Math.log2(Math.max(1, expiresAtMs - writtenAtMs)) * STEPS_PER_DOUBLING)
@@ -48,7 +49,7 @@ export function coveringRemoval(
   return { upTo: replaced.atMs, atMs: replaced.atMs }
 }
 
-/** What a write of a register or a map entry removes for good. */
+/** Returns the log record for a write to a register or a map entry, if the write permanently removes an earlier one. */
 export function removalOf(
   part: string,
   next: Written<unknown>,
@@ -56,7 +57,7 @@ export function removalOf(
 ): Removal | undefined {
   const { timestampMs, expiresAtMs } = next
   if (expiresAtMs === undefined) return next.isTombstone ? deletion(part, timestampMs, timestampMs) : undefined
-  // One that has expired here can be live on a member with a slower clock.
+  // A write that has expired locally can still be live on a member with a slower clock.
   if (before === undefined || (before.isTombstone && before.expiresAtMs === undefined)) return undefined
   if (before.timestampMs >= timestampMs) return undefined
   const isOutlived = (before.expiresAtMs ?? Number.POSITIVE_INFINITY) > expiresAtMs

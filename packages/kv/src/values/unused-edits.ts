@@ -3,19 +3,19 @@
  * if its result is neither returned nor read. A function that inspects a result and then decides against it has used it.
  */
 
-/** One call of an update's function. */
+/** One call of an update function. */
 interface Call {
-  /** Results of its edits that nothing has read yet. */
+  /** Number of edit results that have not been read yet. */
   unusedCount: number
 }
 
 /** The call that is executing synchronously. */
 let running: Call | undefined
 
-/** The asynchronous calls in progress, by the value that they were given. It attributes the edits that follow an `await`. */
+/** The asynchronous calls in progress, by their input value. Used to attribute edits that follow an `await`. */
 const suspended = new WeakMap<object, Set<Call>>()
 
-/** The call of each result that was made after an `await`. */
+/** The originating call of each edit result that was created after an `await`. */
 const origins = new WeakMap<object, Call>()
 
 function callEditing(value: object): Call | undefined {
@@ -26,7 +26,7 @@ function callEditing(value: object): Call | undefined {
   return calls?.size === 1 ? calls.values().next().value : undefined
 }
 
-/** Notes the first read of any property. Accessors on the result itself would double the cost of an update. */
+/** Records the first read of any property. Accessors on the result itself would double the cost of an update. */
 class FirstRead<Value extends object> implements ProxyHandler<Value> {
   #call: Call | undefined
 
@@ -42,7 +42,7 @@ class FirstRead<Value extends object> implements ProxyHandler<Value> {
   }
 }
 
-/** What an edit of `from` returns: the result, and within an update a transparent proxy of it. */
+/** Returns the result of an edit of `from`. Within an update, it is wrapped in a transparent proxy that detects reads. */
 export function editResult<Value extends object>(from: object, result: Value): Value {
   const call = callEditing(from)
   if (call === undefined) return result
@@ -67,7 +67,7 @@ export function checkingEdits<Input, Output>(
 ): Output | Promise<Output> {
   const call: Call = { unusedCount: 0 }
   const finish = (output: Output): Output => {
-    // The output counts as read by now: it was asked for `then`, below or by the promise that it resolved.
+    // The output already counts as read, because its `then` property was accessed, either below or by promise resolution.
     if (call.unusedCount > 0) onUnused?.()
     return output
   }

@@ -1,4 +1,4 @@
-/** One value with its time and its writer, of which the last writer wins: the content of `register`, and a part of `lastWriterMap`. */
+/** A last-writer-wins value with its timestamp and writer: the content of `register`, and one entry of `lastWriterMap`. */
 
 import { compareBytes } from '@hearsay/encoding'
 import { scanMsgpack } from '@hearsay/encoding/plain-data'
@@ -21,7 +21,7 @@ import { contextAt, removedUpTo, stampAfter } from './merge-context.ts'
 import { decodeValue, encodeValue, freeze, invalidValue, type PlainValue, toJsonValue } from './msgpack.ts'
 import type { Part } from './part-map.ts'
 
-/** The time of an edit until the store stamps it. */
+/** The placeholder timestamp of an edit until the store stamps it. */
 const UNSTAMPED = asUnixMs(0)
 
 /** An immutable value with its timestamp and writer. It is forwarded as received and decoded only when read. */
@@ -65,7 +65,7 @@ export class Written<T> implements Part<Written<T>> {
     return this.bytes === undefined
   }
 
-  /** When it was removed, or expired. Never before its timestamp, so that a write after its purge is the later one. */
+  /** When the value was removed or expired. It is never before the timestamp, so that a write after the purge is always later. */
   get buriedAtMs(): UnixMs {
     return asUnixMs(Math.max(this.expiresAtMs ?? 0, this.timestampMs)) // mutant: outlast-stamp
   }
@@ -124,7 +124,7 @@ export class Written<T> implements Part<Written<T>> {
     name = '',
   ): Written<T> | undefined {
     const { expiryNow } = context
-    // A peer with a faster clock has expired it. That proves only that an older write was replaced.
+    // A peer with a faster clock has expired this write. That proves only that an older write was replaced.
     if (current === undefined && this.isStamped && isExpiredEarly(this, expiryNow)) return undefined
     const next = this.expiryAt(expiryNow) ?? this
     const stamped =
@@ -272,9 +272,9 @@ function afterKnown<T>(
 }
 
 /**
- * Positive when `a` wins. In this order: a time that is not in the far future, the later time, a tombstone unless it is of an expiry
- * that the local clock has not reached, the greater bytes, the greater writer, the later expiry. It is a total order of everything that is encoded, so all
- * members agree.
+ * Compares two writes, and returns a positive number if `a` wins. The criteria, in order: a plausible timestamp, the later
+ * timestamp, a tombstone (unless from an expiry that the local clock has not reached), the greater bytes, the greater writer, the
+ * later expiry. This is a total order over all encoded fields, so all members agree.
  */
 function compare(a: Written<unknown>, b: Written<unknown>, wallNow: UnixMs, expiryNow: UnixMs): number {
   const plausible = Number(isPlausible(a.timestampMs, wallNow)) - Number(isPlausible(b.timestampMs, wallNow))
