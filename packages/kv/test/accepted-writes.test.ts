@@ -70,7 +70,7 @@ const contents = (store: KvStore): unknown =>
 
 describe('a write with arguments of any type', () => {
   it.each(edits)(
-    'is refused with a code, or read alike by the writer, a peer and a restart: %s',
+    'is either rejected with a code, or read identically by the writer, a peer and a restarted store: %s',
     async (_, type, edit) => {
       let acceptedCount = 0
       const property = fc.asyncProperty(fc.array(write, { minLength: 1, maxLength: 4 }), async (writes) => {
@@ -92,11 +92,11 @@ describe('a write with arguments of any type', () => {
     },
   )
 
-  it('is refused if the name of a map entry is not a string', () => {
+  it('is rejected if the name of a map entry is not a string', () => {
     expect(() => lastWriterMap.empty().set(42 as never, 'x')).toThrow('must be a string, not 42')
   })
 
-  it('is refused if the function returns a value of another type', async () => {
+  it('is rejected if the update function returns a value of another type', async () => {
     const store = new Stores().start('a')
     await store.update('map', lastWriterMap, (map) => map.set('a', 1))
     for (const wrong of [5, {}, new Map(), orSet.empty()] as never[])
@@ -104,7 +104,7 @@ describe('a write with arguments of any type', () => {
     expect(store.get('map', lastWriterMap)?.size).toBe(1)
   })
 
-  it('takes numeric strings as amounts and durations, and nothing else that JavaScript converts', () => {
+  it('accepts numeric strings as amounts and durations, but coerces no other type', () => {
     expect(counter.empty().add('5' as never, { ttlMs: '5' as never }).pending).toMatchObject({ added: 5, ttlMs: 5 })
     for (const wrong of [null, true, [5], '', 5n] as never[]) {
       expect(() => counter.empty().add(wrong)).toThrow(KvError)
@@ -113,8 +113,8 @@ describe('a write with arguments of any type', () => {
   })
 })
 
-describe('text that is cut inside a surrogate pair', () => {
-  it('finds its key, map entry and set element again on every member', async () => {
+describe('a string with a lone surrogate', () => {
+  it('works as a key, map entry name and set element on every member', async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     const changes = b.watch(cut)
@@ -134,7 +134,7 @@ describe('text that is cut inside a surrogate pair', () => {
   })
 })
 
-describe('a value that is read back', () => {
+describe('a stored value', () => {
   const readBack = (value: unknown): PlainValue => decodeValue(encodeValue(value as PlainValue))
 
   it('keeps leading byte order marks in strings and names of any length', () => {
@@ -145,25 +145,25 @@ describe('a value that is read back', () => {
     }
   })
 
-  it('may come from another realm', () => {
+  it('may come from another JavaScript realm', () => {
     const value = runInNewContext('({ list: [{ when: new Date(5) }], bytes: Uint8Array.of(0, 1, 2).subarray(1) })')
     expect(readBack(value)).toStrictEqual({ list: [{ when: new Date(5) }], bytes: Uint8Array.of(1, 2) })
     for (const source of ['new Map()', 'new (class Point {})()', 'new Date(NaN)', 'new Int8Array(1)'])
       expect(() => readBack(runInNewContext(source))).toThrow(KvError)
   })
 
-  it('may be promised by a function of another realm', async () => {
+  it('may be returned by an async function from another realm', async () => {
     const store = new Stores().start('a')
     await store.update('k', counter, runInNewContext('async (count) => count.add(2)'))
     expect(store.get('k', counter)?.value).toBe(2)
   })
 
-  it('is what was checked, although a getter changes', () => {
+  it('is stored as validated, even if a getter later returns something else', () => {
     const answers: unknown[] = [1, /not plain/]
     expect(readBack(Object.defineProperty({}, 'a', { enumerable: true, get: () => answers.shift() }))).toEqual({ a: 1 })
   })
 
-  it('may be 100,000 rows of 40 fields', () => {
+  it('may have 100,000 rows of 40 fields', () => {
     const row = Object.fromEntries(Array.from({ length: 40 }, (_, index) => [`f${index}`, index]))
     const rows = readBack(new Array(100_000).fill(row)) as PlainValue[]
     expect([rows.length, rows.at(-1)]).toEqual([100_000, row])

@@ -23,7 +23,7 @@ async function join(from: ReturnType<PeerNetwork['add']>, to: ReturnType<PeerNet
 }
 
 describe('two stores with the same 10,000 keys', () => {
-  it('say some bytes a second, and repair a few that differ with little more', async () => {
+  it('exchange only a few bytes per second when idle, and repair a few differing keys with little traffic', async () => {
     const { network, stores, system } = cluster(2)
     for (let i = 0; i < 10_000; i++) await stores[0]!.update(`k${i}`, register, (state) => state.set(i))
     await system.advance(60_000)
@@ -43,8 +43,8 @@ describe('two stores with the same 10,000 keys', () => {
   })
 })
 
-describe('a comparison', () => {
-  it('finds nothing where parts have come in another order, or only what is forgotten differs', async () => {
+describe('anti-entropy', () => {
+  it('finds no difference between stores that differ only in the order of parts or in purged tombstones', async () => {
     const network = new PeerNetwork()
     const options = { leftIngestersTimeoutMs: 1000, obsoleteEntriesTimeoutMs: 1000 }
     const [a, b] = [network.add('a', options), network.add('b', options)]
@@ -77,7 +77,7 @@ describe('a comparison', () => {
     expect([a, b, c].map((store) => store.metrics().disagreements)).toEqual([0, 0, 0])
   })
 
-  it('spreads deletions and removals that were lost, and nothing comes back', async () => {
+  it('repairs lost deletions and removals without resurrecting data', async () => {
     const network = new PeerNetwork()
     const types = [{ ...stickyType, codecId: 'sticky' }]
     const stores = ['a', 'b', 'c'].map((name) => network.add(name, { types }))
@@ -101,7 +101,7 @@ describe('a comparison', () => {
     }
   })
 
-  it('ends where two stores cannot agree: without much traffic, and it is counted', async () => {
+  it('stops retrying keys on which two stores cannot converge, and counts them as disagreements', async () => {
     const network = new PeerNetwork()
     const [odd, even] = [lastWriterMap<number>(), { ...mapType, codecId: 'even' }]
     const [a, b] = [network.add('a', { types: [even] }), network.add('b', { types: [even] })]
@@ -125,7 +125,7 @@ describe('a comparison', () => {
     expect([a, b, c].map((store) => store.metrics().disagreements)).toEqual([0, 0, 0])
   })
 
-  it('does not send a large value that changes all the time again and again, and finds what it lacks', async () => {
+  it('repairs a large, constantly changing value without resending it repeatedly', async () => {
     // The value is sent after five postponed comparisons between two members, and peer selection is random, so use a fixed seed.
     let state = 1
     const random = vi.spyOn(Math, 'random').mockImplementation(() => {
@@ -158,7 +158,7 @@ describe('a comparison', () => {
     expect(b.get('map', lastWriterMap)?.has('entry 900')).toBe(false)
   })
 
-  it('of stores that differ in everything goes on until they agree', async () => {
+  it('continues until stores that differ in every key have converged', async () => {
     const { network, stores, system } = cluster(2)
     network.cut('m0', 'm1')
     for (let i = 0; i < 18_000; i++) {
@@ -172,7 +172,7 @@ describe('a comparison', () => {
     for (const { payload } of network.passed) expect(payload.length).toBeLessThan(300_000)
   })
 
-  it('soon finds what has just changed, since it may not be on its way', async () => {
+  it('soon repairs a recently changed key whose change was lost', async () => {
     const { network, stores, system } = cluster(2)
     await system.advance(60_000)
     const other = new PeerNetwork().add('other')
@@ -184,7 +184,7 @@ describe('a comparison', () => {
     expect(stores[1]!.get('k', lastWriterMap)?.has('outside')).toBe(true)
   })
 
-  it('brings what one member has learned from elsewhere to all', async () => {
+  it('spreads data that only one member has merged to all members', async () => {
     const { network, stores, system } = cluster(30)
     await system.advance(60_000)
     const other = new PeerNetwork().add('other')

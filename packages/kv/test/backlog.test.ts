@@ -19,8 +19,8 @@ function loaded() {
   return { store, queue, put, send }
 }
 
-describe('changes that are more than the gossip queue should hold', () => {
-  it('wait, with the newest first', async () => {
+describe('changes that overflow the gossip queue', () => {
+  it('wait in the backlog, and are sent newest first', async () => {
     const { store, queue, put, send } = loaded()
     for (let at = 0; at < 1000; at++) await put(`old ${at}`, at)
     expect(queue.length).toBeLessThan(60)
@@ -31,7 +31,7 @@ describe('changes that are more than the gossip queue should hold', () => {
     expect(sent.filter((key) => key.startsWith('new'))).toHaveLength(5)
   })
 
-  it('are all sent, also the oldest, while new ones arrive all the time', async () => {
+  it('are all sent, including the oldest, while new changes keep arriving', async () => {
     const { store, put, send } = loaded()
     for (let at = 0; at < 300; at++) await put(`old ${at}`, at)
     const sent = new Set<string>()
@@ -45,7 +45,7 @@ describe('changes that are more than the gossip queue should hold', () => {
     expect(await store.flushed()).toBe(true)
   })
 
-  it('are replaced by newer ones of the same key', async () => {
+  it('are superseded by newer changes to the same key', async () => {
     const { store, put, send } = loaded()
     for (let at = 0; at < 100; at++) await put(`old ${at}`, at)
     for (let at = 0; at < 5000; at++) await put('again', at)
@@ -55,7 +55,7 @@ describe('changes that are more than the gossip queue should hold', () => {
     expect(sent.filter((key) => key === 'again')).toHaveLength(1)
   })
 
-  it('end with the gossip', async () => {
+  it('are discarded when gossip stops', async () => {
     const { store, queue, put } = loaded()
     for (let at = 0; at < 100; at++) await put(`old ${at}`, at)
     for (const item of queue.splice(0)) item.onFinished('stopped')

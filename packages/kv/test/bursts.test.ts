@@ -33,28 +33,28 @@ describe('a burst of changes', () => {
     expect(exchanges).toHaveLength(3)
   })
 
-  it('is told to eight members of a larger one', async () => {
+  it('causes full-state exchanges with only eight members of a larger cluster', async () => {
     const { system, write, exchanges } = world(100)
     await write(500)
     await system.advance(2000)
     expect(new Set(exchanges).size).toBe(8)
   })
 
-  it('leaves a few changes to gossip', async () => {
+  it('is left to gossip if it has only a few changes', async () => {
     const { system, write, exchanges } = world(3)
     await write(20)
     await system.advance(60_000)
     expect(exchanges).toEqual([])
   })
 
-  it('is not made of many changes of one value', async () => {
+  it('causes no full-state exchange if all changes are to one value', async () => {
     const { system, write, exchanges } = world(3)
     for (let round = 0; round < 100; round++) await write(10)
     await system.advance(60_000)
     expect(exchanges).toEqual([])
   })
 
-  it('makes no exchange for a small part of a large state, and rests after one of a large state', async () => {
+  it('causes no exchange if it is a small fraction of the state, and a large exchange is followed by a pause', async () => {
     const system = new VirtualSystem()
     const exchanges: number[] = []
     const host = {

@@ -23,7 +23,7 @@ function follow(changes: AsyncIterable<KvChange>): string[] {
 }
 const settle = () => new Promise((resolve) => setImmediate(resolve))
 
-describe('a prefix', () => {
+describe('the prefix of a prefixed client', () => {
   it('is added to the keys of writes, reads, lists and watches, and removed from the results', async () => {
     const store = new KvStore()
     const collectors = prefixed(store, 'collectors/')
@@ -51,7 +51,7 @@ describe('a prefix', () => {
 
 describe('an invalid key', () => {
   it.each([undefined, null, '', 5, {}])(
-    'has no value, and cannot get one, with a prefix or without: %j',
+    'reads as undefined and is rejected by writes, with or without a prefix: %j',
     async (key) => {
       const store = new KvStore()
       for (const client of [store, prefixed(store, 'p/')]) {
@@ -75,7 +75,7 @@ describe('an invalid key', () => {
   )
 })
 
-describe('two stores behind one client', () => {
+describe('MultiClient', () => {
   function two(more: object = {}) {
     const stores = { consul: new KvStore(), memberlist: new KvStore() }
     const lines: string[] = []
@@ -89,7 +89,7 @@ describe('two stores behind one client', () => {
     return { client, ...stores, lines }
   }
 
-  it('mirror writes but not deletions, and continue a watch after a switch', async () => {
+  it('mirrors writes but not deletions, and continues a watch after the primary is switched', async () => {
     const { client, consul, memberlist } = two()
     const seen = follow(client.watch('k'))
     await set(client, 'k', 'a')
@@ -132,7 +132,7 @@ describe('two stores behind one client', () => {
     expect(seen.at(-1)).toBe('end')
   })
 
-  it('report changes from the call of watch on, and end the watch when its reader stops', async () => {
+  it('reports changes from the moment watch is called, and ends the watch when its reader stops', async () => {
     const { client } = two()
     const changes = client.watch('k')
     await set(client, 'k', 'a')
@@ -142,7 +142,7 @@ describe('two stores behind one client', () => {
     expect(await next).toMatchObject({ done: true })
   })
 
-  it('mirror nothing when nothing changed', async () => {
+  it('does not mirror a write that changed nothing', async () => {
     const { client } = two()
     await set(client, 'k', 'a')
     await client.cas('k', lastWriterMap, () => undefined)
@@ -150,7 +150,7 @@ describe('two stores behind one client', () => {
     expect(client.metrics().mirrorWrites).toBe(1)
   })
 
-  it('keep a write that cannot be mirrored, and count and log the failure', async () => {
+  it('keeps a write that cannot be mirrored, and counts and logs the failure', async () => {
     const { client, consul, memberlist, lines } = two()
     memberlist.close()
     expect(await set(client, 'k', 'a')).toMatchObject({ changed: true })
@@ -159,7 +159,7 @@ describe('two stores behind one client', () => {
     expect(lines).toEqual(['failed to mirror a write'])
   })
 
-  it('mirror nothing when the primary store refuses, and ignore a switch to an unknown store', async () => {
+  it('does not mirror a write that the primary rejects, and ignores a switch to an unknown store', async () => {
     const { client, memberlist, lines } = two()
     await expect(client.update('', lastWriterMap, (map) => map)).rejects.toMatchObject({ code: 'KEY_EMPTY' })
     expect(memberlist.keys()).toEqual([])
@@ -169,14 +169,14 @@ describe('two stores behind one client', () => {
     expect(lines).toEqual(['cannot switch the primary store: no store has this name'])
   })
 
-  it('cannot be created with invalid options, and the error has every problem', () => {
+  it('rejects invalid options with one error that lists all of them', () => {
     const make = () => new MultiClient({ stores: { a: new KvStore() }, primary: 'b', mirrorTimeoutMs: -1 })
     expect(make).toThrowError(KvError)
     expect(make).toThrowError(/stores: .*primary: .*mirrorTimeoutMs: /)
   })
 })
 
-it('returns the new value from an update through a prefix or several stores, also if the primary does not', async () => {
+it('update through prefixed or MultiClient returns the new value, even if the primary store does not', async () => {
   const [first, second] = [new KvStore(), new KvStore()]
   const add = async (client: Pick<KvStore, 'update'>, element: string) => [
     ...(await client.update('set', orSet, (set) => set.add(element))).value,

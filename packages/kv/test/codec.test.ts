@@ -42,13 +42,13 @@ describe('a key-value pair', () => {
     expect(encodePair(deletedRing)).toEqual(deletedRingPair)
   })
 
-  it('leaves out zero values', () => {
+  it('omits zero-valued fields from its encoding', () => {
     const empty = { key: '', value: new Uint8Array(0), codecId: '', deleted: false, updateTimeMs: asUnixMs(0) }
     expect(encodePair(empty)).toHaveLength(0)
     expect(decodePair(new Uint8Array(0))).toEqual(empty)
   })
 
-  it('can have its fields in any order, repeated fields, and unknown ones', () => {
+  it('is decoded with reordered, repeated and unknown fields', () => {
     const bytes = hex('1a 01 63 20 00 20 01 0a 01 78 0a 01 6b 32 02 ff ff 38 05 12 01 09 28 07')
     expect(decodePair(bytes)).toEqual({
       key: 'k',
@@ -68,11 +68,11 @@ describe('a key-value pair', () => {
     ['a length beyond the end', '0a 05 61'],
     ['field number 0', '02 00'],
     ['an endless varint', '28 ff ff ff ff ff ff ff ff ff ff ff 01'],
-  ])('is refused with %s', (_, bytes) => {
+  ])('is rejected if it has %s', (_, bytes) => {
     expect(decodePair(hex(bytes))).toBeUndefined()
   })
 
-  it('keeps a negative time, and ignores one that is too large for a number', () => {
+  it('keeps a negative timestamp, and ignores one outside the safe integer range', () => {
     expect(decodePair(hex('28 ff ff ff ff ff ff ff ff ff 01'))?.updateTimeMs).toBe(-1)
     expect(decodePair(hex('28 ff ff ff ff ff ff ff ff 7f'))?.updateTimeMs).toBe(0)
   })
@@ -82,7 +82,7 @@ describe('a key-value pair', () => {
     expect(encodePair(decodePair(bytes)!)).toEqual(bytes)
   })
 
-  it('is the same after encoding and decoding', () => {
+  it('survives an encoding round trip', () => {
     const pair = fc.record({
       key: fc.string({ unit: 'grapheme' }),
       value: fc.uint8Array({ maxLength: 300 }),
@@ -97,7 +97,7 @@ describe('a key-value pair', () => {
     )
   })
 
-  it('is never decoded with an exception, whatever the bytes are', () => {
+  it('never makes the decoder throw on arbitrary bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodePair(bytes)
@@ -115,12 +115,12 @@ describe('a full state', () => {
     expect(decodeFullState(stateBytes)).toEqual({ pairs: [emptyRing, deletedRing], skippedCount: 0, fault: undefined })
   })
 
-  it('is empty without pairs', () => {
+  it('encodes to zero bytes if it has no pairs', () => {
     expect(encodeFullState([])).toHaveLength(0)
     expect(decodeFullState(new Uint8Array(0)).pairs).toEqual([])
   })
 
-  it('is read on after a pair without a key and after an empty one', () => {
+  it('is decoded past an empty pair and a pair without a key', () => {
     const nameless = encodePair({ ...ring, key: '' })
     const state = encodeFullState([nameless, new Uint8Array(0), encodePair(ring)])
     expect(decodeFullState(state)).toEqual({ pairs: [ring], skippedCount: 2, fault: undefined })
@@ -128,7 +128,7 @@ describe('a full state', () => {
     expect(decodeFullState(state, 2).fault?.detail).toBe('more than 2 pairs')
   })
 
-  it('returns the pairs before a length that is too large', () => {
+  it('yields the pairs before an oversized length prefix', () => {
     const whole = encodeFullState([ringPair, deletedRingPair, ringPair])
     const cut = whole.subarray(0, whole.length - 1)
     const { pairs, fault } = decodeFullState(cut)
@@ -136,7 +136,7 @@ describe('a full state', () => {
     expect(fault?.offset).toBe(4 + ringPair.length + 4 + deletedRingPair.length)
   })
 
-  it('is read up to trailing bytes, or up to a damaged pair', () => {
+  it('is decoded up to trailing bytes or a corrupt pair', () => {
     const trailing = decodeFullState(Uint8Array.from([...encodeFullState([ringPair]), 0, 0, 0]))
     expect(trailing.pairs).toEqual([ring])
     expect(trailing.fault).toBeDefined()
@@ -145,7 +145,7 @@ describe('a full state', () => {
     expect(unparsable.fault).toBeDefined()
   })
 
-  it('returns the first pairs wherever it is cut off', () => {
+  it('yields its leading pairs when truncated at any offset', () => {
     const whole = encodeFullState([ringPair, deletedRingPair, ringPair])
     for (let length = 0; length < whole.length; length++) {
       const { pairs, fault } = decodeFullState(whole.subarray(0, length))

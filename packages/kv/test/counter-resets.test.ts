@@ -90,7 +90,7 @@ it('kv.delete removes the concurrent add of a member that had counted before, an
 describe('a fixed window', () => {
   const windowMs = 60_000
 
-  it('ends on all members together, however late each one counted', async () => {
+  it('expires on all members at the same time, however late each one counted', async () => {
     const stores = new Stores()
     const { system } = stores
     const [a, b] = [stores.start('a'), stores.start('b')]
@@ -109,7 +109,7 @@ describe('a fixed window', () => {
     expect(values(a, b)).toEqual([8, 8])
   })
 
-  it('also ends what was added concurrently with a clear', async () => {
+  it('also expires adds that were concurrent with a clear', async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     await add(b, 5, { windowMs })
@@ -122,7 +122,7 @@ describe('a fixed window', () => {
     expect(values(a, b)).toEqual([0, 0])
   })
 
-  it('is refused together with ttlMs, and without a length', () => {
+  it('is rejected if combined with ttlMs, or if its length is invalid', () => {
     expect(() => counter.empty().add(1, { windowMs, ttlMs: 5 })).toThrow('mutually exclusive')
     expect(() => counter.empty().add(1, { windowMs: 0 })).toThrow('windowMs: must be at least 1 millisecond')
     expect(() => counter.fromJson({ add: 1, windowMs, ttlMs: 5 })).toThrow('$.windowMs')

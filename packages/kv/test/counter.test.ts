@@ -55,7 +55,7 @@ describe('a counter', () => {
     })
   })
 
-  it('has the new value before it is written, and refuses what is not a whole number', () => {
+  it('shows an add before it is written, and rejects amounts that are not integers', () => {
     expect(counter.empty().add(3).value).toBe(3)
     for (const wrong of [0.5, Number.NaN, 2 ** 53])
       expect(() => counter.empty().add(wrong)).toThrowError(/must be an integer/)
@@ -63,7 +63,7 @@ describe('a counter', () => {
     expect(() => counter.replace(full, full.add(1), at(1), 'a')).toThrowError(/2\^53/)
   })
 
-  it('begins at 0 after it was cleared, also in a store that did not know that yet', () => {
+  it('restarts at 0 after a clear, including in a store that had not received the clear yet', () => {
     const a = write(counter.empty(), (c) => c.add(5), 'a', 0)
     const cleared = write(a, (c) => c.clear(), 'b', 10)
     expect(cleared.value).toBe(0)
@@ -72,7 +72,7 @@ describe('a counter', () => {
     expect(both(both(a, cleared), more).value).toBe(2)
   })
 
-  it('loses the count of a store when that expires, unless the store counts again', () => {
+  it("drops a store's count when its TTL expires, unless the store adds again", () => {
     const a = write(counter.empty(), (c) => c.add(5, { ttlMs: 1000 }), 'a', 0)
     const b = write(counter.empty(), (c) => c.add(1), 'b', 0)
     const sum = both(a, b)
@@ -87,7 +87,7 @@ describe('a counter', () => {
     expect(write(a, (c) => c.add(1, { ttlMs: 1000 }), 'a', 1000).value).toBe(1)
   })
 
-  it('counts under the name of the store, so several stores can use one type', async () => {
+  it("counts under each store's writer name, so that several stores can share one type", async () => {
     const [a, b] = [new KvStore(), new KvStore()]
     await a.update('hits', counter, (hits) => hits.add(2))
     await b.update('hits', counter, (hits) => hits.add(3))
@@ -145,7 +145,7 @@ describe('malformed counters', () => {
     [{ counts: { a: { epochMs: 1, added: -1 } } }, '$.counts["a"].added'],
     [{ counts: { a: {} } }, '$.counts["a"].epochMs'],
     [{ ttlMs: 5, counts: {} }, '$.ttlMs'],
-  ])('are refused as JSON, with the path: %j', (json, path) => {
+  ])('are rejected as JSON, with the path in the error: %j', (json, path) => {
     expect(() => counter.fromJson(json)).toThrowError(path)
   })
 })

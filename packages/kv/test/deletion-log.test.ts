@@ -26,8 +26,8 @@ function logOf(removals: readonly (readonly [name: number, atMs: number])[], max
   return log
 }
 
-describe('the log', () => {
-  it('has the latest removal of each part, and the same digests, in every order of merging', () => {
+describe('the deletion log', () => {
+  it('converges to the latest removal of each part, and to the same digests, in every merge order', () => {
     const removals = fc.array(fc.tuple(fc.nat(300), fc.integer({ min: 1, max: 50 })), { size: 'medium' })
     fc.assert(
       fc.property(removals, removals, (left, right) => {
@@ -45,7 +45,7 @@ describe('the log', () => {
     )
   })
 
-  it('forgets the oldest records when it is full, and so does every log that it is merged into', () => {
+  it('evicts the oldest records when full, and propagates the eviction to logs that merge it', () => {
     const removals = Array.from({ length: 81 }, (_, index) => [index, index + 1] as const)
     const [full, other] = [logOf(removals, 80), logOf(removals.slice(0, 20))]
     expect([full.size, full.horizonMs]).toEqual([70, 11])
@@ -56,7 +56,7 @@ describe('the log', () => {
     expect(other.sums()).toEqual(full.sums())
   })
 
-  it('evicts up to the time that sorting finds', () => {
+  it('chooses the same eviction horizon as sorting the records would', () => {
     const times = fc.array(fc.oneof(fc.integer({ min: 1, max: NOW }), fc.integer({ min: NOW - 9, max: NOW })), {
       minLength: 17,
       maxLength: 17,
@@ -74,7 +74,7 @@ describe('the log', () => {
     )
   })
 
-  it('refuses bytes that are no log, and records from the far future', () => {
+  it('rejects malformed bytes and records from the far future', () => {
     const future = new DeletionLog()
     const atMs = asUnixMs(NOW + MAX_CLOCK_SKEW_MS + 1)
     future.add('k', { part: '', upTo: atMs, atMs }, atMs)
@@ -105,7 +105,7 @@ const names = (store: KvStore) => [...(store.get('k', lastWriterMap) ?? [])].map
 const pairsOf = (store: KvStore) => decodeFullState(store.delegate().localState(true)).pairs
 const hasLog = (store: KvStore) => pairsOf(store).some(({ deletionLog }) => deletionLog)
 
-describe('a store', () => {
+describe('a store with a deletion log', () => {
   it('logs nothing for values that expire', async () => {
     const { system, make, tell } = stores()
     const [a, b] = [make(), make()]
@@ -125,7 +125,7 @@ describe('a store', () => {
     expect(hasLog(a)).toBe(true)
   })
 
-  it('does not take back a count that was cleared and begun again in one edit', async () => {
+  it('does not revert a count that was cleared and restarted in one edit', async () => {
     const { system, make, tell } = stores()
     const [a, away] = [make(), make()]
     await a.update('c', counter, (state) => state.add(5))
@@ -145,43 +145,46 @@ describe('a store', () => {
     ['clear', 3 * 60_000],
     ['clear', ABSENCE_MS],
     ['delete', ABSENCE_MS],
-  ])('counts once what was added during a %s %i ms ago, in every order of meeting', async (how, awayMs) => {
-    const meetings = fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 8 })
-    await fc.assert(
-      fc.asyncProperty(meetings, async (order) => {
-        const { system, make, tell } = stores()
-        const all = [make(), make(), make(), make()]
-        const [clearer, witness, away, neighbour] = all as [KvStore, KvStore, KvStore, KvStore]
-        const [backup, values] = [make(), () => all.map((store) => store.get('c', counter)?.value ?? 0)]
-        const meetAll = async () => {
-          for (const from of [...all, ...all]) for (const to of all) await tell(from, to)
-        }
-        await away.update('c', counter, (state) => state.add(10).add(-1))
-        await meetAll()
-        await system.advance(10)
-        await (how === 'clear' ? clearer.update('c', counter, (state) => state.clear()) : clearer.delete('c'))
-        await tell(clearer, witness)
-        await away.update('c', counter, (state) => state.add(2))
-        await tell(away, neighbour)
-        await away.update('c', counter, (state) => state.add(3))
-        await tell(away, backup)
-        await system.advance(awayMs)
-        for (const [from, to] of order) await tell(all[from]!, all[to]!)
-        await meetAll()
-        expect(values()).toEqual([5, 5, 5, 5])
+  ])(
+    'counts an add exactly once if it was concurrent with a %s %i ms ago, in every order of exchanges',
+    async (how, awayMs) => {
+      const meetings = fc.array(fc.tuple(fc.nat(3), fc.nat(3)), { maxLength: 8 })
+      await fc.assert(
+        fc.asyncProperty(meetings, async (order) => {
+          const { system, make, tell } = stores()
+          const all = [make(), make(), make(), make()]
+          const [clearer, witness, away, neighbour] = all as [KvStore, KvStore, KvStore, KvStore]
+          const [backup, values] = [make(), () => all.map((store) => store.get('c', counter)?.value ?? 0)]
+          const meetAll = async () => {
+            for (const from of [...all, ...all]) for (const to of all) await tell(from, to)
+          }
+          await away.update('c', counter, (state) => state.add(10).add(-1))
+          await meetAll()
+          await system.advance(10)
+          await (how === 'clear' ? clearer.update('c', counter, (state) => state.clear()) : clearer.delete('c'))
+          await tell(clearer, witness)
+          await away.update('c', counter, (state) => state.add(2))
+          await tell(away, neighbour)
+          await away.update('c', counter, (state) => state.add(3))
+          await tell(away, backup)
+          await system.advance(awayMs)
+          for (const [from, to] of order) await tell(all[from]!, all[to]!)
+          await meetAll()
+          expect(values()).toEqual([5, 5, 5, 5])
 
-        // The restored count can be cleared permanently, even against a copy from before the first clear.
-        await system.advance(awayMs)
-        await witness.update('c', counter, (state) => state.clear())
-        await meetAll()
-        await system.advance(ABSENCE_MS)
-        all.push(backup)
-        await meetAll()
-        expect(values()).toEqual([0, 0, 0, 0, 0])
-      }),
-      { numRuns: 25 },
-    )
-  })
+          // The restored count can be cleared permanently, even against a copy from before the first clear.
+          await system.advance(awayMs)
+          await witness.update('c', counter, (state) => state.clear())
+          await meetAll()
+          await system.advance(ABSENCE_MS)
+          all.push(backup)
+          await meetAll()
+          expect(values()).toEqual([0, 0, 0, 0, 0])
+        }),
+        { numRuns: 25 },
+      )
+    },
+  )
 
   it('shows a replaced value until its replacement arrives', async () => {
     const { system, make, tell } = stores()
@@ -197,7 +200,7 @@ describe('a store', () => {
     expect(seen).toEqual([2])
   })
 
-  it('sends a large log uncompressed, merges it in bounded steps before the values after it, and is idle only then', async () => {
+  it('sends a large log uncompressed, and merges it in bounded steps before the values and before idle resolves', async () => {
     const { system, make } = stores()
     const [a, away] = [make(), make()]
     await set(a, 'x')
@@ -237,7 +240,7 @@ describe('a store', () => {
     expect(sizesAtChanges).toEqual([log.size, log.size])
   })
 
-  it('sends no log where only dskit’s values may be sent', async () => {
+  it('does not send the log if only dskit types may be sent', async () => {
     const store = stores().make({ maySend: (codecId) => codecId === 'ringDesc' })
     await set(store, 'x')
     await store.delete('k')
@@ -268,7 +271,7 @@ describe('a store', () => {
     },
   )
 
-  it('withholds an old snapshot until it has joined, and merges that of a type that is declared late', async () => {
+  it('withholds a stale snapshot until it has joined, and restores values of a type that is declared late', async () => {
     const { system, make } = stores()
     const app = { ...lastWriterMap, codecId: 'app' }
     const a = make({ types: [app] })
@@ -306,7 +309,7 @@ describe('a store', () => {
     ])
   })
 
-  it('gets the log over connections, also for keys that it never had', async () => {
+  it('receives the log over connections, including records of keys that it never had', async () => {
     const network = new PeerNetwork()
     const { system } = network
     const a = network.add('a')

@@ -29,7 +29,7 @@ const livePair = (state: ReturnType<typeof stateOf>): Uint8Array =>
   })
 
 describe('deleting a key', () => {
-  it('has a time in whole milliseconds', () => {
+  it('records the deletion time in whole milliseconds', () => {
     const peer = peerOf()
     peer.write('k', stateOf({ a: 0 }))
     peer.takeBroadcasts()
@@ -38,7 +38,7 @@ describe('deleting a key', () => {
     expect(peer.takeBroadcasts().map(({ payload }) => decodePair(payload)!.updateTimeMs)).toEqual([START + 7])
   })
 
-  it('marks it with the same time everywhere; the value can be read until it is purged', () => {
+  it('marks it with the same time on every member, and leaves the value readable until the purge', () => {
     const [x, y] = [peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT }), peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })]
     x.write('k', stateOf({ a: 0 }))
     gossip([x, y])
@@ -115,7 +115,7 @@ describe('deleting a key', () => {
     }
   })
 
-  it('is forgotten by a member without the key when there are too many others', () => {
+  it('is evicted from the memory of a member without the key after too many other deletions', () => {
     const deletions = new Deletions(0)
     const now = asUnixMs(START)
     for (let at = 0; at < 100_000; at++) deletions.add(`k${at}`, now, now)
@@ -143,14 +143,14 @@ describe('deleting a key', () => {
     expect(decodePair(peer.takeBroadcasts()[0]!.payload)).toMatchObject({ deleted: true, updateTimeMs: START + 1000 })
   })
 
-  it('has no effect without a time', () => {
+  it('has no effect if the deletion has no timestamp', () => {
     const peer = peerOf()
     peer.write('k', stateOf({ a: 1 }))
     expect(peer.receive(deletedPair(0))).toBe('unchanged')
     expect(peer.machine.entry('k')?.deleted).toBe(false)
   })
 
-  it('is forgotten with the purge: a later write creates the key again, as version 1', () => {
+  it('leaves no trace after the purge: a later write recreates the key as version 1', () => {
     const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     peer.write('k', stateOf({ a: 0 }))
     peer.delete('k')
@@ -161,7 +161,7 @@ describe('deleting a key', () => {
     expect(peer.machine.entry('k')).toMatchObject({ version: 1, deleted: false, deletedAt: 0 })
   })
 
-  it('with a time in the far future is not taken', () => {
+  it('is ignored if the deletion is dated in the far future', () => {
     const peer = peerOf({ obsoleteEntriesTimeoutMs: TIMEOUT })
     peer.write('k', stateOf({ a: 0 }))
     peer.receive(deletedPair(START + 365 * 86_400_000))
@@ -186,7 +186,7 @@ describe('deleting a key', () => {
     expect(peer.machine.entry('k')?.version).toBe(2)
   })
 
-  it('keeps its first time when it is repeated, unless something in the value is new', () => {
+  it('keeps the first deletion time when repeated, unless the value has new content', () => {
     const peer = peerOf()
     peer.write('k', stateOf({ a: 0 }))
     peer.receive(deletedPair(START + 10, stateOf({ a: 0 })))

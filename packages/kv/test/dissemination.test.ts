@@ -15,8 +15,8 @@ const write = (network: PeerNetwork, member: string, key: string) =>
   network.members.get(member)!.store.update(key, register, (state) => state.set(1))
 const packet = { from: '', channel: 'packet' } as const
 
-describe('a change', () => {
-  it('is at every member after one way, many in few messages, and none in gossip', async () => {
+describe('a change sent over direct connections', () => {
+  it('reaches every member in one hop, batched with others and without gossip', async () => {
     const { network, stores, system } = await settledCluster(4)
     await stores[0]!.update('k', register, (state) => state.set(0))
     await system.advance(3)
@@ -28,7 +28,7 @@ describe('a change', () => {
     for (const { queue } of network.members.values()) expect(queue).toEqual([])
   })
 
-  it('of many entries in one update costs as much as many updates of one entry each', async () => {
+  it('costs as much for many entries in one update as for many updates of one entry each', async () => {
     const { network, stores, system } = cluster(3)
     await system.advance(100)
     const names = Array.from({ length: 500 }, (_, index) => `entry ${index}`)
@@ -51,7 +51,7 @@ describe('a change', () => {
     expect(many.bytes).toBeLessThan(1.2 * one.bytes)
   })
 
-  it('is gossiped, too, while a member has no connections', async () => {
+  it('is also gossiped while any member has no connections', async () => {
     const { network, stores, system } = cluster(2)
     network.plain.add('go')
     network.add('go')
@@ -63,7 +63,7 @@ describe('a change', () => {
     for (const name of ['m0', 'm1']) expect(network.members.get(name)!.queue.map(({ key }) => key)).toEqual(['k'])
   })
 
-  it('goes by way of another member when a link fails, and the first one also as a packet and by gossip', async () => {
+  it('is detoured through another member when a link fails, and the first one is also gossiped and sent as a packet', async () => {
     const { network, system } = await settledCluster(4)
     network.cut('m0', 'm3')
     await write(network, 'm0', 'first')
@@ -83,7 +83,7 @@ describe('a change', () => {
     expect(pairsMessages(network).map(({ from, to }) => `${from} ${to}`)).toEqual(['m0 m1', 'm0 m2', 'm0 m3'])
   })
 
-  it('is gossiped within 100 ms when a link stalls, and later ones go by way of others', async () => {
+  it('is gossiped within 100 ms when a link stalls, and later changes are detoured', async () => {
     const { network, stores, system } = await settledCluster(4)
     network.delayMs.set('m0 m3', 3_600_000)
     await write(network, 'm0', 'first')
@@ -103,15 +103,18 @@ describe('a change', () => {
   it.each([
     [500, 0],
     [10_000, 20],
-  ])('in a large batch takes a detour, and after a stall of %i ms %i are gossiped', async (stallMs, count) => {
-    const { network, system } = await settledCluster(3)
-    network.delayMs.set('m0 m2', stallMs)
-    for (let i = 0; i < 20; i++) void write(network, 'm0', `k${i}`)
-    await system.advance(200)
-    expect([lacking(network, 'k19'), gossiped(network, 'm0')]).toEqual([[], []])
-    await system.advance(3000)
-    expect([gossiped(network, 'm0').length, network.packets]).toEqual([count, []])
-  })
+  ])(
+    'is detoured if its batch is large, and after a stall of %i ms, %i changes are gossiped',
+    async (stallMs, count) => {
+      const { network, system } = await settledCluster(3)
+      network.delayMs.set('m0 m2', stallMs)
+      for (let i = 0; i < 20; i++) void write(network, 'm0', `k${i}`)
+      await system.advance(200)
+      expect([lacking(network, 'k19'), gossiped(network, 'm0')]).toEqual([[], []])
+      await system.advance(3000)
+      expect([gossiped(network, 'm0').length, network.packets]).toEqual([count, []])
+    },
+  )
 
   it('is not gossiped over a link that is merely slow, once its round-trip time is known', async () => {
     const { network, system } = await settledCluster(3)
@@ -124,7 +127,7 @@ describe('a change', () => {
     expect(gossiped(network, 'm0').length).toBeLessThan(6)
   })
 
-  it('that came over a connection is retransmitted once when it comes by gossip, too', async () => {
+  it('is retransmitted once if it also arrives by gossip', async () => {
     const { network, stores, system } = await settledCluster(3)
     // The detour through m1 is still in flight when the gossip arrives.
     network.cut('m0', 'm2')
@@ -139,7 +142,7 @@ describe('a change', () => {
     }
   })
 
-  it('that one member got by gossip is passed around the circle', async () => {
+  it('is forwarded along the circle of members if one member received it by gossip', async () => {
     const { network, stores, system } = await settledCluster(5)
     network.plain.add('go')
     network.add('go')
@@ -151,7 +154,7 @@ describe('a change', () => {
     expect(network.packets).toEqual([])
   })
 
-  it('costs one message for each member of a large cluster, and none sends to many', async () => {
+  it('costs one message per member in a large cluster, with a bounded fan-out', async () => {
     const { network, system } = await settledCluster(100)
     await write(network, 'm5', 'k')
     await system.advance(10)
@@ -160,7 +163,7 @@ describe('a change', () => {
     expect(pairsMessages(network).filter(({ from }) => from === 'm5').length).toBeLessThan(40)
   })
 
-  it('reaches the range of a relay that acknowledges and does nothing', async () => {
+  it('reaches the range of a relay that acknowledges but does not forward', async () => {
     const { network, system } = await settledCluster(40)
     await write(network, 'm0', 'first')
     await system.advance(100)
@@ -174,7 +177,7 @@ describe('a change', () => {
     expect(lacking(network, 'third')).toEqual([relay])
   })
 
-  it('reaches the range of a relay that may not send its type, at once', async () => {
+  it('immediately reaches the range of a relay that may not send its type', async () => {
     const network = new PeerNetwork()
     for (const name of ['a', 'b', 'c', 'd']) network.add(name, name === 'b' ? { maySend: () => false } : {})
     network.cut('a', 'c')
@@ -185,7 +188,7 @@ describe('a change', () => {
     expect(network.packets.map(({ from, to }) => `${from} ${to}`)).toEqual(['a c'])
   })
 
-  it('that was written just before a member joined reaches it without anti-entropy', async () => {
+  it('reaches a member that joined just after the write, without anti-entropy', async () => {
     const { network, system } = await settledCluster(3)
     await write(network, 'm0', 'k')
     await system.advance(100)
@@ -194,7 +197,7 @@ describe('a change', () => {
     expect(lacking(network, 'k')).toEqual([])
   })
 
-  it('reaches everybody through a host that does not give the name of its member', async () => {
+  it("reaches every member even if the host does not provide the local member's name", async () => {
     const network = new PeerNetwork()
     network.hasNames = false
     for (let index = 0; index < 40; index++) network.add(`m${index}`)
@@ -204,7 +207,7 @@ describe('a change', () => {
     expect(lacking(network, 'k')).toEqual([])
   })
 
-  it('for a slow member waits within a bound, delays nobody else, and is found by a comparison later', async () => {
+  it('is queued within a limit for a slow member, delays no other member, and is later repaired by anti-entropy', async () => {
     const { network, stores, system } = cluster(3)
     await system.advance(100)
     network.delayMs.set('m2', 3000)
@@ -222,7 +225,7 @@ describe('a change', () => {
     expect(stores[2]!.keys()).toHaveLength(200)
   })
 
-  it('of a type that may not be sent stays home, also when it should be passed on', async () => {
+  it('is neither sent nor relayed by a member that may not send its type', async () => {
     const network = new PeerNetwork()
     const maySend = (codecId: string) => codecId !== register.codecId
     const [a, b, c] = [network.add('a', { maySend }), network.add('b', { maySend }), network.add('c')]
@@ -240,7 +243,7 @@ describe('a change', () => {
 })
 
 describe('whenPropagated', () => {
-  it('resolves as soon as all have merged the change, and not before', async () => {
+  it('resolves as soon as all members have merged the change, and not before', async () => {
     const { stores, system } = await settledCluster(4)
     for (let i = 0; i < 300; i++) void stores[0]!.update(`other${i}`, register, (state) => state.set(i))
     const { change } = await stores[0]!.update('k', lastWriterMap, (map) => map.set('a', 1))
@@ -252,7 +255,7 @@ describe('whenPropagated', () => {
     expect(wait.value).toEqual({ reached: { proven: ['m1', 'm2', 'm3'], unproven: [] }, has: [1, 1, 1, 1] })
   })
 
-  it('costs no message for each change when it follows the write', async () => {
+  it('does not send a change a second time when called right after the write', async () => {
     const { network, stores, system } = cluster(3)
     await system.advance(100)
     network.passed.length = 0
@@ -269,7 +272,7 @@ describe('whenPropagated', () => {
     expect(bytes).toBeLessThan(2 * 500 * 100)
   })
 
-  it('is not fooled by a member that cannot read the type, and goes on when a message was lost', async () => {
+  it('does not count a member that cannot decode the type, and retries after a lost message', async () => {
     const network = new PeerNetwork()
     const own = { ...mapType, codecId: 'own' }
     const [a, b] = [network.add('a', { types: [own] }), network.add('b', { types: [own] })]
@@ -300,7 +303,7 @@ describe('whenPropagated', () => {
     expect(wait.value?.proven).toHaveLength(39)
   })
 
-  it('holds for deletions', async () => {
+  it('confirms the propagation of a deletion', async () => {
     const { stores, system } = cluster(3)
     await stores[0]!.update('k', register, (state) => state.set(1))
     await system.advance(50)

@@ -18,14 +18,14 @@ describe('cas', () => {
     expect(store.metrics()).toMatchObject({ casAttempts: 10, casSuccesses: 0, casFailures: 1 })
   })
 
-  it('fails after one attempt when there is only one', async () => {
+  it('fails without retrying when attempts is 1', async () => {
     const { store, system } = new StorePeer()
     expect(await codeOf(store.cas('k', mapType, () => mapType.empty(), { attempts: 1 }))).toBe('CAS_NO_CHANGE')
     expect(store.metrics().casAttempts).toBe(1)
     expect(system.armedTimers).toBe(0)
   })
 
-  it('makes a tombstone of what is missing from the new value', async () => {
+  it('turns entries missing from the new value into tombstones', async () => {
     const { store, queued } = new StorePeer()
     await store.mergeIn('k', mapType, stateOf({ a: -10, b: -10 }))
     const result = await store.cas('k', mapType, (state) => state?.delete('b'))
@@ -35,7 +35,7 @@ describe('cas', () => {
     expect(queued.at(-1)).toMatchObject({ class: 'local', names: ['b'], version: 2 })
   })
 
-  it('tries again with the new value when there was another write in between', async () => {
+  it('retries with the new value after a concurrent write', async () => {
     const { store } = new StorePeer()
     await store.mergeIn('k', mapType, stateOf({ a: 0 }))
     const seen: unknown[] = []
@@ -55,7 +55,7 @@ describe('cas', () => {
     expect(contents(store.get('k'))).toEqual({ a: 'v', first: 1, second: 2 })
   })
 
-  it('does fifty slow edits of one key at the same time', async () => {
+  it('completes fifty concurrent slow edits of one key', async () => {
     const { store } = new StorePeer()
     await store.mergeIn('k', mapType, stateOf({ a: 0 }))
     const edit = (_: unknown, at: number) => store.update('k', mapType, async (state) => state.set(`n${at}`, at))
@@ -63,7 +63,7 @@ describe('cas', () => {
     expect(store.get('k', mapType)!.size).toBe(51)
   })
 
-  it('fails when another writer is faster in each attempt', async () => {
+  it('fails when every attempt conflicts with another write', async () => {
     const { store } = new StorePeer()
     await store.mergeIn('k', mapType, stateOf({ a: 0 }))
     let tick = 0
@@ -108,7 +108,7 @@ describe('cas', () => {
     expect(queued).toEqual([])
   })
 
-  it('writes only over the expected version', async () => {
+  it('writes only if the stored version is the expected one', async () => {
     const { store } = new StorePeer()
     const write = (expectVersion: number, value: number) =>
       codeOf(store.cas('k', mapType, (state) => (state ?? mapType.empty()).set('a', value), { expectVersion }))
@@ -120,7 +120,7 @@ describe('cas', () => {
     expect(contents(store.get('k'))).toEqual({ a: 2 })
   })
 
-  it('does not write over a version that appeared in between', async () => {
+  it('does not overwrite a version that was written while its function ran', async () => {
     const { store } = new StorePeer()
     const late = (expectVersion: number, name: string) =>
       codeOf(
@@ -162,7 +162,7 @@ describe('update', () => {
     expect(system.armedTimers).toBe(0)
   })
 
-  it('throws what its function throws', async () => {
+  it('rethrows errors from the update function', async () => {
     const { store } = new StorePeer()
     const mine = new Error('mine')
     await expect(
@@ -181,7 +181,7 @@ describe('update', () => {
     expect(store.metrics().casAttempts).toBe(50)
   })
 
-  it('creates a deleted key again at once, also when a new key is expected', async () => {
+  it('recreates a deleted key immediately, including when the key is expected not to exist', async () => {
     const { store } = new StorePeer()
     const flags = lastWriterMap<number>()
     await store.update('k', flags, (state) => state.set('a', 1))
@@ -211,7 +211,7 @@ describe('update', () => {
     expect(store.get('k', register)?.value).toBe(1)
   })
 
-  it('is refused for a deleted key if the type refuses writes that would be purged', async () => {
+  it('is rejected for a deleted key if the type sets refusesDeletedKeys', async () => {
     const { store } = new StorePeer()
     const type = { ...stickyType, codecId: 'careful', refusesDeletedKeys: true } as const
     store.declare(type)
@@ -235,7 +235,7 @@ describe('update', () => {
   })
 })
 
-describe('an edit that the store refuses', () => {
+describe('a rejected store call', () => {
   it('has an error code', async () => {
     const { store } = new StorePeer()
     const unknown = { ...mapType, codecId: 'never declared' }
@@ -258,7 +258,7 @@ describe('an edit that the store refuses', () => {
     expect(contents(store.get('k'))).toEqual({ a: 1 })
   })
 
-  it('has every problem of its options in one error', () => {
+  it('lists all invalid options in one error', () => {
     const bad = { maxKeys: 0, notifyIntervalMs: -1, mergeSliceMs: Number.NaN }
     const error = (() => {
       try {

@@ -80,7 +80,7 @@ describe.each(Object.entries(shapes))('among 50,000 %s', (_, fill) => {
     return { expiry, drop }
   }
 
-  it('one expiry, and dropping its tombstone, take at most twice the steps as among 1,000', () => {
+  it('one expiry and dropping its tombstone take at most twice as many steps as among 1,000', () => {
     const [few, many] = [stepsAmong(1000), stepsAmong(50_000)]
     expect(many.expiry).toBeLessThanOrEqual(2 * few.expiry)
     expect(many.drop).toBeLessThanOrEqual(2 * few.drop)
@@ -133,7 +133,7 @@ describe('the tree of a large map', () => {
 })
 
 describe('the queue of due keys', () => {
-  it('always has the earliest key first', () => {
+  it('always returns the key with the earliest time first', () => {
     const step = fc.tuple(fc.nat(30).map(String), fc.option(fc.nat(50), { nil: undefined }))
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {

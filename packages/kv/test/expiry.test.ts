@@ -21,7 +21,7 @@ function two() {
 }
 
 describe('a value with a time to live', () => {
-  it('disappears from every store at its time, in each value type', async () => {
+  it('disappears from every store at its expiry time, for each value type', async () => {
     const { system, a, b, tell } = two()
     await a.update('register', register, (r) => r.set('x', { ttlMs: 1000 }))
     await a.update('map', lastWriterMap, (m) => m.set('x', 1, { ttlMs: 1000 }).set('y', 2))
@@ -56,7 +56,7 @@ describe('a value with a time to live', () => {
     expect(system.armedTimers).toBe(0)
   })
 
-  it('lives longer when it is written again', async () => {
+  it('has its expiry extended when it is written again', async () => {
     const { system, a } = two()
     const say = (ttlMs: number) => a.update('k', register, (r) => r.set('x', { ttlMs }))
     await say(1000)
@@ -87,7 +87,7 @@ describe('a value with a time to live', () => {
     expect(sent).toHaveLength(1)
   })
 
-  it('does not come back from a store that was away for longer than tombstones are kept', async () => {
+  it('is not resurrected by a store that was offline for longer than the tombstone retention', async () => {
     const peer = new Peer({ obsoleteEntriesTimeoutMs: 60_000 })
     const old = stateOf({ x: 0 }).set('y', 1, { ttlMs: 1000 })
     const away = new Peer()
@@ -99,7 +99,7 @@ describe('a value with a time to live', () => {
     expect(contents(peer.machine.entry('k')!.state)).toEqual({ x: 'v' })
   })
 
-  it('does not make the store busy when the wall clock jumps back', () => {
+  it('does not cause a busy loop when the wall clock jumps back', () => {
     const peer = new Peer()
     peer.write('k', stateOf({}).set('x', 1, { ttlMs: 1000 }))
     const jumped = peer.wallNow

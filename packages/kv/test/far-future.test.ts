@@ -17,7 +17,7 @@ const beyond = written('far', NOW + MAX_CLOCK_SKEW_MS + 1)
 const farther = written('farther', NOW + MAX_CLOCK_SKEW_MS + 2)
 
 describe('a value from the far future', () => {
-  it('loses against any other, but is stored when there is none', () => {
+  it('loses to any other value, but is kept by a merge into an empty state', () => {
     const winner = (a: typeof beyond, b: typeof beyond) => register.merge(a, b, NOW).state.value
     expect(winner(plausible, beyond)).toBe('sound')
     expect(winner(beyond, plausible)).toBe('sound')
@@ -37,7 +37,7 @@ describe('a value from the far future', () => {
     expect(register.merge(cleared, beyond, NOW).change).toBeUndefined()
   })
 
-  it('is counted and reported each time a peer sends it, and neither stored nor passed on', async () => {
+  it('is counted and reported each time a peer sends it, and is neither stored nor forwarded', async () => {
     const system = new VirtualSystem()
     const [store, wrong] = [
       new KvStore({ system }),
@@ -72,7 +72,7 @@ describe('a value from the far future', () => {
     expect([...other.get('map', lastWriterMap)!]).toEqual([['a', 'mine']])
   })
 
-  it('is left out of what is passed on of its value', async () => {
+  it('is omitted when the rest of its map is forwarded', async () => {
     const system = new VirtualSystem()
     const [from, store, other] = [new KvStore({ system }), new KvStore({ system }), new KvStore({ system })]
     const sent: QueuedBroadcast[] = []
@@ -92,7 +92,7 @@ describe('a value from the far future', () => {
     expect(other.metrics().implausibleEntries).toBe(0)
   })
 
-  it('is refused from the application', async () => {
+  it('is rejected in a local write', async () => {
     const store = new KvStore({ system: new VirtualSystem() })
     await expect(store.mergeIn('r', register, beyond)).rejects.toMatchObject({
       code: 'VALUE_INVALID',

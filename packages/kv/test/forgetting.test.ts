@@ -87,7 +87,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
   const reads = (store: KvStore) => [store.keys(), store.entries(), store.get('k', type), store.entry('k')]
   const absent = [[], [], undefined, undefined]
 
-  it('leaves all reads when it expires, and memory after the retention time, on every member', async () => {
+  it('disappears from reads when it expires, and from memory after the retention time, on every member', async () => {
     const { system, start, tell } = cluster()
     const [a, b, late] = [start(), start(), start()]
     const changes: KvChange[] = []
@@ -107,7 +107,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     expect(system.armedTimers).toBe(0)
   })
 
-  it('is not created again by a member that never purges, by an old state or by a snapshot', async () => {
+  it('is not recreated by a member that never purges, by a stale state or by a snapshot', async () => {
     const { system, start, tell, receive } = cluster()
     const [a, keeper] = [start(), start({ leftIngestersTimeoutMs: 0, obsoleteEntriesTimeoutMs: 0 })]
     await write(a, ttl)
@@ -122,7 +122,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     expect(held(a)).toEqual(nothing)
   })
 
-  it('is forgotten after an edit has emptied it, and reads as empty until then', async () => {
+  it('is purged after an edit has emptied it, and reads as empty until then', async () => {
     const { system, start, tell } = cluster()
     const [a, b] = [start(), start()]
     await write(a)
@@ -135,7 +135,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     for (const store of [a, b]) expect(held(store)).toEqual(onlyTheLog)
   })
 
-  it('leaves the lists when it expires after it was deleted and written again', async () => {
+  it('disappears from key listings when it expires after being deleted and written again', async () => {
     const { system, start } = cluster()
     const a = start()
     await write(a)
@@ -148,7 +148,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     expect(held(a)).toEqual(onlyTheLog)
   })
 
-  it('does not take a concurrent write without a time to live with it', async () => {
+  it('keeps a concurrent write without a TTL when it expires', async () => {
     const { system, start, tell } = cluster()
     const [a, b] = [start(), start()]
     await write(a, ttl)
@@ -179,7 +179,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
     expect(rejected).toEqual([])
   })
 
-  it('is gone as soon as the wall clock jumps past its time, and watchers are told within a second', async () => {
+  it('expires as soon as the wall clock jumps past its deadline, and watchers are notified within a second', async () => {
     const { system, start } = cluster()
     const a = start()
     await write(a, { ttlMs: 600_000 })
@@ -195,7 +195,7 @@ describe.each(Object.entries<Kind>(kinds))('a %s', (name, { type, write, empty }
 })
 
 describe('an edit', () => {
-  it('does not see what has expired by a jump of the wall clock', async () => {
+  it('does not see entries that expired because the wall clock jumped', async () => {
     const { system, start } = cluster()
     const a = start()
     await a.update('k', counter, (count) => count.add(5, { ttlMs: 600_000 }))
@@ -206,7 +206,7 @@ describe('an edit', () => {
 })
 
 describe('a slow watcher', () => {
-  it('gets the expiry of a key that has left memory since', async () => {
+  it('receives the expiry of a key that has since been purged', async () => {
     const { system, start } = cluster()
     const a = start()
     await kinds.counter.write(a, ttl)
@@ -258,7 +258,7 @@ describe('a full store', () => {
   }
 
   it.each(limits)(
-    'of %s takes rings and published state, also from peers, and sends them in every state',
+    'of %s accepts rings and published state, including from peers, and includes them in every full state',
     async (_, limit) => {
       const { start, tell, rejected } = cluster()
       const [a, b] = [start(limit), start(limit)]
@@ -281,7 +281,7 @@ describe('a full store', () => {
     },
   )
 
-  it.each(limits)('of %s bounds published state, which cannot lock out rings either', async (_, limit) => {
+  it.each(limits)('of %s limits published state, so that it cannot lock out rings', async (_, limit) => {
     const store = cluster().start(limit)
     const { count, error } = await fill(store, PUBLISHED_PREFIX)
     expect(error).toMatchObject({ code: 'STORE_FULL' })
@@ -289,7 +289,7 @@ describe('a full store', () => {
     expect(await ring(store)).toMatchObject({ changed: true })
   })
 
-  it.each(limits)('of %s gives the room of expired keys to new ones, also to those of peers', async (_, limit) => {
+  it.each(limits)('of %s evicts expired keys for new ones, including keys from peers', async (_, limit) => {
     const { system, start, tell, rejected } = cluster()
     const [a, b] = [start(limit), start(limit)]
     const counts: number[] = []

@@ -9,7 +9,7 @@ import { contents, gossip, mapType, Peer, pushPull, stateOf } from './machine-pe
 const carried = (payload: Uint8Array) => contents(mapType.decode(decodePair(payload)!.value))
 
 describe('two peers', () => {
-  it('send only the difference', () => {
+  it('send only the delta of a change', () => {
     const [x, y] = [new Peer(), new Peer()]
     x.write('k', stateOf(Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`entry-${i}`, 0]))))
     gossip([x, y])
@@ -64,7 +64,7 @@ describe('two peers', () => {
     expect(learned(y)).toEqual({ k: ['x'] })
   })
 
-  it('have deleted keys in their full state', () => {
+  it('include deleted keys in their full state', () => {
     const [x, y] = [new Peer(), new Peer()]
     x.write('k', stateOf({ a: 0 }))
     gossip([x, y])
@@ -85,7 +85,7 @@ describe('three peers', () => {
     expect(z.seen('k')).toEqual({ a: 'v' })
   })
 
-  it('agree after any edits and losses and one round of push/pulls', () => {
+  it('converge after arbitrary edits and losses, given one round of push/pulls', () => {
     const edit = fc.record({
       peer: fc.nat(2),
       name: fc.constantFrom('a', 'b', 'c', 'd'),

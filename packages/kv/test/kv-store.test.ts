@@ -15,7 +15,7 @@ const broadcast = (key: string, state = stateOf({ a: 1 }), codecId = mapType.cod
   encodePair({ key, value: mapType.encode(state), codecId, deleted: false, updateTimeMs: asUnixMs(0) })
 
 describe('a received pair', () => {
-  it('is dropped and counted when too many of its key wait; other keys are merged', async () => {
+  it("is dropped and counted when its key's queue is full, while other keys are merged", async () => {
     const peer = new StorePeer({ inboxPairsPerKey: 3 })
     for (let i = 0; i < 5; i++) peer.delegate.onMessage(broadcast('k', stateOf({ [`name-${i}`]: 1 })), source)
     peer.delegate.onMessage(broadcast('other'), source)
@@ -26,7 +26,7 @@ describe('a received pair', () => {
     expect(peer.store.metrics()).toMatchObject({ inboxPairs: 0, inboxBytes: 0 })
   })
 
-  it('is merged in slices, and keys take turns', () => {
+  it('is merged in time slices, round-robin across keys', () => {
     const peer = new StorePeer({ mergeSliceMs: 4 })
     for (const key of ['x', 'x', 'x', 'y', 'z'])
       peer.delegate.onMessage(
@@ -45,7 +45,7 @@ describe('a received pair', () => {
     expect(rounds.length).toBeGreaterThan(1)
   })
 
-  it('is merged in longer slices, within a bound, while other work makes the turns long', () => {
+  it('is merged in longer slices, up to a limit, while other work slows the event loop', () => {
     const mergedPerTurn = (otherWorkMs: number) => {
       const peer = new StorePeer({ mergeSliceMs: 4 })
       for (let at = 0; at < 1000; at++) peer.delegate.onMessage(broadcast(`k${at}`), source)
@@ -62,7 +62,7 @@ describe('a received pair', () => {
     expect(mergedPerTurn(60_000)).toBe(mergedPerTurn(200))
   })
 
-  it('is copied, so its bytes can be used again', async () => {
+  it('is copied, so that the caller can reuse its buffer', async () => {
     const peer = new StorePeer()
     const payload = broadcast('k')
     const state = encodeFullState([broadcast('from-state')])
@@ -118,7 +118,7 @@ describe('a received pair', () => {
     expect(peer.queued.map((item) => item.class)).toEqual(['relayed', 'relayed'])
   })
 
-  it('is merged when idle resolves', async () => {
+  it('has been merged when idle resolves', async () => {
     const peer = new StorePeer()
     peer.delegate.mergeRemoteState(encodeFullState([broadcast('k')]), true, source)
     let isIdle = false
@@ -133,7 +133,7 @@ describe('a received pair', () => {
     await peer.store.idle()
   })
 
-  it('is merged when idle resolves, although more arrives all the time', async () => {
+  it('has been merged when idle resolves, even if more pairs keep arriving', async () => {
     const peer = new StorePeer({ mergeSliceMs: 4 })
     peer.system.costPerLookMs = 1
     const keys = Array.from({ length: 600 }, (_, at) => `k${at}`)
@@ -152,7 +152,7 @@ describe('a received pair', () => {
     expect(peer.store.keys('k')).toEqual(keys)
   })
 
-  it('is not decoded again where it is the same as what is stored', async () => {
+  it('is not decoded if it equals the stored value', async () => {
     let decoded = 0
     const type = {
       ...mapType,
@@ -218,8 +218,8 @@ describe('the state of a store', () => {
   })
 })
 
-describe('reading', () => {
-  it('returns keys and everything about them', async () => {
+describe('reading a store', () => {
+  it('returns its keys and their metadata', async () => {
     const peer = new StorePeer()
     await peer.store.update('flags/a', mapType, (state) => state.set('x', 1))
     await peer.system.advance(10)
@@ -247,8 +247,8 @@ describe('reading', () => {
   })
 })
 
-describe('closing', () => {
-  it('cancels timers, drops what waits, and sends nothing afterwards', async () => {
+describe('closing a store', () => {
+  it('cancels timers, discards queued input, and sends nothing afterwards', async () => {
     const peer = new StorePeer({ obsoleteEntriesTimeoutMs: 1000 })
     await peer.store.update('k', mapType, (state) => state.set('a', 1))
     await peer.store.delete('k')
@@ -267,7 +267,7 @@ describe('closing', () => {
   })
 })
 
-describe('without a host', () => {
+describe('a store without a host', () => {
   it('keeps edits, which reach peers by full state later', async () => {
     await using store = new KvStore()
     const map = lastWriterMap<number>()
@@ -277,7 +277,7 @@ describe('without a host', () => {
   })
 })
 
-describe('a call from plain JavaScript with a wrong argument', () => {
+describe('a call from plain JavaScript with an invalid argument', () => {
   const { store } = new StorePeer()
   const set = (value: string) => () => stateOf({ [value]: 1 })
 
@@ -290,7 +290,7 @@ describe('a call from plain JavaScript with a wrong argument', () => {
     ['a value instead of a register', () => store.update('k', register, (() => 5) as never), 'VALUE_INVALID'],
     ['a map instead of a register', () => store.mergeIn('k', register, mapType.empty() as never), 'VALUE_INVALID'],
     ['one that promises nothing', () => store.update('k', mapType, (async () => {}) as never), 'VALUE_INVALID'],
-  ])('is refused with a reason: %s', async (_, act, code) => {
+  ])('is rejected with an error code: %s', async (_, act, code) => {
     expect(await codeOf(act())).toBe(code)
     expect(store.keys()).toEqual([])
   })

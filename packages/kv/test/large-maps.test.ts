@@ -59,7 +59,7 @@ describe.each(kinds)('%s of ten thousand entries', (_, codec, edit) => {
     return { store, sent }
   }
 
-  it('is changed, sent, encoded and merged without a look at the others', async () => {
+  it('is changed, sent, encoded and merged without visiting unchanged entries', async () => {
     const { store, sent } = await filled()
     const other = new KvStore()
     other.delegate().mergeRemoteState(store.delegate().localState(false), false, source)
@@ -82,11 +82,11 @@ describe.each(kinds)('%s of ten thousand entries', (_, codec, edit) => {
   })
 })
 
-describe('the fast way', () => {
+describe('the incremental algorithm', () => {
   const name = fc.nat(200).map((at) => `n${at}`)
   const names = fc.array(name, { maxLength: 60 })
 
-  it.each(kinds)('has the result of the plain one for %s', (_, codec, edit) => {
+  it.each(kinds)('gives the same result as the naive one for %s', (_, codec, edit) => {
     const type = codec as unknown as typeof lastWriterMap
     const add = edit as unknown as (state: LastWriterMap<PlainValue>, name: string) => LastWriterMap<PlainValue>
     const step = fc.record({ added: names, removed: names, isStale: fc.boolean() })

@@ -48,7 +48,7 @@ const namesOf = (peer: StorePeer, key: string): string[] =>
   Object.keys(contents(peer.store.get(key) ?? mapType.empty()))
 
 describe('a large value', () => {
-  it('is read in many slices, while other keys and local edits are handled', async () => {
+  it('is decoded in many slices, while other keys and local edits are handled', async () => {
     const type = slowType()
     const peer = peerWith(type)
     peer.delegate.mergeRemoteState(encodeFullState([large('ring'), small('other', 'a')]), false, source)
@@ -70,7 +70,7 @@ describe('a large value', () => {
     expect(peer.store.metrics()).toMatchObject({ inboxPairs: 0, inboxBytes: 0 })
   })
 
-  it('is merged in the order of its key, and one is read at a time', async () => {
+  it('is merged in order within its key, and only one large value is decoded at a time', async () => {
     const type = slowType()
     const peer = peerWith(type)
     const seen: string[] = []
@@ -90,7 +90,7 @@ describe('a large value', () => {
     expect(type.steps).toBe(2 * STEPS)
   })
 
-  it('takes as long however many others wait', () => {
+  it('takes the same time to decode regardless of how many others are queued', () => {
     const system = new VirtualSystem()
     let looks = 0
     const merged: string[] = []
@@ -160,7 +160,7 @@ describe('a large value', () => {
     )
   })
 
-  it('is dropped when the store is closed while it is read', async () => {
+  it('is dropped if the store closes while it is being decoded', async () => {
     const type = slowType()
     const peer = peerWith(type)
     peer.delegate.onMessage(large('a'), source)
@@ -200,7 +200,7 @@ describe('a state of many pairs', () => {
     expect(peer.store.metrics()).toMatchObject({ inboxPairs: 0, inboxBytes: 0, statePushesMalformed: 0 })
   })
 
-  it('is merged up to a fault at its end, which is counted', async () => {
+  it('is merged up to a decoding error at its end, which is counted', async () => {
     const peer = peerWith(mapType)
     peer.delegate.mergeRemoteState(state([small('', 'a'), Uint8Array.of(8, 1), small('lost', 'a')]), false, source)
     expect(peer.store.metrics()).toMatchObject({ statePushesMalformed: 0 })
@@ -209,7 +209,7 @@ describe('a state of many pairs', () => {
     expect(peer.store.metrics()).toMatchObject({ statePushesMalformed: 1, statePairsSkipped: 1 })
   })
 
-  it('is refused when too many others are being read', async () => {
+  it('is rejected when too many other states are being read', async () => {
     const peer = peerWith(mapType)
     // Put the large pair after enough small ones that the state is not read in one step.
     const bulky = state([pair('big', new Uint8Array(60 * 2 ** 20))])

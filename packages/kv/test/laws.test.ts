@@ -67,7 +67,7 @@ function brokenLaws(type: ValueType<State>, except: { [law in Law]?: string } = 
 
 checkLaws(lawful, { describe, it, arbitraryState })
 
-describe('the laws fail for a type that breaks them', () => {
+describe('checkLaws', () => {
   const mergeLike = (merge: ValueType<State>['merge']): ValueType<State> => ({
     ...lawful,
     merge,
@@ -206,17 +206,17 @@ describe('the laws fail for a type that breaks them', () => {
     ],
   ]
 
-  it.each(broken)('%s: %s', (law, _, type) => {
+  it.each(broken)('reports a violation of "%s" for: %s', (law, _, type) => {
     expect(brokenLaws(type)).toContain(law)
   })
 
-  it('each law was tested', () => {
+  it('has a violating type in this test for every law', () => {
     const all: Law[] = []
     checkLaws(lawful, { describe: (_, body) => body(), it: (title) => all.push(title as Law), arbitraryState })
     expect(new Set(broken.map(([law]) => law))).toEqual(new Set(all))
   })
 
-  it('not for a law that is excepted, which the title says', () => {
+  it('skips an excepted law, and gives the reason in the test title', () => {
     const type = broken[1]![2]
     const titles: string[] = []
     checkLaws(type, {

@@ -34,7 +34,7 @@ describe('merging', () => {
     expect(peer.machine.entry('k')?.version).toBe(1)
   })
 
-  it('forwards only what was new', () => {
+  it('forwards only the new entries', () => {
     const peer = new Peer()
     peer.receive(broadcastOf(stateOf({ a: ['known', 10], b: ['old', 10] })))
     peer.takeBroadcasts()
@@ -46,7 +46,7 @@ describe('merging', () => {
     expect(peer.machine.entry('k')?.version).toBe(2)
   })
 
-  it('ignores a tombstone that is too old in an empty store', () => {
+  it('ignores a tombstone older than the retention in an empty store', () => {
     const peer = new Peer({ leftIngestersTimeoutMs: 5 * MINUTE })
     const tombstone = (age: number) => broadcastOf(stateOf({ a: [undefined, -age] }))
     expect(peer.receive(tombstone(6 * MINUTE))).toBe('unchanged')
@@ -57,7 +57,7 @@ describe('merging', () => {
     expect(peer.takeBroadcasts()).toHaveLength(1)
   })
 
-  it('removes an entry by a tombstone that is too old: watchers are told once, and nothing is sent', () => {
+  it('removes an entry for a tombstone older than the retention, notifies watchers once, and forwards nothing', () => {
     const peer = new Peer({ leftIngestersTimeoutMs: 5 * MINUTE })
     peer.write('k', stateOf({ a: -10 * MINUTE, b: 0 }))
     peer.takeBroadcasts()
@@ -98,7 +98,7 @@ describe('merging', () => {
     expect(peer.receive(broadcastOf(stateOf({ a: [undefined, -1000 * MINUTE] })))).toBe('stored')
   })
 
-  it('makes a tombstone with the current time of what an edit has removed, and sends it', () => {
+  it('creates and sends a tombstone with the current time for an entry that an edit removes', () => {
     const peer = new Peer()
     peer.write('k', stateOf({ a: -50, b: -40 }))
     peer.takeBroadcasts()
@@ -111,7 +111,7 @@ describe('merging', () => {
     expect(peer.seen('k')).toEqual({ a: 'v' })
   })
 
-  it('refuses an edit of an older version, and one of another type', () => {
+  it('rejects an edit based on an older version, and an edit of another type', () => {
     const peer = new Peer()
     peer.write('k', stateOf({ a: 0 }))
     peer.write('k', stateOf({ b: 0 }))
@@ -149,7 +149,7 @@ describe('merging', () => {
     )
   })
 
-  it('refuses keys beyond the maximum, and still changes the others', () => {
+  it('rejects new keys beyond the key limit, and still updates existing keys', () => {
     const peer = new Peer({ maxKeys: 2 })
     expect(peer.receive(broadcastOf(stateOf({ a: 1 }), 'k1'))).toBe('stored')
     expect(peer.receive(broadcastOf(stateOf({ a: 1 }), 'k2'))).toBe('stored')
@@ -177,8 +177,8 @@ describe('merging', () => {
   })
 })
 
-describe('sending', () => {
-  it('ends when the machine is stopped, while edits are still possible', () => {
+describe('outgoing replication', () => {
+  it('ends when the machine is stopped, while local edits still work', () => {
     const peer = new Peer()
     peer.write('k', stateOf({ a: 0 }))
     peer.takeBroadcasts()
@@ -189,14 +189,14 @@ describe('sending', () => {
     expect(peer.takeBroadcasts()).toEqual([])
   })
 
-  it('leaves out codecs that must not leave this node, in gossip and in full state', () => {
+  it('omits codecs that maySend excludes from gossip and from full states', () => {
     const peer = new Peer({ maySend: (codecId) => codecId !== mapType.codecId })
     expect(peer.write('k', stateOf({ a: 0 }))).toBe('stored')
     expect(peer.takeBroadcasts()).toEqual([])
     expect(peer.machine.fullState()).toHaveLength(0)
   })
 
-  it('refuses an edit that cannot be encoded', () => {
+  it('rejects an edit that cannot be encoded', () => {
     const broken = {
       ...mapType,
       encode: () => {

@@ -21,7 +21,7 @@ const set = (store: KvStore, name: string, value: unknown = 1) =>
   store.update('k', lastWriterMap<unknown>(), (map) => map.set(name, value))
 
 describe('the message history', () => {
-  it('has what was sent and received, with one counter and with the results', async () => {
+  it('records sent and received messages with their results, using one id counter', async () => {
     const { system, a, b, gossip } = two(10_000)
     await set(a, 'x')
     await set(a, 'y')
@@ -62,7 +62,7 @@ describe('the message history', () => {
     })
   })
 
-  it('keeps a number of bytes: the oldest messages are dropped, and one that is larger is not kept', async () => {
+  it('enforces its byte limit by dropping the oldest messages, and does not keep a message that exceeds it', async () => {
     const { a } = two(400)
     for (let index = 0; index < 20; index++) await set(a, `name-${index}`)
     const { sent } = a.history.messages

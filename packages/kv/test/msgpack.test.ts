@@ -12,7 +12,7 @@ const refusal = expect.objectContaining({ code: 'VALUE_INVALID' })
 /** Encodes with all extensions that a hostile sender might use. */
 const liberal = new Packr({ useRecords: true, structuredClone: true, moreTypes: true, useBigIntExtension: true })
 
-describe('hostile MessagePack is refused', () => {
+describe('the decoder rejects hostile MessagePack', () => {
   const cyclic: { self?: unknown } = {}
   cyclic.self = cyclic
   it.each([
@@ -55,7 +55,7 @@ describe('hostile MessagePack is refused', () => {
     expect(() => decodeValue(hex(bytes))).toThrowError(refusal)
   })
 
-  it('with nesting of 100 000, without exhausting the stack', () => {
+  it('nested 100,000 levels deep, without overflowing the stack', () => {
     expect(() => decodeValue(new Uint8Array(100_001).fill(0x91))).toThrowError(refusal)
     expect(() => decodeValue(Buffer.concat([Buffer.alloc(100_000, 0x91), Buffer.of(0x01)]))).toThrowError(refusal)
   })
@@ -64,7 +64,7 @@ describe('hostile MessagePack is refused', () => {
     ['numbers', MAX_VALUE_FIELDS + 1, 0x01],
     ['objects', MAX_VALUE_OBJECTS, 0x80],
     ['lists', MAX_VALUE_OBJECTS, 0x90],
-  ])('with more %s than the bound', (_, items, token) => {
+  ])('with more %s than the limit', (_, items, token) => {
     const bytes = Buffer.alloc(5 + items, token)
     bytes[0] = 0xdd
     bytes.writeUInt32BE(items, 1)
@@ -84,7 +84,7 @@ describe('hostile MessagePack is refused', () => {
     )
   })
 
-  it('but not a key that is only similar to __proto__', () => {
+  it('but accepts a key that only resembles __proto__', () => {
     expect(decodeValue(encodeValue({ x__proto__: 1, __proto_: 2 }))).toEqual({ x__proto__: 1, __proto_: 2 })
   })
 })
@@ -113,7 +113,7 @@ describe('plain data', () => {
     ),
   })).value
 
-  it('is the same after encoding and decoding', () => {
+  it('survives an encoding round trip', () => {
     fc.assert(
       fc.property(plain, (value) => {
         expect(decodeValue(encodeValue(value))).toEqual(value)
@@ -157,7 +157,7 @@ describe('plain data', () => {
     ['an integer beyond 64 bits', 2n ** 64n, '$: '],
     ['names that differ only in half a surrogate pair', { '\ud800': 1, '\ud801': 2 }, '$: '],
     ['__proto__', JSON.parse('{"__proto__": 1}'), '$: '],
-  ])('is all that can be encoded; the error has the path: %s', (_, value, path) => {
+  ])('is required by the encoder, whose error gives the path of: %s', (_, value, path) => {
     expect(() => encodeValue(value as PlainValue)).toThrowError(refusal)
     expect(() => encodeValue(value as PlainValue)).toThrowError(path)
   })
@@ -171,7 +171,7 @@ describe('plain data', () => {
     expect(() => encodeValue(cycle as PlainValue)).toThrowError(refusal)
   })
 
-  it('is not changed by the encoder, and small values are not parts of a large buffer', () => {
+  it('is not mutated by the encoder, and small encodings are not views of a large buffer', () => {
     const value = Object.freeze({ a: undefined, big: 2 ** 40, list: Object.freeze([2 ** 40]) })
     const bytes = encodeValue(value)
     expect(value).toEqual({ a: undefined, big: 2 ** 40, list: [2 ** 40] })

@@ -53,7 +53,7 @@ const write = (state: OrSet<string>, edit: (state: OrSet<string>) => OrSet<strin
 const both = (a: OrSet<string>, b: OrSet<string>, ms = 0) => words.merge(a, b, at(ms)).state
 
 describe('a set', () => {
-  it('can be read as a set', () => {
+  it('supports the read methods of a Set', () => {
     const set = orSet.empty().add('b').add('a').add('b').add(7).add({ x: 1 }).delete('a').delete('nothing')
     expect([...set]).toEqual(['b', 7, { x: 1 }])
     expect([set.size, set.has('b'), set.has('a'), set.has(7), set.has('7'), set.has({ x: 1 })]).toEqual([
@@ -67,7 +67,7 @@ describe('a set', () => {
     expect(Object.isFrozen([...set][2])).toBe(true)
   })
 
-  it('keeps what is added while another member removes it, in whatever order they learn of it', () => {
+  it('keeps an element that is added concurrently with its removal, in any merge order', () => {
     const start = write(words.empty(), (s) => s.add('eu'), 'a', 0)
     const removed = write(start, (s) => s.delete('eu'), 'b', 100)
     const again = write(start, (s) => s.add('eu'), 'c', 50)
@@ -82,7 +82,7 @@ describe('a set', () => {
     ]).toEqual(['eu'])
   })
 
-  it('loses what is removed by a member that knows all additions, also when an older state arrives later', () => {
+  it('drops an element whose removal observed all additions, even if an older state arrives later', () => {
     const a = write(words.empty(), (s) => s.add('eu'), 'a', 0)
     const c = write(words.empty(), (s) => s.add('eu'), 'c', 10)
     const seen = both(a, c)
@@ -91,20 +91,20 @@ describe('a set', () => {
     expect(words.merge(removed, seen, at(20)).change).toBeUndefined()
   })
 
-  it('adds again after a removal, even when the clock is behind', () => {
+  it('re-adds an element after its removal, even when the clock is behind', () => {
     const a = write(words.empty(), (s) => s.add('eu'), 'a', 1000)
     const removed = write(a, (s) => s.delete('eu'), 'a', 1000)
     const back = write(removed, (s) => s.add('eu'), 'a', 0)
     expect([...both(back, removed)]).toEqual(['eu'])
   })
 
-  it('changes when a value is added again, so that it survives removals that did not know of that', () => {
+  it('changes when an existing element is added again, so that it survives concurrent removals', () => {
     const a = write(words.empty(), (s) => s.add('eu'), 'a', 0)
     expect(words.replace(a, a.add('eu'), at(1), 'a').change).toBeDefined()
     expect(words.replace(a, a.has('eu') ? a : a.add('eu'), at(1), 'a').change).toBeUndefined()
   })
 
-  it('loses an element when it expires, on every member, unless it is added again', () => {
+  it('drops an expired element on every member, unless it is added again', () => {
     const a = write(words.empty(), (s) => s.add('eu', { ttlMs: 1000 }).add('us'), 'a', 0)
     expect(words.nextExpiry!(a)).toBe(at(1000))
     expect(words.expire!(a, at(999)).change).toBeUndefined()
@@ -142,9 +142,9 @@ describe('a set', () => {
   })
 })
 
-describe('replicas that learn of changes late', () => {
+describe('set replicas that receive changes late', () => {
   // The model: an element exists if no removal has seen one of its additions.
-  it('agree with the model once all have everything', () => {
+  it('match the model once every replica has every change', () => {
     const step = fc.record({
       does: fc.constantFrom('add', 'delete', 'hear', 'clear'),
       who: fc.nat(2),
@@ -217,7 +217,7 @@ describe('malformed sets', () => {
     ['half a removal', [[encodeValue('a'), ['x', 5, 5]]]],
     ['too many times', [[encodeValue('a'), ['x', 1, 1, 1, 1, 1]]]],
     ['a damaged value', [[Uint8Array.of(0x92, 1), ['x', 1]]]],
-  ] as [string, PlainValue][])('are refused: %s', (_, rows) => {
+  ] as [string, PlainValue][])('are rejected: %s', (_, rows) => {
     expect(() => orSet.decode(encodeValue(rows))).toThrowError(expect.objectContaining({ code: 'VALUE_INVALID' }))
   })
 
@@ -227,7 +227,7 @@ describe('malformed sets', () => {
     [{ elements: { a: { additions: {} } } }, '$.elements["a"].additions'],
     [{ elements: { a: { additions: { x: {} } } } }, '$.elements["a"].additions["x"].addedAtMs'],
     [{ elements: { a: { ttlMs: -1 } } }, '$.elements["a"].ttlMs'],
-  ])('are refused as JSON, with the path: %j', (json, path) => {
+  ])('are rejected as JSON, with the path in the error: %j', (json, path) => {
     expect(() => orSet.fromJson(json)).toThrowError(path)
   })
 })

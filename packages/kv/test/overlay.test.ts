@@ -10,7 +10,7 @@ const viewOf = (self: string, all: readonly string[], previous?: Overlay) =>
     previous,
   )
 
-it('the spans of a range hold exactly its members, from every point of view', () => {
+it("the spans of a name range contain exactly its members, in every member's overlay", () => {
   const name = fc.stringMatching(/^[a-d]{0,3}$/)
   fc.assert(
     fc.property(fc.uniqueArray(name, { minLength: 1 }), name, name, (all, from, to) => {
@@ -31,7 +31,7 @@ it('the spans of a range hold exactly its members, from every point of view', ()
   )
 })
 
-it('everybody is a peer in a small cluster, and few are in the largest', () => {
+it('the overlay is a full mesh in a small cluster, and selects few peers in a very large one', () => {
   for (const size of [1, 2, NEIGHBOURS + 1, 2 * NEIGHBOURS + 1])
     expect(viewOf('m00000', named(size)).peerNames()).toEqual(named(size).slice(1))
   for (let size = 34; size < 300; size++) {
@@ -41,7 +41,7 @@ it('everybody is a peer in a small cluster, and few are in the largest', () => {
   expect(viewOf('m00000', named(65_536)).peers.length).toBeLessThanOrEqual(50)
 })
 
-it('a member that joins replaces about one connection of each neighbour, and no distant one', () => {
+it('a joining member replaces about one connection of each neighbour, and no distant connection', () => {
   const before = named(1000)
   const after = [...before, 'm00500a']
   let replacedCount = 0

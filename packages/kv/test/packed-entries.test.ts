@@ -145,7 +145,7 @@ it('serves the state of a join without encoding the values that it received', as
   expect(encode).not.toHaveBeenCalled()
 })
 
-it('drops no change of a busy key when gossip brings each one 16 times during a backlog', async () => {
+it('drops no change to a busy key when gossip delivers each one 16 times during a backlog', async () => {
   const { write } = startMachine('a')
   const peer = new StorePeer()
   for (let at = 0; at < 500; at++) {

@@ -25,7 +25,7 @@ function drain(queue: PairQueue): string[] {
 }
 
 describe('the queue of received pairs', () => {
-  it('keeps the order of a key, while keys take turns', () => {
+  it('is FIFO within a key, and round-robin across keys', () => {
     const queue = new PairQueue()
     for (const [key, tag] of [
       ['a', 1],
@@ -41,7 +41,7 @@ describe('the queue of received pairs', () => {
     expect([queue.size, queue.bytes]).toEqual([0, 0])
   })
 
-  it('has a maximum of broadcasts for each key, but not of pairs from full states', () => {
+  it('limits the broadcasts per key, but not the pairs from full states', () => {
     const queue = new PairQueue(2)
     expect([1, 2, 3].map((tag) => queue.push(item('a', tag)))).toEqual([true, true, false])
     expect(queue.push(item('b', 1))).toBe(true)
@@ -49,7 +49,7 @@ describe('the queue of received pairs', () => {
     expect(drain(queue)).toEqual(['a1', 'b1', 'a2', 'a4'])
   })
 
-  it('skips the key of a pair that is held until that is released', () => {
+  it('skips the key of a held pair until the pair is released', () => {
     const queue = new PairQueue(3)
     for (const [key, tag] of [
       ['a', 1],
@@ -71,7 +71,7 @@ describe('the queue of received pairs', () => {
     expect([queue.size, queue.bytes]).toEqual([0, 0])
   })
 
-  it('takes as long for each pair of a key, however many wait', () => {
+  it('takes constant time per pair, however many pairs of the key are queued', () => {
     const queue = new PairQueue()
     const same = item('a', 1, 'full-state')
     const count = 400_000
@@ -81,7 +81,7 @@ describe('the queue of received pairs', () => {
     expect([queue.size, queue.bytes]).toEqual([0, 0])
   })
 
-  it('takes as long for each key, however many wait', () => {
+  it('takes constant time per key, however many keys are queued', () => {
     const queue = new PairQueue()
     const count = 100_000
     for (let at = 0; at < count; at++) queue.push(item(`k${at}`, 1, 'full-state'))
@@ -89,7 +89,7 @@ describe('the queue of received pairs', () => {
     expect([queue.size, queue.bytes]).toEqual([0, 0])
   })
 
-  it('has a maximum of bytes over all keys', () => {
+  it('limits the total bytes across all keys', () => {
     const queue = new PairQueue(1024, 1000)
     expect(queue.push(item('a', 1, 'full-state', 700))).toBe(true)
     expect(queue.push(item('b', 1, 'full-state', 700))).toBe(false)

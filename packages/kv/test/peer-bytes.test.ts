@@ -26,31 +26,31 @@ const messages: readonly Exclude<StoreMessage, { kind: 'pairs' }>[] = [
 const encoded = [encodeBatch(pairs, header), ...messages.map((message) => encodeStoreMessage(message))]
 
 describe('a message between stores', () => {
-  it('is read as it was written', () => {
+  it('survives an encoding round trip', () => {
     const [batch, ...others] = encoded.map((bytes) => decodeStoreMessage(bytes))
     expect(batch).toEqual({ kind: 'pairs', ...header, passTo: [], pairs })
     expect(others).toEqual(messages)
   })
 
-  it('has a range where older releases expect members to pass the pairs on to', () => {
+  it('encodes its range in the field where older releases expect forwarding targets', () => {
     expect([...encoded[0]!]).toEqual([1, 6, 0, 0, 0, 7, 0, 2, 0, 2, 0, 97, 0, 3, 0, 98, 99, ...pairs])
     const older = Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 1, 0, 1, 97, ...pairs)
     expect(decodeStoreMessage(older)).toMatchObject({ isRouted: false, range: undefined, passTo: ['a'], pairs })
   })
 
-  it('has bounds on its range', () => {
+  it('is rejected if its range bounds are invalid', () => {
     const withBound = (length: number) => encodeBatch(pairs, { ...header, range: { from: 'x'.repeat(length), to: '' } })
     expect(decodeStoreMessage(withBound(MAX_RANGE_BOUND_BYTES))?.kind).toBe('pairs')
     expect(() => decodeStoreMessage(withBound(MAX_RANGE_BOUND_BYTES + 1))).toThrow('range bound')
     expect(() => decodeStoreMessage(Uint8Array.of(1, 4, 0, 0, 0, 0, 0, 1, 0, 1, 0))).toThrow('2 bounds, not 1')
   })
 
-  it('without values has a bound', () => {
+  it('is limited in size if it carries no values', () => {
     const places = new Set(Array.from({ length: MAX_QUESTION_BYTES / 4 }, (_, index) => index))
     expect(() => decodeStoreMessage(encodeStoreMessage({ kind: 'differences', places }))).toThrow('bytes')
   })
 
-  it('of an unknown kind, damaged, cut or made up is counted, and neither throws nor keeps the store busy', async () => {
+  it('is counted, and causes neither an exception nor unbounded work, if it is unknown, corrupt, truncated or random', async () => {
     const system = new VirtualSystem()
     const store = new KvStore({ system })
     let sentBytes = 0

@@ -14,7 +14,7 @@ const note = (key: string, version: number): ChangeNote => ({
 })
 
 describe('pending changes', () => {
-  it('come out in the order in which the keys changed first, joined for each key, within a bound', () => {
+  it("are coalesced per key, limited in number, and dequeued in the order of each key's first change", () => {
     const step = fc.constantFrom('a', 'b', 'c', 'd', 'take')
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 3 }), fc.array(step, { maxLength: 40 }), (maxKeys, steps) => {

@@ -72,7 +72,7 @@ function watched<T>(promise: Promise<T>) {
 const set = (store: KvStore, name: string) => store.update('k', lastWriterMap, (map) => map.set(name, 1))
 
 describe('whenPropagated', () => {
-  it('can be called many times at once without a warning of Node, and ends when the store is closed', async () => {
+  it('supports many concurrent calls without a process warning, and rejects when the store is closed', async () => {
     const { me } = cluster(2)
     await set(me.store, 'a')
     const warnings: Error[] = []
@@ -106,7 +106,7 @@ describe('whenPropagated', () => {
     expect(wait.value).toEqual({ proven: ['m1', 'm2', 'm3'], unproven: [] })
   })
 
-  it('does not count what a member has proven before a restart', async () => {
+  it("does not count a confirmation from before a member's restart", async () => {
     const { me, others, state, incarnations, asked, system } = cluster(3)
     await set(me.store, 'a')
     const wait = watched(me.store.whenPropagated('k'))
@@ -121,7 +121,7 @@ describe('whenPropagated', () => {
     expect(wait.value).toEqual({ proven: ['m1', 'm2'], unproven: [] })
   })
 
-  it('resolves with a share of the members', async () => {
+  it('resolves when the given fraction of the members has confirmed', async () => {
     const { system, me, others, state } = cluster(4)
     await set(me.store, 'a')
     const wait = watched(me.store.whenPropagated('k', { fraction: 0.5 }))
@@ -134,7 +134,7 @@ describe('whenPropagated', () => {
     expect(wait.value).toEqual({ proven: ['m1', 'm2'], unproven: ['m3'] })
   })
 
-  it('also counts a newer value, and one that was there before', async () => {
+  it('accepts a newer value as confirmation, and a value that the member already had', async () => {
     const { me, others, state } = cluster(2)
     await set(others[0].store, 'theirs')
     await state(others[0], me)
@@ -166,7 +166,7 @@ describe('whenPropagated', () => {
     expect(all.value?.proven).toEqual(['m1'])
   })
 
-  it('asks the other members in turn, one in each round, from the third round on', async () => {
+  it('requests the state of the other members in turn, one per round, starting in the third round', async () => {
     const { system, me, others, state, asked } = cluster(4)
     await set(me.store, 'a')
     const stop = new AbortController()
@@ -190,7 +190,7 @@ describe('whenPropagated', () => {
     expect(system.armedTimers).toBe(0)
   })
 
-  it('asks one member in each round, however much is written', async () => {
+  it("requests one member's state per round, however many writes are pending", async () => {
     const { system, me, others, asked, state } = cluster(4)
     const rounds = 40
     for (let round = 0; round < rounds; round++) {
@@ -206,7 +206,7 @@ describe('whenPropagated', () => {
     expect(new Set(asked).size).toBe(3)
   })
 
-  it('proves everything that a member has by one answer', async () => {
+  it("confirms all of a member's pending values with one response", async () => {
     const { system, me, others, asked, state } = cluster(4)
     const waits: ReturnType<typeof watched>[] = []
     for (let round = 0; round < 40; round++) {
@@ -223,7 +223,7 @@ describe('whenPropagated', () => {
     expect(waits.slice(0, -10 * 5).filter(({ value }) => value === undefined)).toEqual([])
   })
 
-  it('asks a member more and more rarely while its answers prove nothing, and the others as before', async () => {
+  it('backs off from a member whose responses confirm nothing, without affecting the others', async () => {
     const { system, me, others, asked, state } = cluster(3)
     await set(me.store, 'a')
     const countFor = async (durationMs: number) => {
@@ -249,7 +249,7 @@ describe('whenPropagated', () => {
     expect(m2).toBeGreaterThanOrEqual(1)
   })
 
-  it('waits for an answer, and then for as long again, before it asks the next member', async () => {
+  it("waits for a response, and then for as long again, before requesting the next member's state", async () => {
     const { system, me, others, asked, state } = cluster(4)
     await set(me.store, 'a')
     void me.store.whenPropagated('k')
@@ -282,7 +282,7 @@ describe('whenPropagated', () => {
     expect(await me.store.whenPropagated('k')).toEqual({ proven: [], unproven: [] })
   })
 
-  it('accepts a deletion or a missing key as proof of a deletion, but not an older state', async () => {
+  it('accepts a deletion or a missing key as confirmation of a deletion, but not an older state', async () => {
     const { me, others, state } = cluster(4)
     await set(me.store, 'a')
     for (const other of others.slice(0, 2)) await state(me, other)
@@ -297,7 +297,7 @@ describe('whenPropagated', () => {
     expect(wait.value?.proven).toEqual(['m1', 'm3'])
   })
 
-  it('rejects with a code when there is nothing to wait for', async () => {
+  it('rejects with an error code when the wait cannot start', async () => {
     const { me } = cluster(2)
     const code = (promise: Promise<unknown>) =>
       promise.then(

@@ -121,7 +121,7 @@ describe('values of undeclared types', () => {
   const undeclaredPair = (key: string, value: Uint8Array, deleted = false) =>
     pair({ key, value, codecId: 'replicaDesc', deleted, updateTimeMs: asUnixMs(deleted ? 1 : 0) })
 
-  it('are kept from full states, the last of each key, and never sent', () => {
+  it('are kept from full states, only the latest per key, and are never sent', () => {
     const peer = new Peer()
     peer.receiveState(
       encodeFullState([undeclaredPair('ha/1', Uint8Array.of(1)), undeclaredPair('ha/2', Uint8Array.of(2))]),
@@ -153,7 +153,7 @@ describe('values of undeclared types', () => {
     expect(kept?.value.buffer.byteLength).toBe(3)
   })
 
-  it('have a maximum of bytes: those received the longest ago are dropped', () => {
+  it('are limited in total size, and the least recently received are evicted', () => {
     const peer = new Peer()
     const third = new Uint8Array(MAX_UNDECLARED_BYTES / 3)
     for (const key of ['a', 'b', 'c']) peer.receiveState(encodeFullState([undeclaredPair(key, third)]))
@@ -163,7 +163,7 @@ describe('values of undeclared types', () => {
     expect([...peer.machine.undeclared.byKey.values()].map((kept) => kept.key)).toEqual(['b', 'c'])
   })
 
-  it('are counted with their keys, so that there is a maximum for tiny ones, too', () => {
+  it('count their keys toward the size limit, so that tiny values are bounded too', () => {
     const peer = new Peer()
     const state = encodeFullState(Array.from({ length: 20_000 }, (_, i) => undeclaredPair(`k${i}`, new Uint8Array(0))))
     peer.receiveState(state)

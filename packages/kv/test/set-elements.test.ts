@@ -10,7 +10,7 @@ const add = (store: KvStore, value: PlainValue, options?: WriteOptions) =>
   store.update('k', orSet, (set) => set.add(value, options))
 const elements = (store: KvStore): PlainValue[] => [...(store.get('k', orSet) ?? [])]
 
-describe('an element', () => {
+describe('a set element', () => {
   it.each<[PlainValue, PlainValue]>([
     [
       { host: 'h', port: 1 },
@@ -18,7 +18,7 @@ describe('an element', () => {
     ],
     [[{ b: { y: 1, x: 2 }, a: 1 }], [{ a: 1, b: { x: 2, y: 1 }, c: undefined }]],
     [5, 5n],
-  ])('is found in any form that is read back equal: %o', (one, other) => {
+  ])('is found by any value that decodes to an equal one: %o', (one, other) => {
     const set = orSet.empty().add(one)
     expect([set.has(other), set.add(other).size, set.delete(other).size]).toEqual([true, 1, 0])
   })
@@ -31,7 +31,7 @@ describe('an element', () => {
     expect(JSON.stringify(elements(stores.restart(a, 'b')))).toBe('[{"port":1,"host":"h"}]')
   })
 
-  it('is one element when members add it concurrently in different orders, also in JSON', async () => {
+  it('stays one element when members add it concurrently with different property orders, including in JSON', async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     await add(a, { host: 'h', port: 1 })
@@ -59,7 +59,7 @@ describe('adding an element again', () => {
     expect(store.entry('k')!.sizeBytes).toBeLessThan(200)
   })
 
-  it('does not shorten the life that another member gave it', async () => {
+  it('does not shorten a longer TTL set by another member', async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     await add(a, 'eu')
@@ -70,7 +70,7 @@ describe('adding an element again', () => {
     expect([elements(a), elements(b)]).toEqual([['eu'], ['eu']])
   })
 
-  it('keeps it when two members replace the additions of each other', async () => {
+  it("keeps the element when two members replace each other's additions", async () => {
     const stores = new Stores()
     const [a, b] = [stores.start('a'), stores.start('b')]
     for (let round = 0; round < 3; round++) {

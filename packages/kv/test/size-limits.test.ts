@@ -21,10 +21,10 @@ async function received(from: KvStore): Promise<KvStore> {
   return to
 }
 
-describe('a value with more parts than can be read', () => {
+describe('a value with more items than the decoder accepts', () => {
   const all = <T>(part: T) => Object.fromEntries(Array.from({ length: 210_000 }, (_, at) => [`name ${at}`, part]))
 
-  it('is refused as a map, and the map stays as it was', async () => {
+  it('is rejected in a map, which stays unchanged', async () => {
     const store = new KvStore()
     await store.update('k', lastWriterMap, (map) => map.set('first', 1))
     const fill = store.update('k', lastWriterMap, () => lastWriterMap.fromJson({ entries: all({ value: 1 }) }))
@@ -32,20 +32,20 @@ describe('a value with more parts than can be read', () => {
     expect((await received(store)).get('k', lastWriterMap)?.size).toBe(1)
   })
 
-  it('is refused as a set', async () => {
+  it('is rejected in a set', async () => {
     const store = new KvStore()
     const fill = store.update('k', orSet, () => orSet.fromJson({ elements: all({}) }))
     await expect(fill).rejects.toMatchObject({ code: 'VALUE_INVALID', message: expect.stringMatching(limit) })
     expect(store.keys()).toEqual([])
   })
 
-  it('is refused in a register', () => {
+  it('is rejected in a register', () => {
     const list = new Array<number>(MAX_VALUE_FIELDS + 1).fill(1)
     expect(() => register.empty().set(list)).toThrow(`more than ${MAX_VALUE_FIELDS} properties and array elements`)
     expect(() => register.empty().set(list.slice(1))).not.toThrow()
   })
 
-  it('is known without encoding it: the parts of maps and sets are counted', () => {
+  it('is detected without encoding, because maps and sets count their items', () => {
     const edits = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.constantFrom('add', 'remove', 'ttl')))
     const counts = (type: AnyValueType, change: (state: never, name: string, how: string) => unknown) =>
       fc.property(edits, (steps) => {
@@ -74,12 +74,12 @@ describe('a value with more parts than can be read', () => {
 const itemsOf = (value: PlainValue): number =>
   Array.isArray(value) ? value.reduce((total: number, item: PlainValue) => total + itemsOf(item), 1) : 1
 
-describe('a store with more bytes than members accept', () => {
+describe('a store that reaches the full-state size limit', () => {
   const maxStateBytes = 20_000
   const put = (store: KvStore, key: string, length = 1000) =>
     store.update(key, register, (value) => value.set('x'.repeat(length)))
 
-  it('is refused at the update, and can be used again after something was removed', async () => {
+  it('rejects further updates, and accepts them again after data is removed', async () => {
     const store = new KvStore({ maxStateBytes })
     let count = 0
     const full = async (): Promise<unknown> => {
@@ -95,7 +95,7 @@ describe('a store with more bytes than members accept', () => {
     await put(store, 'more')
   })
 
-  it('is sent in parts, if several members have filled it together', async () => {
+  it('is sent in several full states if concurrent writers exceeded the limit together', async () => {
     const store = new KvStore({ maxStateBytes })
     for (const name of ['a', 'b']) {
       const other = new KvStore({ maxStateBytes })

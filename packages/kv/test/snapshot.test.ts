@@ -33,7 +33,7 @@ const set = (store: KvStore, name: string, key = 'k') => store.update(key, lastW
 const names = (store: KvStore, key = 'k') => [...(store.get(key, lastWriterMap) ?? [])].map(([name]) => name)
 
 describe('a snapshot', () => {
-  it('has everything, and is merged at once in the next process without sending anything', async () => {
+  it('contains the whole store, and is merged immediately after a restart without sending anything', async () => {
     const { system, make } = stores()
     const a = make()
     await set(a, 'x')
@@ -61,7 +61,7 @@ describe('a snapshot', () => {
     expect(b.keys()).toEqual(['k', 's'])
   })
 
-  it('is merged with what was received before', async () => {
+  it('is merged with values received before the restore', async () => {
     const { make, tell } = stores()
     const [a, b, c] = [make(), make(), make()]
     await set(a, 'mine')
@@ -71,7 +71,7 @@ describe('a snapshot', () => {
     expect(names(c).sort()).toEqual(['mine', 'theirs'])
   })
 
-  it('is used for types that are declared later, too', async () => {
+  it('also restores values whose types are declared later', async () => {
     const { make } = stores()
     const other = { ...lastWriterMap<number>(), codecId: 'app' }
     const a = make({ types: [other] })
@@ -83,7 +83,7 @@ describe('a snapshot', () => {
     expect(b.get('k', other)!.get('x')).toBe(1)
   })
 
-  it('keeps the values of types that this process did not declare, as they were', async () => {
+  it('preserves values of undeclared types unchanged', async () => {
     const { make } = stores()
     const other = { ...lastWriterMap<number>(), codecId: 'app' }
     const a = make({ types: [other] })
@@ -100,7 +100,7 @@ describe('a snapshot', () => {
     expect(names(d, 'more')).toEqual(['y', 'z'])
   })
 
-  it('keeps a value that its type cannot read, and one whose key has another type now', async () => {
+  it('keeps a value that its type cannot decode, and one whose key now has another type', async () => {
     const { make } = stores()
     const app = { ...lastWriterMap<number>(), codecId: 'app' }
     const broken = {
@@ -125,7 +125,7 @@ describe('a snapshot', () => {
     expect(d.get('k', app)!.get('x')).toBe(1)
   })
 
-  it('is refused completely when it is damaged', async () => {
+  it('is rejected entirely if it is corrupt', async () => {
     const { make } = stores()
     const a = make()
     await set(a, 'x')
@@ -175,7 +175,7 @@ describe('a snapshot', () => {
   })
 })
 
-describe('a snapshot older than tombstones are kept, of a type that the deletion log does not cover', () => {
+describe('a snapshot older than the tombstone retention, of a type that the deletion log does not cover', () => {
   const { removals: _, ...unlogged } = lastWriterMap
 
   async function old() {
@@ -195,7 +195,7 @@ describe('a snapshot older than tombstones are kept, of a type that the deletion
     return { ...made, b, back, bytes }
   }
 
-  it('has only hints', async () => {
+  it('is restored only as hints', async () => {
     const { back, tell, make } = await old()
     expect(back.keys()).toEqual([])
     const [hint] = back.hints()
@@ -209,7 +209,7 @@ describe('a snapshot older than tombstones are kept, of a type that the deletion
     expect(other.keys()).toEqual([])
   })
 
-  it('has its hints in the next snapshot, too, with their age', async () => {
+  it('carries its hints, with their age, into the next snapshot', async () => {
     const { system, back, make } = await old()
     await set(back, 'x', 'other')
     const next = make()
@@ -220,7 +220,7 @@ describe('a snapshot older than tombstones are kept, of a type that the deletion
     expect(names(next)).toEqual(['stays', 'goes'])
   })
 
-  it('is not used for a key that a peer sends: what was removed does not come back', async () => {
+  it('is not used for a key that a peer sends, so removed entries are not resurrected', async () => {
     const { system, b, back, tell } = await old()
     await tell(b, back)
     expect(names(back)).toEqual(['stays', 'new'])
@@ -229,7 +229,7 @@ describe('a snapshot older than tombstones are kept, of a type that the deletion
     expect(names(back)).toEqual(['stays', 'new'])
   })
 
-  it('is merged when no peer has sent the key for a while', async () => {
+  it('is merged if no peer has sent the key within the grace period', async () => {
     const { system, back } = await old()
     await system.advance(GRACE_MS - 1)
     expect(back.keys()).toEqual([])
@@ -238,20 +238,20 @@ describe('a snapshot older than tombstones are kept, of a type that the deletion
     expect(back.hints()).toEqual([])
   })
 
-  it('is merged for a key that is written', async () => {
+  it('is merged for a key that is written locally', async () => {
     const { back } = await old()
     await set(back, 'more')
     expect(names(back)).toEqual(['stays', 'goes', 'more'])
   })
 
-  it('does not bring back a key that is deleted here before', async () => {
+  it('does not resurrect a key that is deleted locally first', async () => {
     const { system, back } = await old()
     expect(await back.delete('k')).toMatchObject({ changed: true })
     await system.advance(GRACE_MS)
     expect(back.entry('k')).toMatchObject({ deleted: true })
   })
 
-  it('does not bring back a key of which a peer sends the deletion', async () => {
+  it('does not resurrect a key whose deletion a peer sends', async () => {
     const { system, b, back, tell } = await old()
     await b.delete('k')
     await tell(b, back)

@@ -30,8 +30,8 @@ const written = (writer: string, timestampMs: number) =>
     `${writer}-${timestampMs}`,
   )
 
-describe('the log of a store', () => {
-  it('has one line a minute for each reason, with the number of those left out', async () => {
+describe("a store's logger", () => {
+  it('receives one line per minute for each rejection reason, with the number of suppressed lines', async () => {
     const { lines, clock, hear } = setUp()
     for (let round = 0; round < 5; round++) await hear(pair('replicaDesc'), pair('hearsay.register'))
     const code = 'HEARSAY_VALUE_REFUSED'
@@ -86,14 +86,14 @@ describe('the log of a store', () => {
     ])
   })
 
-  it('is bounded when peers send many unknown codecs', async () => {
+  it('receives a bounded number of lines when peers send many unknown codecs', async () => {
     const { lines, hear } = setUp()
     for (let index = 0; index < 3 * MAX_LOGGED_SUBJECTS; index++) await hear(pair(`invented-${index}`))
     expect(lines).toHaveLength(MAX_LOGGED_SUBJECTS + 1)
   })
 })
 
-describe('the clock of this machine', () => {
+describe('the local clock', () => {
   const codes = (lines: readonly [string, Record<string, unknown>][]) => new Set(lines.map(([, { code }]) => code))
 
   /** Makes peers write a new key every 15 s. `errors` holds each peer's clock offset from the true time. */
@@ -104,21 +104,21 @@ describe('the clock of this machine', () => {
     return codes(lines)
   }
 
-  it('is named when it is ahead of those of most peers', async () => {
+  it('is reported as wrong when it is ahead of most peers', async () => {
     expect(await hearPeers(24 * HOUR_MS, [0])).toEqual(new Set(['HEARSAY_CLOCK_AHEAD']))
     expect(await hearPeers(24 * HOUR_MS, [0, 0, 24 * HOUR_MS])).toEqual(new Set(['HEARSAY_CLOCK_AHEAD']))
   })
 
-  it('is named when it is behind those of most peers', async () => {
+  it('is reported as wrong when it is behind most peers', async () => {
     expect(await hearPeers(-24 * HOUR_MS, [0, 0, 0])).toContain('HEARSAY_CLOCK_BEHIND')
   })
 
-  it('is not named when it is right, and that of one peer is not', async () => {
+  it("is not reported when it is correct and one peer's clock is wrong", async () => {
     expect(await hearPeers(0, [0, 0, -24 * HOUR_MS])).toEqual(new Set())
     expect(await hearPeers(0, [0, 0, 24 * HOUR_MS])).toEqual(new Set(['HEARSAY_VALUE_FROM_FUTURE']))
   })
 
-  it('is not named when old values arrive late', async () => {
+  it('is not reported when old values arrive late', async () => {
     const { lines, clock, trueMs, hear } = setUp()
     for (let count = 0; count < 100; count++, clock.ms += 100)
       await hear(written('peer', trueMs() - 48 * HOUR_MS + count * 60_000))
@@ -132,7 +132,7 @@ describe('a store without a logger', () => {
   it.each([
     [undefined, 1],
     [false as const, 0],
-  ])('and with the option %s warns the process %i times', async (logger, count) => {
+  ])('with the logger option %s emits %i process warnings', async (logger, count) => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     const store = new KvStore({ logger })
     for (let round = 0; round < 3; round++)
@@ -143,12 +143,12 @@ describe('a store without a logger', () => {
     expect(warned).toHaveBeenCalledTimes(count)
   })
 
-  it('refuses a logger without warn', () => {
+  it('rejects a logger without a warn method', () => {
     expect(() => new KvStore({ logger: {} as never })).toThrow('logger.warn: must be a function')
   })
 })
 
-it('lastWriterMap entries of a peer show its clock, too', async () => {
+it("a store also compares clocks by the timestamps of a peer's lastWriterMap entries", async () => {
   const { lines, clock, trueMs, hear } = setUp({ aheadMs: 24 * HOUR_MS })
   for (let round = 0; round < 3; round++, clock.ms += 15_000) {
     const entries = { [`name-${round}`]: { value: 1, timestampMs: trueMs(), writer: 'peer' } }

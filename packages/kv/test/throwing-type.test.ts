@@ -41,7 +41,7 @@ describe('a type that throws', () => {
     return { peer, broken, failed, add }
   }
 
-  it('keeps its value when expire throws, and all others expire', async () => {
+  it('keeps its value when expire throws, while other values expire', async () => {
     const { peer, broken, failed, add } = await withBroken({ expire: fail })
     await add('bad', broken)
     await add('good', orSet<string>())

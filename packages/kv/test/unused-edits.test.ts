@@ -44,12 +44,12 @@ describe.each<[string, AnyValueType, (state: never) => unknown]>([
   }
   const later = (fn: (state: never) => unknown) => (state: unknown) => Promise.resolve(state as never).then(fn)
 
-  it('is reported when the function returns its input instead, at once or later', async () => {
+  it('is reported as discarded when the function returns its input instead, synchronously or asynchronously', async () => {
     for (const fn of [discard, later(discard)])
       expect(await warningsOf(type, (store) => store.update('k', type, fn))).toMatchObject(warning)
   })
 
-  it('is reported when the function returns nothing', async () => {
+  it('is reported as discarded when the function returns nothing', async () => {
     const fn = (state: unknown): undefined => void edit(state as never)
     const refused = (store: KvStore) => expect(store.update('k', type, fn)).rejects.toThrow('returned nothing')
     expect(await warningsOf(type, refused)).toMatchObject(warning)
@@ -70,7 +70,7 @@ it('a discarded edit is reported when another one is returned', async () => {
   expect(await warningsOf(map, (store) => store.update('k', map, fn))).toMatchObject(warning)
 })
 
-describe('no warning is logged', () => {
+describe('no discarded-edit warning is logged', () => {
   const unlessTooMany = (c: Counter): Counter => {
     const next = c.add(1)
     return next.value > 1 ? c : next
@@ -93,7 +93,7 @@ describe('no warning is logged', () => {
     expect(await warningsOf(type, unchanged)).toEqual([])
   })
 
-  it('for a type of the application that holds a counter in its state', async () => {
+  it('for a custom type that holds a counter in its state', async () => {
     const boxed: AnyValueType = {
       ...counter,
       codecId: 'boxed',
@@ -107,7 +107,7 @@ describe('no warning is logged', () => {
     expect(await warningsOf(counter, act)).toEqual([])
   })
 
-  it('for the edit of another update of the same value', async () => {
+  it('for an edit made by a concurrent update of the same value', async () => {
     const slowly = async (m: AnyMap): Promise<AnyMap> => {
       await null
       const next = m.set('a', 1)

@@ -65,7 +65,7 @@ it.each([
 const stamped = (edit: typeof map): Uint8Array =>
   lastWriterMap.encode(lastWriterMap.merge(lastWriterMap.empty(), edit, asUnixMs(1)).state)
 
-it('damage in the middle is counted, and what follows is merged', async () => {
+it('corruption in the middle of a large value is counted, and later input is still merged', async () => {
   const peer = slowPeer()
   const value = stamped(map)
   value.fill(0xc1, value.length / 2, value.length / 2 + 100)
@@ -78,7 +78,7 @@ it('damage in the middle is counted, and what follows is merged', async () => {
   expect(peer.store.metrics()).toMatchObject({ inboxPairs: 0, inboxBytes: 0 })
 })
 
-it('a type that an application made of a map, with another encoding, is read by its own decoder', async () => {
+it('a custom type derived from a map, with another encoding, is read by its own decoder', async () => {
   const flip = (bytes: Uint8Array) => bytes.map((byte) => byte ^ 0xff)
   const flipped = {
     ...lastWriterMap,

@@ -68,7 +68,7 @@ describe('a register', () => {
     expect(() => mine.encode(mine.empty().set('x'))).toThrowError(expect.objectContaining({ code: 'VALUE_INVALID' }))
   })
 
-  it('decides between equal times by removal, then bytes, then writer', () => {
+  it('breaks timestamp ties by removal, then by bytes, then by writer', () => {
     const at = (fields: object) => reg.fromJson({ timestampMs: NOW, ...fields })
     const order = [
       at({ value: 1, writer: 'z' }),
@@ -85,7 +85,7 @@ describe('a register', () => {
   })
 })
 
-describe('malformed bytes', () => {
+describe('malformed encodings of registers and maps', () => {
   it.each([
     ['a map', { a: 1 }],
     ['too few fields', [1, '']],
@@ -97,14 +97,14 @@ describe('malformed bytes', () => {
     ['a value that is no bytes', [1, '', 'x']],
     ['a value whose bytes are damaged', [1, '', Uint8Array.of(0x92, 0x01)]],
     ['a value with an extension', [1, '', Uint8Array.of(0xd4, 0x72, 0x40)]],
-  ])('are refused: %s', (_, fields) => {
+  ])('are rejected: %s', (_, fields) => {
     const refusal = expect.objectContaining({ code: 'VALUE_INVALID' })
     expect(() => reg.decode(encodeValue(fields))).toThrowError(refusal)
     const row = Array.isArray(fields) ? [['name', ...fields]] : fields
     expect(() => map.decode(encodeValue(row))).toThrowError(refusal)
   })
 
-  it('are refused: a name twice, or no name', () => {
+  it('are rejected: a duplicate or missing entry name', () => {
     const refusal = expect.objectContaining({ code: 'VALUE_INVALID' })
     expect(() =>
       map.decode(
@@ -119,7 +119,7 @@ describe('malformed bytes', () => {
   })
 })
 
-describe('JSON', () => {
+describe('the JSON form of a value', () => {
   it.each([
     [{}, '$.entries'],
     [{ entries: [] }, '$.entries'],
@@ -129,18 +129,18 @@ describe('JSON', () => {
     [{ entries: { a: { value: 1, timestampMs: -1 } } }, '$.entries["a"].timestampMs'],
     [{ entries: { a: { value: { x: [Number.POSITIVE_INFINITY] } } } }, '$.entries["a"].value.x[0]'],
     [{ entries: { a: { value: 1, writer: 7 } } }, '$.entries["a"].writer'],
-  ])('is refused with the path of the problem: %j', (json, path) => {
+  ])('is rejected with the path of the problem: %j', (json, path) => {
     expect(() => map.fromJson(json)).toThrowError(path)
   })
 
-  it('without a time is an edit', () => {
+  it('is an edit if it has no timestamp', () => {
     const { state } = map.merge(map.empty(), map.fromJson({ entries: { a: { value: 1 } } }), NOW)
     expect(state.written.get('a')).toMatchObject({ timestampMs: NOW, value: 1 })
   })
 })
 
 describe('a last-writer map', () => {
-  it('can be read as a map', () => {
+  it('supports the read methods of a Map', () => {
     const edited = map.empty().set('b', 1).set('a', { x: 1 }).set('c', 3).delete('c').delete('nothing')
     expect([...edited]).toEqual([
       ['b', 1],
@@ -164,7 +164,7 @@ describe('a last-writer map', () => {
     expect(map.names(map.dropTombstones(state, undefined).state)).toEqual(['a'])
   })
 
-  it('shares everything that did not change with the version before', () => {
+  it('shares unchanged entries with the previous version', () => {
     let state = map.empty()
     for (let i = 0; i < 1000; i++) state = state.set(`name-${i}`, i)
     const edited = state.set('name-500', 'new')
@@ -214,7 +214,7 @@ describe('a value from JSON', () => {
     ['a set', (value: unknown) => orSet.fromJson({ elements: { a: { value } } }), '$.elements["a"].value'],
   ] as const
 
-  it.each(types)('is refused by %s when a number in it is too large, with its path', (_, read, path) => {
+  it.each(types)('is rejected by %s, with the path, if a number in it is too large', (_, read, path) => {
     const deep = (text: string) => JSON.parse(`{"deep":[0,${text}]}`)
     for (const text of ['1e999', '-1e999'])
       expect(() => read(deep(text))).toThrow(`${path}.deep[1]: the number is too large; write it as a string`)
@@ -222,13 +222,13 @@ describe('a value from JSON', () => {
       expect(() => read(deep(text))).not.toThrow()
   })
 
-  it('has U+FFFD for half a surrogate pair in a name', () => {
+  it('replaces a lone surrogate in a name with U+FFFD', () => {
     const json = JSON.parse('{"entries":{"\\ud800":{"value":1}}}')
     expect([...lastWriterMap.fromJson(json)]).toEqual([['\ufffd', 1]])
   })
 })
 
-it('numbers that JSON lacks are texts in it', () => {
+it('shows non-finite numbers as strings when converted back to JSON', () => {
   const edit = register.empty().set(Number.POSITIVE_INFINITY)
   expect(JSON.stringify(register.toJson(edit))).toContain('"value":"Infinity"')
 })

@@ -16,7 +16,7 @@ async function pending<T>(promise: Promise<T>): Promise<T | 'waiting'> {
 }
 
 describe('watching a key', () => {
-  it('begins with the next change, and a slow reader gets the newest value once', async () => {
+  it('starts with the next change, and a slow reader gets the latest value once', async () => {
     const peer = new StorePeer()
     await set(peer, 'k', 'a', 0)
     const watch = peer.store.watch('k')
@@ -58,7 +58,7 @@ describe('watching a key', () => {
     expect(await pending(watch.next())).toBe('waiting')
   })
 
-  it('has what was removed in the change, and not in the value', async () => {
+  it('includes removed entries in the change, but not in the value', async () => {
     const peer = new StorePeer()
     await set(peer, 'k', 'a', 1)
     await set(peer, 'k', 'b', 2)
@@ -108,7 +108,7 @@ describe('watching a key', () => {
 })
 
 describe('watching a prefix', () => {
-  it('keeps changes of as many keys as fit into its buffer, and counts the others', async () => {
+  it('buffers changes up to its key limit, and counts the dropped ones', async () => {
     const peer = new StorePeer({ watchPrefixBufferSize: 2 })
     const watch = peer.store.watch('ha/')
     const first = watch.next()
@@ -133,7 +133,7 @@ describe('watching a prefix', () => {
     // The limit only ends the wait for a missing key. The writes alone take seconds on a busy machine.
   }, 30_000)
 
-  it('returns one change for each key, in the order in which they changed first', async () => {
+  it("yields one change per key, in the order of each key's first change", async () => {
     const peer = new StorePeer()
     const watch = peer.store.watch('')
     for (const [key, value] of [
@@ -151,7 +151,7 @@ describe('watching a prefix', () => {
     expect(await pending(watch.next())).toBe('waiting')
   })
 
-  it('is possible for a name without a slash', async () => {
+  it('works for a name without a trailing slash', async () => {
     const peer = new StorePeer()
     const watch = peer.store.watch('flags', { prefix: true })
     await set(peer, 'flags-2', 'a', 1)
@@ -160,7 +160,7 @@ describe('watching a prefix', () => {
 })
 
 describe('a notify interval', () => {
-  it('delivers changes once in an interval', async () => {
+  it('delivers changes once per interval', async () => {
     const peer = new StorePeer({ notifyIntervalMs: 100 })
     const watch = peer.store.watch('k')
     const result = watch.next()
@@ -175,7 +175,7 @@ describe('a notify interval', () => {
   })
 })
 
-describe('changes that wait', () => {
+describe('pending notifications', () => {
   it('are not delayed by further changes', async () => {
     const peer = new StorePeer({ notifyIntervalMs: 100 })
     const result = peer.store.watch('k').next()
@@ -209,7 +209,7 @@ describe('changes that wait', () => {
 })
 
 describe('a watch ends', () => {
-  it('with its signal, with return, and with the store', async () => {
+  it('when its signal aborts, when return is called, and when the store closes', async () => {
     const peer = new StorePeer()
     const aborting = new AbortController()
     const bySignal = peer.store.watch('k', { signal: aborting.signal })
@@ -237,14 +237,14 @@ describe('a watch ends', () => {
     expect(peer.store.metrics().watchers).toBe(0)
   })
 
-  it('at once when its signal has aborted before', async () => {
+  it('immediately if its signal is already aborted', async () => {
     const peer = new StorePeer()
     expect(await peer.store.watch('k', { signal: AbortSignal.abort() }).next()).toMatchObject({ done: true })
   })
 })
 
 describe('a listener', () => {
-  it('gets every change in order, also those that listeners cause', async () => {
+  it('receives every change in order, including changes made by listeners', async () => {
     const peer = new StorePeer()
     const heard: string[] = []
     peer.store.on('change', (change) => {
@@ -256,7 +256,7 @@ describe('a listener', () => {
     expect(heard).toEqual(['k@1', 'echo@1', 'k@2'])
   })
 
-  it('can throw without a consequence for the store: the error is a process warning', async () => {
+  it('can throw without affecting the store, and the error becomes a process warning', async () => {
     const peer = new StorePeer()
     const watch = peer.store.watch('k')
     using emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})

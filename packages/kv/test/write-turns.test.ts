@@ -24,7 +24,7 @@ const ways: Record<string, (store: KvStore, index: number) => Promise<unknown>> 
 }
 
 describe('a loop of writes', () => {
-  it.each(Object.entries(ways))('lets input and output be handled every few milliseconds: %s', async (_, write) => {
+  it.each(Object.entries(ways))('yields to I/O every few milliseconds: %s', async (_, write) => {
     const system = new VirtualSystem()
     const store = new KvStore({ system })
     // Each write reads the clock, which advances the time.
@@ -47,7 +47,7 @@ describe('a loop of writes', () => {
     await loop
   })
 
-  it('does not hold up writes that take little time', async () => {
+  it('is not delayed while it stays within the time budget', async () => {
     const system = new VirtualSystem()
     const store = new KvStore({ system })
     let count = 0

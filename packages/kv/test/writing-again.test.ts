@@ -25,7 +25,7 @@ const pair = (state: ReturnType<typeof stateOf>, updateTimeMs = 0, deleted = fal
   })
 
 describe('a deleted key', () => {
-  it('exists again after the next write, also in the same millisecond, and again', () => {
+  it('is recreated by the next write, even in the same millisecond and repeatedly', () => {
     const peers = [new Peer(), new Peer()]
     const [x, y] = peers as [Peer, Peer]
     for (let time = 0; time < 3; time++) {
@@ -43,7 +43,7 @@ describe('a deleted key', () => {
     }
   })
 
-  it('keeps what is written later by a member that does not know of the deletion', () => {
+  it('keeps a later write by a member that has not received the deletion', () => {
     const [x, y] = [new Peer(), new Peer()]
     set(x, 'a')
     gossip([x, y])
@@ -72,7 +72,7 @@ describe('a deleted key', () => {
     for (const peer of peers) expect(peer.seen('k')).toEqual({ b: 'v', c: 'v' })
   })
 
-  it('stays deleted for a member that gets only the next write, by gossip or in a state', () => {
+  it('keeps its old entries deleted on a member that receives only the next write, by gossip or in a full state', () => {
     for (const isWhole of [false, true]) {
       const [x, away] = [new Peer(), new Peer()]
       set(x, 'a')
@@ -90,7 +90,7 @@ describe('a deleted key', () => {
     }
   })
 
-  it('loses nothing when a peer of dskit forwards the write as deleted, or without the time', () => {
+  it('loses nothing when a dskit peer forwards the write as deleted, or without the deletion time', () => {
     const x = new Peer()
     set(x, 'a')
     x.now = 10
@@ -152,7 +152,7 @@ describe('a deleted key', () => {
     expect(y.seen('k')).toEqual({ b: 'v' })
   })
 
-  it('is deleted again when it is emptied, and keeps its tombstones as long as others', () => {
+  it('is marked as deleted again when it is emptied, and keeps its tombstones for the usual retention', () => {
     const peer = new Peer({ obsoleteEntriesTimeoutMs: 1000 })
     set(peer, 'a')
     peer.delete('k')
@@ -178,7 +178,7 @@ describe('a deleted key', () => {
     expect(peer.machine.entry('k')?.deleted).toBe(true)
   })
 
-  it('is the same after a snapshot, deleted or written again', () => {
+  it('survives a snapshot, whether it is still deleted or was written again', () => {
     const peer = new Peer()
     const back = new Peer()
     const pass = (): void => {
@@ -202,7 +202,7 @@ describe('a deleted key', () => {
     expect(peer.seen('k')).toEqual({ a: 'v' })
   })
 
-  it('deletes an old copy that arrives at a member that knows only the deletion', () => {
+  it('is not recreated by a stale copy on a member that received only the deletion', () => {
     const peer = new Peer()
     peer.receive(pair(stateOf({}), START + 5, true))
     peer.now = 10
@@ -261,7 +261,7 @@ describe('any order of writes and deletions', () => {
     waits: fc.nat(3),
   })
 
-  it('ends with the last write of each name that is later than the last deletion, also through members of dskit', () => {
+  it("converges to each entry's last write after the last deletion, including through dskit members", () => {
     fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40 }),

@@ -110,7 +110,7 @@ describe.each(kinds)('a %s', (name, kind) => {
   const { type } = kind
 
   describe.each(removals)('after %s', (_, removal) => {
-    it.each([1, PURGE_MS])('stays when it is written back %i ms later, and counts once', async (waitMs) => {
+    it.each([1, PURGE_MS])('persists when it is written back %i ms later, and counts once', async (waitMs) => {
       const cluster = new Cluster(kind)
       const [a, b] = [cluster.start('a'), cluster.start('b')]
       await a.add()
@@ -139,28 +139,31 @@ describe.each(kinds)('a %s', (name, kind) => {
       expect(a.count()).toBe(0)
     })
 
-    it.each([false, true])('stays when rewritten after a fast clock was corrected (restart: %s)', async (restarts) => {
-      const cluster = new Cluster(kind)
-      const correct = cluster.start('correct')
-      let fast = cluster.start('fast', 2 * HOUR_MS)
-      await correct.add()
-      await cluster.sync(correct, fast)
-      await fast[removal]()
-      await cluster.sync(correct, fast)
-      const snapshot = fast.store.snapshot()
-      if (restarts) fast = cluster.start('restarted')
-      if (restarts) fast.store.restore(snapshot)
-      fast.offsetMs = 0
-      await cluster.pass(1000)
-      await correct.remove()
-      await correct.add()
-      expect(await cluster.sync(correct, fast)).toEqual([1, 1])
-      await cluster.pass(3 * HOUR_MS)
-      expect(await cluster.sync(correct, fast)).toEqual([1, 1])
-      expect(fast.warnings).toContain('HEARSAY_CLOCK_SET_BACK')
-    })
+    it.each([false, true])(
+      'persists when rewritten after a fast clock was corrected (restart: %s)',
+      async (restarts) => {
+        const cluster = new Cluster(kind)
+        const correct = cluster.start('correct')
+        let fast = cluster.start('fast', 2 * HOUR_MS)
+        await correct.add()
+        await cluster.sync(correct, fast)
+        await fast[removal]()
+        await cluster.sync(correct, fast)
+        const snapshot = fast.store.snapshot()
+        if (restarts) fast = cluster.start('restarted')
+        if (restarts) fast.store.restore(snapshot)
+        fast.offsetMs = 0
+        await cluster.pass(1000)
+        await correct.remove()
+        await correct.add()
+        expect(await cluster.sync(correct, fast)).toEqual([1, 1])
+        await cluster.pass(3 * HOUR_MS)
+        expect(await cluster.sync(correct, fast)).toEqual([1, 1])
+        expect(fast.warnings).toContain('HEARSAY_CLOCK_SET_BACK')
+      },
+    )
 
-    it.each([2 * HOUR_MS, -48 * HOUR_MS])('stays when rewritten beside a clock that stays %i ms off', async (ms) => {
+    it.each([2 * HOUR_MS, -48 * HOUR_MS])('persists when rewritten while another clock stays %i ms off', async (ms) => {
       const cluster = new Cluster(kind)
       const [correct, wrong] = [cluster.start('correct'), cluster.start('wrong', ms, true)]
       await correct.add()
@@ -173,7 +176,7 @@ describe.each(kinds)('a %s', (name, kind) => {
       expect(await cluster.sync(correct, wrong)).toEqual([1, 1])
     })
 
-    it('stays when rewritten after a fast clock has learned that it is outvoted', async () => {
+    it('persists when rewritten after a member has detected that its clock is ahead of the majority', async () => {
       const cluster = new Cluster(kind)
       const [correct, fast] = [cluster.start('correct'), cluster.start('fast', 2 * HOUR_MS)]
       await correct.add()
@@ -189,22 +192,25 @@ describe.each(kinds)('a %s', (name, kind) => {
       expect(await cluster.sync(correct, fast)).toEqual([1, 1])
     })
 
-    it.each([1, PURGE_MS])('lasts its TTL when written %i ms after a fast clock did that', async (waitMs) => {
-      const cluster = new Cluster(kind)
-      const [correct, fast] = [cluster.start('correct'), cluster.start('fast', 30 * MINUTE_MS)]
-      await correct.add()
-      await cluster.sync(correct, fast)
-      await fast[removal]()
-      await cluster.sync(correct, fast)
-      await cluster.pass(waitMs)
-      await correct.add({ ttlMs: 10_000 })
-      await cluster.pass(9999)
-      expect(await cluster.sync(correct, fast)).toEqual([1, 0])
-      await cluster.pass(1)
-      expect(correct.count()).toBe(0)
-    })
+    it.each([1, PURGE_MS])(
+      'lasts its full TTL when written %i ms after a member with a fast clock removed it',
+      async (waitMs) => {
+        const cluster = new Cluster(kind)
+        const [correct, fast] = [cluster.start('correct'), cluster.start('fast', 30 * MINUTE_MS)]
+        await correct.add()
+        await cluster.sync(correct, fast)
+        await fast[removal]()
+        await cluster.sync(correct, fast)
+        await cluster.pass(waitMs)
+        await correct.add({ ttlMs: 10_000 })
+        await cluster.pass(9999)
+        expect(await cluster.sync(correct, fast)).toEqual([1, 0])
+        await cluster.pass(1)
+        expect(correct.count()).toBe(0)
+      },
+    )
 
-    it('stays when a clock that was set back writes it again', async () => {
+    it('persists when rewritten by a member whose clock was set back', async () => {
       const cluster = new Cluster(kind)
       const [correct, stepped] = [cluster.start('correct'), cluster.start('stepped', 20 * MINUTE_MS)]
       await stepped.add()
@@ -219,7 +225,7 @@ describe.each(kinds)('a %s', (name, kind) => {
       expect(await cluster.sync(correct, stepped)).toEqual([1, 1])
     })
 
-    it('stays gone although a faster clock had written it', async () => {
+    it('stays removed although it was written by a member with a faster clock', async () => {
       const cluster = new Cluster(kind)
       const [correct, fast] = [cluster.start('correct'), cluster.start('fast', 20 * MINUTE_MS)]
       await fast.add()
@@ -231,7 +237,7 @@ describe.each(kinds)('a %s', (name, kind) => {
     })
   })
 
-  it('stays when it is copied from another key into one that was deleted', async () => {
+  it('persists when it is copied from another key into a deleted one', async () => {
     const cluster = new Cluster(kind)
     const [a, b] = [cluster.start('a'), cluster.start('b')]
     await a.add({}, 'other')
@@ -275,7 +281,7 @@ describe.each(kinds)('a %s', (name, kind) => {
 
   // Counters are excluded, because the expiry of a count never moves earlier.
   if (name !== 'counter')
-    it('stays gone after its TTL was shortened twice while a member was away', async () => {
+    it('stays expired after its TTL was shortened twice while a member was offline', async () => {
       const cluster = new Cluster(kind)
       const [writer, away] = [cluster.start('writer'), cluster.start('away')]
       await writer.add()
@@ -298,7 +304,7 @@ it('ends a window by the wall clock after a fast clock has deleted the counter',
   expect(correct.count()).toBe(0)
 })
 
-it('shows a count again that a fast clock had expired, if the counter is edited right after the correction', async () => {
+it('restores a count that a fast clock had expired, if the counter is edited right after the clock is corrected', async () => {
   const cluster = new Cluster(kinds[3]![1])
   const [writer, reader] = [cluster.start('writer'), cluster.start('reader', 2 * MINUTE_MS)]
   await writer.add({ ttlMs: 118_000 })
@@ -352,7 +358,7 @@ it('restores a deleted count whose writer has counted again, and a copy from the
   expect(a.store.get('other', counter)?.value).toBe(6)
 })
 
-it('calls a slow update again when its key was purged and created anew', async () => {
+it('retries a slow update when its key was purged and recreated meanwhile', async () => {
   const cluster = new Cluster(kinds[1]![1])
   const a = cluster.start('a')
   await a.store.update('k', lastWriterMap, (map) => map.set('old', 1))
@@ -382,7 +388,7 @@ it('removes a replaced value when the deadline passes, although its replacement 
   expect([writer.count(), away.count()]).toEqual([0, 0])
 })
 
-it('keeps dates, bytes and NaN through the JSON form, also if other fields are edited', async () => {
+it('preserves dates, bytes and NaN through the JSON form, even if other fields are edited', async () => {
   const { store } = new Cluster(kinds[0]![1]).start('a')
   const value = { at: new Date(5), list: [Uint8Array.of(1), Number.NaN, 2n ** 60n], note: 'before' }
   await store.update('register', register, (state) => state.set(value))

@@ -37,26 +37,26 @@ function renamingTogether(count: number): Disk {
   return { ...nodeSystem.disk, rename }
 }
 
-describe('data directories that are opened at once', () => {
-  it('create the parents that they share', async () => {
+describe('data directories that are opened concurrently', () => {
+  it('create their shared parent directories', async () => {
     const names = ['a', 'b', 'c']
     const opened = await Promise.all(names.map((name) => dataDirAt(join(root, 'not', 'yet', name)).open()))
     expect(opened).toEqual([{ ok: true }, { ok: true }, { ok: true }])
     expect((await readdir(join(root, 'not', 'yet'))).sort()).toEqual(names)
   })
 
-  it('go to one member if they are the same missing one', async () => {
+  it('are locked by exactly one member if they have the same path, which does not exist yet', async () => {
     const opened = await Promise.all([1, 2, 3].map(() => dataDirAt(join(root, 'not', 'yet', 'same')).open()))
     expect(opened.map(({ ok }) => ok).sort()).toEqual([false, false, true])
   })
 
-  it('are refused below a file', async () => {
+  it('fail to open if a parent is a file', async () => {
     await writeFile(join(root, 'file'), '')
     await expect(dataDirAt(join(root, 'file', 'a')).open()).rejects.toMatchObject({ code: 'ENOTDIR' })
   })
 })
 
-describe('tokens files that are used at once', () => {
+describe('tokens files that are used concurrently', () => {
   it('create the directories that several rings share', async () => {
     const dataDir = dataDirAt(root)
     await dataDir.open()
@@ -65,7 +65,7 @@ describe('tokens files that are used at once', () => {
     expect(await Promise.all(stores.map((store) => store.load()))).toEqual([0, 1, 2].map((n) => Uint32Array.of(n)))
   })
 
-  it('have the whole content of one writer when the old and the new process both save', async () => {
+  it("contain one writer's complete content when the old and the new process both save", async () => {
     const disk = renamingTogether(2)
     const file = (): TokensFile => new TokensFile(join(root, 'tokens'), 'a', undefined, disk)
     const contents = [Uint32Array.of(1, 2, 3, 4, 5), Uint32Array.of(6)]
@@ -74,7 +74,7 @@ describe('tokens files that are used at once', () => {
     expect(await readdir(root)).toEqual(['tokens'])
   })
 
-  it('are set aside once when two processes find them damaged', async () => {
+  it('are renamed once when two processes find them corrupt', async () => {
     await writeFile(join(root, 'tokens'), '{"tokens":[7')
     const disk = renamingTogether(2)
     const loads = [1, 2].map(() => new TokensFile(join(root, 'tokens'), 'a', undefined, disk).load())

@@ -10,12 +10,12 @@ it.each([
   [{ snapshotInterval: 5 }, 'snapshotInterval: no such option; did you mean snapshotIntervalMs?'],
   [{ snapshotIntervalMs: -1 }, 'snapshotIntervalMs must be a number of at least 0, not -1'],
   [{ path: '', store: undefined }, 'path must be a non-empty string, not ""; store must be a KvStore, not undefined'],
-])('refuses %j', (options, message) => {
+])('DataDir rejects the options %j', (options, message) => {
   expect(() => new DataDir({ ...valid, ...options } as DataDirOptions)).toThrow(
     expect.objectContaining({ code: 'CONFIG_INVALID', message: `DataDir: ${message}` }),
   )
 })
 
-it('needs only a path, a name and a store', () => {
+it('DataDir requires only a path, a name and a store', () => {
   expect(() => new DataDir(valid)).not.toThrow()
 })

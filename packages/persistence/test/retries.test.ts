@@ -48,7 +48,7 @@ async function changedStore(failures: number) {
   return { file, pausesMs, codes, isSaved, passInterval: () => endInterval() }
 }
 
-it('repeats a failed save with growing pauses instead of waiting for the next interval', async () => {
+it('retries a failed save with backoff instead of waiting for the next interval', async () => {
   const { pausesMs, codes, isSaved, passInterval } = await changedStore(4)
   passInterval()
   await expect.poll(isSaved).toBe(true)
@@ -57,14 +57,14 @@ it('repeats a failed save with growing pauses instead of waiting for the next in
   expect(codes).toEqual(['HEARSAY_STORE_UNSAVED'])
 })
 
-it('repeats the last save when it closes', async () => {
+it('retries a failed final save on close', async () => {
   const { file, codes, isSaved } = await changedStore(2)
   await file.close()
   expect(isSaved()).toBe(true)
   expect(codes).toEqual(['HEARSAY_STORE_UNSAVED'])
 })
 
-it('closes although the disk keeps failing, and reports that the last changes are not saved', async () => {
+it('closes even if the disk keeps failing, and warns that the last changes are unsaved', async () => {
   const { file, codes, isSaved } = await changedStore(Number.POSITIVE_INFINITY)
   await file.close()
   expect(isSaved()).toBe(false)

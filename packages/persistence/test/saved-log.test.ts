@@ -81,7 +81,7 @@ async function saved(records: number): Promise<Member> {
   return member
 }
 
-describe('the bytes of a save', () => {
+describe('the bytes written by a save', () => {
   it('do not depend on the size of the log', async () => {
     const written = async (records: number): Promise<number[]> => {
       const member = await open((await saved(records)).disk.files)
@@ -95,7 +95,7 @@ describe('the bytes of a save', () => {
     expect(large[1]).toBeLessThan(300)
   })
 
-  it('and of the directory stay in proportion while the same records change again and again', async () => {
+  it('stay bounded, as does the size of the directory, while the same records change repeatedly', async () => {
     const member = await saved(3000)
     let bytes = 0
     for (let round = 0; round < 10; round++) {
@@ -141,7 +141,7 @@ describe.each<[string, () => Promise<Member>, (member: Member) => void, string[]
     ['deletions-1-2.log'],
   ],
 ])('a save that %s', (_, prepare, change, expectedFiles) => {
-  it('leaves the previous or the new state at every crash point, also at those of the next start', async () => {
+  it('leaves the previous or the new state at every crash point, including crashes during the next start', async () => {
     const member = await prepare()
     const before = member.content()
     member.disk.crashes.length = 0
@@ -160,7 +160,7 @@ describe.each<[string, () => Promise<Member>, (member: Member) => void, string[]
     }
   })
 
-  it('is made up for by the next one when either file fails', async () => {
+  it('is completed by the next save if writing either file fails', async () => {
     // Each of two files is created, written in two halves and renamed.
     for (const operation of [0, 3, 5, 7]) {
       const member = await prepare()
@@ -178,7 +178,7 @@ describe.each<[string, () => Promise<Member>, (member: Member) => void, string[]
   })
 })
 
-describe('a start', () => {
+describe('opening a data directory', () => {
   it('converts a snapshot that contains the log, and a crash meanwhile loses nothing', async () => {
     const old = await saved(2100)
     const member = await open(new Map([['store.snapshot', old.store.snapshot()]]))
@@ -217,7 +217,7 @@ describe('a start', () => {
     expect((await open(member.disk.files)).log.sums()).toEqual(member.log.sums())
   })
 
-  it('with a clock that is far behind loses nothing on disk, however often it is repeated', async () => {
+  it('loses nothing on disk if the clock is far behind, however often it is repeated', async () => {
     const member = await saved(5)
     // Create records for a whole key and for parts, and then write their values again.
     await member.store.update('key', register, (state) => state.clear())
