@@ -18,7 +18,7 @@ const observed = (transport: Transport, onDial: () => void): Transport => {
   })
 }
 
-it('a start whose signal aborted before rejects with its reason, and opens nothing', async () => {
+it('createNode with an already aborted signal rejects with its reason and opens nothing', async () => {
   const network = memoryNetwork()
   const reason = new Error('no more')
   const listen = vi.fn()
@@ -28,7 +28,7 @@ it('a start whose signal aborted before rejects with its reason, and opens nothi
   expect(listen).not.toHaveBeenCalled()
 })
 
-it('a start can be aborted while it begins to listen', async () => {
+it('startup can be aborted while the transport begins to listen', async () => {
   const network = memoryNetwork()
   const controller = new AbortController()
   const starting = failure({ transport: network.transport(own), signal: controller.signal })
@@ -38,7 +38,7 @@ it('a start can be aborted while it begins to listen', async () => {
 })
 
 it.each([false, true])(
-  'a start can be aborted while a seed does not answer (requireJoin %s)',
+  'startup can be aborted while a seed does not respond (requireJoin %s)',
   { timeout: 300_000 },
   async (requireJoin) => {
     const network = memoryNetwork()
@@ -54,7 +54,7 @@ it.each([false, true])(
   },
 )
 
-it('the signal of a start has no effect on a running node', async () => {
+it('aborting the startup signal has no effect on a running node', async () => {
   const controller = new AbortController()
   const node = await start({ name: 'a', transport: memoryNetwork(), signal: controller.signal })
   controller.abort()
@@ -63,7 +63,7 @@ it('the signal of a start has no effect on a running node', async () => {
   expect(() => node.broadcast(new Uint8Array(1))).not.toThrow()
 })
 
-it('timeouts may be longer than a timer of Node can be', async () => {
+it('timeouts may exceed the maximum delay of a Node.js timer', async () => {
   const network = memoryNetwork({ delayMs: 5 })
   const far = 2 ** 31
   const first = await start({ name: 'first', transport: network.transport(own) })
@@ -78,7 +78,7 @@ it('timeouts may be longer than a timer of Node can be', async () => {
   expect(dialCount).toBe(1)
 })
 
-it('a start with an address that cannot be advertised closes the transport', async () => {
+it('startup closes the transport if the address cannot be advertised', async () => {
   const network = memoryNetwork()
   const inner = network.transport(own)
   const listen = inner.listen.bind(inner)

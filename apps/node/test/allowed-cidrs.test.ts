@@ -22,14 +22,14 @@ afterEach(() => Promise.all(nodes.splice(0).map((node) => node.close())))
 const names = (node: HearsayNode): string[] => node.members().map(({ name }) => name)
 
 describe.each(['udp', 'tcp'] as const)('allowedCidrs over %s', (transport) => {
-  it('accepts members in these networks', async () => {
+  it('accepts members in the allowed networks', async () => {
     const a = await start('a', { transport, allowedCidrs: ['192.0.2.0/24', '127.0.0.0/8'] })
     const b = await start('b', { transport, join: [a.address], requireJoin: true })
     expect(names(b)).toContain('a')
     expect(a.metrics().transport.drops).toEqual({})
   })
 
-  it('drops everything from other networks unread', async () => {
+  it('drops traffic from other networks without reading it', async () => {
     const a = await start('a', { transport, allowedCidrs: ['192.0.2.0/24'] })
     const b = await start('b', { transport, join: [a.address] })
     expect(b.joined).toBe(false)

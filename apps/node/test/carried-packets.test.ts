@@ -39,7 +39,7 @@ async function pair(ofA: NodeOptions, ofB: NodeOptions): Promise<readonly [Hears
 
 const acksOf = (node: HearsayNode): number => node.metrics().membership.messagesIn.ack ?? 0
 
-it('passes tcp.maxAcceptsPerTurn on, although no profile sets it', () => {
+it('passes tcp.maxAcceptsPerTurn to the transport, although no profile sets it', () => {
   expect(resolveOptions({ profile: 'mimir', tcp: { maxAcceptsPerTurn: 1 } }).tcp).toMatchObject({
     maxAcceptsPerTurn: 1,
   })
@@ -56,7 +56,7 @@ describe('packets between two nodes', () => {
     expect(membership.drops).toEqual({})
   })
 
-  it('stay on UDP where there is UDP', async () => {
+  it('stay on UDP with the udp transport', async () => {
     const [a] = await pair(anyPort, anyPort)
     await a.send('b', 'hello')
     const before = acksOf(a)

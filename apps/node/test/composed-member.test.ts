@@ -54,7 +54,7 @@ it('a composed member and a node skip a crashed composed member in the event tha
   expect(atDeath).toEqual(rings.map(() => ['node', 'one']))
 })
 
-it('a watch that starts after the join knows the members that were already there', async () => {
+it('a death watch that starts after the join knows the existing members', async () => {
   const network = memoryNetwork()
   const first = await startMember('first', network)
   await joinRing(first, 'one')
@@ -62,7 +62,7 @@ it('a watch that starts after the join knows the members that were already there
   expect(ring.instances().map(deaths.memberOf)).toEqual(['first', 'second'])
 })
 
-it('a watch that starts after the join gives up the keys of an earlier process of its member', async () => {
+it('a death watch that starts after the join releases the keys of an earlier process of its member', async () => {
   const member = await startMember('member', memoryNetwork())
   const earlier = await joinRing(member, 'earlier')
   const entry = member.store.get('workers', ringDesc)!
@@ -87,7 +87,7 @@ it('watchDeaths rejects a second watch of one memberlist until the first is clos
   watchDeaths(member).close()
 })
 
-it('watchDeaths and Ring reject parts that are given in the wrong place', async () => {
+it('watchDeaths and Ring reject components passed as the wrong option', async () => {
   const { memberlist, store } = await startMember('member', memoryNetwork())
   expect(() => watchDeaths({ memberlist: store, store: memberlist } as never)).toThrow(
     'memberlist: must be a Memberlist; store: must be a KvStore',
@@ -143,7 +143,7 @@ it.each([
   expect(warned).toEqual(codes)
 })
 
-it('node.ring takes `instance` as a Ring does', async () => {
+it('node.ring accepts `instance` like the Ring constructor', async () => {
   const node = await start({ name: 'node', transport: memoryNetwork() })
   const instance = { id: 'mine', address: '10.0.0.9:80', zone: 'east' }
   const ring = node.ring('workers', { instance })

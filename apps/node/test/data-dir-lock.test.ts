@@ -42,8 +42,8 @@ const left = (more: object = {}): string => {
 const elsewhere = { place: 'another container' }
 const linux = process.platform === 'linux'
 
-describe('a dataDir', () => {
-  it('has one node: the next one is refused, with an error that names the first, until that is closed', async () => {
+describe('the dataDir lock', () => {
+  it('rejects a second node, naming the first, until the first is closed', async () => {
     const dataDir = await directory()
     const first = await start(options(dataDir, { name: 'first' }))
     const error = await failure(options(dataDir))
@@ -56,14 +56,14 @@ describe('a dataDir', () => {
     await start(options(dataDir))
   })
 
-  it('is free again when a start in it fails', async () => {
+  it('is released when startup fails', async () => {
     const dataDir = await directory()
     const nowhere = { requireJoin: true, join: ['10.9.9.9:1'], joinTimeoutMs: 50 }
     expect((await failure(options(dataDir, nowhere))).code).toBe('JOIN_FAILED')
     expect(await readdir(dataDir)).not.toContain('in-use.json')
   })
 
-  it('goes to one of many nodes that start after a process died there', async () => {
+  it('is acquired by exactly one of many nodes that start after its holder died', async () => {
     const dataDir = await directory()
     await writeFile(fileOf(dataDir), left({ pid: 2 ** 30 }))
     const starts = await Promise.allSettled(
@@ -74,7 +74,7 @@ describe('a dataDir', () => {
     expect((await readdir(dataDir)).sort()).toEqual(['in-use.json', 'incarnation.json'])
   })
 
-  it('is taken over after three seconds from a silent process in another container, and with a damaged file', async () => {
+  it('is taken over after three seconds from an unresponsive process in another container, or if the file is damaged', async () => {
     const takeOver = async (text: string): Promise<void> => {
       const dataDir = await directory()
       await writeFile(fileOf(dataDir), text)
@@ -86,7 +86,7 @@ describe('a dataDir', () => {
     await Promise.all([left(elsewhere), '', '{"pid":1'].map(takeOver))
   })
 
-  it('stays with a process in another container that still writes', async () => {
+  it('stays with a process in another container that keeps refreshing it', async () => {
     const dataDir = await directory()
     await writeFile(fileOf(dataDir), left({ ...elsewhere, pid: 1, host: 'far' }))
     const beating = setInterval(() => void utimes(fileOf(dataDir), new Date(), new Date()), 500)
@@ -98,7 +98,7 @@ describe('a dataDir', () => {
     ])
   })
 
-  it('that another process has taken is not written to any more', async () => {
+  it('stops a node from writing once another process has taken it over', async () => {
     const dataDir = await directory()
     const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() }
     const node = await start(options(dataDir, { logger, snapshotIntervalMs: 10 }))
@@ -111,14 +111,14 @@ describe('a dataDir', () => {
   })
 })
 
-describe('a process', () => {
-  it('is dead when no process has its number; in another container nothing is known of it', () => {
+describe('the holder of a dataDir lock', () => {
+  it('is dead if its PID does not exist, but cannot be judged from another container', () => {
     const own = ownProcess()
     expect(isSurelyDead(own)).toBe(false)
     expect(isSurelyDead({ ...own, pid: 2 ** 30 })).toBe(true)
     expect(isSurelyDead({ ...own, pid: 2 ** 30, ...elsewhere })).toBe(false)
   })
-  it.runIf(linux)('is dead when another process has its number now', () => {
+  it.runIf(linux)('is dead if its PID has been reused', () => {
     const own = ownProcess()
     expect(isSurelyDead({ ...own, began: '1' })).toBe(true)
     expect(isSurelyDead({ ...own, began: undefined })).toBe(false)

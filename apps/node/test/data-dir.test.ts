@@ -28,7 +28,7 @@ const incarnation = (node: Awaited<ReturnType<typeof start>>): number =>
 const aYearAhead = Math.floor((Date.now() - Date.UTC(2020, 0, 1)) / 1000) + 365 * 86_400
 
 describe('a node with dataDir', () => {
-  it('makes the directory and keeps its incarnation there', async () => {
+  it('creates the directory and persists its incarnation there', async () => {
     const dataDir = join(await directory(), 'not', 'yet')
     const node = await start({ name: 'a', transport: memoryNetwork(), dataDir })
     const first = incarnation(node)
@@ -58,7 +58,7 @@ describe('a node with dataDir', () => {
     }
   })
 
-  it('starts with the clock or with initialIncarnation when that is higher', async () => {
+  it('starts with the clock-based incarnation or initialIncarnation if that exceeds the saved one', async () => {
     const dataDir = await directory()
     await writeFile(fileOf(dataDir), JSON.stringify({ incarnation: 5 }))
     const node = await start({ name: 'a', transport: memoryNetwork(), dataDir, initialIncarnation: 3 })
@@ -78,7 +78,7 @@ describe('a node with dataDir', () => {
     ['is null', 'null'],
     ['is far too large', `{"incarnation":7${' '.repeat(5000)}}`],
     ['is not text', '\u0000\ufffd'],
-  ])('starts from the clock, and says so, when the file %s', async (_name, content) => {
+  ])('falls back to the clock and warns when the incarnation file %s', async (_name, content) => {
     const dataDir = await directory()
     await writeFile(fileOf(dataDir), content)
     const warned: string[] = []
@@ -91,7 +91,7 @@ describe('a node with dataDir', () => {
     expect((await saved(dataDir)).incarnation).toBeGreaterThan(incarnation(node))
   })
 
-  it('ignores the draft of a file that a crash left behind', async () => {
+  it('ignores a temporary file left by a crash', async () => {
     const dataDir = await directory()
     await writeFile(`${fileOf(dataDir)}.new`, '{"incar')
     await writeFile(fileOf(dataDir), JSON.stringify({ incarnation: aYearAhead }))
@@ -100,7 +100,7 @@ describe('a node with dataDir', () => {
   })
 })
 
-describe('a dataDir that cannot be used', () => {
+describe('an unusable dataDir', () => {
   const refused = async (dataDir: string): Promise<NodeError> => {
     const error = await failure({ name: 'a', transport: memoryNetwork(), dataDir })
     expect(error).toMatchObject({ name: 'NodeError', code: 'DATA_DIR_UNUSABLE' })
@@ -108,25 +108,25 @@ describe('a dataDir that cannot be used', () => {
     return error
   }
 
-  it('because a file has its name or that of a parent is an error with code and cause', async () => {
+  it('fails with a code and a cause if the path or a parent is a file', async () => {
     const file = join(await directory(), 'file')
     await writeFile(file, '')
     expect(await refused(file)).toMatchObject({ cause: { code: 'EEXIST' } })
     expect(await refused(join(file, 'below'))).toMatchObject({ cause: { code: 'ENOTDIR' } })
   })
 
-  it('because a directory has the name of the file is an error', async () => {
+  it('fails if the incarnation file is a directory', async () => {
     const dataDir = await directory()
     await mkdir(fileOf(dataDir))
     expect(await refused(dataDir)).toMatchObject({ cause: { code: 'EISDIR' } })
   })
 
   // A privileged user can write to a read-only directory.
-  it('because it is not writable is an error', async () => {
+  it('fails if the directory is not writable', async () => {
     expect((await refused('/proc/hearsay')).cause).toMatchObject({ code: expect.stringMatching(/^E/) })
   })
 
-  it('because it is not a path is an invalid option', async () => {
+  it('is an invalid option if it is not a path', async () => {
     for (const dataDir of ['', 7, null] as string[]) {
       const error = await failure({ transport: memoryNetwork(), dataDir })
       expect(error.problems.map(({ path }) => path)).toEqual(['dataDir'])

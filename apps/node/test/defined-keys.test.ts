@@ -27,7 +27,7 @@ it('replicates a value, and watches it from its current state to its deletion', 
   expect(reader.get()).toBeUndefined()
 })
 
-it('ends a watch that is waiting, by return, by its signal and by close', async () => {
+it('ends a pending watch on return, abort and close', async () => {
   const store = quietStore()
   const key = store.key(defineKey<number>('n'))
   const abort = new AbortController()
@@ -77,7 +77,7 @@ it('declares the value type of an application', async () => {
   expect((await own.update((count) => count.add(1))).value.value).toBe(1)
 })
 
-it('adds the merged value to the result of kv.update, which compares as it did without it', async () => {
+it('adds the merged value to the result of kv.update without affecting deep equality', async () => {
   await using store = quietStore()
   const numbers = lastWriterMap<number>()
   await store.update('m', numbers, (map) => map.set('a', 1).set('b', 2))
@@ -115,7 +115,7 @@ describe.each(schemas)('with %s', (_, value) => {
     expect(key.get()?.text).toBe('hi!')
   })
 
-  it('hands no invalid value to a reader, and lets set replace it', async () => {
+  it('hides an invalid stored value from readers, and lets set replace it', async () => {
     const warnings: unknown[] = []
     await using store = new KvStore({ logger: { warn: (_, fields) => void warnings.push(fields) } })
     const key = store.key(greeting)

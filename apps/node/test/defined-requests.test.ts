@@ -104,14 +104,14 @@ it("reports a handler's own BODY_INVALID as HANDLER_FAILED", async () => {
   })
 })
 
-it('reports the longest list of issues', async () => {
+it('reports a validation failure with the maximum number of issues', async () => {
   const { a, b } = await pair()
   const list = defineRequest('list', { body: z.array(z.string('€'.repeat(300))) })
   b.rpc(list).handle(() => {})
   await expect(a.request('b', 'list', Array(1000).fill(1))).rejects.toMatchObject({ code: 'BODY_INVALID' })
 })
 
-it('gives a coded error when a schema throws', async () => {
+it('rejects with a coded error when a schema throws', async () => {
   const { a, b } = await pair()
   const broken = z.string().transform((text) => JSON.parse(text))
   b.rpc(defineRequest('body', { body: broken })).handle(() => {})
@@ -124,7 +124,7 @@ it('gives a coded error when a schema throws', async () => {
 })
 
 describe('a Zod schema with functions', () => {
-  it('runs each once, and reports the messages of Zod', async () => {
+  it("runs each function once, and reports Zod's messages", async () => {
     const { a } = await pair()
     const calls: string[] = []
     const isFree = async (name: string) => calls.push(name) > 0 && name !== 'root'
@@ -178,7 +178,7 @@ describe('an asynchronous schema', () => {
     await soon(() => expect(started).toEqual([0, 1, 3, 4]))
   })
 
-  it('stops holding up later calls when its request is aborted', async () => {
+  it('stops blocking later calls when its request is aborted', async () => {
     const { a, b } = await pair()
     const { schema, verdicts } = gated()
     const stuck = defineRequest('stuck', { body: schema })

@@ -11,7 +11,7 @@ import type { NodeOptions } from '../src/options.ts'
 import { failure, soon, start } from './nodes.ts'
 
 describe('the propagation delay tracker', () => {
-  it('publishes about one beacon an interval in three nodes together; each reaches the two others once', async () => {
+  it('publishes about one beacon per interval across three nodes, and each peer measures it once', async () => {
     const network = memoryNetwork()
     const options = { transport: network, propagationDelayTracker: { beaconIntervalMs: 300 } }
     const a = await start({ name: 'a', ...options })
@@ -39,7 +39,7 @@ describe('the propagation delay tracker', () => {
     expect(sum('count')).toBeLessThanOrEqual(sum('beaconsReceived'))
   })
 
-  it('measures by the time in the beacon, unless that is before its start or in the future', async () => {
+  it("measures from the beacon's timestamp, unless that precedes the tracker's start or is in the future", async () => {
     const store = new KvStore({ types: [propagationDelayTracker] })
     const lines: unknown[] = []
     const logger = {
@@ -76,7 +76,7 @@ describe('the propagation delay tracker', () => {
     store.close()
   })
 
-  it('is refused with options that are no durations', async () => {
+  it('rejects options that are not durations', async () => {
     const options = { beaconIntervalMs: 0, logLongerThanMs: -1, beacon: 1 }
     const error = await failure({ transport: memoryNetwork(), propagationDelayTracker: options } as NodeOptions)
     expect(error.problems.map(({ path }) => path).sort()).toEqual([

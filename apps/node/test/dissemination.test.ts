@@ -3,7 +3,7 @@ import { memoryNetwork } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { soon, start } from './nodes.ts'
 
-it('members that start at once get every change over connections, also if these opened before the join event', async () => {
+it('members that start together receive every change over connections, even those opened before the join event', async () => {
   // With all packets lost, members discover each other only by push/pull, and so at very different times.
   const transport = memoryNetwork({ loss: 1 })
   const tuning = { probe: { intervalMs: 0 }, pushPull: { intervalMs: 200 } }

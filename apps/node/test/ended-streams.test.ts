@@ -34,7 +34,7 @@ const streams: [string, Make][] = [
 const isListening = (signal: AbortSignal): boolean => getEventListeners(signal, 'abort').length > 0
 
 describe.each(streams)('%s', (name, make) => {
-  it('leaves nothing after its end', async () => {
+  it('removes its listeners when it ends', async () => {
     // Node.js retains memory in a signal for each `AbortSignal.any` derived from it, and this signal lives as long as the node.
     const any = vi.spyOn(AbortSignal, 'any')
     const { signal } = new AbortController()
@@ -53,7 +53,7 @@ describe.each(streams)('%s', (name, make) => {
     any.mockRestore()
   })
 
-  it('ends when nobody can read it any more', async () => {
+  it('ends when it is garbage-collected', async () => {
     const { signal } = new AbortController()
     for (let call = 0; call < 10; call++) make({ signal })
     expect(isListening(signal)).toBe(true)
@@ -63,7 +63,7 @@ describe.each(streams)('%s', (name, make) => {
     })
   })
 
-  it('goes on while a reader waits for the next event', async () => {
+  it('survives garbage collection while a read is pending', async () => {
     const { signal } = new AbortController()
     let hasEnded = false
     // The stream is referenced only inside this function.

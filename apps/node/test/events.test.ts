@@ -12,7 +12,7 @@ import { cluster, soon, start } from './nodes.ts'
 const bytes = (text: string) => new TextEncoder().encode(text)
 const text = ({ payload }: Message) => new TextDecoder().decode(payload)
 
-it('once calls back for one event only', async () => {
+it('node.once calls the listener for one event only', async () => {
   const [a, b] = await cluster('a', 'b')
   const first: string[] = []
   const all: string[] = []
@@ -23,7 +23,7 @@ it('once calls back for one event only', async () => {
   expect(first).toHaveLength(1)
 })
 
-it('once of node:events works with a node, and a wrong event name is refused', async () => {
+it('once() from node:events works with a node, and an unknown event name is rejected', async () => {
   const [a, b] = await cluster('a', 'b')
   const waiting = once(a as unknown as EventEmitter, 'message')
   await b!.send('a', bytes('hello'))
@@ -31,7 +31,7 @@ it('once of node:events works with a node, and a wrong event name is refused', a
   expect(() => a!.on('members' as 'member', () => {})).toThrow(expect.objectContaining({ code: 'EVENT_UNKNOWN' }))
 })
 
-it('unknown events and listeners that are no functions are refused', async () => {
+it('unknown events and non-function listeners are rejected', async () => {
   const [a] = await cluster('a')
   const agent = await start({ profile: 'serf', transport: memoryNetwork() })
   const memberlist = new Memberlist({ name: 'b', transport: memoryNetwork().transport() })
@@ -43,8 +43,8 @@ it('unknown events and listeners that are no functions are refused', async () =>
   expect(() => memberlist.on('join' as 'member', () => {})).toThrow(refused)
 })
 
-describe('messages', () => {
-  it('are read one by one, without those of the store, until the signal aborts', async () => {
+describe('node.messages()', () => {
+  it('yields application messages, but not store traffic, until the signal aborts', async () => {
     const [a, b] = await cluster('a', 'b')
     const controller = new AbortController()
     const stream = a!.messages({ signal: controller.signal })
@@ -56,7 +56,7 @@ describe('messages', () => {
     expect((await stream.next()).done).toBe(true)
   })
 
-  it('end when the node closes or the reader returns', async () => {
+  it('ends when the node closes or the reader returns', async () => {
     const [a] = await cluster('a')
     const stream = a!.messages()
     const left = a!.messages()
@@ -67,7 +67,7 @@ describe('messages', () => {
     expect((await a!.messages().next()).done).toBe(true)
   })
 
-  it('that were acknowledged can still be read after the node has closed', async () => {
+  it('still yields acknowledged messages after the node has closed', async () => {
     const [a, b] = await cluster('a', 'b')
     const stream = a!.messages()
     const total = 2 * MAX_WAITING_MESSAGES
@@ -80,7 +80,7 @@ describe('messages', () => {
   })
 })
 
-it('diagnostics channels publish what a node does', async () => {
+it('diagnostics channels publish the events of a node', async () => {
   const network = memoryNetwork()
   const heard: string[] = []
   const names = ['start', 'seed', 'member', 'kv', 'close'] as const
@@ -103,7 +103,7 @@ it('diagnostics channels publish what a node does', async () => {
   )
 })
 
-it('every stream ends at once when its reader returns, also while it waits', async () => {
+it('every event stream ends immediately on return(), even with a read pending', async () => {
   const [a] = await cluster('a')
   const published = a!.watchPublished('x')
   await published.next()
@@ -122,7 +122,7 @@ it('every stream ends at once when its reader returns, also while it waits', asy
   }
 })
 
-it('a hundred streams with one signal cause no warning of Node', async () => {
+it('a hundred streams sharing one signal cause no listener warning from Node.js', async () => {
   const warnings: string[] = []
   const hear = ({ message }: Error) => void warnings.push(message)
   process.on('warning', hear)

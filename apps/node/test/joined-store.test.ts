@@ -4,7 +4,7 @@ import { memoryNetwork } from '@hearsay/transport'
 import { expect, it } from 'vitest'
 import { soon, start, statuses } from './nodes.ts'
 
-it('the store comes once from three seeds, and the member is ready with it', async () => {
+it('a member that joins three seeds receives the store once, before createNode resolves', async () => {
   const transport = memoryNetwork()
   // No periodic push/pull happens during the test, but the exchanges that discover further members do.
   const options = { transport, tuning: { gossip: { intervalMs: 10 }, pushPull: { intervalMs: 1e7 } } }

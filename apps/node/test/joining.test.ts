@@ -13,10 +13,10 @@ const network = () => {
   return { at: (host: number) => made.transport(`10.0.0.${host}:7946`), seed: (host: number) => `10.0.0.${host}:7946` }
 }
 
-describe('a first round', () => {
+describe('the first join round', () => {
   const twenty = Array.from({ length: 20 }, (_, index) => 31 + index)
 
-  it('joins the only one of twenty seeds that runs', async () => {
+  it('joins the only running seed out of twenty', async () => {
     const { at, seed } = network()
     await start({ name: 'b', transport: at(40) })
     const a = await start({ name: 'a', transport: at(1), join: twenty.map(seed), requireJoin: true })
@@ -64,7 +64,7 @@ describe('a first round', () => {
 })
 
 describe('a seed that started later', () => {
-  it('counts as joined once it is a living member', async () => {
+  it('counts as joined once it is a live member', async () => {
     const { at, seed } = network()
     await start({ name: 'b', transport: at(2) })
     const a = await start({ name: 'a', transport: at(1), join: [seed(2), seed(3)] })
@@ -75,8 +75,8 @@ describe('a seed that started later', () => {
   })
 })
 
-describe('further rounds', () => {
-  it('call onJoinFailed once after the last retry, and go on', async () => {
+describe('later join rounds', () => {
+  it('call onJoinFailed once after the last retry, and keep retrying', async () => {
     const { at, seed } = network()
     const errors: NodeError[] = []
     const a = await start({
@@ -124,8 +124,8 @@ describe('further rounds', () => {
   })
 })
 
-describe('a function that names other seeds later', () => {
-  it('is asked again while other members are known', async () => {
+describe('a seed function whose result changes', () => {
+  it('is called again even though other members are known', async () => {
     const { at, seed } = network()
     const seeds = [seed(2)]
     for (const host of [2, 3]) await start({ name: `m${host}`, transport: at(host) })
@@ -136,25 +136,25 @@ describe('a function that names other seeds later', () => {
   })
 })
 
-describe('wrong options of joining', () => {
+describe('invalid join options', () => {
   it.each([
     [{ joinMinNodes: 0, rejoinSeeds: [''], rejoinEveryMs: -1 }, ['joinMinNodes', 'rejoinEveryMs', 'rejoinSeeds']],
     [{ joinRetry: { minBackoffMs: 0, maxRetries: 0.5, pause: 1 } }, ['pause', 'minBackoffMs', 'maxRetries']],
     [{ joinRetry: { minBackoffMs: 9, maxBackoffMs: 8 } }, ['minBackoffMs']],
     [{ joinRetry: 3, onJoinFailed: 'no' }, ['joinRetry', 'onJoinFailed']],
-  ])('%j are refused with their names', async (options, paths) => {
+  ])('%j are rejected with their paths', async (options, paths) => {
     const error = await failure({ transport: memoryNetwork(), ...options } as never)
     expect(error.problems.map(({ path }) => path.replace('joinRetry.', ''))).toEqual(paths)
   })
 })
 
-describe('pauses between tries', () => {
+describe('join retry delays', () => {
   const bounds = (minMs: number, maxMs: number, count: number) => {
     const [low, high] = [backoff(minMs, maxMs, () => 0), backoff(minMs, maxMs, () => 1)]
     return Array.from({ length: count }, () => [low(), high()])
   }
 
-  it('are random in ranges that double up to the upper bound', () => {
+  it('are jittered and double up to the maximum', () => {
     expect(bounds(1, 60, 7)).toEqual([
       [1, 2],
       [2, 4],
@@ -171,7 +171,7 @@ describe('pauses between tries', () => {
   })
 })
 
-it('knows the IP addresses of all seeds before the first round, whatever names them', async () => {
+it('resolves the IP addresses of seeds from every kind of source before the first round', async () => {
   const join = [
     '10.0.0.1:7000',
     '[fd00::1]:7946',

@@ -47,7 +47,7 @@ describe('leaving', () => {
     await soon(() => expect(b.kv.entries()).toHaveLength(200))
   })
 
-  it('sends them also when there are more than gossip sends in time', async () => {
+  it('flushes the last changes even if gossip cannot send them all in time', async () => {
     const network = memoryNetwork()
     const slow = { ...mute, gossip: { intervalMs: 200 } }
     const a = await start({ name: 'a', transport: network, tuning: slow, flushTimeoutMs: 4000 })
@@ -87,7 +87,7 @@ describe('leaving', () => {
     expect(await outcomeOf(a.leave())).toBe('left')
   })
 
-  it('ends at once when its signal aborts, and others still see the member leave', async () => {
+  it('returns immediately when its signal aborts, and peers still see the member leave', async () => {
     const { a, b } = await withStuckHandler()
     const hurry = new AbortController()
     const leaving = a.leave({ signal: hurry.signal })
@@ -97,7 +97,7 @@ describe('leaving', () => {
     await soon(() => expect(statuses(b)).toMatchObject({ a: 'left' }))
   })
 
-  it('ends when the node is closed', async () => {
+  it('returns when the node is closed', async () => {
     const { a } = await withStuckHandler()
     const leaving = a.leave()
     expect(await outcomeOf(leaving, 100)).toBe('still waiting')
@@ -120,7 +120,7 @@ describe('leaving', () => {
     await soon(() => expect(statuses(b).a).toBe('left'))
   })
 
-  it('refuses wrong options and stays in the cluster', async () => {
+  it('rejects invalid options and stays in the cluster', async () => {
     const [a, b] = await cluster('a', 'b')
     for (const wrong of [{ timeoutMs: -1 }, { timeoutMs: Number.NaN }, { timeout: 5 }, { signal: 5 }])
       await expect(a!.leave(wrong as never)).rejects.toMatchObject({

@@ -16,7 +16,7 @@ async function seen(options: NodeOptions, ofBoth: NodeOptions = {}) {
   return a.member('b')!
 }
 
-it('has the tags in the first event, in member() and in members()', async () => {
+it('exposes tags in the first event, in member() and in members()', async () => {
   const transport = memoryNetwork()
   const a = await start({ name: 'a', transport })
   const heard: TaggedMemberEvent[] = []
@@ -44,7 +44,7 @@ it('puts tags after the zone, and announces no zone without one', async () => {
   expect([[...meta], decodeZoneMeta(meta).zone]).toEqual([encoded, ''])
 })
 
-it("gives Serf's tags under the profile serf", async () => {
+it("exposes Serf's tags under the serf profile", async () => {
   const member = await seen({ tags: { role: 'web' } }, { profile: 'serf' })
   expect([member.meta[0], member.tags]).toEqual([0xff, { role: 'web' }])
 })

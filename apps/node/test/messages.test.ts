@@ -8,7 +8,7 @@ import { cluster, soon, start } from './nodes.ts'
 const data = { list: [1, 2.5, null], when: new Date(0), bytes: Uint8Array.of(1, 2), text: 'é' }
 
 describe('send', () => {
-  it('keeps the order, says who sent it, and carries bytes and plain data', async () => {
+  it("delivers bytes and plain data in order, with the sender's name", async () => {
     const [a, b] = await cluster('a', 'b')
     const received: unknown[] = []
     b!.on('message', ({ data: body, member }) => received.push([member, body]))
@@ -21,7 +21,7 @@ describe('send', () => {
   it.each([
     ['a Uint8Array', Uint8Array.of(1)],
     ['a Buffer', Buffer.of(1)],
-  ])('carries what %s had at the time of the call', async (_what, payload) => {
+  ])('delivers the content that %s had at the time of the call', async (_what, payload) => {
     const [a, b] = await cluster('a', 'b')
     const received: number[] = []
     b!.on('message', (message) => received.push(message.payload[0]!))
@@ -38,7 +38,7 @@ describe('send', () => {
     expect(here.map((bytes) => bytes[0])).toEqual([1])
   })
 
-  it('gives each message of many a payload with a buffer of its own', async () => {
+  it('gives each message in a batch a payload with its own buffer', async () => {
     const [a, b] = await cluster('a', 'b')
     const payloads: Uint8Array[] = []
     // A spread copy of a message includes the payload.
@@ -51,7 +51,7 @@ describe('send', () => {
     )
   })
 
-  it('of what a newer member has is counted there, and the next message arrives', async () => {
+  it('counts and drops messages in an unknown or invalid format, and delivers the next one', async () => {
     const network = memoryNetwork()
     const a = await start({ name: 'a', transport: network })
     const heard: unknown[] = []
@@ -72,7 +72,7 @@ describe('send', () => {
     await newer.close()
   })
 
-  it('reaches the node itself', async () => {
+  it('delivers to the node itself', async () => {
     const [a] = await cluster('a')
     const received: unknown[] = []
     a!.on('message', (message) => received.push(message.data))
@@ -81,7 +81,7 @@ describe('send', () => {
   })
 })
 
-it('messages arrive again after a cut, whatever was tried meanwhile', async () => {
+it('messages are delivered again after a partition heals, despite a pending connection attempt', async () => {
   const network = memoryNetwork()
   const a = await start({ name: 'a', transport: network })
   const b = await start({ name: 'b', transport: network, join: [a.address] })
@@ -98,7 +98,7 @@ it('messages arrive again after a cut, whatever was tried meanwhile', async () =
   await a.send('b', 'after')
 })
 
-it('a message for all reaches each member once, and the sender learns who has it', async () => {
+it('a broadcast to all reaches each member once, and reports which members received it', async () => {
   const [a, b, c, d] = await cluster('a', 'b', 'c', 'd')
   await soon(() => expect([a, b, c, d].map((node) => node!.members().length)).toEqual([4, 4, 4, 4]))
   const received: string[] = []
@@ -108,7 +108,7 @@ it('a message for all reaches each member once, and the sender learns who has it
   await soon(() => expect([...received].sort()).toEqual(['b hello', 'c hello', 'd hello']))
 })
 
-it('what is sent to a member that still joins waits until it can listen', async () => {
+it('messages to a member that is still joining are held until it can add listeners', async () => {
   const network = memoryNetwork()
   const [a, silent] = [
     await start({ name: 'a', transport: network }),
@@ -147,7 +147,7 @@ it('messages, notifications and requests arrive in the order in which they were 
 })
 
 describe('requests', () => {
-  it('are answered with plain data, bytes or nothing, by another member and here', async () => {
+  it('return plain data, bytes or nothing, from remote and local handlers', async () => {
     const [a, b] = await cluster('a', 'b')
     for (const node of [a, b]) node!.handle('echo', (body) => body)
     for (const to of ['a', 'b'])
@@ -155,7 +155,7 @@ describe('requests', () => {
         expect(await a!.request(to, 'echo', body)).toEqual(body)
   })
 
-  it('fail at once when membership finds the member dead', async () => {
+  it('fail immediately when the receiver is declared dead', async () => {
     const [a, b] = await cluster('a', 'b')
     let isAsked = false
     b!.handle('never', () => {
@@ -171,7 +171,7 @@ describe('requests', () => {
     await expect(a!.request('b', 'never')).rejects.toMatchObject({ code: 'UNKNOWN_MEMBER' })
   })
 
-  it.each(['a', 'b'])('are answered before a member leaves: from a to b, and %s leaves', async (leaving) => {
+  it.each(['a', 'b'])('from a to b are answered before %s finishes leaving', async (leaving) => {
     const [a, b] = await cluster('a', 'b')
     let finish = (_: string): void => {}
     b!.handle('slow', () => new Promise((resolve) => (finish = resolve)))
@@ -184,7 +184,7 @@ describe('requests', () => {
   })
 })
 
-it('the owner of a key is asked, and the next one when it is gone', async () => {
+it("to a ring go to the key's owner, and to the next owner when it is gone", async () => {
   const network = memoryNetwork()
   const nodes = [await start({ name: 'a', transport: network })]
   for (const name of ['b', 'c']) nodes.push(await start({ name, transport: network, join: [nodes[0]!.address] }))
@@ -209,7 +209,7 @@ it('the owner of a key is asked, and the next one when it is gone', async () => 
   expect(later.length).toBe(keys.length)
 })
 
-it('an instance that has another name than its member is asked, too', async () => {
+it('to a ring reach an instance whose ID differs from its member name', async () => {
   const [a, b] = await cluster('a', 'b')
   await b!.ring('jobs', { instanceId: 'worker-0', address: 'worker-0.internal:80' }).join({ tokens: 1 })
   b!.handle('who', () => 'b')
@@ -223,7 +223,7 @@ it('an instance that has another name than its member is asked, too', async () =
   expect(await other.request('x', 'who')).toBe('b')
 })
 
-it('the owner of a key may add its handler just after it has joined the ring', async () => {
+it('to a ring succeed if the owner adds its handler just after joining the ring', async () => {
   const [a, b] = await cluster('a', 'b')
   await b!.ring('jobs').join()
   const ring = a!.ring('jobs')

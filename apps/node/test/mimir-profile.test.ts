@@ -53,12 +53,12 @@ async function joining(options: NodeOptions) {
   return { node, opened, listed: listed! }
 }
 
-it('a stream begins with its kind and the label, and an answer without them is read', async () => {
+it('under the mimir profile, a stream starts with its type and the label, and a reply without them is accepted', async () => {
   const { opened } = await joining({ name: 'a', bindAddress: '127.0.0.1', label: 'prod' })
   expect(Buffer.from(opened[0]!).subarray(0, 7).toString('hex')).toBe('02f40470726f64')
 })
 
-describe('the profile mimir announces', () => {
+describe('the mimir profile advertises', () => {
   it('the bound port, and the address in 16 bytes, when it listens on all addresses', async () => {
     const { node, listed } = await joining({ name: 'a', bindAddress: '0.0.0.0' })
     expect(node.address).toMatch(new RegExp(`:${listed.port}$`))
@@ -74,7 +74,7 @@ describe('the profile mimir announces', () => {
     ])
   })
 
-  it('the address in 4 bytes when it listens on that one only', async () => {
+  it('the address in 4 bytes when it is bound to that address only', async () => {
     const { listed } = await joining({ name: 'a', bindAddress: '127.0.0.1' })
     expect([...listed.address!]).toEqual([127, 0, 0, 1])
   })

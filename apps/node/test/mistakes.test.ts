@@ -24,11 +24,11 @@ it.each<[options: object, sentence: string]>([
     'encryptionKeys[0]: must be a Uint8Array of 16, 24 or 32 bytes, such as randomBytes(32)',
   ],
   [{ logger: console.log }, 'logger: must be an object with the methods debug, info, warn, error, such as console'],
-])('%j', async (options, sentence) => {
+])('createNode explains how to fix the options %j', async (options, sentence) => {
   expect((await failure({ transport, ...options })).message).toContain(sentence)
 })
 
-it('a key is never shown', async () => {
+it('an error about an encryption key does not reveal the key', async () => {
   expect((await failure({ transport, encryptionKeys: ['secret'] as never })).message).not.toContain('secret')
 })
 
@@ -37,14 +37,14 @@ it.each<[what: string, value: unknown, sentence: string]>([
   ['an instance', { user: new (class User {})() }, '$.user: an instance of User cannot be stored or sent; '],
   ['a Map', new Map(), 'an instance of Map cannot be stored or sent; '],
   ['nothing', undefined, 'undefined cannot be stored or sent; '],
-])('%s as a value', async (_, value, sentence) => {
+])('storing %s fails with a message that lists the supported types', async (_, value, sentence) => {
   const { kv } = await start({ transport })
   const written = kv.update('key', register, (state) => state.set(value as never))
   await expect(written).rejects.toThrow(sentence)
   await expect(written).rejects.toThrow('numbers, strings')
 })
 
-it('a value that contains itself', async () => {
+it('storing a circular value fails with an explanation', async () => {
   const value: Record<string, unknown> = {}
   value.itself = value
   const { kv } = await start({ transport })
@@ -52,20 +52,20 @@ it('a value that contains itself', async () => {
   await expect(written).rejects.toThrow('does it contain itself?')
 })
 
-it('two types of value for one key', async () => {
+it('using two value types for one key fails with an explanation', async () => {
   const { kv } = await start({ transport })
   await kv.update('key', orSet, (set) => set.add('a'))
   const written = kv.update('key', lastWriterMap, (map) => map.set('a', 1))
   await expect(written).rejects.toThrow('Use one value type per key')
 })
 
-it('text or data as gossip', async () => {
+it('gossiping text or data instead of bytes fails with a remedy', async () => {
   const node = await start({ transport })
   expect(() => node.broadcast('hello' as never)).toThrow('such as new TextEncoder().encode(text), not "hello"')
   expect(() => node.broadcast({ text: 'hello' } as never)).toThrow("broadcast(body, { to: 'all' }) to send plain data")
 })
 
-it('a broadcast of a node that was closed', async () => {
+it('a broadcast from a closed node rejects with CLOSED', async () => {
   const [a] = await cluster('a', 'b')
   await a!.close()
   await expect(a!.broadcast('hello', { to: 'all' })).rejects.toMatchObject({ code: 'CLOSED' })
@@ -99,7 +99,7 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
   ['a controller', (a) => a.notify('b', 'echo', 1, { signal: new AbortController() as never }), 'an AbortSignal, not'],
   ['a misspelt option of a ring', (a) => a.ring('r').request('k', 'n', 1, { retry: true } as never), 'no such option'],
   ['a ring without members', (a) => a.ring('r').request('k', 'n', 1, { timeoutMs: 1 }), 'none has joined the ring'],
-])('%s', async (_, call, sentence) => {
+])('a call rejects with an explanation for %s', async (_, call, sentence) => {
   const [a, b] = await cluster('a', 'b')
   b!.handle('echo', (body) => body)
   b!.handle('instance', () => ({ set: new Set() }))
@@ -119,13 +119,13 @@ it.each<[what: string, call: (node: HearsayNode) => unknown, sentence: string]>(
     'the name of a request must be',
   ],
   ['a handler that is none', (a) => a.handle('name', 'echo' as never), 'the handler must be a function, not "echo"'],
-])('%s', async (_, call, sentence) => {
+])('handle() throws an explanation for %s', async (_, call, sentence) => {
   const node = await start({ transport })
   node.handle('echo', (body) => body)
   expect(() => call(node)).toThrow(sentence)
 })
 
-it('a fault in a handler, of which its own process learns where it is', async () => {
+it("a handler's unexpected error is logged with its stack in the handler's process", async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const node = await start({ name: 'a', transport, logger: undefined })
   node.handle('fault', (body) => (body as { readonly list: readonly number[] }).list.length)
@@ -144,7 +144,7 @@ it('a fault in a handler, of which its own process learns where it is', async ()
   expect(told[2]).toContain('there is no handler for "missing": call handle() with this name')
 })
 
-it('a handler that stops when its signal aborts has no fault', async () => {
+it('a handler that rejects because its signal aborted is not counted as failed', async () => {
   const [a, b] = await cluster('a', 'b')
   let stopped = 0
   const slow = (_: unknown, { signal }: { readonly signal: AbortSignal }) =>
@@ -157,7 +157,7 @@ it('a handler that stops when its signal aborts has no fault', async () => {
   for (const node of [a!, b!]) expect(node.metrics().messaging.drops.get('HANDLER_FAILED')).toBeUndefined()
 })
 
-it('calls without await: what others do ends no process, a wrong name does', async () => {
+it('unawaited calls cause no unhandled rejection for remote failures, but do for an unknown member name', async () => {
   const [a, b] = await cluster('a', 'b')
   const unhandled: unknown[] = []
   const note = (error: unknown) => void unhandled.push(error)
@@ -178,21 +178,21 @@ it('calls without await: what others do ends no process, a wrong name does', asy
   expect(Array.from(failures.values()).reduce((sum, count) => sum + count)).toBe(4)
 })
 
-it('the stack of a failure shows who called', async () => {
+it('the stack of a failed request includes the caller', async () => {
   const [a] = await cluster('a')
   const askAround = async () => await a!.request('a', 'missing')
   const error = await askAround().catch((cause: Error) => cause)
   expect((error as Error).stack).toContain('askAround')
 })
 
-it('a missing await', async () => {
+it('using the result of createNode without await throws a hint', async () => {
   const node = createNode({ transport, logger: false })
   for (const name of ['members', 'kv', 'on', 'leave', 'address'])
     expect(() => (node as never)[name], name).toThrow('Write `await createNode(…)`')
   await (await node).close()
 })
 
-it('listeners of the store that throw, each with its own error', async () => {
+it('distinct errors from store listeners are each logged', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const { kv } = await start({ transport, logger: undefined })
   kv.on('change', () => {
@@ -205,7 +205,7 @@ it('listeners of the store that throw, each with its own error', async () => {
   await soon(() => expect(warned).toHaveBeenCalledTimes(2))
 })
 
-it('a seed on this machine without a port, which is the member itself', async () => {
+it('a local seed without a port that resolves to the node itself causes a warning', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   await start({ bindAddress: '127.0.0.1', bindPort: 27_946, join: ['127.0.0.1'], logger: undefined })
   expect(warned.mock.calls).toEqual([
@@ -213,13 +213,13 @@ it('a seed on this machine without a port, which is the member itself', async ()
   ])
 })
 
-it('but not a seed at a loopback address that only it has', async () => {
+it("a seed without a port at the node's own dedicated loopback address causes no warning", async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   await start({ bindAddress: '127.0.0.2', bindPort: 27_946, join: ['127.0.0.2'], logger: undefined })
   expect(warned).not.toHaveBeenCalled()
 })
 
-it('a seed behind a firewall, beside one that does not run', async () => {
+it('a firewalled seed and a stopped seed get different remedies', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   const network = memoryNetwork()
   const silent = await start({ transport: network.transport('10.0.0.1:7946') })
@@ -236,12 +236,12 @@ it('a seed behind a firewall, beside one that does not run', async () => {
   ])
 })
 
-it('a dataDir that is a file', async () => {
+it('a dataDir that is a file fails with a remedy', async () => {
   const { message } = await failure({ transport, dataDir: import.meta.filename })
   expect(message).toContain('use a directory that this process can write to')
 })
 
-it('intervals in seconds', async () => {
+it('intervals that look like seconds cause a warning about milliseconds', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   await start({ transport, tuning: { probe: { intervalMs: 5, timeoutMs: 3 } }, logger: undefined })
   expect(warned.mock.calls).toEqual([

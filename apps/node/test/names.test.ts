@@ -19,7 +19,7 @@ function places() {
   return (host: number) => ({ transport: network.transport(`10.0.0.${host}:7946`) })
 }
 
-it('a second process with the name of a living one fails where joining is required', async () => {
+it('with requireJoin, a second process with the name of a live member fails to start', async () => {
   const options = { name: 'api', bindAddress: '127.0.0.1', bindPort: 0 }
   const first = await start(options)
   const error = await failure({ ...options, join: [first.address], requireJoin: true })
@@ -27,7 +27,7 @@ it('a second process with the name of a living one fails where joining is requir
   expect(error.seeds).toMatchObject([{ outcome: 'failed', code: 'NAME_IN_USE' }])
 })
 
-it('otherwise it is not joined, says why, and both members warn', async () => {
+it('without requireJoin, a process with a duplicate name stays unjoined and reports why, and both members warn', async () => {
   const at = places()
   const [one, two] = [warnings(), warnings()]
   const db = await start({ name: 'db', transport: at(9).transport })
@@ -60,7 +60,7 @@ it('otherwise it is not joined, says why, and both members warn', async () => {
   await soon(() => expect(db.members().find(({ name }) => name === 'api')?.address).toBe(second.address))
 })
 
-it('a member that is not joined does not take the other one of its name out of the cluster when it leaves', async () => {
+it('an unjoined duplicate that leaves does not remove the member with the same name', async () => {
   const at = places()
   const db = await start({ name: 'db', transport: at(9).transport })
   await start({ name: 'api', transport: at(1).transport, join: [db.address] })
@@ -73,7 +73,7 @@ it('a member that is not joined does not take the other one of its name out of t
   expect(statuses(db)).toEqual({ db: 'alive', api: 'alive' })
 })
 
-it('a member that restarts at another address after a crash joins, and nobody warns of two members', async () => {
+it('a member that restarts at another address after a crash joins without a name conflict warning', async () => {
   const at = places()
   const [one, two] = [warnings(), warnings()]
   const db = await start({ name: 'db', transport: at(9).transport, logger: one.logger })
@@ -106,7 +106,7 @@ it('two members whose instances share an id in a ring both warn', async () => {
   })
 })
 
-it('an instance with an address that nobody can connect to is warned of', async () => {
+it('a ring instance with a wildcard address causes a warning', async () => {
   const log = warnings()
   const node = await start({ name: 'a', transport: places()(1).transport, logger: log.logger })
   node.ring('good', { address: '10.0.0.1:80' })
@@ -114,7 +114,7 @@ it('an instance with an address that nobody can connect to is warned of', async 
   expect(log.lines).toMatchObject([{ fields: { address: '0.0.0.0:80' } }, { fields: { address: '[::]:80' } }])
 })
 
-it('two processes that start at once under one name, with different seeds, hear of each other', async () => {
+it('two processes that start together with one name and different seeds detect the conflict', async () => {
   const at = places()
   const [one, two] = [warnings(), warnings()]
   // Only gossip can reveal the conflict, because the next push/pull is much later.

@@ -18,7 +18,7 @@ it('thousands of changes arrive without waiting for a periodic push/pull', async
   await soon(() => expect(b.kv.keys('old/')).toHaveLength(5000))
 })
 
-it('a hundred changes are gossiped together, and none waits until others were sent often enough', async () => {
+it("a hundred changes are gossiped together, without waiting for each other's retransmissions", async () => {
   const network = memoryNetwork()
   const node = await start({
     name: 'a',

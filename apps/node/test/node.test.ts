@@ -10,7 +10,7 @@ import type { NodeOptions } from '../src/options.ts'
 import { cluster, failure, soon, start, statuses } from './nodes.ts'
 
 describe('a cluster', () => {
-  it('of three nodes with one seed has all members everywhere', async () => {
+  it('of three nodes with one seed converges on the full member list', async () => {
     const made = await cluster('a', 'b', 'c')
     for (const node of made) await soon(() => expect(statuses(node)).toEqual({ a: 'alive', b: 'alive', c: 'alive' }))
     expect(made.map(({ joined }) => joined)).toEqual([true, true, true])
@@ -28,7 +28,7 @@ describe('a cluster', () => {
     await soon(() => expect(a.members().find(({ name }) => name === 'b')).toMatchObject({ status: 'alive' }))
   }, 45_000)
 
-  it('spreads the value that one node stored, and a newer one after it', async () => {
+  it('replicates a stored value and a later update', async () => {
     const [a, b, c] = await cluster('a', 'b', 'c')
     const flags = lastWriterMap<number>()
     for (const limit of [1, 2]) {
@@ -37,7 +37,7 @@ describe('a cluster', () => {
     }
   })
 
-  it('has the values of a seed as soon as the join is over', async () => {
+  it("gives a new node the seed's values as soon as the join completes", async () => {
     const network = memoryNetwork()
     const a = await start({ name: 'a', transport: network })
     const flags = lastWriterMap<boolean>()
@@ -46,7 +46,7 @@ describe('a cluster', () => {
     expect(b.kv.get('flags', flags)?.get('on')).toBe(true)
   })
 
-  it('has the same owners in a ring everywhere, and none after the last instance left', async () => {
+  it('agrees on the owners in a ring, and has none after the last instance left', async () => {
     const [a, b] = await cluster('a', 'b')
     await a!.ring('workers').join({ tokens: 64 })
     await b!.ring('workers').join({ tokens: 64 })
@@ -94,14 +94,14 @@ describe('a cluster', () => {
   })
 })
 
-describe('a start', () => {
-  it('without seeds is a cluster of one', async () => {
+describe('createNode', () => {
+  it('without seeds starts a cluster of one', async () => {
     const a = await start({ name: 'a', transport: memoryNetwork() })
     expect(a.joined).toBe(true)
     expect(statuses(a)).toEqual({ a: 'alive' })
   })
 
-  it('with a seed that does not run succeeds, gives the reason, and joins the seed later', async () => {
+  it('with a stopped seed succeeds, reports the reason, and joins the seed later', async () => {
     const network = memoryNetwork()
     const seed = '10.0.0.50:7946'
     const a = await start({ name: 'a', transport: network, join: [seed], rejoinIntervalMs: 20 })
@@ -129,7 +129,7 @@ describe('a start', () => {
     await start({ name: 'b', transport: network.transport('10.0.0.1:7946') })
   })
 
-  it('with wrong options rejects with all problems by path', async () => {
+  it('with invalid options rejects with all problems by path', async () => {
     const error = await failure({
       name: '',
       label: 'x'.repeat(256),
@@ -155,8 +155,8 @@ describe('a start', () => {
   })
 })
 
-describe('an end', () => {
-  it('is listed as left after leave, and as dead after close', async () => {
+describe('stopping a node', () => {
+  it('marks it as left after leave, and as dead after close', async () => {
     const [a, b, c] = await cluster('a', 'b', 'c')
     await soon(() => expect(a!.members()).toHaveLength(3))
     await b!.leave()
@@ -165,7 +165,7 @@ describe('an end', () => {
     await soon(() => expect(statuses(a!).c).toBe('dead'))
   })
 
-  it('happens once, however often it is called', async () => {
+  it('is idempotent', async () => {
     const [a] = await cluster('a')
     await Promise.all([a!.leave(), a!.leave(), a!.close()])
     await a!.close()

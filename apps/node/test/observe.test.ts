@@ -28,7 +28,7 @@ async function listening(server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-describe('a cluster', () => {
+describe('observing a cluster', () => {
   it.each<[string, NodeOptions, ObserveOptions]>([
     ['of memberlist’s transport', {}, {}],
     ['of dskit’s, found out', { transport: 'tcp' }, {}],
@@ -43,7 +43,7 @@ describe('a cluster', () => {
       { encryptionKeys: [key(1)], gossipVerifyOutgoing: false, gossipVerifyIncoming: false },
       { encryptionKeys: [key(1)] },
     ],
-  ])('%s shows its members, keys and rings, and does not remember the observer', async (_, options, ours) => {
+  ])('%s returns its members, keys and rings, and leaves no record of the observer', async (_, options, ours) => {
     const one = await start({ ...local, ...options, name: 'one', meta: Uint8Array.of(7) })
     const two = await start({ ...local, ...options, name: 'two', join: [one.address] })
     await one.kv.update('flags', lastWriterMap<number>(), (flags) => flags.set('x', 1))
@@ -66,14 +66,14 @@ describe('a cluster', () => {
     expect(events).toEqual([])
   })
 
-  it('in memory can be observed through its network', async () => {
+  it('works on a memory network', async () => {
     const transport = memoryNetwork()
     const one = await start({ transport, name: 'one' })
     const seen = await observe([one.address], { transport })
     expect(seen.members().map(({ name }) => name)).toEqual(['one'])
   })
 
-  it('of Serf is no reason for warnings, although its state is none of a store', async () => {
+  it('of Serf members logs no warning, although their state is not a store', async () => {
     const transport = memoryNetwork()
     const one = await start({ transport, name: 'one', profile: 'serf', tags: { role: 'web' } })
     one.serf?.event('deploy', new Uint8Array(3))
@@ -88,7 +88,7 @@ describe('a cluster', () => {
   })
 })
 
-describe('observing fails with a reason:', () => {
+describe('observe() fails with a reason for', () => {
   it.each<[string, NodeOptions, ObserveOptions, RegExp]>([
     [
       'another label',
@@ -106,7 +106,7 @@ describe('observing fails with a reason:', () => {
     expect(one.members()).toHaveLength(1)
   })
 
-  it('a closed port, an unknown name, another program, a server that does not answer', async () => {
+  it('a closed port, an unknown host name, another program, or an unresponsive server', async () => {
     expect(await reasonOf('127.0.0.1:1')).toMatch(
       /^NOT_OBSERVED 127\.0\.0\.1:1 refused the connection: nothing is listening there/,
     )
@@ -131,7 +131,7 @@ describe('observing fails with a reason:', () => {
       })
   })
 
-  it('all wrong options at once', async () => {
+  it('several invalid options at once', async () => {
     const error = await observe([], { label: 'x'.repeat(256), encryptionKeys: [key(1).subarray(1)] }).catch((e) => e)
     expect(error.code).toBe('CONFIG_INVALID')
     expect(error.problems.map(({ path }: { path: string }) => path).sort()).toEqual([

@@ -35,14 +35,14 @@ it.each(['udp', 'tcp'] as const)('leave and close leave no socket and no timer b
   await expectNoMoreThan(before)
 })
 
-it('a start that could not join leaves no socket and no timer behind', async () => {
+it('a failed join at startup leaves no socket and no timer behind', async () => {
   const before = resources()
   const error = await failure({ ...loopback, join: ['127.0.0.1:1'], requireJoin: true })
   expect(error).toMatchObject({ code: 'JOIN_FAILED', seeds: [{ seed: '127.0.0.1:1', outcome: 'failed' }] })
   await expectNoMoreThan(before)
 })
 
-it('a start on a UDP port in use rejects with a code, and closes the TCP port', async () => {
+it('startup on a UDP port in use rejects with a code, and closes the TCP port', async () => {
   // No other test binds to this address.
   const bindAddress = '127.0.0.77'
   const taken = createSocket('udp4')

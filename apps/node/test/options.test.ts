@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest'
 import { type NodeOptions, type Profile, resolveOptions } from '../src/options.ts'
 import { failure, soon, start } from './nodes.ts'
 
-describe('wrong options', () => {
+describe('invalid options', () => {
   it.each<[string, object, string[]]>([
     ['misspelt groups of numbers', { tuning: { prob: {}, gossip: 7 } }, ['tuning.prob', 'tuning.gossip']],
     ['misspelt numbers', { tuning: { probe: { timeOutMs: 5 } } }, ['tuning.probe.timeOutMs']],
@@ -27,7 +27,7 @@ describe('wrong options', () => {
     ['tags that are too long', { profile: 'serf', tags: { note: 'x'.repeat(512) } }, ['tags']],
     ['what Alertmanagers would misread', { profile: 'alertmanager', kvTraffic: true }, ['kvTraffic']],
     ['addresses', { bindAddress: 'localhost', advertiseAddress: '1.2.3' }, ['bindAddress', 'advertiseAddress']],
-  ])('%s are refused with their paths', async (_name, options, paths) => {
+  ])('%s are rejected with their paths', async (_name, options, paths) => {
     const error = await failure({ transport: memoryNetwork(), ...options } as NodeOptions)
     expect(error).toMatchObject({ name: 'NodeError', code: 'CONFIG_INVALID' })
     expect(error.problems.map(({ path }) => path).sort()).toEqual(paths.sort())
@@ -35,14 +35,14 @@ describe('wrong options', () => {
   })
 })
 
-it('every profile accepts its own numbers as options', () => {
+it('every profile accepts its own settings as options', () => {
   for (const profile of ['lan', 'wan', 'local', 'mimir', 'serf', 'alertmanager'] satisfies Profile[]) {
     const { tuning } = resolveOptions({ profile })
     expect(resolveOptions({ profile, tuning }).tuning).toEqual(tuning)
   }
 })
 
-it('options may be inherited, as from a class, and null is the default of a name and a label', () => {
+it('options may be inherited from a prototype, and null selects the default name and label', () => {
   class Config {
     get flushTimeoutMs() {
       return 7
@@ -53,7 +53,7 @@ it('options may be inherited, as from a class, and null is the default of a name
   expect(() => resolveOptions({ tuning: null } as never)).toThrow('tuning')
 })
 
-it('a deleted key is forgotten after obsoleteEntriesTimeoutMs, under mimir after 30 seconds', async () => {
+it('a tombstone is removed after obsoleteEntriesTimeoutMs, which is 30 seconds under mimir', async () => {
   expect(resolveOptions({ profile: 'mimir' }).obsoleteEntriesTimeoutMs).toBe(30_000)
   const node = await start({ transport: memoryNetwork(), obsoleteEntriesTimeoutMs: 20 })
   await node.kv.update('k', lastWriterMap<number>(), (state) => state.set('x', 1))

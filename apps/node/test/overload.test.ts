@@ -7,7 +7,7 @@ const upTo = (count: number) => Array.from({ length: count }, (_, index) => inde
 const megabyte = new Uint8Array(1 << 20)
 
 describe('a slow reader of messages()', () => {
-  it.each(['a', 'b'])('gets every message of %s', async (from) => {
+  it.each(['a', 'b'])('receives every message from %s', async (from) => {
     const [a, b] = await cluster('a', 'b')
     const reader = b!.messages()
     const sent = Promise.all(upTo(10_000).map((number) => (from === 'a' ? a : b)!.send('b', number)))
@@ -20,7 +20,7 @@ describe('a slow reader of messages()', () => {
     expect(read).toEqual(upTo(10_000))
   })
 
-  it('makes its sender wait, and can still ask it', async () => {
+  it('applies backpressure to the sender, and can still send it requests', async () => {
     const [a, b] = await cluster('a', 'b')
     a!.handle('echo', (body) => body)
     const reader = b!.messages()
@@ -36,7 +36,7 @@ describe('a slow reader of messages()', () => {
     await sent
   })
 
-  it('does not deadlock with one that awaits its replies, too', async () => {
+  it('does not deadlock with another reader when both await their replies', async () => {
     const nodes = await cluster('a', 'b')
     const question = 'x'.repeat(4000)
     const read = nodes.map(async (node) => {
@@ -71,15 +71,20 @@ it('notifications wait for a stalled handler, and all arrive', async () => {
 })
 
 describe('requests', () => {
-  it.each(['inner', 'outer'])('whose handlers ask the caller for %s do not deadlock', async (inner) => {
-    const nodes = await cluster('a', 'b')
-    for (const node of nodes) {
-      node.handle('inner', () => 'done')
-      node.handle('outer', (depth: number, { from }) => (depth === 0 ? 'done' : node.request(from, inner, depth - 1)))
-    }
-    const asked = nodes.flatMap((node, index) => upTo(3000).map(() => node.request(nodes[1 - index]!.name, 'outer', 3)))
-    expect(new Set(await Promise.all(asked))).toEqual(new Set(['done']))
-  })
+  it.each(['inner', 'outer'])(
+    'whose handlers send the request %s back to the caller do not deadlock',
+    async (inner) => {
+      const nodes = await cluster('a', 'b')
+      for (const node of nodes) {
+        node.handle('inner', () => 'done')
+        node.handle('outer', (depth: number, { from }) => (depth === 0 ? 'done' : node.request(from, inner, depth - 1)))
+      }
+      const asked = nodes.flatMap((node, index) =>
+        upTo(3000).map(() => node.request(nodes[1 - index]!.name, 'outer', 3)),
+      )
+      expect(new Set(await Promise.all(asked))).toEqual(new Set(['done']))
+    },
+  )
 
   it('that are slow do not delay a quick one', async () => {
     const [a, b] = await cluster('a', 'b')
@@ -89,7 +94,7 @@ describe('requests', () => {
     expect(await a!.request('b', 'quick')).toBe('done')
   })
 
-  it('whose handlers never finish are refused by those handlers alone, which are reported', async () => {
+  it('are rejected and reported only for the handlers that never finish', async () => {
     const [a, b] = await cluster('a', 'b')
     b!.handle('quick', () => 'done')
     for (const name of ['first', 'second', 'third']) {
@@ -137,7 +142,7 @@ describe('a large body', () => {
   const large = Uint8Array.from({ length: 5_000_000 }, (_, index) => index % 251)
 
   it.each(['send', 'notify', 'request', 'answer'])(
-    'in a %s lets a small request pass, but no message',
+    'in a %s is overtaken by a small request, but not by a message',
     async (kind) => {
       const [a, b] = await cluster('a', 'b')
       const order: string[] = []
@@ -165,7 +170,7 @@ describe('a large body', () => {
     },
   )
 
-  it('is withdrawn when its request is aborted', async () => {
+  it('is cancelled when its request is aborted', async () => {
     const [a, b] = await cluster('a', 'b')
     const sizes: number[] = []
     b!.handle('take', (body: Uint8Array) => void sizes.push(body.length))
@@ -179,13 +184,13 @@ describe('a large body', () => {
     expect(a!.metrics().messaging.bytesSent).toBeLessThan(1_000_000)
   })
 
-  it.each([1, 2])('of 21 MiB is refused by a broadcast among %i', async (size) => {
+  it.each([1, 2])('of 21 MiB is rejected by a broadcast in a cluster of %i', async (size) => {
     const [a] = await cluster(...['a', 'b'].slice(0, size))
     await expect(a!.broadcast(new Uint8Array(21 << 20), { to: 'all' })).rejects.toMatchObject({ code: 'TOO_LARGE' })
   })
 })
 
-it('bytes that look like a pair of the store are a message on a connection, and refused as a packet', async () => {
+it('bytes that resemble a store update are delivered on a connection, and rejected as a packet', async () => {
   const [a, b] = await cluster('a', 'b')
   const heard: unknown[] = []
   b!.on('message', ({ payload }) => heard.push(payload))

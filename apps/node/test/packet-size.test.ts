@@ -33,7 +33,7 @@ it('a small packetSizeBytes does not limit a message that is sent as one datagra
   await soon(() => expect(lengths).toContain(1390))
 })
 
-it.each([511, 65_508, 1000.5])('packetSizeBytes %d is refused', async (packetSizeBytes) => {
+it.each([511, 65_508, 1000.5])('packetSizeBytes %d is rejected', async (packetSizeBytes) => {
   const error = await failure({ bindAddress: '127.0.0.1', bindPort: 0, packetSizeBytes })
   expect(error).toMatchObject({ code: 'CONFIG_INVALID', problems: [{ path: 'packetSizeBytes' }] })
 })

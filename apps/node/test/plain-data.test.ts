@@ -23,7 +23,7 @@ describe('text that is cut inside a surrogate pair', () => {
     await soon(() => expect(received).toEqual(new Array(5).fill({ [replaced]: replaced })))
   })
 
-  it('can be published, watched and withdrawn, also as the key', async () => {
+  it('can be published, watched and unpublished, as a value or a key', async () => {
     const [a, b] = await cluster('a', 'b')
     const views = b!.watchPublished(cut)
     await views.next()
@@ -35,7 +35,7 @@ describe('text that is cut inside a surrogate pair', () => {
   })
 })
 
-it('bytes of another realm are sent as bytes', async () => {
+it('a Uint8Array from another realm is sent as bytes', async () => {
   const [a, b] = await cluster('a', 'b')
   const received: number[][] = []
   b!.on('message', ({ payload }) => received.push([...payload]))
@@ -46,7 +46,7 @@ it('bytes of another realm are sent as bytes', async () => {
   await soon(() => expect(received.slice(0, 3)).toEqual(new Array(3).fill([1, 2])))
 })
 
-it('a body that is not plain data is refused with a cause that says so', async () => {
+it('a body that is not plain data is rejected with a cause that explains why', async () => {
   const [a] = await cluster('a')
   await expect(a!.send('a', { when: new Map() })).rejects.toMatchObject({
     code: 'INVALID_ARGUMENT',

@@ -16,7 +16,7 @@ const laptop: Tab = { device: 'laptop' }
 const coded = (code: string) => expect.objectContaining({ name: 'MessagingError', code })
 
 describe('presence', () => {
-  it('lists several entries of a key, under their name only', async () => {
+  it('lists several entries for one key, only in the presence set that tracks them', async () => {
     const { node, room } = await start()
     const first = room.track('ann', phone)
     room.track('ann', laptop)

@@ -41,7 +41,7 @@ describe('published state', () => {
     expect(statuses(c)).toMatchObject({ a: 'left', b: 'dead' })
   })
 
-  it('is back when its owner was found dead by mistake', async () => {
+  it('reappears when its owner was wrongly declared dead', async () => {
     const network = memoryNetwork()
     const a = await start({ name: 'a', transport: network, tuning: { ...tuning, rejoin: { intervalMs: 300 } } })
     const b = await start({
@@ -100,7 +100,7 @@ describe('published state', () => {
     expect(getEventListeners(signal, 'abort')).toHaveLength(before)
   })
 
-  it('of a former process is removed when the next one has the same name', async () => {
+  it('of a former process is removed when a new process starts with the same name', async () => {
     const network = memoryNetwork()
     const other = await start({ name: 'other', transport: network })
     const former = await start({
@@ -122,7 +122,7 @@ describe('published state', () => {
     expect(statuses(other).a).toBe('alive')
   })
 
-  it('is refused under a profile that sends dskit’s values only', async () => {
+  it('is rejected under a profile that replicates only dskit value types', async () => {
     const node = await start({ name: 'a', profile: 'mimir', transport: memoryNetwork() })
     await expect(node.publish('load', 1)).rejects.toMatchObject({ code: 'CODEC_NOT_SENT' })
     expect(seen(node)).toEqual({})

@@ -107,7 +107,7 @@ it("a loopback address names the transport's advertiseAddress in a Memberlist an
   ])
 })
 
-it('a call that messaging cannot deliver names methods of the memberlist in Messaging and its own in a node', async () => {
+it("an undeliverable call names the memberlist's methods in Messaging and the node's methods in a node", async () => {
   const transport = memoryNetwork()
   const plain = await startMemberlist({ name: 'plain', transport })
   const memberlist = new Memberlist({ name: 'a', transport, logger: false })

@@ -51,7 +51,7 @@ it.each([
   expect(ran).toEqual(['b'])
 })
 
-it('a member that has left refuses with NOT_OWNER, and the request moves on with the view of its caller', async () => {
+it("a member that has left rejects with NOT_OWNER, and the request is rerouted once the caller's view changes", async () => {
   const { a, b, stores, ran, tell } = await pair()
   await b.ring('r').join({ tokens: 1 })
   await tell()
@@ -72,7 +72,7 @@ it('a member that has left refuses with NOT_OWNER, and the request moves on with
 })
 
 it.each(['a', 'b'] as const)(
-  'a key that moves during an asynchronous schema is refused, for a call from %s',
+  'a request from %s is rejected if its key moves during asynchronous validation',
   async (from) => {
     const { b, tell, ...others } = await pair()
     const ring = b.ring('r')
@@ -92,7 +92,7 @@ it.each(['a', 'b'] as const)(
   },
 )
 
-it('the ring that has joined decides, and serves while it drains', async () => {
+it('ownership is decided by the ring that the member has joined, which keeps serving while it drains', async () => {
   const { a, b, tell } = await pair()
   const ring = b.ring('r', { instanceId: 'worker', zone: 'z' })
   const answers: unknown[] = []
@@ -105,7 +105,7 @@ it('the ring that has joined decides, and serves while it drains', async () => {
   expect(answers).toMatchObject([{ at: 'b' }, { at: 'b' }])
 })
 
-it('a member that has not opened the ring judges by its store', async () => {
+it('a member that has not opened the ring checks ownership against its store', async () => {
   const transport = memoryNetwork()
   const b = await start({ name: 'b', transport })
   const ring = new Ring({ key: 'r', store: b.kv, instance: { id: 'worker', address: b.address } })

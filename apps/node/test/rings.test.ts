@@ -20,7 +20,7 @@ afterEach(() => rmSync(dataDir, { recursive: true, force: true }))
 const tokensOf = (node: HearsayNode): number[] => [...node.ring('workers').instances()[0]!.tokens]
 
 describe('with a data directory, instances', () => {
-  it('have their tokens again after leaving and after a crash', async () => {
+  it('restore their tokens after leaving and after a crash', async () => {
     const start = () => createNode({ name: 'a', transport: memoryNetwork(), dataDir, snapshotIntervalMs: 3_600_000 })
     const first = await start()
     await first.ring('workers').join({ tokens: 16 })
@@ -43,7 +43,7 @@ describe('with a data directory, instances', () => {
     await fourth.close()
   })
 
-  it('keep their tokens in files with names that every system allows', async () => {
+  it('keep their tokens in files with portable names', async () => {
     const a = await createNode({ name: 'a*', transport: memoryNetwork(), dataDir })
     for (const key of ['..', 'a/b:c*', 'end.']) await a.ring(key).join({ tokens: 1 })
     await a.close()
@@ -51,7 +51,7 @@ describe('with a data directory, instances', () => {
     expect(readdirSync(join(dataDir, 'tokens', 'end%2E'))).toEqual(['a%2A.json'])
   })
 
-  it('refuse the tokens file of another instance and leave it as it is', async () => {
+  it('reject the tokens file of another instance and leave it unchanged', async () => {
     const node = await createNode({ name: 'a', transport: memoryNetwork() })
     const tokensFile = join(dataDir, 'tokens.json')
     writeFileSync(tokensFile, '{"tokens":[1,2],"instance":"b"}')
@@ -65,7 +65,7 @@ describe('with a data directory, instances', () => {
   })
 })
 
-it('node.ring without options returns the ring in which we take part', async () => {
+it('node.ring without options returns the ring that the node has joined', async () => {
   const node = await createNode({ name: 'a', transport: memoryNetwork() })
   const ring = node.ring('workers', { zone: 'z', heartbeatTimeoutMs: 30_000 })
   expect(node.ring('workers', { heartbeatTimeoutMs: 30_000, zone: 'z' })).toBe(ring)
@@ -138,7 +138,7 @@ describe('in a ring with other members', () => {
     await b.close()
   })
 
-  it('the keys of a crashed member move as soon as membership finds it dead', async () => {
+  it('the keys of a crashed member move as soon as it is declared dead', async () => {
     const network = memoryNetwork()
     const tuning = { probe: { intervalMs: 100, timeoutMs: 50 }, gossip: { intervalMs: 50 } }
     const [a, b, c] = await Promise.all(['a', 'b', 'c'].map((name) => createNode({ name, transport: network, tuning })))

@@ -31,7 +31,7 @@ const together = (all: readonly HearsayNode[], names: string, what: string, time
   vi.waitFor(() => expect(all.map(alive), what).toEqual(all.map(() => names)), { timeout, interval: 20 })
 
 describe('a seed that restarts', () => {
-  it('is in the cluster again within 5 s after it left, under every profile', async () => {
+  it('rejoins the cluster within 5 s after it left, under every profile', async () => {
     const restart = async (profile: NonNullable<NodeOptions['profile']>): Promise<void> => {
       const bindPort = await freePort()
       const first = await start({ profile, name: 'a', bindPort })
@@ -51,7 +51,7 @@ describe('a seed that restarts', () => {
 })
 
 describe('a seed that crashes and is back before the others notice', () => {
-  it('is in the cluster again with their next pings, since they would not look for it', async () => {
+  it('rejoins through their next pings, since they do not consider it lost', async () => {
     const bindPort = await freePort()
     const first = await start({ name: 'a', bindPort })
     const join = [first.address]
@@ -66,7 +66,7 @@ describe('a seed that crashes and is back before the others notice', () => {
 })
 
 describe('a seed without a port', () => {
-  it('has the port that the node itself listens on', async () => {
+  it('defaults to the port that the node itself listens on', async () => {
     const bindPort = await freePort(['127.0.0.1', '127.0.0.2'])
     await start({ name: 'a', bindAddress: '127.0.0.2', bindPort })
     const second = await start({ name: 'b', bindPort, join: ['127.0.0.2'], requireJoin: true })

@@ -19,7 +19,7 @@ const folder = async () => {
 afterEach(() => Promise.all(folders.splice(0).map((each) => rm(each, { recursive: true }))))
 const alone = { rejoinIntervalMs: 0 }
 
-it('a function of seeds is called before each round', async () => {
+it('a seed function is called before each round', async () => {
   const network = memoryNetwork()
   const answers = [[], [seed(2)]]
   const a = await start({
@@ -59,7 +59,7 @@ it('the last seeds of a provider are used when it fails, and the failure is logg
   await soon(() => expect(a.joined).toBe(true))
 })
 
-it('a provider without seeds or without an answer is listed as a failed seed', async () => {
+it('a provider that returns no seeds or does not respond is listed as a failed seed', async () => {
   const transport = memoryNetwork()
   const silent = { name: 'silence', seeds: () => new Promise<string[]>(() => {}) }
   const join = [
@@ -78,8 +78,8 @@ it('a provider without seeds or without an answer is listed as a failed seed', a
   ])
 })
 
-describe('a file of seeds', () => {
-  it('is refused with a wrong path or wrong options', () => {
+describe('a seed file', () => {
+  it('is rejected with an invalid path or invalid options', () => {
     const invalid = (...paths: string[]) =>
       expect.objectContaining({
         code: 'CONFIG_INVALID',
@@ -104,7 +104,7 @@ describe('a file of seeds', () => {
     expect(error.message).toMatch(/file \/nowhere\/seeds failed to provide seeds: ENOENT/)
   })
 
-  it('has its new seeds joined at once, also through a symbolic link', async () => {
+  it('has its new seeds joined immediately, even through a symbolic link', async () => {
     const network = memoryNetwork()
     const directory = await folder()
     const path = join(directory, 'seeds')
@@ -125,13 +125,13 @@ describe('a file of seeds', () => {
   })
 })
 
-it.each([[[3]], [[{}]], [[{ name: 'x' }]], ['host:1'], [['']]])('%j is refused as a list of seeds', async (join) => {
+it.each([[[3]], [[{}]], [[{ name: 'x' }]], ['host:1'], [['']]])('%j is rejected as a list of seeds', async (join) => {
   const error = await failure({ transport: memoryNetwork(), join } as never)
   expect(error.problems.map(({ path }) => path)).toEqual(['join'])
 })
 
 // dskit's dns/provider.go and dns/resolver.go, of July 2026: one lookup for each seed with a "+"; a name that is not found is no failure.
-it('lookups of names are counted as in dskit, with the last result of each seed', async () => {
+it('DNS lookups are counted as in dskit, with the last result of each seed', async () => {
   const answers = [
     ['10.0.0.1', '10.0.0.2'],
     ['10.0.0.3'],
@@ -166,7 +166,7 @@ it('lookups of names are counted as in dskit, with the last result of each seed'
   expect(lookups.metrics).toEqual({ lookups: 4, failures: 1, results })
 })
 
-it('a node has the counts in its metrics', async () => {
+it('the metrics of a node include the DNS lookup counts', async () => {
   const node = await start({
     name: 'a',
     transport: memoryNetwork(),

@@ -9,7 +9,7 @@ import { soon, start, statuses } from './nodes.ts'
 
 const hello = new TextEncoder().encode('hello')
 
-it('members with the profile serf receive events of each other, see their tags, and see each other leave', async () => {
+it("members with the serf profile see each other's events, tags and leaves", async () => {
   const network = memoryNetwork()
   const web = await start({ profile: 'serf', name: 'web', tags: { role: 'web' }, transport: network })
   const db = await start({ profile: 'serf', name: 'db', transport: network, join: [web.address] })
@@ -33,7 +33,7 @@ it('members with the profile serf receive events of each other, see their tags, 
   expect(heard).toEqual(['deploy'])
 })
 
-it('serf keys changes the keys only where all messages have to be encrypted', () => {
+it('`serf keys` changes the keyring only if encryption is enforced', () => {
   const key = new Uint8Array(16)
   const install = { action: 'install', key: new Uint8Array(32) } as const
   expect(changeKeys(new Keyring(), true, install, undefined)).toEqual({ problem: 'encryption is not enabled' })

@@ -59,7 +59,7 @@ async function expectBothAccept<Options extends NodeOptions>(options: Options, c
   expect(() => create(options)).not.toThrow()
 }
 
-describe('accepts the options that it shares with createNode', () => {
+describe('accepts the options that it shares with createNode:', () => {
   it('Memberlist', async () => {
     const options: Shared<NodeOptions, Init<typeof Memberlist>> = {
       ...common,

@@ -27,7 +27,7 @@ async function setUp() {
 }
 
 describe('a join with the default instance id', () => {
-  it.each(['basic', 'classic'] as const)("leaves a server's entry alone (%s)", async (lifecycler) => {
+  it.each(['basic', 'classic'] as const)("does not take over another program's entry (%s)", async (lifecycler) => {
     const { node, ringStore } = await setUp()
     const theirs = await leaveUnmarkedEntry(ringStore, 'host', elsewhere)
     await expect(node.ring(key).join({ lifecycler })).rejects.toMatchObject({

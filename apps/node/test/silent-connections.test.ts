@@ -64,7 +64,7 @@ it.concurrent.for([
   ['lan', 'silent connections', nothing],
   ['lan', 'states that never end', pushPull],
 ] as const)(
-  'under the profile %s, beside 1,100 %s, a member gets in and stays',
+  'under the profile %s, a member joins and stays alive despite 1,100 %s',
   async ([profile, , beginning], { onTestFinished }) => {
     const startMember = async (name: string, ...join: string[]): Promise<HearsayNode> => {
       const node = await createNode({

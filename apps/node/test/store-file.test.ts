@@ -35,7 +35,7 @@ function listener() {
 }
 
 describe('a node with dataDir', () => {
-  it('has its values again after a restart, also after a crash', async () => {
+  it('restores its values after a restart or a crash', async () => {
     const dataDir = await directory()
     const first = await start({ name: 'a', transport: memoryNetwork(), dataDir, snapshotIntervalMs: 20 })
     await set(first, 'x')
@@ -82,7 +82,7 @@ describe('a node with dataDir', () => {
     ['was cut off', (whole) => whole.subarray(0, whole.length - 1)],
     ['has one wrong bit', (whole) => whole.map((byte, at) => (at === whole.length - 6 ? byte ^ 1 : byte))],
     ['is something else', () => '{"not":"a snapshot"}'],
-  ])('starts, sets the file aside and warns once, when it %s', async (_, damage) => {
+  ])('starts, moves the snapshot aside and warns once, when the snapshot %s', async (_, damage) => {
     const dataDir = await directory()
     const node = await start({ name: 'a', transport: memoryNetwork(), dataDir })
     await set(node, 'x')
@@ -108,7 +108,7 @@ describe('a node with dataDir', () => {
     expect(await readFile(`${fileOf(dataDir)}.damaged-2`, 'utf8')).toBe('two')
   })
 
-  it('does not start when the file cannot be read, and leaves it as it is', async () => {
+  it('fails to start when the snapshot is unreadable, and leaves it unchanged', async () => {
     const dataDir = await directory()
     // A symbolic link to itself is unreadable even for root, but can be replaced.
     await symlink('store.snapshot', fileOf(dataDir))
@@ -118,7 +118,7 @@ describe('a node with dataDir', () => {
     expect(await readlink(fileOf(dataDir))).toBe('store.snapshot')
   })
 
-  it('keeps what an application saved while it runs without the type of the values', async () => {
+  it('preserves saved values while it runs without their value type', async () => {
     const dataDir = await directory()
     const app = { ...lastWriterMap<number>(), codecId: 'app' }
     const first = await start({ name: 'a', transport: memoryNetwork(), dataDir, values: [app] })
@@ -132,14 +132,14 @@ describe('a node with dataDir', () => {
     expect(names(again)).toEqual(['y'])
   })
 
-  it('removes what a killed process had written of a file', async () => {
+  it('removes a partial snapshot left by a killed process', async () => {
     const dataDir = await directory()
     await writeFile(`${fileOf(dataDir)}.new`, 'half')
     await start({ name: 'a', transport: memoryNetwork(), dataDir })
     expect(await readdir(dataDir)).not.toContain('store.snapshot.new')
   })
 
-  it('uses old values when it is alone, and keeps those that no member has deleted otherwise', async () => {
+  it('uses an old snapshot when it is alone, and otherwise keeps only the values that no member has deleted', async () => {
     const dataDir = await directory()
     const old = new KvStore({ system: longAgo() })
     await old.update('k', lastWriterMap, (map) => map.set('old', 1))
@@ -157,8 +157,8 @@ describe('a node with dataDir', () => {
   })
 })
 
-describe('a file that is replaced', () => {
-  it('stays, and nothing is left of the new one, when that does not fit on the disk', async () => {
+describe('atomic file replacement', () => {
+  it('keeps the old file and removes the partial one when the disk is full', async () => {
     const path = join(await directory(), 'file')
     await writeFile(path, 'old')
     // Every write to this device fails as on a full disk. Where there is none, opening it fails.
@@ -168,7 +168,7 @@ describe('a file that is replaced', () => {
     if (process.platform === 'linux') expect(await readdir(join(path, '..'))).toEqual(['file'])
   })
 
-  it('is the old or the new one, complete, whenever its writer is killed', async () => {
+  it('leaves a complete old or new file whenever the writer is killed', async () => {
     const folder = await directory()
     const path = join(folder, 'file')
     await replaceFile(host.disk, path, `0 ${'0'.repeat(300_000)}`)

@@ -41,7 +41,7 @@ function setUp() {
   return { store: new KvStore({ types: [fragile], logger: { warn } }), lines }
 }
 
-describe('a state of a peer that contains', () => {
+describe("a peer's state that contains", () => {
   it.each([
     [
       'a malformed pair',
@@ -74,7 +74,7 @@ describe('a state of a peer that contains', () => {
       encodeFullState([good('before'), pair('k', 'hearsay.register', Uint8Array.of(0xc1)), good('after')]),
       ['before', 'after'],
     ],
-  ])('%s: the rest is merged, and the log has one line however often it comes', async (_, reason, state, taken) => {
+  ])('%s: the rest is merged, and repeats are logged only once', async (_, reason, state, taken) => {
     const { store, lines } = setUp()
     for (let round = 0; round < 5; round++) {
       store.delegate().mergeRemoteState(state, false, { from: 'x', channel: 'stream' })
@@ -116,7 +116,7 @@ describe('a listener of the store', () => {
     expect(lines).toEqual([{ error: expect.stringContaining('a mistake'), code: 'HEARSAY_STORE_LISTENER_FAILED' }])
   })
 
-  it('that never reads delays no other, and keeps one change for each key', async () => {
+  it('that never reads does not delay others, and buffers one change per key', async () => {
     const { store } = setUp()
     const slow = store.watch('', { prefix: true })
     const first = slow.next()
@@ -135,7 +135,7 @@ describe('a listener of the store', () => {
   })
 })
 
-describe('a message of an application', () => {
+describe('an application message', () => {
   // Protobuf allows overlong varints, so the tag of the codec field can be 9a 00 instead of 1a.
   const codecAt = 2 + 'key'.length + 2 + 'good'.length
   const own = pair('key', 'test.fragile', 'good')
@@ -147,7 +147,7 @@ describe('a message of an application', () => {
     ['a pair without a codec', pair('key', '', 'good'), false],
     ['JSON', new TextEncoder().encode('{"key":"value"}'), false],
     ['text with the first byte of a codec', Uint8Array.of(0x6d, 0x1a, 0x6d), false],
-  ])('is refused only if it is a pair of the store: %s', (_, payload, isPair) => {
+  ])('is rejected only if it parses as a store update: %s', (_, payload, isPair) => {
     expect(isStorePair(payload)).toBe(isPair)
     expect(Boolean(decodePair(payload)?.key && decodePair(payload)?.codecId)).toBe(isPair)
   })

@@ -31,7 +31,7 @@ describe('tokens in a file', () => {
     expect(warnings).toEqual([])
   })
 
-  it('are the old ones after a crash in the middle of saving', async () => {
+  it('keep their previous values after a crash during a save', async () => {
     const file = fileOf('a')
     await file.save(Uint32Array.of(1, 5))
     // Leave a partial temporary file, as a crash during a write would.
@@ -52,7 +52,7 @@ describe('tokens in a file', () => {
     expect(warnings).toMatchObject(aside.map((name) => ({ instance: 'a', file: join(directory, name) })))
   })
 
-  it('of another instance are refused and stay where they are', async () => {
+  it('of another instance are rejected and left in place', async () => {
     await fileOf('a').save(Uint32Array.of(3))
     await expect(fileOf('b').load()).rejects.toMatchObject({
       code: 'TOKENS_FILE_FOREIGN',
@@ -61,7 +61,7 @@ describe('tokens in a file', () => {
     expect(await fileOf('a').load()).toEqual(Uint32Array.of(3))
   })
 
-  it('reject with the error of the file system', async () => {
+  it("report the file system's error when they cannot be accessed", async () => {
     await expect(fileOf('a', directory).load()).rejects.toMatchObject({ code: 'EISDIR' })
   })
 })

@@ -32,7 +32,7 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     return [a, where === 'local' ? a : b] as const
   }
 
-  it('gets a copy of each body as it was at the call, and never inside the call', async () => {
+  it('receives a copy of each body as it was published, and never synchronously', async () => {
     const [a, b] = await nodes()
     await b.topic('news').subscribe((body) => body instanceof Uint8Array && body.fill(7))
     const heard = await listen(b, 'news')
@@ -90,7 +90,7 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     expect(process.memoryUsage().heapUsed - heapBefore).toBeLessThan((bodies.length * text.length) / 3)
   })
 
-  it('gets a large body that another listener has changed as it was published', async () => {
+  it('receives a large body unchanged, even if another listener has mutated it', async () => {
     const [a, b] = await nodes()
     const make = () => ({ text: 'x'.repeat(5000), list: [{ at: new Date(5) }], bytes: Uint8Array.of(1) })
     await b.topic<ReturnType<typeof make>>('news').subscribe((body) => {
@@ -104,7 +104,7 @@ describe.each(['remote', 'local'])('a %s subscriber', (where) => {
     await soon(() => expect(heard).toStrictEqual([make()]))
   })
 
-  it("runs its schema and listener in nobody's context, also after a listener has entered one", async () => {
+  it('runs its schema and listener outside any async context, even after a listener has entered one', async () => {
     const [a, b] = await nodes()
     const tenants = new AsyncLocalStorage<string>()
     const seen: unknown[] = []
@@ -199,14 +199,17 @@ describe('a schema', () => {
   })
 })
 
-describe('errors', () => {
-  it.each(['', 'x'.repeat(256), 'é'.repeat(128), '\ud800', 7, null, { name: 'x' }])('the name %j', async (name) => {
-    const [a] = await cluster('a')
-    expect(() => a!.topic(name as string)).toThrow(code('INVALID_ARGUMENT'))
-    expect(() => defineTopic(name as string)).toThrow(code('INVALID_ARGUMENT'))
-  })
+describe('topic errors:', () => {
+  it.each(['', 'x'.repeat(256), 'é'.repeat(128), '\ud800', 7, null, { name: 'x' }])(
+    'the name %j is rejected',
+    async (name) => {
+      const [a] = await cluster('a')
+      expect(() => a!.topic(name as string)).toThrow(code('INVALID_ARGUMENT'))
+      expect(() => defineTopic(name as string)).toThrow(code('INVALID_ARGUMENT'))
+    },
+  )
 
-  it('a missing id, a name that its id makes too long, and a schema that is none', () => {
+  it('a missing id, an id that makes the name too long, and an invalid schema are rejected', () => {
     for (const id of [undefined, '', Number.NaN, 'x'.repeat(251)])
       expect(() => defineTopic('room').for(id as string)).toThrow(code('INVALID_ARGUMENT'))
     expect(() => defineTopic('room', { body: {} as never })).toThrow(code('INVALID_ARGUMENT'))
@@ -221,7 +224,7 @@ describe('errors', () => {
     await expect(a.topic(name).publish(new Uint8Array((20 << 20) + 1))).rejects.toEqual(code('TOO_LARGE'))
   })
 
-  it('bodies, headers, options and listeners', async () => {
+  it('invalid bodies, headers, options and listeners are rejected', async () => {
     const news = (await cluster('a'))[0]!.topic('news')
     await expect(news.publish(new Map() as never)).rejects.toEqual(code('INVALID_ARGUMENT'))
     await expect(news.publish(1, { headers: { 'a b': '' } })).rejects.toEqual(code('INVALID_ARGUMENT'))
@@ -231,7 +234,7 @@ describe('errors', () => {
     await expect(news.subscribe(() => {}, { onGap: 1 as never })).rejects.toEqual(code('INVALID_ARGUMENT'))
   })
 
-  it('more than 500,000 subscriptions', async () => {
+  it('more than 500,000 subscriptions are rejected', async () => {
     const news = (await cluster('a'))[0]!.topic('news')
     const listener = () => {}
     const [first] = await Promise.all(upTo(500_000).map(() => news.subscribe(listener)))
@@ -240,7 +243,7 @@ describe('errors', () => {
     await expect(news.subscribe(listener)).resolves.toBeDefined()
   })
 
-  it('a signal that aborts before or during a call', async () => {
+  it('a call fails if its signal aborts before or during it', async () => {
     const { a } = await pair()
     const news = a.topic('news')
     const abort = new AbortController()
@@ -254,7 +257,7 @@ describe('errors', () => {
     expect(a.metrics().messaging.subscriptions).toBe(0)
   })
 
-  it('calls that nobody awaits cause no unhandled rejection through an abort, a close or a schema', async () => {
+  it('unawaited calls cause no unhandled rejection on abort, close or schema failure', async () => {
     const { a } = await pair()
     const unhandled: unknown[] = []
     const note = (error: unknown) => unhandled.push(error)
@@ -284,13 +287,13 @@ describe('errors', () => {
     expect(outcomes.filter(({ status }) => status === 'rejected').length).toBeGreaterThanOrEqual(27)
   })
 
-  it('a topic in the place of the key of published state', async () => {
+  it('a topic passed as the key of published state is rejected', async () => {
     const [a] = await cluster('a')
     for (const topic of [defineTopic('news'), a!.topic('news')])
       await expect(a!.publish(topic as never, 1)).rejects.toThrow('node.topic(topic).publish(body)')
   })
 
-  it('a node that closes during or before a call', async () => {
+  it('a call fails if the node closes before or during it', async () => {
     const { a, b } = await pair()
     await b.topic('news').subscribe(() => new Promise(() => {}))
     const news = a.topic('news')

@@ -134,7 +134,7 @@ it('forwarded headers do not replace the trace context', async () => {
   expect(inner(SpanKind.SERVER).parentSpanContext?.spanId).toBe(inner(SpanKind.CLIENT).spanContext().spanId)
 })
 
-it('a call whose headers leave no room for the trace context is sent without it', async () => {
+it('a call whose headers leave no space for the trace context is sent without it', async () => {
   registerSdk()
   const { a, b } = await pair()
   b.handle('names', (_body, { headers }) => Object.keys(headers!))
@@ -193,7 +193,7 @@ describe('a topic', () => {
     }
   })
 
-  it('records the failures of listeners and publishers, and delivers a message without room for the trace context', async () => {
+  it('records listener and publisher failures, and delivers a message too large for the trace context', async () => {
     const spans = registerSdk()
     const { a, b } = await pair()
     await b.topic('news').subscribe((_body, { headers }) => Promise.reject(new RangeError(Object.keys(headers).join())))

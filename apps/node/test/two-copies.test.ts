@@ -85,7 +85,7 @@ function storeOf(copy: Copy, options: Kv.KvStoreOptions = {}): Kv.KvStore {
 const instanceOf = (copy: Copy, id: string, token: number, timestamp = Math.floor(Date.now() / 1000)) =>
   new copy.ring.InstanceDesc({ id, addr: `${id}:1`, tokens: [token], timestamp })
 
-describe('values of another copy', () => {
+describe('values from another copy of the packages', () => {
   test.each([
     ['not declared', false],
     ['declared with the option values', true],
@@ -116,7 +116,7 @@ describe('values of another copy', () => {
     }
   })
 
-  test('are merged, encoded and decoded by the type of a ring', () => {
+  test("are merged, encoded and decoded by a ring's value type", () => {
     const now = a.kv.asUnixMs(Date.now())
     const seconds = Math.floor(now / 1000)
     const received = (copy: Copy, timestamp: number, ...ids: string[]): Rings.RingDesc => {
@@ -137,7 +137,7 @@ describe('values of another copy', () => {
   })
 })
 
-describe('rings of another copy', () => {
+describe('rings from another copy of the packages', () => {
   test('join, look up and leave through the store of a node', async () => {
     const node = await start(a)
     const rings = [b, a].map(
@@ -151,7 +151,7 @@ describe('rings of another copy', () => {
     for (const ring of rings) await ring.close()
   })
 
-  test('are viewed, also after a view of the other copy', () => {
+  test('can be viewed, even after the other copy has viewed them', () => {
     const now = a.kv.asUnixMs(Date.now())
     const ring = a.ring.RingDesc.of([['p', instanceOf(a, 'p', 1)]])
     const before = new a.ring.RingView(ring, now)
@@ -163,7 +163,7 @@ describe('rings of another copy', () => {
     )
   })
 
-  test('have partitions', async () => {
+  test('work as partition rings', async () => {
     const node = await start(a)
     const { partitionRingDesc, addPartition, PartitionRing, PartitionRingView } = b.ring
     const now = a.kv.asUnixMs(Date.now())
@@ -201,7 +201,7 @@ describe('instanceof', () => {
         .filter(([, value]) => value?.prototype instanceof Error),
     )
 
-  test('knows each exported error class of any copy, and no other', () => {
+  test('recognizes each exported error class of any copy, and no other', () => {
     const ours = errorClasses(a)
     expect(ours.size).toBeGreaterThanOrEqual(14)
     for (const copy of [a, b, later])
@@ -211,7 +211,7 @@ describe('instanceof', () => {
       }
   })
 
-  test('tells a subclass from its base', () => {
+  test('distinguishes a subclass from its base class', () => {
     class Special extends a.kv.KvError {}
     const special = new Special('STOPPED', '')
     expect([special instanceof Special, special instanceof b.kv.KvError]).toEqual([true, true])
@@ -224,13 +224,13 @@ describe('instanceof', () => {
 describe.each([
   ['a later version', () => later],
   ['a version without marks', () => unmarked],
-])('%s', (_, other) => {
+])('a value from %s', (_, other) => {
   const refusal = expect.objectContaining({
     code: 'COPY_INCOMPATIBLE',
     message: expect.stringMatching(/two versions of hearsay.*install one version/),
   })
 
-  test('is refused by a store', async () => {
+  test('is rejected by a store', async () => {
     const { kv, ring } = other()
     const store = storeOf(a, { types: [a.ring.ringDesc] })
     await expect(store.update('s', kv.orSet, (set) => set.add('x'))).rejects.toEqual(refusal)
@@ -243,13 +243,13 @@ describe.each([
     expect(() => new ring.Ring({ store, key: 'r', instance: { id: 'i', address: 'i:1' } })).toThrow(refusal)
   })
 
-  test('is refused by the views of rings', () => {
+  test('is rejected by ring views', () => {
     const { ring } = other()
     expect(() => new a.ring.RingView(ring.RingDesc.empty, a.kv.asUnixMs(1))).toThrow(refusal)
     expect(() => new a.ring.PartitionRingView(ring.PartitionRingDesc.empty)).toThrow(refusal)
   })
 
-  test('may bring a type that the store does not have', async () => {
+  test('may use a value type that the store has not registered', async () => {
     const type = { ...other().kv.orSet(), codecId: 'own' }
     const store = storeOf(a, { types: [type] })
     await store.update('s', type, (set) => set.add('x'))

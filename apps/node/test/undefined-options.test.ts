@@ -44,7 +44,7 @@ beforeAll(async () => {
 })
 afterAll(() => node.close())
 
-it('createNode', () => {
+it('createNode treats undefined options as omitted', () => {
   // Each node has a name and a logger of its own.
   const { name: _, logger: _a, ...settings } = resolveOptions({ ...nothing('createNode(options)'), ...groups })
   const { name: _b, logger: _c, ...standard } = resolveOptions({})
@@ -70,6 +70,6 @@ it.each<[string, (options: object) => unknown]>([
   ['ring.shard(tenant, size, options)', (options) => node.ring('workers').shard('tenant', 1, options)],
   ['ring.leave(options)', (options) => node.ring('workers').leave(options)],
   ['node.leave(options)', (options) => node.leave(options)],
-])('%s', async (call, use) => {
+])('%s treats undefined options as omitted', async (call, use) => {
   await use(nothing(call))
 })

@@ -75,12 +75,12 @@ it.each<[what: string, option: string, make: (misspelt: object) => unknown]>([
   ['etcdLeases', 'prefix', (misspelt) => etcdLeases({} as never, misspelt)],
   ['World', 'seed', (misspelt) => new World(misspelt)],
   ['Cluster', 'network', (misspelt) => new Cluster(misspelt)],
-])('%s refuses a misspelt %s, and suggests it', async (_, option, make) => {
+])('%s rejects a misspelt %s, and suggests the correct name', async (_, option, make) => {
   const typo = option.slice(0, -1)
   await expect((async () => make({ [typo]: 5 }))()).rejects.toThrow(`${typo}: no such option; did you mean ${option}?`)
 })
 
-it('options that are no object and values that are no types are refused', async () => {
+it('non-object options and invalid value types are rejected', async () => {
   const invalid = { code: 'CONFIG_INVALID' }
   for (const options of [null, 'a', 7]) await expect(createNode(options as never)).rejects.toMatchObject(invalid)
   await expect(createNode({ transport: network, values: [{ codecId: 'mine' } as never] })).rejects.toMatchObject({

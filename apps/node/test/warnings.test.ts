@@ -20,7 +20,7 @@ async function throwing(logger: undefined | false) {
   return warned
 }
 
-it('what a handler of messages throws is a warning of the process, once', async () => {
+it('an error thrown by a message listener becomes a single process warning', async () => {
   const warned = await throwing(undefined)
   expect(warned.mock.calls).toEqual([
     [
@@ -30,11 +30,11 @@ it('what a handler of messages throws is a warning of the process, once', async 
   ])
 })
 
-it('with the logger false nothing is said', async () => {
+it('logger: false suppresses all warnings', async () => {
   expect(await throwing(false)).not.toHaveBeenCalled()
 })
 
-it('a message of the application is no value of a peer', async () => {
+it('an application message is not reported as an invalid store value', async () => {
   const logged: string[] = []
   const log = (message: string) => void logged.push(message)
   const network = memoryNetwork()
@@ -48,7 +48,7 @@ it('a message of the application is no value of a peer', async () => {
   expect(node.metrics().kv.receivedBroadcastsInvalid).toBe(0)
 })
 
-it('an owner of a partition uses the logger of its node', async () => {
+it('a partition owner uses the logger of its node', async () => {
   const logged: string[] = []
   const log = (message: string) => void logged.push(message)
   const logger = { debug() {}, info() {}, warn: log, error: log }

@@ -33,7 +33,7 @@ describe('whenPropagated', () => {
     }
   })
 
-  it('does not resolve while a member is cut off, and names the others when its signal aborts', async () => {
+  it('does not resolve while a member is partitioned, and reports who has the value when its signal aborts', async () => {
     const network = memoryNetwork()
     const slow = { ...tuning, suspicion: { multiplier: 60 } }
     const a = await start({ name: 'a', transport: network, tuning: slow })

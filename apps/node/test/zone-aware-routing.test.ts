@@ -8,7 +8,7 @@ import { failure, soon, start } from './nodes.ts'
 const text = (words: string): Uint8Array => new TextEncoder().encode(words)
 
 describe('a node with a zone', () => {
-  it('announces it before its own metadata, also after an update', async () => {
+  it('prepends the zone to its metadata, even after updateMeta', async () => {
     const network = memoryNetwork()
     const a = await start({
       name: 'a',
@@ -38,7 +38,7 @@ describe('a node with a zone', () => {
       { zone: 'x'.repeat(17), role: 'boss', rack: 1 },
       ['zoneAwareRouting.rack', 'zoneAwareRouting.role', 'zoneAwareRouting.zone'],
     ],
-  ])('is refused with the paths of all problems: %j', async (zoneAwareRouting, paths) => {
+  ])('rejects invalid routing options with the paths of all problems: %j', async (zoneAwareRouting, paths) => {
     const error = await failure({ transport: memoryNetwork(), zoneAwareRouting } as NodeOptions)
     expect(error.problems.map(({ path }) => path).sort()).toEqual(paths)
   })
