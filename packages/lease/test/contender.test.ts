@@ -19,7 +19,7 @@ const holding = () => {
   return { contender, input, deadline }
 }
 
-it('gives a lease back that once could not be renewed for good', () => {
+it('a contender still releases its lease after one renewal failed with a final error', () => {
   const { input, deadline } = holding()
   expect(deadline().effects).toMatchObject([{ operation: 'renew', id: 2 }])
   input({ kind: 'failed', id: 2, cause: 'no permission', isFinal: true }, 4000)
@@ -28,7 +28,7 @@ it('gives a lease back that once could not be renewed for good', () => {
   expect(input({ kind: 'end' }, 6000)).toMatchObject([{ operation: 'release' }])
 })
 
-it('keeps its lease when a late request of its own got it once more', () => {
+it('a contender keeps its lease when its own delayed request has reacquired it', () => {
   const { contender, input, deadline } = holding()
   expect(input({ kind: 'changed', state: state('a', 2) }, 1000)).toEqual([])
   expect(deadline().effects).toMatchObject([{ operation: 'renew', fence: 1 }])
@@ -40,7 +40,7 @@ it('keeps its lease when a late request of its own got it once more', () => {
   expect(contender.heldUntil).toBe(11_500)
 })
 
-it('gives back what a renewal without an answer may have extended', () => {
+it('a contender releases a lost lease that an unanswered renewal may have extended', () => {
   const { contender, deadline } = holding()
   const effects = []
   while (contender.nextDeadline()) {

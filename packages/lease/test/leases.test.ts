@@ -19,7 +19,7 @@ const member = (name: string, store: LeaseStore, more = {}) =>
 const pair = (store = memoryLeases()) => [member('m0', store), member('m1', store)] as const
 
 describe('run', () => {
-  it('does the work of one member at a time, with growing fences', async () => {
+  it('runs work on one member at a time, with increasing fences', async () => {
     const store = memoryLeases()
     let running = 0
     const fences: number[] = []
@@ -38,14 +38,14 @@ describe('run', () => {
     expect(fences).toHaveLength(10)
   })
 
-  it('gives the lease back after an error of the work', async () => {
+  it('releases the lease when the work throws', async () => {
     const [one, two] = pair()
     const error = new Error('no disk')
     await expect(one.run('nightly', () => Promise.reject(error))).rejects.toBe(error)
     expect(await two.run('nightly', () => 'done', { waitMs: 0 })).toBe('done')
   })
 
-  it('does not wait longer than it is told to', async () => {
+  it('does not wait longer than waitMs', async () => {
     const [one, two] = pair()
     await using held = await one.hold('nightly')
     expect(held.fence).toBe(1)
@@ -58,7 +58,7 @@ describe('run', () => {
     await expect(two.run('nightly', () => 'never', { signal })).rejects.toMatchObject({ code: 'ABORTED' })
   })
 
-  it('waits until it is sure that a silent holder is gone, even if it does not want to wait for a holder', async () => {
+  it('waits for an overdue holder to expire, even with waitMs 0', async () => {
     const store = memoryLeases()
     // A store without notifications that reports the dead holder as overdue, which does not prove its death.
     const { watch: _, ...withoutWatch } = bound(store)
@@ -107,7 +107,7 @@ describe('run', () => {
   })
 })
 
-it('does no work without the lease, whenever the caller gives up', async () => {
+it('never runs the work without the lease, regardless of when the caller aborts', async () => {
   const store = memoryLeases()
   const read = () => store.read({ lease: 'nightly', signal: new AbortController().signal })
   // Vary the number of turns between the store's response and the abort, to cover before, during and after the acquisition.
@@ -132,7 +132,7 @@ it('does no work without the lease, whenever the caller gives up', async () => {
 })
 
 describe('close', () => {
-  it('gives a lease back only when the work under it has ended', async () => {
+  it('releases a lease only after its work has finished', async () => {
     const [one, two] = pair()
     const order: string[] = []
     const work = one.run('nightly', async ({ signal }) => {
@@ -148,7 +148,7 @@ describe('close', () => {
     await expect(one.run('nightly', () => 'never')).rejects.toMatchObject({ code: 'CLOSED' })
   })
 
-  it('ends what waits for a lease, leads or watches', async () => {
+  it('ends pending waits, leaderships and watches', async () => {
     const [one, two] = pair()
     await one.hold('nightly')
     const waiting = two.run('nightly', () => 'never')
@@ -169,7 +169,7 @@ describe('close', () => {
 })
 
 describe('a leader', () => {
-  it('is followed by another one at once when it resigns', async () => {
+  it('is succeeded immediately when it resigns', async () => {
     // A lease that was not released would outlast the wait below.
     const store = memoryLeases()
     const [one, two] = [member('m0', store, { durationMs: 60_000 }), member('m1', store, { durationMs: 60_000 })]
@@ -251,7 +251,7 @@ describe('a leadership that is kept in a variable', () => {
     await leadership.close()
   })
 
-  it('leads on after its loop if it is declared with `await using`', async () => {
+  it('keeps leading after its loop if it is declared with `await using`', async () => {
     const [one, two] = pair()
     await using leadership = one.leader('scheduler')
     for await (const { isLeader } of leadership) if (isLeader) break
@@ -311,7 +311,7 @@ describe('a wait for a lease of the same process', () => {
     return { codes, leases: member('m0', memoryLeases(), { logger }) }
   }
 
-  it('is reported under hold(), too', async () => {
+  it('is also reported under hold()', async () => {
     const { codes, leases } = recording()
     const held = await leases.hold('job')
     const inner = leases.run('job', () => 'done')
@@ -327,7 +327,7 @@ describe('a wait for a lease of the same process', () => {
   })
 })
 
-it('watch() names nobody once the lease has run out, even if the store is away', async () => {
+it('watch() reports no holder once the lease has expired, even if the store is unreachable', async () => {
   const store = memoryLeases()
   await store.acquire({ lease: 'job', holder: 'dead', durationMs: 500, signal: new AbortController().signal })
   await using leases = member('m0', { ...bound(store), read: () => new Promise(() => {}) })
@@ -344,7 +344,7 @@ it('the memory store forgets a released name, and its next fence is still greate
   expect(await leases.run('order:1', ({ fence }) => fence)).toBeGreaterThan(first)
 })
 
-describe('the owner of the name in a ring', () => {
+describe('the ring owner of a lease name', () => {
   it('gets a free lease before the others', async () => {
     const store = memoryLeases()
     const names = ['m0', 'm1', 'm2', 'm3']
@@ -360,8 +360,8 @@ describe('the owner of the name in a ring', () => {
   })
 })
 
-describe('wrong use', () => {
-  it('is refused in one sentence', async () => {
+describe('invalid use of leases', () => {
+  it('is rejected with a one-sentence message', async () => {
     const store = memoryLeases()
     const leases = member('m0', store)
     for (const name of ['', 'x'.repeat(201), 7 as never])
@@ -374,7 +374,7 @@ describe('wrong use', () => {
     expect(() => createLeases({ store, durationMs: 10 })).toThrow('a whole number of milliseconds from 1000 to 3600000')
   })
 
-  it('names what a store takes, and shows no password', () => {
+  it('names the client that a store expects, without revealing a password', () => {
     const url = 'postgres://app:secret@127.0.0.1/app'
     const refusals = [
       [() => postgresLeases(url as never), 'postgresLeases: pool must be a `Pool` of `pg` or an `sql` of `postgres`'],
@@ -393,7 +393,7 @@ describe('wrong use', () => {
     [{ waitMs: '5' }, 'waitMs must be a number of at least 0, not "5"'],
     [{ signal: new AbortController() }, 'signal must be an AbortSignal, not an object'],
     [null, 'options must be an object, not null'],
-  ])('does not take the lease with the options %j', async (options, message) => {
+  ])('does not acquire the lease with the options %j', async (options, message) => {
     const [one, two] = pair()
     const refusal = { code: 'CONFIG_INVALID', message }
     await expect(one.run('a', () => 1, options as never)).rejects.toMatchObject(refusal)
@@ -401,12 +401,12 @@ describe('wrong use', () => {
     expect(await two.run('a', () => 'free', { waitMs: 0 })).toBe('free')
   })
 
-  it('does not take the lease without work', async () => {
+  it('does not acquire the lease if the work is not a function', async () => {
     const refusal = { code: 'CONFIG_INVALID', message: 'the work under a lease must be a function, not undefined' }
     await expect(member('m0', memoryLeases()).run('a', undefined as never)).rejects.toMatchObject(refusal)
   })
 
-  it('warns of work that goes on after its lease', async () => {
+  it('warns of work that keeps running after its lease was lost', async () => {
     const warnings: unknown[] = []
     const logger = { warn: (_message: string, fields?: object) => void warnings.push(fields) }
     const store = { ...bound(memoryLeases()), renew: () => Promise.reject(new Error('cut off')) }
@@ -416,7 +416,7 @@ describe('wrong use', () => {
     expect(warnings).toContainEqual(expect.objectContaining({ code: 'HEARSAY_LEASE_STORE_FAILED' }))
   })
 
-  it('fails at once when the store can never keep leases, and waits when it is away', async () => {
+  it('fails immediately if the store is unusable, and waits if it is unreachable', async () => {
     const unusable = new LeaseError('STORE_UNUSABLE', 'the table leases has no column fence')
     const store = memoryLeases()
     const refusing = { ...bound(store), acquire: () => Promise.reject(unusable) }

@@ -29,7 +29,7 @@ const withRecords = (store: LeaseStore, more: Partial<LeaseStore>): LeaseStore =
     ...more,
   })
 
-it('says what a store without records lacks, which still serves the other calls', async () => {
+it('runOnce names the missing methods of a store without records, which still supports other calls', async () => {
   const leases = replica(minimal(memoryLeases()))
   await expect(leases.runOnce('job', () => {}, { tick })).rejects.toMatchObject({
     code: 'STORE_UNUSABLE',
@@ -38,7 +38,7 @@ it('says what a store without records lacks, which still serves the other calls'
   expect(await leases.run('job', () => 'done')).toBe('done')
 })
 
-it('runs the job once when the answer to each swap is lost at first', async () => {
+it('runOnce runs the job once when the first response to each swap is lost', async () => {
   const store = memoryLeases()
   let swaps = 0
   const lossy = withRecords(store, {
@@ -53,7 +53,7 @@ it('runs the job once when the answer to each swap is lost at first', async () =
   expect([job.mock.calls.length, swaps]).toEqual([1, 4])
 })
 
-it('runs nothing when another replica claims the tick first, even if the store has given both the lease', async () => {
+it('runOnce skips a tick that another replica claims first, even if the store granted both the lease', async () => {
   const store = memoryLeases()
   const job = vi.fn()
   const overtaken = withRecords(memoryLeases(), {
@@ -67,31 +67,34 @@ it('runs nothing when another replica claims the tick first, even if the store h
   expect(job).toHaveBeenCalledOnce()
 })
 
-it.each(['readRecord', 'acquire', 'swapRecord'])('gives up on a store whose %s keeps failing', async (method) => {
-  const store = withRecords(memoryLeases(), { [method]: () => Promise.reject(new Error('read-only')) })
-  const job = vi.fn()
-  await expect(replica(store).runOnce('job', job, { tick, storeTimeoutMs: 50 })).rejects.toMatchObject({
-    code: 'STORE_UNREACHABLE',
-    message: expect.stringMatching(/read-only.*storeTimeoutMs/),
-  })
-  expect(job).not.toHaveBeenCalled()
-})
+it.each(['readRecord', 'acquire', 'swapRecord'])(
+  'runOnce gives up on a store whose %s keeps failing',
+  async (method) => {
+    const store = withRecords(memoryLeases(), { [method]: () => Promise.reject(new Error('read-only')) })
+    const job = vi.fn()
+    await expect(replica(store).runOnce('job', job, { tick, storeTimeoutMs: 50 })).rejects.toMatchObject({
+      code: 'STORE_UNREACHABLE',
+      message: expect.stringMatching(/read-only.*storeTimeoutMs/),
+    })
+    expect(job).not.toHaveBeenCalled()
+  },
+)
 
-it.each(['not JSON', '{"version":2}'])('does not overwrite the record %s', async (value) => {
+it.each(['not JSON', '{"version":2}'])('runOnce does not overwrite the unrecognized record %s', async (value) => {
   const store = memoryLeases()
   await store.swapRecord!({ lease: 'job', expected: undefined, value, signal })
   await expect(replica(store).runOnce('job', () => {}, { tick })).rejects.toMatchObject({ code: 'STORE_UNUSABLE' })
   expect(await store.readRecord!({ lease: 'job', signal })).toBe(value)
 })
 
-it('keeps the record within its bound', async () => {
+it('runOnce keeps the record within its size limit', async () => {
   const store = memoryLeases()
   for (let day = 0; day < 100; day++)
     await replica(store).runOnce('job', () => {}, { tick: new Date(8.64e15 - (100 - day) * 86_400_000) })
   expect((await store.readRecord!({ lease: 'job', signal }))?.length).toBeLessThanOrEqual(MAX_RECORD_BYTES)
 })
 
-it('follows a changed schedule at once, and does not repeat a tick that both schedules have', async () => {
+it('runOnce follows a changed schedule immediately, and does not repeat a tick that both schedules share', async () => {
   const store = memoryLeases()
   const call = async (time: string, cron: string) => {
     const system = { ...nodeSystem, wallNow: () => Date.parse(`2030-01-01T${time}Z`) }
@@ -106,7 +109,7 @@ it('follows a changed schedule at once, and does not repeat a tick that both sch
   ]).toEqual(['ran', 'taken', 'ran', 'superseded', 'ran'])
 })
 
-it('retries an interrupted tick on other replicas, three times in all', async () => {
+it('runOnce retries an interrupted tick on other replicas, up to three attempts in total', async () => {
   const store = memoryLeases()
   const attempts: number[] = []
   const outcomes: unknown[] = []
@@ -124,7 +127,7 @@ it('retries an interrupted tick on other replicas, three times in all', async ()
   expect(outcomes).toEqual(['CLOSED', 'CLOSED', 'CLOSED', { ran: false, tick, reason: 'taken' }])
 })
 
-it('does not retry a job that finishes during a shutdown', async () => {
+it('runOnce does not retry a job that finishes during a shutdown', async () => {
   const store = memoryLeases()
   const leases = replica(store)
   const options = { tick, onCrash: 'retry' } as const
@@ -132,7 +135,7 @@ it('does not retry a job that finishes during a shutdown', async () => {
   expect(await replica(store).runOnce('job', () => {}, options)).toMatchObject({ reason: 'taken' })
 })
 
-it('resolves a waiting call on close(), and rejects it when its signal aborts', async () => {
+it('a waiting runOnce call resolves on close(), and rejects when its signal aborts', async () => {
   const store = memoryLeases()
   await using _held = await replica(store).hold('job')
   const leases = replica(store)
@@ -143,7 +146,7 @@ it('resolves a waiting call on close(), and rejects it when its signal aborts', 
   expect(await closed).toEqual({ ran: false, tick, reason: 'closed' })
 })
 
-it('ends no process that ignores its calls, unless the job itself throws', async () => {
+it('an unawaited runOnce call does not crash the process, unless the job itself throws', async () => {
   const contents = `
     import { createLeases, memoryLeases } from '../src/index.ts'
     const store = memoryLeases()

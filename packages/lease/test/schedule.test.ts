@@ -63,7 +63,7 @@ describe('the tick of a cron expression', () => {
 it.each([
   ['2030-06-12T03:00:50Z', '2030-06-12T03:00Z'],
   ['2030-06-12T03:00:59.990Z', '2030-06-12T03:01Z'],
-])('the tick of a period of a minute at %s is %s', async (now, tick) => {
+])('with a period of one minute, the tick at %s is %s', async (now, tick) => {
   expect(await tickAt(now, { everyMs: 60_000 })).toBe(tick)
 })
 
@@ -81,7 +81,7 @@ it.each([
   [{ cron: '0 0 L * *' }, 'or pass the scheduled time as `tick`'],
   [{ cron: '0 0 30 2 *' }, 'no date matches it'],
   [{ everyMs: 1000, onCrash: 'again' }, 'onCrash must be'],
-])('refuses the options %j', async (options, message) => {
+])('runOnce rejects the schedule options %j', async (options, message) => {
   await expect(tickAt('2030-06-12T03:00:00Z', options as never)).rejects.toMatchObject({
     code: 'CONFIG_INVALID',
     message: expect.stringContaining(message),
